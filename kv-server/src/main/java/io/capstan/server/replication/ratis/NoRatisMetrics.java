@@ -1,0 +1,103 @@
+package io.capstan.server.replication.ratis;
+
+import java.util.Collection;
+import java.util.List;
+import java.util.Optional;
+import java.util.Set;
+import java.util.function.Consumer;
+import java.util.function.Supplier;
+import org.apache.ratis.metrics.LongCounter;
+import org.apache.ratis.metrics.MetricRegistries;
+import org.apache.ratis.metrics.MetricRegistryInfo;
+import org.apache.ratis.metrics.RatisMetricRegistry;
+import org.apache.ratis.metrics.Timekeeper;
+import org.apache.ratis.util.TimeDuration;
+
+/**
+ * Turns off Ratis's own metrics, which a node does not export and Ratis does not read. Ratis has no
+ * setting for that, but loads its implementation as a service.
+ *
+ * <p>The default one samples each step of each log entry into skip lists. That costs processor
+ * time, and the samples live long enough for the garbage collector to copy them again and again.
+ *
+ * <p>Thread safety: has no state.
+ */
+public final class NoRatisMetrics extends MetricRegistries {
+  @Override
+  public RatisMetricRegistry create(MetricRegistryInfo info) {
+    return new Registry(info);
+  }
+
+  @Override
+  public Optional<RatisMetricRegistry> get(MetricRegistryInfo info) {
+    return Optional.empty();
+  }
+
+  @Override
+  public boolean remove(MetricRegistryInfo info) {
+    return false;
+  }
+
+  @Override
+  public void clear() {}
+
+  @Override
+  public Set<MetricRegistryInfo> getMetricRegistryInfos() {
+    return Set.of();
+  }
+
+  @Override
+  public Collection<RatisMetricRegistry> getMetricRegistries() {
+    return List.of();
+  }
+
+  @Override
+  public void addReporterRegistration(
+      Consumer<RatisMetricRegistry> start, Consumer<RatisMetricRegistry> stop) {}
+
+  @Override
+  public void enableJmxReporter() {}
+
+  @Override
+  public void enableConsoleReporter(TimeDuration interval) {}
+
+  private record Registry(MetricRegistryInfo info) implements RatisMetricRegistry {
+    @Override
+    public Timekeeper timer(String name) {
+      return () -> () -> 0;
+    }
+
+    @Override
+    public LongCounter counter(String name) {
+      return Counter.IGNORED;
+    }
+
+    @Override
+    public <T> void gauge(String name, Supplier<Supplier<T>> gauge) {}
+
+    @Override
+    public boolean remove(String name) {
+      return false;
+    }
+
+    @Override
+    public MetricRegistryInfo getMetricRegistryInfo() {
+      return info;
+    }
+  }
+
+  private enum Counter implements LongCounter {
+    IGNORED;
+
+    @Override
+    public void inc(long amount) {}
+
+    @Override
+    public void dec(long amount) {}
+
+    @Override
+    public long getCount() {
+      return 0;
+    }
+  }
+}
