@@ -80,11 +80,12 @@ final class EventualWrites {
     Row row = row(operation, stamp).withSeen(seen(context, stamp));
     RequestSpans.noteQuorum(context, key.slice(), needed);
     SliceQuorums traced = quorum.under(context.request().span());
+    SliceQuorums replicas = sets.size() == 1 ? traced : traced.storingOnce();
     List<CompletionStage<WriteResult>> writes =
         sets.stream()
             .map(
                 nodes ->
-                    traced.write(
+                    replicas.write(
                         key,
                         row,
                         nodes,

@@ -11,12 +11,14 @@ import io.capstan.server.core.quorum.SessionFloor;
 import io.capstan.server.tracing.Span;
 import java.time.Duration;
 import java.util.Collection;
+import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 import java.util.concurrent.ScheduledExecutorService;
+import java.util.function.BiFunction;
 import java.util.function.Function;
 import java.util.function.IntPredicate;
 
@@ -80,11 +82,9 @@ public final class QuorumOperations implements SliceQuorums, AutoCloseable {
     this.runs = new RunsUnderWay(ticker, timers);
   }
 
-  /** The same coordinator, whose operations are those of one traced request. */
-  private QuorumOperations(QuorumOperations all, Span request) {
-    this.replicas =
-        node ->
-            all.replicas.apply(node).map(replica -> TracedReplica.asked(replica, node, request));
+  /** The same coordinator for one request, which sees each node's replicas through a wrapper. */
+  private QuorumOperations(QuorumOperations all, BiFunction<String, Replica, Replica> wrapper) {
+    this.replicas = node -> all.replicas.apply(node).map(replica -> wrapper.apply(node, replica));
     this.hints = all.hints;
     this.ticker = all.ticker;
     this.times = all.times;
@@ -95,7 +95,17 @@ public final class QuorumOperations implements SliceQuorums, AutoCloseable {
 
   @Override
   public SliceQuorums under(Span request) {
-    return request.isTraced() ? new QuorumOperations(this, request) : this;
+    return request.isTraced()
+        ? new QuorumOperations(this, (node, replica) -> TracedReplica.asked(replica, node, request))
+        : this;
+  }
+
+  @Override
+  public SliceQuorums storingOnce() {
+    Map<String, Replica> once = new HashMap<>();
+    return new QuorumOperations(
+        this,
+        (node, replica) -> once.computeIfAbsent(node, unused -> new StoreOnceReplica(replica)));
   }
 
   /** What a refusal of an operation on one row advises first; registers always need a majority. */

@@ -54,4 +54,12 @@ public interface SliceQuorums {
   default SliceQuorums under(Span request) {
     return this;
   }
+
+  /**
+   * The same for one row that is written to overlapping sets of replicas: a replica that is in
+   * several gets it once. One thread begins all of these writes.
+   */
+  default SliceQuorums storingOnce() {
+    return this;
+  }
 }

@@ -253,4 +253,18 @@ class QuorumOperationsTest {
         Await.result(a.sum(2, 7).toCompletableFuture()),
         Await.result(b.sum(2, 7).toCompletableFuture()));
   }
+
+  @Test
+  void aReplicaInTwoQuorumsGetsTheRowOnceAndCountsInBoth() {
+    c.mute(true);
+    SliceQuorums joint = quorum.storingOnce();
+    long deadline = ticker.nanos() + Duration.ofMinutes(1).toNanos();
+
+    var present = joint.write(KEY, row(1, "v"), List.of("a", "c"), 1, deadline);
+    var next = joint.write(KEY, row(1, "v"), NODES, 2, deadline);
+
+    assertEquals(Set.of("a"), Await.result(present.toCompletableFuture()).stored());
+    assertEquals(Set.of("a", "b"), Await.result(next.toCompletableFuture()).stored());
+    assertEquals(1, c.unanswered());
+  }
 }

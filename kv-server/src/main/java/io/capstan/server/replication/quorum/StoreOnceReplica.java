@@ -1,0 +1,31 @@
+package io.capstan.server.replication.quorum;
+
+import io.capstan.server.core.Row;
+import java.util.concurrent.CompletionStage;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * A replica for one write that needs several quorums: it gets the row once, and its answer counts
+ * in each quorum that it belongs to.
+ *
+ * <p>Thread safety: confined to the thread that begins the write.
+ */
+final class StoreOnceReplica extends ForwardingReplica {
+  private @Nullable Sent sent;
+
+  private record Sent(ReplicaKey key, Row row, CompletionStage<Stored> answer) {}
+
+  StoreOnceReplica(Replica replica) {
+    super(replica);
+  }
+
+  @Override
+  public CompletionStage<Stored> store(ReplicaKey key, Row row) {
+    Sent last = sent;
+    if (last == null || !last.key().equals(key) || !last.row().equals(row)) {
+      last = new Sent(key, row, super.store(key, row));
+      sent = last;
+    }
+    return last.answer();
+  }
+}
