@@ -100,13 +100,14 @@ public final class EventualNode {
             substitutes);
     requests = shards.requests();
     Ticker ticker = machine.runtime().ticker();
-    moves = new SliceMoves(view, machine.decisions(), machine.epochs(), ticker);
+    Strain strain = new Strain(threads, ticker); // no request ever waits for a thread
+    moves = new SliceMoves(view, machine.decisions(), machine.epochs(), strain, ticker);
     transfers =
         shards.transfers(
             machine.decisions(),
             machine.epochs(),
             new Patience(config.timeouts().requestDeadlineMax(), machine.waiting()),
-            new Strain(threads, ticker), // no request ever waits for a thread
+            strain,
             substitutes);
     view.listen(state -> threads.execute(this::moveSlices));
   }

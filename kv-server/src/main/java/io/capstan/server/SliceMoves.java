@@ -29,19 +29,25 @@ import org.slf4j.LoggerFactory;
 final class SliceMoves {
   private static final Logger LOG = LoggerFactory.getLogger(SliceMoves.class);
 
-  /** Operations on a slice that moves cost more. */
+  /** How many slices move at a time. */
   private static final int AT_ONCE = 64;
+
+  /** The same while requests have to wait: those for a moving slice need two quorums. */
+  private static final int AT_ONCE_UNDER_STRAIN = 16;
 
   private final MembershipView view;
   private final Decisions decisions;
   private final KnownEpochs epochs;
+  private final Strain strain;
   private final SilentNodes silent;
   private final AtomicBoolean busy = new AtomicBoolean();
 
-  SliceMoves(MembershipView view, Decisions decisions, KnownEpochs epochs, Ticker ticker) {
+  SliceMoves(
+      MembershipView view, Decisions decisions, KnownEpochs epochs, Strain strain, Ticker ticker) {
     this.view = view;
     this.decisions = decisions;
     this.epochs = epochs;
+    this.strain = strain;
     this.silent = new SilentNodes(SilentNodes.LOST_AFTER, ticker);
   }
 
@@ -100,11 +106,12 @@ final class SliceMoves {
     silent.note(state.nodes(), known.keySet());
     List<Slice> slices = state.metadata().getSlicesList();
     long moving = slices.stream().filter(slice -> slice.getNextReplicasCount() > 0).count();
+    int movingMax = strain.isCalm() ? AT_ONCE : AT_ONCE_UNDER_STRAIN;
     List<Integer> due = new ArrayList<>();
     for (int i = 0; i < slices.size(); i++) {
       Slice slice = slices.get(i);
       if (slice.getNextReplicasCount() == 0) {
-        if (slice.getPlannedReplicasCount() > 0 && moving < AT_ONCE) {
+        if (slice.getPlannedReplicasCount() > 0 && moving < movingMax) {
           moving++;
           due.add(i);
         }

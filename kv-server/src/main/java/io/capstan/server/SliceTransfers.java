@@ -15,7 +15,6 @@ import io.capstan.server.replication.quorum.SliceComparison;
 import io.capstan.server.replication.quorum.SliceRows;
 import io.capstan.v1.Keyspace;
 import io.capstan.v1.Mode;
-import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
@@ -46,9 +45,6 @@ final class SliceTransfers {
 
   /** How many slices are merged side by side. */
   static final int AT_ONCE = 2;
-
-  /** How long requests of clients may hold up the next slice of a keyspace. */
-  private static final Duration MAKES_WAY_MAX = Duration.ofMillis(500);
 
   private final String self;
   private final MembershipView view;
@@ -265,10 +261,10 @@ final class SliceTransfers {
 
   private boolean merge(ClusterState state, int slice, String node, Replica there) {
     for (Keyspace keyspace : eventual(state)) {
-      long started = ticker.nanos();
+      SlicePace pace = new SlicePace(strain, ticker);
       try {
         var unused =
-            SliceComparison.oneOfSeveral(here, there, patience)
+            SliceComparison.forMove(here, there, patience, pace)
                 .compare(keyspace.getIncarnation(), slice);
       } catch (InterruptedException e) {
         Thread.currentThread().interrupt(); // the node stops
@@ -283,7 +279,7 @@ final class SliceTransfers {
           return false;
         }
       }
-      if (!strain.makeWay(started, MAKES_WAY_MAX)) {
+      if (!pace.afterSlice()) {
         return false;
       }
     }

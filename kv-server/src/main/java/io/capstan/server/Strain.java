@@ -17,7 +17,7 @@ final class Strain {
   private static final long HIGH_NANOS = Duration.ofMillis(10).toNanos();
 
   /** For how long requests must have been quick before work goes on without a rest. */
-  private static final long CALM_NANOS = Duration.ofSeconds(2).toNanos();
+  private static final long CALM_NANOS = Duration.ofSeconds(5).toNanos();
 
   /** How much longer than the work the rest after it is. */
   private static final int REST = 3;
@@ -76,9 +76,18 @@ final class Strain {
    * @return false when the thread was interrupted
    */
   boolean makeWay(long startedNanos, Duration limit) {
+    return rest(startedNanos, REST, limit);
+  }
+
+  /** The same after heavy work: the rest is the longest one, unless requests stay quick. */
+  boolean awaitCalm(long startedNanos, Duration limit) {
+    return rest(startedNanos, REST_MAX, limit);
+  }
+
+  private boolean rest(long startedNanos, int times, Duration limit) {
     long end = ticker.nanos();
     long worked = end - startedNanos;
-    long rest = REST * worked;
+    long rest = times * worked;
     Duration longest = Duration.ofNanos(Math.min(limit.toNanos(), REST_MAX * worked));
     var unused =
         new Poll(ticker, STEP)
@@ -86,7 +95,8 @@ final class Strain {
     return !Thread.currentThread().isInterrupted();
   }
 
-  private boolean isCalm() {
+  /** Whether no request has had to wait lately. */
+  boolean isCalm() {
     return !isHigh() && ticker.nanos() - highAt >= CALM_NANOS;
   }
 }

@@ -61,6 +61,29 @@ class StrainTest {
     assertTrue(rested >= 40 && rested <= 65, () -> rested + " ms");
   }
 
+  @Test
+  void aSliceIsCopiedWithLongPausesUntilItHasTakenHalfAMinute() throws InterruptedException {
+    strain.run();
+    now.addAndGet(50 * MILLI);
+    waiting.remove().run();
+    strain.run();
+    waiting.remove().run();
+    SlicePace pace = new SlicePace(strain, ticker);
+
+    for (int page = 0; page < 2; page++) { // a pause does not count as work
+      long paused = pausedAfterPage(pace, 10);
+      assertTrue(paused >= 200 && paused < 300, () -> paused + " ms");
+    }
+    strain.run(); // and never runs
+    assertTrue(pausedAfterPage(pace, 30_000) <= 5);
+  }
+
+  private long pausedAfterPage(SlicePace pace, long workedMillis) throws InterruptedException {
+    long ended = now.addAndGet(workedMillis * MILLI);
+    pace.afterPage();
+    return (now.get() - ended) / MILLI;
+  }
+
   private long rested(long workedMillis) {
     long started = now.get();
     now.addAndGet(workedMillis * MILLI);

@@ -38,11 +38,26 @@ public final class SliceComparison {
   /** Of rows that are under way at a time. */
   private static final long PAGE_BYTES = 256 << 10;
 
+  /** A last page with fewer rows is not worth a pause. */
+  private static final int FEW_ROWS = 32;
+
   private final Replica here;
   private final Replica there;
   private final Patience patience;
-  private final int copiesAtOnce;
-  private final boolean mayRefuse;
+  private final Purpose purpose;
+  private final Pace pace;
+
+  private enum Purpose {
+    REPAIR,
+    MOVE,
+    REBUILD
+  }
+
+  /** Slows down the copy of a whole slice. */
+  public interface Pace {
+    /** Called when a page of rows has been copied; may block. */
+    void afterPage() throws InterruptedException;
+  }
 
   /**
    * Compares nothing yet.
@@ -50,21 +65,21 @@ public final class SliceComparison {
    * @param patience for each question
    */
   public SliceComparison(Replica here, Replica there, Patience patience) {
-    this(here, there, patience, COPIES_AT_ONCE, false);
+    this(here, there, patience, Purpose.REPAIR, () -> {});
   }
 
   private SliceComparison(
-      Replica here, Replica there, Patience patience, int copiesAtOnce, boolean mayRefuse) {
+      Replica here, Replica there, Patience patience, Purpose purpose, Pace pace) {
     this.here = here;
     this.there = there;
     this.patience = patience;
-    this.copiesAtOnce = copiesAtOnce;
-    this.mayRefuse = mayRefuse;
+    this.purpose = purpose;
+    this.pace = pace;
   }
 
-  /** One of several that go on side by side. */
-  public static SliceComparison oneOfSeveral(Replica here, Replica there, Patience patience) {
-    return new SliceComparison(here, there, patience, COPIES_OF_ONE, false);
+  /** One for a slice that comes to this node or leaves it; several go on side by side. */
+  public static SliceComparison forMove(Replica here, Replica there, Patience patience, Pace pace) {
+    return new SliceComparison(here, there, patience, Purpose.MOVE, pace);
   }
 
   /**
@@ -72,7 +87,7 @@ public final class SliceComparison {
    * an other one that cannot say yet whether an old row was removed is asked again.
    */
   static SliceComparison forHere(Replica here, Replica there, Patience patience) {
-    return new SliceComparison(here, there, patience, COPIES_OF_ONE, true);
+    return new SliceComparison(here, there, patience, Purpose.REBUILD, () -> {});
   }
 
   /**
@@ -84,11 +99,29 @@ public final class SliceComparison {
   public int compare(int keyspaceIncarnation, int slice)
       throws ReplicaLostException, InterruptedException {
     Sums sums = sums(keyspaceIncarnation, slice);
+    if (!needsAll(sums)) {
+      return repairDifferences(keyspaceIncarnation, slice, sums);
+    }
+    int taken = takeAll(keyspaceIncarnation, slice);
+    return sums.mine().rows() == 0
+        ? taken
+        : taken + repairDifferences(keyspaceIncarnation, slice, sums(keyspaceIncarnation, slice));
+  }
+
+  /**
+   * Whether to copy the whole slice. A new replica is seldom empty: clients write to it before it
+   * copies the rest. An old one with few rows may just be the first to have purged the others.
+   */
+  private boolean needsAll(Sums sums) {
+    long rows = sums.mine().rows();
+    return 2 * rows < sums.theirs().rows() && (rows == 0 || purpose != Purpose.REPAIR);
+  }
+
+  /** Finds the rows that differ by the hash trees, and copies them one by one. */
+  private int repairDifferences(int keyspaceIncarnation, int slice, Sums sums)
+      throws ReplicaLostException, InterruptedException {
     if (sums.mine().equals(sums.theirs())) {
       return 0;
-    }
-    if (sums.mine().rows() == 0) {
-      return takeAll(keyspaceIncarnation, slice);
     }
     SliceParts parts =
         new DifferingParts(here, there, patience, false)
@@ -118,12 +151,13 @@ public final class SliceComparison {
   }
 
   private record Sums(SliceSum mine, SliceSum theirs) {
+
     long salt() {
       return mine.high() + Long.rotateLeft(theirs.low(), 1);
     }
   }
 
-  /** Takes the rows page by page, for a replica that has none. */
+  /** Takes the rows page by page, for a replica that lacks most. */
   private int takeAll(int keyspaceIncarnation, int slice)
       throws ReplicaLostException, InterruptedException {
     int taken = 0;
@@ -138,6 +172,9 @@ public final class SliceComparison {
       }
       taken += awaitAll(copies);
       from = page.next();
+      if (from != null || page.rows().size() >= FEW_ROWS) {
+        pace.afterPage();
+      }
     }
     return taken;
   }
@@ -229,7 +266,7 @@ public final class SliceComparison {
         ReplicaKey at = new ReplicaKey(incarnation, slice, key);
         copies.add(order > 0 ? copyThere(at) : copy(at, there, here));
       }
-      if (copies.size() == copiesAtOnce) {
+      if (copies.size() == (purpose == Purpose.REPAIR ? COPIES_AT_ONCE : COPIES_OF_ONE)) {
         repaired += awaitAll(copies);
       }
     }
@@ -245,7 +282,7 @@ public final class SliceComparison {
 
   private CompletionStage<Boolean> copyThere(ReplicaKey key) {
     CompletionStage<Boolean> copy = copy(key, here, there);
-    return mayRefuse
+    return purpose == Purpose.REBUILD
         ? copy.exceptionallyCompose(
             refusal ->
                 CapstanException.from(refusal).failure() == Failure.UNAVAILABLE

@@ -38,11 +38,6 @@ public record SliceParts(int bits, BitSet numbers) {
     return numbers.isEmpty();
   }
 
-  /** How many there are. */
-  int count() {
-    return numbers.cardinality();
-  }
-
   /** Whether a key of the slice is in one of them. */
   boolean include(ByteString key) {
     return bits == 0 ? !isEmpty() : numbers.get(Token.partOf(key.toByteArray(), bits));

@@ -4,6 +4,7 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import com.google.protobuf.ByteString;
+import io.capstan.limits.Limits;
 import io.capstan.ring.Token;
 import io.capstan.runtime.Ticker;
 import io.capstan.server.core.Row;
@@ -36,12 +37,14 @@ class SliceComparisonTest {
   private final FakeReplica here = new FakeReplica();
   private final FakeReplica there = new FakeReplica();
   private final AtomicLong bytes = new AtomicLong();
+  private final AtomicLong requests = new AtomicLong();
   private final ReplicaRequests answering =
       new ReplicaRequests(there, (incarnation, slice, epoch) -> {}, Tracing.OFF, there.purge());
   private final RemoteReplica remote =
       new RemoteReplica(
           () -> true,
           request -> {
+            requests.incrementAndGet();
             bytes.addAndGet(request.build().getSerializedSize());
             return answering
                 .answer(request.build())
@@ -72,12 +75,16 @@ class SliceComparisonTest {
   }
 
   private void fillBoth() {
+    fill(here);
+    fill(there);
+  }
+
+  private static void fill(FakeReplica replica) {
     RowStore.Batch rows = new RowStore.Batch();
     for (ReplicaKey key : KEYS) {
       rows.put(key.toBytes(), RowCodec.encode(key.toBytes(), row(1)));
     }
-    here.store.write(rows);
-    there.store.write(rows);
+    replica.store.write(rows);
   }
 
   private int compare() throws Exception {
@@ -123,5 +130,26 @@ class SliceComparisonTest {
     assertEquals(2, compare());
     assertEquals(Optional.of(row(7)), there.held(mine));
     assertEquals(Optional.of(row(8)), here.held(its));
+  }
+
+  @Test
+  void aNewReplicaThatClientsHaveWrittenToTakesPagesAndKeepsItsLaterRows() throws Exception {
+    fill(there);
+    ReplicaKey written = KEYS.get(1);
+    here.with(written, row(7));
+
+    AtomicLong pauses = new AtomicLong();
+    Patience patience = Patience.of(Duration.ofSeconds(10));
+
+    assertEquals(
+        ROWS,
+        SliceComparison.forMove(here, remote, patience, pauses::incrementAndGet)
+            .compare(KEYSPACE, SLICE));
+    assertEquals(ROWS / Limits.SCAN_ROWS_MAX, pauses.get());
+
+    assertTrue(requests.get() < 20, requests + " requests");
+    assertEquals(Optional.of(row(7)), here.held(written));
+    assertEquals(Optional.of(row(7)), there.held(written));
+    assertEquals(0, compare());
   }
 }

@@ -114,7 +114,7 @@ class SliceTreesTest {
             bits,
             before.answer(question(SliceParts.ALL, bits)).sums(),
             after.answer(question(SliceParts.ALL, bits)).sums());
-    assertEquals(1, differing.count());
+    assertEquals(1, differing.numbers().cardinality());
     assertTrue(differing.include(key(3).key()));
     assertTrue(bits >= 9, "leaves of a few rows, not " + bits + " bits");
   }

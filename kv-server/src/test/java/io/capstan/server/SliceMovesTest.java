@@ -1,0 +1,67 @@
+package io.capstan.server;
+
+import static org.junit.jupiter.api.Assertions.assertEquals;
+
+import io.capstan.log.v1.ClusterMetadata;
+import io.capstan.log.v1.MetadataCommand;
+import io.capstan.server.membership.MembershipView;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Map;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CompletionStage;
+import java.util.concurrent.atomic.AtomicLong;
+import org.junit.jupiter.api.Test;
+
+/** How many slices move at a time, when all of them are to go from n1 to n2. */
+class SliceMovesTest {
+  private final AtomicLong now = new AtomicLong();
+  private final Strain strain = new Strain(neverRuns -> {}, now::get);
+
+  @Test
+  void manySlicesMoveWhileRequestsAreQuick() {
+    assertEquals(64, begunBeside(0));
+    assertEquals(54, begunBeside(10));
+  }
+
+  @Test
+  void fewSlicesMoveWhileRequestsHaveToWait() {
+    strain.run();
+    now.addAndGet(Duration.ofMillis(50).toNanos());
+
+    assertEquals(16, begunBeside(0));
+    assertEquals(6, begunBeside(10));
+    assertEquals(0, begunBeside(64));
+  }
+
+  private int begunBeside(int moving) {
+    ClusterMetadata.Builder metadata = ClusterMetadata.newBuilder().setClusterId("c").setEpoch(1);
+    for (int i = 0; i < 256; i++) {
+      metadata
+          .addSlicesBuilder()
+          .addReplicas("n1")
+          .addPlannedReplicas("n2")
+          .addAllNextReplicas(i < moving ? List.of("n2") : List.of());
+    }
+    MembershipView view = new MembershipView();
+    view.advance(metadata.build());
+    Undecided log = new Undecided(new ArrayList<>());
+    KnownEpochs epochs = members -> CompletableFuture.completedFuture(Map.of());
+    new SliceMoves(view, log, epochs, strain, now::get).run();
+    return log.proposed().stream().mapToInt(each -> each.getAdvanceSlices().getSlicesCount()).sum();
+  }
+
+  private record Undecided(List<MetadataCommand> proposed) implements Decisions {
+    @Override
+    public boolean areMine() {
+      return true;
+    }
+
+    @Override
+    public CompletionStage<?> propose(MetadataCommand command) {
+      proposed.add(command);
+      return new CompletableFuture<>();
+    }
+  }
+}
