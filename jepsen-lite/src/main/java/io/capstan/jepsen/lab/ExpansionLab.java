@@ -18,7 +18,7 @@ import java.util.stream.Collectors;
 
 /**
  * Members change while clients send half of what the cluster can do: two nodes are added, one is
- * drained, and one that was killed is replaced. What do clients notice?
+ * drained, one that was killed is replaced, and one is drained and removed. What do clients notice?
  *
  * <p>What a move costs is measured against the same load without one, in the half minutes before
  * and after it together: the nodes share their processors, and whatever else slows them down comes
@@ -98,9 +98,11 @@ final class ExpansionLab implements Lab {
         pause(measured);
         LatencyRecorder before = load.take();
         note("before", before, results, context);
-        for (Step step : steps(cluster).subList(0, brief ? 1 : 4)) {
+        for (Step step : steps(cluster).subList(0, brief ? 1 : 5)) {
           Map<String, Long> copied = copiedBytes(cluster);
+          long begun = ticker.nanos();
           step.run().run();
+          results.put(step.name() + "_seconds", rounded((ticker.nanos() - begun) / 1e9));
           LatencyRecorder during = load.take();
           note(step.name(), during, results, context);
           double ideal = (double) keys * VALUE_BYTES * workloads.size() * REPLICAS / step.holders();
@@ -168,6 +170,18 @@ final class ExpansionLab implements Lab {
               cluster.nodes().node("n2").kill();
               members.swap("n2", "n1");
               members.awaitMoved();
+            }),
+        new Step(
+            "remove-n3",
+            4,
+            () -> {
+              members.drain("n3");
+              members.awaitMoved();
+              members.remove("n3");
+              cluster
+                  .nodes()
+                  .node("n3")
+                  .kill(); // it is stopping, and must not be asked for metrics
             }));
   }
 
