@@ -69,7 +69,7 @@ class ShellIT {
     atPrompt(shell, "put poem \"first", "Enter");
     shell.until("the continuation prompt", pane -> pane.endsWith("\n..."));
     shell.type("  second\"", "Enter");
-    shell.until("the version", pane -> pane.matches("(?s).*version [0-9a-f]+\n\\(.* ms\\)\n.*"));
+    shell.until("the version", pane -> pane.matches("(?s).*version [0-9a-f]+\n\\(.* m?s\\)\n.*"));
     atPrompt(shell, "get poem", "Enter");
     shell.until("both lines", pane -> pane.contains("\nfirst\n  second\n("));
   }
