@@ -32,7 +32,7 @@ final class SlicePace implements SliceComparison.Pace {
   @Override
   public void afterPage() throws InterruptedException {
     if (ticker.nanos() - begunNanos < PATIENT_NANOS
-        && !strain.awaitCalm(resumedNanos, AFTER_PAGE_MAX)) {
+        && !strain.makeWay(resumedNanos, AFTER_PAGE_MAX)) {
       throw new InterruptedException("the node stops");
     }
     resumedNanos = ticker.nanos();

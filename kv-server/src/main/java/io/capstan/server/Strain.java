@@ -76,18 +76,10 @@ final class Strain {
    * @return false when the thread was interrupted
    */
   boolean makeWay(long startedNanos, Duration limit) {
-    return rest(startedNanos, REST, limit);
-  }
 
-  /** The same after heavy work: the rest is the longest one, unless requests stay quick. */
-  boolean awaitCalm(long startedNanos, Duration limit) {
-    return rest(startedNanos, REST_MAX, limit);
-  }
-
-  private boolean rest(long startedNanos, int times, Duration limit) {
     long end = ticker.nanos();
     long worked = end - startedNanos;
-    long rest = times * worked;
+    long rest = REST * worked;
     Duration longest = Duration.ofNanos(Math.min(limit.toNanos(), REST_MAX * worked));
     var unused =
         new Poll(ticker, STEP)

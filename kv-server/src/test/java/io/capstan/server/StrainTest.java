@@ -62,7 +62,7 @@ class StrainTest {
   }
 
   @Test
-  void aSliceIsCopiedWithLongPausesUntilItHasTakenHalfAMinute() throws InterruptedException {
+  void aSliceIsCopiedWithPausesUntilItHasTakenHalfAMinute() throws InterruptedException {
     strain.run();
     now.addAndGet(50 * MILLI);
     waiting.remove().run();
@@ -72,7 +72,7 @@ class StrainTest {
 
     for (int page = 0; page < 2; page++) { // a pause does not count as work
       long paused = pausedAfterPage(pace, 10);
-      assertTrue(paused >= 200 && paused < 300, () -> paused + " ms");
+      assertTrue(paused >= 30 && paused < 60, () -> paused + " ms");
     }
     strain.run(); // and never runs
     assertTrue(pausedAfterPage(pace, 30_000) <= 5);
