@@ -17,7 +17,6 @@ import java.time.Instant;
 import java.time.InstantSource;
 import java.util.List;
 import java.util.Map;
-import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 
@@ -113,7 +112,7 @@ public final class Conflicts {
 
   /** Somebody who has seen what was lost, and not what is there now. */
   private HeldToken writer(Conflict conflict, int incarnation) {
-    HeldToken writer = new HeldToken(Optional.of(session.token()));
+    HeldToken writer = session.held().sharingFloors();
     if (Version.parse(conflict.getLost().getVersion().toByteArray()) instanceof Stamp lost) {
       writer.saw(incarnation, conflict.getKey(), lost);
     }
@@ -129,7 +128,6 @@ public final class Conflicts {
         lost.getDeleted() ? own.delete(key).thenApply(Conflicts::asPut) : put(own, key, lost);
     return written.thenApply(
         answer -> {
-          session.merge(writer.current());
           if (!answer.value().superseded()
               && Version.parse(answer.value().version()) instanceof Stamp restored) {
             session.held().saw(incarnation, conflict.getKey(), restored);

@@ -94,6 +94,11 @@ final class BoundedFloors<K extends Comparable<K>, F extends Comparable<F>> {
     return bounded(raised, forgotten);
   }
 
+  /** These floors, several of them at least as high as given. */
+  BoundedFloors<K, F> raiseAll(Map<K, F> more) {
+    return merge(new BoundedFloors<K, F>(limit, new TreeMap<>(more), null));
+  }
+
   /** The higher of both, key by key. */
   BoundedFloors<K, F> merge(BoundedFloors<K, F> other) {
     if (coversAll(other)) {

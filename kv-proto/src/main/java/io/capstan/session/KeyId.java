@@ -6,7 +6,7 @@ package io.capstan.session;
  * @param incarnation which life of which keyspace
  * @param keyHash the key's token; two keys that share one share a floor, which is safe
  */
-record KeyId(int incarnation, long keyHash) implements Comparable<KeyId> {
+public record KeyId(int incarnation, long keyHash) implements Comparable<KeyId> {
   @Override
   public int compareTo(KeyId other) {
     int order = Integer.compareUnsigned(incarnation, other.incarnation);

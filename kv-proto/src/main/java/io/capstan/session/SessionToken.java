@@ -5,6 +5,7 @@ import io.capstan.error.Failure;
 import io.capstan.ring.Token;
 import io.capstan.version.Stamp;
 import java.nio.charset.StandardCharsets;
+import java.util.HashMap;
 import java.util.Map;
 import java.util.Optional;
 import org.jspecify.annotations.Nullable;
@@ -190,6 +191,23 @@ public final class SessionToken {
   /** This token, after a stamp of a key was seen or written. */
   public SessionToken withStamp(int keyspaceIncarnation, long keyHash, Stamp stamp) {
     return with(groups, keys.raise(new KeyId(keyspaceIncarnation, keyHash), stamp));
+  }
+
+  /** This token, after the stamps of several keys were seen. */
+  public SessionToken withStamps(Map<KeyId, Stamp> stamps) {
+    return stamps.isEmpty() ? this : with(groups, keys.raiseAll(stamps));
+  }
+
+  /** A copy of the exact stamps. */
+  public Map<KeyId, Stamp> stamps() {
+    Map<KeyId, Stamp> stamps = new HashMap<>();
+    keys.listed().forEach(each -> stamps.put(each.getKey(), each.getValue()));
+    return stamps;
+  }
+
+  /** This token without its {@link #stamps}, for a caller that keeps them elsewhere. */
+  public SessionToken withoutStamps() {
+    return with(groups, keys.without(keys));
   }
 
   /**

@@ -45,6 +45,7 @@ class EventualIT {
   void nodesThatDieOrStandStillGetAllTheyMissedAndOneIsServedWithoutThem() {
     ProcessCluster cluster = lab.cluster(3, Map.of());
     aNodeThatDiedGetsAllItMissedAndAllReplicasAgree(cluster);
+    aSessionAtQuorumOneIsServedWhileANodeIsDown(cluster);
     registersAreLinearizableThroughAnyNodeWhileAMajorityIsThere(cluster);
     whereTheOthersStandStillOneReplicaServesAtOneAndAMajorityIsRefused(cluster);
   }
@@ -102,6 +103,26 @@ class EventualIT {
         Rows.values(Rows.pages(rows.async())).stream().sorted().toList());
     int bytes = client.session().token().toBytes().length;
     assertTrue(bytes < 500, () -> bytes + " bytes are too many for a cookie");
+  }
+
+  /** With more keys than a client keeps stamps for. */
+  private void aSessionAtQuorumOneIsServedWhileANodeIsDown(ProcessCluster cluster) {
+    Keyspace rows =
+        lab.client(cluster.addresses())
+            .keyspace("eventual")
+            .with(RequestOptions.DEFAULT.withQuorum(Quorum.ONE).withLevel(Level.SESSION));
+    cluster.node("n3").kill();
+    assertEquals(Optional.empty(), value(rows, "never written"));
+    Map<String, String> written = new TreeMap<>();
+    write(rows.async(), written, ROWS, ROWS + 12_000);
+
+    List<String> keys = List.copyOf(written.keySet());
+    for (int i = 0; i < keys.size(); i += 50) {
+      assertEquals(Optional.ofNullable(written.get(keys.get(i))), value(rows, keys.get(i)));
+    }
+    assertEquals(Optional.empty(), value(rows, "never written"));
+    cluster.node("n3").start();
+    cluster.awaitReady();
   }
 
   /** Writes rows until each is acknowledged; answers with how many had to be tried again. */

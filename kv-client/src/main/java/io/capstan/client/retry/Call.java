@@ -71,18 +71,6 @@ final class Call implements Exchange.Listener, IdWaiter {
         true);
   }
 
-  /** A question that a call asks before its first attempt. */
-  private Call(Call asking, Request question) {
-    this(
-        asking.context,
-        question,
-        new WriteFate(question),
-        Deadline.in(question.deadlineNanos(), asking.context.ticker),
-        new CompletableFuture<>(),
-        false,
-        false);
-  }
-
   /** The retry of a write that may have happened. */
   Call(CallContext context, UnknownWrite held, long deadlineNanos) {
     this(
@@ -126,6 +114,18 @@ final class Call implements Exchange.Listener, IdWaiter {
     this.future = future;
     this.hedge = hedge;
     this.counted = counted;
+  }
+
+  /** A question of the client's own, which takes no room from the calls of the application. */
+  static Call uncounted(CallContext context, Request question) {
+    return new Call(
+        context,
+        question,
+        new WriteFate(question),
+        Deadline.in(question.deadlineNanos(), context.ticker),
+        new CompletableFuture<>(),
+        false,
+        false);
   }
 
   /**
@@ -262,7 +262,7 @@ final class Call implements Exchange.Listener, IdWaiter {
   /** In the time of one attempt, so that there can be another. */
   private void askForLatestStamp(ClusterView view) {
     var unused =
-        new Call(this, FirstPhase.of(request, deadline.attemptNanos()))
+        uncounted(context, FirstPhase.of(request, deadline.attemptNanos()))
             .start()
             .whenComplete((answer, failure) -> latestStampSeen(view, failure));
   }
@@ -419,7 +419,7 @@ final class Call implements Exchange.Listener, IdWaiter {
     }
     itinerary.served();
     try {
-      context.envelope.answered(context.views.current(), request, answer);
+      context.answered(request, answer);
     } catch (CapstanException e) {
       write.unanswered();
       fail(e);

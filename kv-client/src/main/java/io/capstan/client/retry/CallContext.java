@@ -1,5 +1,6 @@
 package io.capstan.client.retry;
 
+import io.capstan.client.routing.ClusterView;
 import io.capstan.client.routing.ClusterViews;
 import io.capstan.client.routing.Leaders;
 import io.capstan.client.routing.NodeHealths;
@@ -9,6 +10,7 @@ import io.capstan.client.session.Stamps;
 import io.capstan.client.session.WriteIds;
 import io.capstan.client.transport.Nodes;
 import io.capstan.runtime.Ticker;
+import io.capstan.v1.ResponseFrame;
 import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.atomic.AtomicInteger;
@@ -28,6 +30,7 @@ final class CallContext {
   final WriteIds ids;
   final Stamps stamps;
   final Envelope envelope;
+  final Settler settler;
   final Backoff backoff;
   final Hedges hedges = new Hedges();
   final Ticker ticker;
@@ -59,6 +62,16 @@ final class CallContext {
     this.envelope = new Envelope(token);
     this.backoff = backoff;
     this.ticker = ticker;
+    this.settler = new Settler(request -> Call.uncounted(this, request).start(), ticker);
+  }
+
+  /** Tells the request's session what an answer shows. */
+  void answered(Request request, ResponseFrame.Item answer) {
+    ClusterView view = views.current();
+    envelope.answered(view, request, answer);
+    if (view != null && !answer.getHeader().getUnsettled().isEmpty()) {
+      settler.sawUnsettled(envelope.token(request), view, request);
+    }
   }
 
   /**

@@ -8,6 +8,7 @@ import io.capstan.client.session.HeldToken;
 import io.capstan.client.session.Stamps;
 import io.capstan.v1.Keyspace;
 import io.capstan.v1.Level;
+import io.capstan.v1.Operation;
 import io.capstan.v1.OperationHeader;
 import io.capstan.v1.ResponseFrame;
 import io.capstan.v1.Shard;
@@ -125,9 +126,18 @@ final class Envelope {
     if (keyspace.isEmpty() || !target.eventual()) {
       return token.floorOf(view.shards().get(target.number()).getLineage());
     }
-    return request.operation().hasGet()
-        ? token.floorOfKey(keyspace.get().getIncarnation(), request.operation().getGet().getKey())
-        : token.floorOfKeys();
+    if (level(view, request) == Level.LEVEL_SESSION) {
+      token.settleQueue().enable();
+    }
+    return floorOfRows(token, keyspace.get().getIncarnation(), request.operation());
+  }
+
+  private static ByteString floorOfRows(HeldToken token, int incarnation, Operation read) {
+    return switch (read.getKindCase()) {
+      case GET -> token.floorOfKey(incarnation, read.getGet().getKey());
+      case BATCH_GET -> token.floorOfKeys(incarnation, read.getBatchGet().getKeysList());
+      default -> token.floorOfKeys();
+    };
   }
 
   /** The node may know of another default of the keyspace than our view does. */

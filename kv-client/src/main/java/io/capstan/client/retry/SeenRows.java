@@ -62,7 +62,8 @@ final class SeenRows {
         .filter(keyspace -> keyspace.getOptions().getConflictJournal() != 0);
   }
 
-  private static List<ByteString> keys(Operation operation) {
+  /** The keys whose rows an operation shows or writes; none for a scan. */
+  static List<ByteString> keys(Operation operation) {
     return switch (operation.getKindCase()) {
       // Who asks for the stamp alone has not seen the row.
       case GET ->

@@ -1,0 +1,184 @@
+package io.capstan.client.retry;
+
+import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertTrue;
+
+import com.google.protobuf.ByteString;
+import io.capstan.client.routing.ClusterView;
+import io.capstan.client.session.HeldToken;
+import io.capstan.ring.Token;
+import io.capstan.session.SessionToken;
+import io.capstan.v1.GetClusterResponse;
+import io.capstan.v1.Keyspace;
+import io.capstan.v1.Mode;
+import io.capstan.v1.Operation;
+import io.capstan.v1.OperationHeader;
+import io.capstan.v1.Outcome;
+import io.capstan.v1.OutcomeHeader;
+import io.capstan.v1.Put;
+import io.capstan.v1.Receipt;
+import io.capstan.version.HybridTime;
+import io.capstan.version.Stamp;
+import java.util.List;
+import java.util.Optional;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CompletionStage;
+import java.util.function.IntPredicate;
+import org.junit.jupiter.api.Test;
+
+/** What a session asks of its reads after many writes at quorum ONE. Key n has stamp n. */
+class SettlerTest {
+  private static final int KEYSPACE = 9;
+  private static final ClusterView VIEW =
+      new ClusterView(
+          GetClusterResponse.newBuilder()
+              .addKeyspaces(
+                  Keyspace.newBuilder()
+                      .setName("e")
+                      .setIncarnation(KEYSPACE)
+                      .setMode(Mode.MODE_EVENTUAL))
+              .build());
+
+  private final HeldToken session = new HeldToken(Optional.empty());
+  private long nanos;
+  private int reads;
+  private IntPredicate onMajority = key -> true;
+  private boolean partitioned;
+  private boolean purged;
+  private final Settler settler = new Settler(this::read, () -> nanos);
+
+  @Test
+  void aThousandKeysKeepTheirOwnFloors() {
+    session.settleQueue().enable();
+    write(1, 1_000);
+
+    assertEquals(Optional.of(stamp(1)), floor(1).exact(KEYSPACE, hash(1)));
+    assertEquals(Optional.empty(), floor(1).evicted());
+
+    assertEquals(
+        session.floorOfKey(KEYSPACE, key(1)),
+        session.floorOfKeys(KEYSPACE, List.of(key(1), key(5_000))));
+    assertEquals(Optional.of(stamp(1_000)), session.latestStamp());
+    assertEquals(0, reads);
+  }
+
+  @Test
+  void aTokenThatIsHandedOnCoversWhatItCannotList() {
+    write(1, 1_000);
+
+    assertEquals(SessionToken.KEYS_MAX, session.current().stamps().size());
+    assertEquals(Optional.of(stamp(1_001 - SessionToken.KEYS_MAX)), session.current().evicted());
+  }
+
+  @Test
+  void oldRowsAreSettledButOneThatAMajorityLacksKeepsItsFloor() {
+    session.settleQueue().enable();
+    onMajority = key -> key != 7;
+    write(1, 30_000);
+
+    assertEquals(Optional.empty(), floor(1).evicted());
+    assertTrue(floor(1).hasSettled(KEYSPACE));
+    assertEquals(Optional.empty(), floor(1).exact(KEYSPACE, hash(1)));
+    assertEquals(Optional.of(stamp(7)), floor(7).exact(KEYSPACE, hash(7)));
+    assertTrue(reads < 30_000, reads + " reads");
+  }
+
+  @Test
+  void aSessionWithoutSessionReadsSendsNothingAndLosesNoFloor() {
+    write(1, 10_000);
+
+    assertEquals(0, reads);
+    for (int n = 1; n <= 10_000; n++) {
+      SessionToken floor = floor(n);
+      assertTrue(
+          floor.exact(KEYSPACE, hash(n)).or(floor::evicted).orElseThrow().compareTo(stamp(n)) >= 0);
+    }
+  }
+
+  @Test
+  void readsPauseWithoutAMajorityAndCatchUpAfterwards() {
+    session.settleQueue().enable();
+    partitioned = true;
+    write(1, 8_000);
+    assertEquals(1, reads);
+
+    partitioned = false;
+    nanos += 1_000_000_000;
+    write(8_001, 20_000);
+
+    assertEquals(Optional.empty(), floor(1).evicted());
+    assertEquals(Optional.empty(), session.unsettled(KEYSPACE, key(1)));
+  }
+
+  @Test
+  void anOlderSettledRowLeavesTheFloorOfALaterWrite() {
+    write(7, 7);
+    session.merge(answer(7, stamp(6), true));
+
+    assertEquals(Optional.of(stamp(7)), floor(7).exact(KEYSPACE, hash(7)));
+  }
+
+  @Test
+  void purgedRowsAreForgotten() {
+    session.settleQueue().enable();
+    purged = true;
+    write(1, 10_000);
+
+    assertEquals(Optional.empty(), floor(1).evicted());
+  }
+
+  private void write(int first, int last) {
+    for (int n = first; n <= last; n++) {
+      ByteString key = key(n);
+      session.merge(answer(n, stamp(n), false));
+      settler.sawUnsettled(
+          session,
+          VIEW,
+          new Request(
+              Operation.newBuilder().setPut(Put.newBuilder().setKey(key)).build(),
+              OperationHeader.newBuilder().setKeyspace("e").build(),
+              view -> view.targetOf("e", key),
+              1));
+    }
+  }
+
+  private CompletionStage<Completion> read(Request request) {
+    reads++;
+    if (partitioned) {
+      return CompletableFuture.failedFuture(new IllegalStateException("no majority"));
+    }
+    int n = Integer.parseInt(request.operation().getGet().getKey().toStringUtf8());
+    Receipt.Builder receipt = Receipt.newBuilder();
+    if (!purged) {
+      request.session().orElseThrow().merge(answer(n, stamp(n), onMajority.test(n)));
+      receipt.setVersion(ByteString.copyFrom(stamp(n).toBytes()));
+    }
+    return CompletableFuture.completedFuture(
+        new Completion(Outcome.getDefaultInstance(), receipt.build(), 1, "n1", 0));
+  }
+
+  private static OutcomeHeader answer(int n, Stamp stamp, boolean settled) {
+    ByteString seen =
+        ByteString.copyFrom(SessionToken.empty(5).withStamp(KEYSPACE, hash(n), stamp).toBytes());
+    return OutcomeHeader.newBuilder()
+        .setSession(seen)
+        .setUnsettled(settled ? ByteString.EMPTY : seen)
+        .build();
+  }
+
+  private SessionToken floor(int n) {
+    return SessionToken.parse(session.floorOfKey(KEYSPACE, key(n)).toByteArray());
+  }
+
+  private static ByteString key(int n) {
+    return ByteString.copyFromUtf8(Integer.toString(n));
+  }
+
+  private static long hash(int n) {
+    return Token.of(key(n).toByteArray());
+  }
+
+  private static Stamp stamp(int n) {
+    return new Stamp(HybridTime.ofMillis(n), 1, 2, n);
+  }
+}
