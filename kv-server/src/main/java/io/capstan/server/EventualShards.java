@@ -38,6 +38,7 @@ import io.capstan.server.replication.quorum.QuorumOperations;
 import io.capstan.server.replication.quorum.Rebuild;
 import io.capstan.server.replication.quorum.Rebuild.Held;
 import io.capstan.server.replication.quorum.RemoteReplica;
+import io.capstan.server.replication.quorum.RepairBudget;
 import io.capstan.server.replication.quorum.Replica;
 import io.capstan.server.replication.quorum.ReplicaKey;
 import io.capstan.server.replication.quorum.ReplicaRequests;
@@ -80,6 +81,7 @@ final class EventualShards implements AutoCloseable {
   private final ConflictPages conflicts;
   private final SliceDigests digests;
   private final EventualSlices slices;
+  private final ReplicaRequests.Fence fence;
   private final Replica local;
   private final HintStore hints;
   private final ReplicaPeers links;
@@ -151,6 +153,7 @@ final class EventualShards implements AutoCloseable {
     this.rows = new SliceRows(rows);
     conflicts = new ConflictPages(rows, this.rows);
     slices = new EventualSlices(self, view);
+    fence = substitutes.fence(slices::check);
     LocalReplica own =
         new LocalReplica(
             writer,
@@ -191,6 +194,8 @@ final class EventualShards implements AutoCloseable {
             eventual.hedgeAfter(),
             this::hasRegisters);
     delivery = new HintDelivery(hints, this::replica, runtime.replies(), runtime.timers());
+    RepairBudget budget =
+        new RepairBudget(eventual.repairBytesPerSecond(), comparedBytes::total, ticker, patience);
     convergence =
         new Convergence(
             new HeldReplica(local, holds),
@@ -199,6 +204,7 @@ final class EventualShards implements AutoCloseable {
             this::comparedMembers,
             eventual.compareInterval(),
             patience,
+            budget,
             runtime.ticker(),
             threads.comparing(),
             runtime.timers());
@@ -209,6 +215,7 @@ final class EventualShards implements AutoCloseable {
             this::comparedReplica,
             () -> slices.held().map(substitutes::rebuiltSlices),
             patience,
+            budget,
             runtime.ticker(),
             threads.rebuilding(),
             runtime.timers());
@@ -302,7 +309,7 @@ final class EventualShards implements AutoCloseable {
 
   /** What answers other coordinators. */
   ReplicaRequests requests() {
-    return new ReplicaRequests(counted, slices::check, tracing, purge);
+    return new ReplicaRequests(counted, fence, tracing, purge);
   }
 
   /** What brings slices here and takes them away; its transfers end with this. */
@@ -398,6 +405,8 @@ final class EventualShards implements AutoCloseable {
     metrics.count(Metric.EVENTUAL_COMPARED_BYTES, comparedBytes::total);
     metrics.watch(Metric.EVENTUAL_INCOMPLETE, () -> completeness.loss().isPresent() ? 1 : 0);
     metrics.count(Metric.EVENTUAL_COMPARISONS_FAILED, convergence::failed);
+    metrics.watchByPeer(Metric.EVENTUAL_UNCOMPARED_SLICES, convergence::slicesLeft);
+    metrics.watchByPeer(Metric.EVENTUAL_AGREEMENT_AGE, convergence::agreementAgeSeconds);
     metrics.watch(Metric.CLOCK_SKEW, () -> clocks.compared().aheadMillis());
     metrics.watch(Metric.STAMP_SKEW, skew::lastMillis);
     metrics.count(Metric.CLOCK_SKEW_REFUSED, skew::refused);

@@ -6,6 +6,7 @@ import io.capstan.server.replication.LogDisk;
 import io.capstan.server.replication.quorum.Convergence;
 import io.capstan.server.replication.quorum.HintKeeper;
 import io.capstan.server.replication.quorum.Rebuild;
+import io.capstan.server.replication.quorum.ReplicaRequests;
 import io.capstan.server.replication.quorum.SliceQuorums;
 import io.capstan.server.storage.RocksOptions;
 import io.capstan.server.storage.RowKey;
@@ -94,6 +95,11 @@ public interface Substitutes {
     return own;
   }
 
+  /** For what refuses the requests of nodes that act by an earlier placement. */
+  default ReplicaRequests.Fence fence(ReplicaRequests.Fence own) {
+    return own;
+  }
+
   /** These, and others in the place of what these have put. */
   default Substitutes andThen(Substitutes others) {
     Substitutes these = this;
@@ -157,6 +163,11 @@ public interface Substitutes {
       @Override
       public IntPredicate arrivingSlices(IntPredicate own) {
         return others.arrivingSlices(these.arrivingSlices(own));
+      }
+
+      @Override
+      public ReplicaRequests.Fence fence(ReplicaRequests.Fence own) {
+        return others.fence(these.fence(own));
       }
     };
   }

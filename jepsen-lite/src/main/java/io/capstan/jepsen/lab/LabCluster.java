@@ -27,6 +27,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.concurrent.CompletionException;
 import java.util.concurrent.atomic.AtomicReference;
+import java.util.function.LongPredicate;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -226,12 +227,19 @@ final class LabCluster implements AutoCloseable {
    * @throws IllegalStateException when it has not in time
    */
   void awaitComplete(String id, Duration limit) {
-    var unused = Await.system().until(() -> id + " has its rows", limit, () -> isComplete(id));
+    awaitMetric(id, "capstan_eventual_incomplete_boolean", value -> value == 0, limit);
   }
 
-  private boolean isComplete(String id) {
+  /** Waits until a metric of a node that was started has a wanted value. */
+  void awaitMetric(String id, String name, LongPredicate wanted, Duration limit) {
+    var unused =
+        new Await(ticker, Duration.ofMillis(250))
+            .until(() -> name + " of " + id + " has changed", limit, () -> shows(id, name, wanted));
+  }
+
+  private boolean shows(String id, String name, LongPredicate wanted) {
     try {
-      return metric(cluster.node(id), "capstan_eventual_incomplete_boolean") == 0;
+      return wanted.test(metric(cluster.node(id), name));
     } catch (UncheckedIOException notYet) {
       return false;
     }

@@ -39,6 +39,12 @@ final class RebuildLab implements Lab {
   /** So many times the bytes of the rows that differ. */
   private static final double DIFFERING_FACTOR_MAX = 2;
 
+  /** Low enough to hold the rebuild back. */
+  private static final long BUDGET_PER_SECOND = 2 << 20;
+
+  /** What a budget saves up, and the pages under way when the time is taken. */
+  private static final double BUDGET_SLACK_SECONDS = 3;
+
   /** As of a node in production. */
   private static final int HEAP_MEBIBYTES = 768;
 
@@ -73,7 +79,7 @@ final class RebuildLab implements Lab {
               Duration.ofSeconds(30),
               Duration.ofSeconds(30),
               jvm.withHeap(HEAP_MEBIBYTES),
-              Map.of());
+              Map.of("eventual-repair-rate", BUDGET_PER_SECOND + "B"));
     }
 
     /** What the nodes need for the comparisons that are measured. */
@@ -123,11 +129,11 @@ final class RebuildLab implements Lab {
       String away = "n" + (1 + Randoms.seeded(seed).nextInt(3));
       boolean cheap = true;
       if (!brief || seed % 2 == 1) {
-        rebuild(cluster, away, rows, size, results, context);
+        cheap = rebuild(cluster, away, rows, size, results, context);
         cluster.awaitEqual();
       }
       if (!brief || seed % 2 == 0) {
-        cheap = compare(cluster, away, keyspace, size, results, context);
+        cheap &= compare(cluster, away, keyspace, size, results, context);
       }
       return new Outcome(size.rows(), cheap ? "rebuilt" : "expensive", cheap, results);
     }
@@ -147,7 +153,8 @@ final class RebuildLab implements Lab {
     }
   }
 
-  private void rebuild(
+  /** Whether the rebuild kept to its budget. */
+  private boolean rebuild(
       LabCluster cluster,
       String lost,
       Workload rows,
@@ -165,19 +172,30 @@ final class RebuildLab implements Lab {
       cluster.loseRows(lost);
       long begun = ticker.nanos();
       cluster.nodes().node(lost).start();
-      cluster.awaitComplete(lost, LONGEST);
+      double copying = copySeconds(cluster, lost);
       double seconds = (ticker.nanos() - begun) / 1e9;
       note("during", load.take(), results, context);
       long bytes = cluster.metric(cluster.nodes().node(lost), COMPARED);
       results.put("rebuild_seconds", rounded(seconds));
+      results.put("copy_seconds", rounded(copying));
       results.put("rebuild_bytes", Long.toString(bytes));
       results.put("rebuild_failures", Long.toString(load.failures() - failures));
       context
           .progress()
           .accept(
-              "%s has its rows after %s s; %,d bytes came, %d requests failed meanwhile"
-                  .formatted(lost, rounded(seconds), bytes, load.failures() - failures));
+              "%s has its rows after %s s; %,d bytes came in %s s, %d requests failed meanwhile"
+                  .formatted(
+                      lost, rounded(seconds), bytes, rounded(copying), load.failures() - failures));
+      return bytes <= BUDGET_PER_SECOND * (copying + BUDGET_SLACK_SECONDS);
     }
+  }
+
+  /** Waits for the end of a rebuild; answers with the time from its first bytes. */
+  private double copySeconds(LabCluster cluster, String node) {
+    cluster.awaitMetric(node, COMPARED, bytes -> bytes > 0, LONGEST);
+    long begun = ticker.nanos();
+    cluster.awaitComplete(node, LONGEST);
+    return (ticker.nanos() - begun) / 1e9;
   }
 
   /** Whether comparisons cost no more than they may. */

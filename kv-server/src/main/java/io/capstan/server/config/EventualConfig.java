@@ -13,6 +13,7 @@ import java.util.List;
  * @param hedgeAfter a read that takes longer asks one more replica
  * @param compareInterval replicas are compared with each other this often, beside after each
  *     reconnection
+ * @param repairBytesPerSecond the budget of this node's comparisons and its rebuild
  * @param purgeAfter for so long it is remembered at least what was deleted; zero: for ever
  * @param purgeStartDelay for so long after its start, or a jump of its clock, this node purges
  *     nothing
@@ -25,6 +26,7 @@ public record EventualConfig(
     long hintBytesMax,
     Duration hedgeAfter,
     Duration compareInterval,
+    long repairBytesPerSecond,
     Duration purgeAfter,
     Duration purgeStartDelay,
     int stalenessChecks,
@@ -76,6 +78,15 @@ public record EventualConfig(
               + " after each reconnection",
           "equal replicas exchange a few bytes; hints and read repair fix most differences earlier");
 
+  static final Setting<Long> REPAIR_RATE =
+      Setting.of(
+          "eventual-repair-rate",
+          ValueTypes.bytes("64KiB", "1TiB"),
+          "32MiB",
+          "maximum bytes per second that this node moves when it compares replicas or rebuilds"
+              + " lost rows. Hints and moves of slices do not count",
+          "about a quarter of a gigabit link");
+
   static final Setting<Duration> PURGE_AFTER =
       Setting.of(
           "eventual-purge-after",
@@ -125,6 +136,7 @@ public record EventualConfig(
               HINT_BYTES_MAX,
               HEDGE_AFTER,
               COMPARE_INTERVAL,
+              REPAIR_RATE,
               PURGE_AFTER,
               PURGE_START_DELAY,
               STALENESS_CHECKS,
@@ -138,6 +150,7 @@ public record EventualConfig(
         values.get(HINT_BYTES_MAX),
         values.get(HEDGE_AFTER),
         values.get(COMPARE_INTERVAL),
+        values.get(REPAIR_RATE),
         values.get(PURGE_AFTER),
         values.get(PURGE_START_DELAY),
         values.get(STALENESS_CHECKS),

@@ -165,6 +165,18 @@ public enum Metric {
       Kind.COUNTER,
       Labels.NONE,
       "slices that could not be compared with another node and will be retried"),
+  EVENTUAL_UNCOMPARED_SLICES(
+      "capstan_eventual_uncompared_slices",
+      Kind.GAUGE,
+      Labels.PEER,
+      "slices that are due to be compared with the peer, counted once per keyspace. Of two nodes,"
+          + " the one with the lower ID reports, once it has reached the other"),
+  EVENTUAL_AGREEMENT_AGE(
+      "capstan_eventual_agreement_age_seconds",
+      Kind.GAUGE,
+      Labels.PEER,
+      "the longest time that a slice has gone without a comparison with the peer, since this node"
+          + " first reached it; normally up to eventual-compare-interval"),
   EVENTUAL_DELETED_ROWS(
       "capstan_eventual_deleted_rows",
       Kind.GAUGE,
@@ -262,7 +274,9 @@ public enum Metric {
     NONE,
     /** operation, level and keyspace. */
     REQUEST,
-    KEYSPACE
+    KEYSPACE,
+    /** Another member of the cluster. */
+    PEER
   }
 
   private final String fullName;

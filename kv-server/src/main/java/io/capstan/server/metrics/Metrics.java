@@ -9,13 +9,18 @@ import io.micrometer.core.instrument.Counter;
 import io.micrometer.core.instrument.DistributionSummary;
 import io.micrometer.core.instrument.FunctionCounter;
 import io.micrometer.core.instrument.Gauge;
+import io.micrometer.core.instrument.MultiGauge;
+import io.micrometer.core.instrument.Tags;
 import io.micrometer.prometheusmetrics.PrometheusConfig;
 import io.micrometer.prometheusmetrics.PrometheusMeterRegistry;
 import java.util.List;
+import java.util.Map;
 import java.util.Queue;
+import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.ConcurrentLinkedQueue;
 import java.util.function.DoubleSupplier;
 import java.util.function.LongSupplier;
+import java.util.function.Supplier;
 
 /**
  * The node's metrics: one typed method for each thing that happens.
@@ -40,6 +45,8 @@ public final class Metrics implements AutoCloseable {
 
   // The registry refers to them weakly only.
   private final Queue<Object> counted = new ConcurrentLinkedQueue<>();
+
+  private final Map<MultiGauge, Supplier<Map<String, Long>>> byPeer = new ConcurrentHashMap<>();
 
   public Metrics() {
     counted.add(JvmMeters.register(registry));
@@ -101,6 +108,12 @@ public final class Metrics implements AutoCloseable {
     Gauge.builder(gauge.fullName(), value::getAsDouble).description(gauge.doc()).register(registry);
   }
 
+  /** The same for a gauge with a value for each of some other nodes, which may come and go. */
+  public void watchByPeer(Metric gauge, Supplier<Map<String, Long>> values) {
+    byPeer.put(
+        MultiGauge.builder(gauge.fullName()).description(gauge.doc()).register(registry), values);
+  }
+
   /**
    * Registers where a counter's value comes from, when somebody else counts. Each is registered
    * once, when the node starts.
@@ -128,8 +141,16 @@ public final class Metrics implements AutoCloseable {
   }
 
   /** Everything, in Prometheus's text format. */
-  public String scrape() {
+  public synchronized String scrape() {
+    byPeer.forEach((gauge, values) -> gauge.register(rows(values.get()), true));
     return registry.scrape();
+  }
+
+  private static List<MultiGauge.Row<?>> rows(Map<String, Long> values) {
+    return values.entrySet().stream()
+        .<MultiGauge.Row<?>>map(
+            each -> MultiGauge.Row.of(Tags.of("peer", each.getKey()), each.getValue()))
+        .toList();
   }
 
   @Override

@@ -50,6 +50,7 @@ class MetricsPageTest {
       case NONE -> "";
       case REQUEST -> "operation, level, keyspace";
       case KEYSPACE -> "keyspace";
+      case PEER -> "peer";
     };
   }
 }

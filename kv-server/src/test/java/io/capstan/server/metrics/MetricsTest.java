@@ -15,7 +15,9 @@ import io.capstan.v1.RequestTotals;
 import io.capstan.v1.RequestsWithin;
 import io.capstan.v1.StaleWithin;
 import java.util.Arrays;
+import java.util.HashMap;
 import java.util.List;
+import java.util.Map;
 import java.util.Set;
 import java.util.TreeSet;
 import java.util.regex.MatchResult;
@@ -237,5 +239,17 @@ class MetricsTest {
   private void assertScraped(String part) {
     String scraped = metrics.scrape();
     assertTrue(scraped.contains(part), () -> part + " is not in\n" + scraped);
+  }
+
+  @Test
+  void gaugesOfPeersFollowTheirValuesAndLeaveWithThem() {
+    Map<String, Long> left = new HashMap<>(Map.of("n2", 7L, "n3", 1L));
+    metrics.watchByPeer(Metric.EVENTUAL_UNCOMPARED_SLICES, () -> left);
+    assertScraped("capstan_eventual_uncompared_slices{peer=\"n2\"} 7.0");
+
+    left.put("n2", 3L);
+    left.remove("n3");
+    assertScraped("capstan_eventual_uncompared_slices{peer=\"n2\"} 3.0");
+    assertFalse(metrics.scrape().contains("n3"));
   }
 }

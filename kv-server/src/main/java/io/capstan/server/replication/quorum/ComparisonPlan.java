@@ -14,7 +14,7 @@ import java.util.concurrent.TimeUnit;
  * node was away. Who has waited longest comes first. A slice whose comparison failed waits by
  * itself, longer each time, and holds up no other.
  *
- * <p>Thread safety: none; the caller confines it.
+ * <p>Thread safety: safe for use by several threads.
  */
 final class ComparisonPlan {
   private static final long RETRY_NANOS_MIN = TimeUnit.SECONDS.toNanos(1);
@@ -26,11 +26,15 @@ final class ComparisonPlan {
   // When to ask anew what both nodes hold.
   private long lookNanos;
 
-  /** When a slice is due, and how often it has failed since it was last compared. */
-  private record Turn(long dueNanos, int failures) {
+  /**
+   * When a slice is due, and how often it has failed since it was last compared.
+   *
+   * @param comparedNanos when that was; at first, when the slice came into the plan
+   */
+  private record Turn(long dueNanos, int failures, long comparedNanos) {
     /** Due by then, unless it waits because it failed. */
     Turn by(long nanos) {
-      return failures == 0 && dueNanos - nanos > 0 ? new Turn(nanos, 0) : this;
+      return failures == 0 && dueNanos - nanos > 0 ? new Turn(nanos, 0, comparedNanos) : this;
     }
   }
 
@@ -39,12 +43,12 @@ final class ComparisonPlan {
   }
 
   /** The other node cannot be reached: all is to be compared when it is back. */
-  void away() {
+  synchronized void away() {
     away = true;
   }
 
   /** Whether something is due. */
-  boolean isDue(long nowNanos) {
+  synchronized boolean isDue(long nowNanos) {
     return away
         || lookNanos - nowNanos <= 0
         || turns.values().stream().anyMatch(turn -> turn.dueNanos - nowNanos <= 0);
@@ -55,10 +59,10 @@ final class ComparisonPlan {
    *
    * @param shared what both nodes hold now
    */
-  List<Shared> due(List<Shared> shared, long nowNanos) {
+  synchronized List<Shared> due(List<Shared> shared, long nowNanos) {
     lookNanos = nowNanos + intervalNanos;
     turns.keySet().retainAll(Set.copyOf(shared));
-    shared.forEach(each -> turns.putIfAbsent(each, new Turn(nowNanos, 0)));
+    shared.forEach(each -> turns.putIfAbsent(each, new Turn(nowNanos, 0, nowNanos)));
     if (away) {
       turns.replaceAll((slice, turn) -> turn.by(nowNanos));
       away = false;
@@ -74,8 +78,8 @@ final class ComparisonPlan {
     return turn == null ? 0 : nowNanos - turn.dueNanos;
   }
 
-  void compared(Shared slice, long nowNanos) {
-    turns.put(slice, new Turn(nowNanos + intervalNanos, 0));
+  synchronized void compared(Shared slice, long nowNanos) {
+    turns.put(slice, new Turn(nowNanos + intervalNanos, 0, nowNanos));
   }
 
   /**
@@ -83,11 +87,28 @@ final class ComparisonPlan {
    *
    * @return how often in a row
    */
-  int failed(Shared slice, long nowNanos) {
+  synchronized int failed(Shared slice, long nowNanos) {
     Turn turn = turns.get(slice);
     int before = turn == null ? 0 : turn.failures;
     long pause = RETRY_NANOS_MIN << Math.min(before, DOUBLINGS_MAX);
-    turns.put(slice, new Turn(nowNanos + Math.min(pause, intervalNanos), before + 1));
+    long compared = turn == null ? nowNanos : turn.comparedNanos;
+    turns.put(slice, new Turn(nowNanos + Math.min(pause, intervalNanos), before + 1, compared));
     return before + 1;
+  }
+
+  synchronized boolean isEmpty() {
+    return turns.isEmpty();
+  }
+
+  /** How many slices are due, or have failed. */
+  synchronized long left(long nowNanos) {
+    return turns.values().stream()
+        .filter(turn -> away || turn.failures > 0 || turn.dueNanos - nowNanos <= 0)
+        .count();
+  }
+
+  /** The longest time that a slice has gone without a comparison. */
+  synchronized long ageNanos(long nowNanos) {
+    return turns.values().stream().mapToLong(turn -> nowNanos - turn.comparedNanos).max().orElse(0);
   }
 }

@@ -10,6 +10,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
+import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.Executor;
 import java.util.concurrent.ScheduledExecutorService;
 import java.util.concurrent.ScheduledFuture;
@@ -18,6 +19,7 @@ import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.concurrent.atomic.AtomicLong;
 import java.util.function.Function;
 import java.util.function.Supplier;
+import java.util.function.ToLongFunction;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -42,14 +44,15 @@ public final class Convergence implements AutoCloseable {
   private final Supplier<List<String>> others;
   private final Duration interval;
   private final Patience patience;
+  private final SliceComparison.Pace pace;
   private final Ticker ticker;
   private final Executor background;
   private final ScheduledFuture<?> rounds;
   private final AtomicBoolean busy = new AtomicBoolean();
   private final AtomicLong repaired = new AtomicLong();
   private final AtomicLong failed = new AtomicLong();
-  // By node. Confined to the background thread that is at it.
-  private final Map<String, ComparisonPlan> plans = new HashMap<>();
+  // By node.
+  private final Map<String, ComparisonPlan> plans = new ConcurrentHashMap<>();
   // Nodes that were warned of, and with which no comparison has succeeded since.
   private final Set<String> failing = new HashSet<>();
 
@@ -71,6 +74,7 @@ public final class Convergence implements AutoCloseable {
       Supplier<List<String>> others,
       Duration interval,
       Patience patience,
+      SliceComparison.Pace pace,
       Ticker ticker,
       Executor background,
       ScheduledExecutorService timers) {
@@ -80,6 +84,7 @@ public final class Convergence implements AutoCloseable {
     this.others = others;
     this.interval = interval;
     this.patience = patience;
+    this.pace = pace;
     this.ticker = ticker;
     this.background = background;
     this.rounds =
@@ -95,6 +100,27 @@ public final class Convergence implements AutoCloseable {
   /** Comparisons of a slice that failed since this node started. */
   public long failed() {
     return failed.get();
+  }
+
+  /** How many slices are due to be compared, or have failed to, by node. */
+  public Map<String, Long> slicesLeft() {
+    return byNode(plan -> plan.left(ticker.nanos()));
+  }
+
+  /** Within how many seconds every shared slice was compared and repaired, by node. */
+  public Map<String, Long> agreementAgeSeconds() {
+    return byNode(plan -> TimeUnit.NANOSECONDS.toSeconds(plan.ageNanos(ticker.nanos())));
+  }
+
+  private Map<String, Long> byNode(ToLongFunction<ComparisonPlan> figure) {
+    Map<String, Long> figures = new HashMap<>();
+    for (String node : others.get()) {
+      ComparisonPlan plan = plans.get(node);
+      if (plan != null && !plan.isEmpty()) {
+        figures.put(node, figure.applyAsLong(plan));
+      }
+    }
+    return figures;
   }
 
   private void round() {
@@ -127,12 +153,13 @@ public final class Convergence implements AutoCloseable {
   }
 
   private void compare(String node, Replica there, ComparisonPlan plan) {
-    SliceComparison comparison = new SliceComparison(here, there, patience);
+    SliceComparison comparison = SliceComparison.forRepair(here, there, patience, pace);
     for (Shared each : plan.due(shared.apply(node), ticker.nanos())) {
       try {
         repaired.addAndGet(comparison.compare(each.keyspaceIncarnation(), each.slice()));
         plan.compared(each, ticker.nanos());
         failing.remove(node);
+        pace.afterPage();
       } catch (ReplicaLostException | RuntimeException e) {
         failed.incrementAndGet();
         boolean first = plan.failed(each, ticker.nanos()) == 1;

@@ -85,8 +85,8 @@ public record KnownRows(
   /**
    * What a replica has otherwise.
    *
-   * @param rows that the asking replica does not have so, without payloads; {@code next} is where
-   *     this answer ends
+   * @param rows that the asking replica does not have so; only their keys and the times of their
+   *     stamps count; {@code next} is where this answer ends
    * @param missing of the known rows those that are not here so; behind the end of the answer that
    *     says nothing
    */

@@ -67,4 +67,13 @@ public record Patience(Duration limit, Waiting waiting) {
       throw new ExecutionException(e);
     }
   }
+
+  /** Lets some time pass. */
+  void pause(Duration time) throws InterruptedException {
+    try {
+      waiting.await(new CompletableFuture<Void>(), time);
+    } catch (ExecutionException | TimeoutException expected) {
+      // Nothing completes the future.
+    }
+  }
 }

@@ -56,6 +56,7 @@ public final class Rebuild implements AutoCloseable {
   private final Function<String, Optional<Replica>> replicas;
   private final Supplier<Optional<List<Held>>> held;
   private final Patience patience;
+  private final SliceComparison.Pace pace;
   private final Ticker ticker;
   private final Executor background;
   private final ScheduledFuture<?> rounds;
@@ -93,6 +94,7 @@ public final class Rebuild implements AutoCloseable {
       Function<String, Optional<Replica>> replicas,
       Supplier<Optional<List<Held>>> held,
       Patience patience,
+      SliceComparison.Pace pace,
       Ticker ticker,
       Executor background,
       ScheduledExecutorService timers) {
@@ -101,6 +103,7 @@ public final class Rebuild implements AutoCloseable {
     this.replicas = replicas;
     this.held = held;
     this.patience = patience;
+    this.pace = pace;
     this.ticker = ticker;
     this.dueNanos = ticker.nanos() + patience.limit().toNanos();
     this.background = background;
@@ -196,9 +199,10 @@ public final class Rebuild implements AutoCloseable {
     }
     try {
       rows.addAndGet(
-          SliceComparison.forHere(here, there.get(), patience)
+          SliceComparison.forHere(here, there.get(), patience, pace)
               .compare(slice.keyspaceIncarnation(), slice.slice()));
       obstacles.remove(new Pair(slice, node));
+      pace.afterPage();
       return true;
     } catch (ReplicaLostException e) {
       if (e.getCause() instanceof TimeoutException || refusesAll(e)) {

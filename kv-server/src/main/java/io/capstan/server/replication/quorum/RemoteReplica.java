@@ -16,7 +16,6 @@ import io.capstan.server.tracing.Span;
 import java.nio.ShortBuffer;
 import java.util.List;
 import java.util.Optional;
-import java.util.Set;
 import java.util.concurrent.CompletionStage;
 import java.util.function.BooleanSupplier;
 import java.util.function.Function;
@@ -162,13 +161,11 @@ public final class RemoteReplica implements Replica {
             .addAllParts(known.parts().numbers().stream().boxed().toList())
             .setStart(known.start())
             .setEnd(known.end())
-            .addAllRows(known.rows());
+            .addAllRows(known.rows())
+            .setTimesOnly(true);
     return ask(known.keyspaceIncarnation(), ReplicaRequest.newBuilder().setKnown(asked))
         .thenApply(ReplicaAnswer::getOthers)
-        .thenApply(
-            answer ->
-                new KnownRows.Others(
-                    ReplicaCodec.decode(answer.getRows()), Set.copyOf(answer.getMissingList())));
+        .thenApply(ReplicaCodec::decode);
   }
 
   private static SliceSum sum(SliceSumAnswer answer) {

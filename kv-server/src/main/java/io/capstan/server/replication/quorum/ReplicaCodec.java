@@ -4,13 +4,18 @@ import com.google.protobuf.ByteString;
 import com.google.protobuf.UnsafeByteOperations;
 import io.capstan.error.CapstanException;
 import io.capstan.error.Failure;
+import io.capstan.peer.v1.OtherRows;
 import io.capstan.peer.v1.ReplicaRow;
 import io.capstan.peer.v1.RowPageAnswer;
 import io.capstan.server.core.Row;
+import io.capstan.server.core.quorum.LastWriteWins;
+import io.capstan.version.HybridTime;
 import io.capstan.version.Stamp;
 import io.capstan.version.Version;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
+import java.util.Set;
 
 /** Rows as replicas exchange them. Pure. */
 final class ReplicaCodec {
@@ -78,6 +83,32 @@ final class ReplicaCodec {
             .map(entry -> new RowPage.Entry(entry.getKey(), present(entry.getRow())))
             .toList();
     return new RowPage(rows, answer.getNext().isEmpty() ? null : answer.getNext());
+  }
+
+  static OtherRows encode(KnownRows.Others others, boolean timesOnly) {
+    var answer = OtherRows.newBuilder().addAllMissing(others.missing());
+    if (!timesOnly) {
+      return answer.setRows(encode(others.rows())).build();
+    }
+    for (RowPage.Entry entry : others.rows().rows()) {
+      answer.addKeys(entry.key()).addTimes(LastWriteWins.stamp(entry.row()).time().value());
+    }
+    return answer.setRows(encode(new RowPage(List.of(), others.next()))).build();
+  }
+
+  /** Reads either form: an earlier release sends whole stamps, whatever it was asked for. */
+  static KnownRows.Others decode(OtherRows answer) {
+    if (answer.getKeysCount() != answer.getTimesCount()) {
+      throw malformed("the numbers of keys and times differ");
+    }
+    RowPage page = decode(answer.getRows());
+    List<RowPage.Entry> rows = new ArrayList<>(page.rows());
+    for (int i = 0; i < answer.getKeysCount(); i++) {
+      Stamp time = new Stamp(new HybridTime(answer.getTimes(i)), 0, 0, 0);
+      rows.add(new RowPage.Entry(answer.getKeys(i), Row.of(time, ByteString.EMPTY)));
+    }
+    return new KnownRows.Others(
+        new RowPage(rows, page.next()), Set.copyOf(answer.getMissingList()));
   }
 
   static Row present(ReplicaRow row) {

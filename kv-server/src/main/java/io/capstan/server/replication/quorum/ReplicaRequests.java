@@ -6,7 +6,6 @@ import io.capstan.error.Failure;
 import io.capstan.limits.Limits;
 import io.capstan.peer.v1.CloseStamps;
 import io.capstan.peer.v1.Mutation;
-import io.capstan.peer.v1.OtherRows;
 import io.capstan.peer.v1.RemovableAnswer;
 import io.capstan.peer.v1.ReplicaAnswer;
 import io.capstan.peer.v1.ReplicaRequest;
@@ -103,7 +102,10 @@ public final class ReplicaRequests {
         fence.check(incarnation, request.getKnown().getSlice(), request.getEpoch());
         yield local
             .others(known(incarnation, request.getKnown()))
-            .thenApply(others -> ReplicaAnswer.newBuilder().setOthers(encode(others)));
+            .thenApply(
+                others ->
+                    ReplicaAnswer.newBuilder()
+                        .setOthers(ReplicaCodec.encode(others, request.getKnown().getTimesOnly())));
       }
       case CLOSE_STAMPS -> close(incarnation, request.getCloseStamps());
       case REMOVABLE ->
@@ -234,13 +236,6 @@ public final class ReplicaRequests {
         asked.getStart(),
         asked.getEnd(),
         Set.copyOf(asked.getRowsList()));
-  }
-
-  private static OtherRows encode(KnownRows.Others others) {
-    return OtherRows.newBuilder()
-        .setRows(ReplicaCodec.encode(others.rows()))
-        .addAllMissing(others.missing())
-        .build();
   }
 
   private static SliceSumAnswer encode(SliceSum sum) {

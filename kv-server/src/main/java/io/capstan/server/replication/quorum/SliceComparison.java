@@ -10,6 +10,7 @@ import io.capstan.server.storage.ScanOrder;
 import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.List;
+import java.util.Map;
 import java.util.NavigableMap;
 import java.util.TreeMap;
 import java.util.concurrent.CompletableFuture;
@@ -53,7 +54,7 @@ public final class SliceComparison {
     REBUILD
   }
 
-  /** Slows down the copy of a whole slice. */
+  /** Slows a comparison down. */
   public interface Pace {
     /** Called when a page of rows has been copied; may block. */
     void afterPage() throws InterruptedException;
@@ -77,6 +78,11 @@ public final class SliceComparison {
     this.pace = pace;
   }
 
+  /** One of the routine comparisons. */
+  static SliceComparison forRepair(Replica here, Replica there, Patience patience, Pace pace) {
+    return new SliceComparison(here, there, patience, Purpose.REPAIR, pace);
+  }
+
   /** One for a slice that comes to this node or leaves it; several go on side by side. */
   public static SliceComparison forMove(Replica here, Replica there, Patience patience, Pace pace) {
     return new SliceComparison(here, there, patience, Purpose.MOVE, pace);
@@ -86,8 +92,8 @@ public final class SliceComparison {
    * One that succeeds when this node has what the other has, whose disk may be full or failing. But
    * an other one that cannot say yet whether an old row was removed is asked again.
    */
-  static SliceComparison forHere(Replica here, Replica there, Patience patience) {
-    return new SliceComparison(here, there, patience, Purpose.REBUILD, () -> {});
+  static SliceComparison forHere(Replica here, Replica there, Patience patience, Pace pace) {
+    return new SliceComparison(here, there, patience, Purpose.REBUILD, pace);
   }
 
   /**
@@ -190,7 +196,10 @@ public final class SliceComparison {
       RowPage mine = patience.answer(here.page(page));
       RowPage other = patience.answer(remote);
       ByteString end = earlier(mine.next(), other.next());
-      repaired += repair(keyspaceIncarnation, slice, before(mine, end), before(other, end));
+      NavigableMap<ByteString, Row> ours = before(mine, end);
+      NavigableMap<ByteString, Row> theirs = before(other, end);
+      removeEqual(ours, theirs);
+      repaired += repair(keyspaceIncarnation, slice, ours, theirs);
       from = end;
     }
     return repaired;
@@ -250,6 +259,20 @@ public final class SliceComparison {
     return rows;
   }
 
+  private static void removeEqual(Map<ByteString, Row> mine, Map<ByteString, Row> other) {
+    for (Map.Entry<ByteString, Row> ours : Map.copyOf(mine).entrySet()) {
+      Row theirs = other.get(ours.getKey());
+      if (theirs != null && theirs.version().equals(ours.getValue().version())) {
+        mine.remove(ours.getKey());
+        other.remove(ours.getKey());
+      }
+    }
+  }
+
+  /**
+   * Copies rows that differ. The other node may have sent only the times of its stamps, so rows of
+   * the same time go both ways.
+   */
   private int repair(
       int incarnation,
       int slice,
@@ -262,22 +285,35 @@ public final class SliceComparison {
     List<CompletionStage<Boolean>> copies = new ArrayList<>();
     for (ByteString key : all.keySet()) {
       int order = order(mine.get(key), other.get(key));
-      if (order != 0) {
-        ReplicaKey at = new ReplicaKey(incarnation, slice, key);
-        copies.add(order > 0 ? copyThere(at) : copy(at, there, here));
+      ReplicaKey at = new ReplicaKey(incarnation, slice, key);
+      if (order >= 0) {
+        copies.add(copyThere(at));
       }
-      if (copies.size() == (purpose == Purpose.REPAIR ? COPIES_AT_ONCE : COPIES_OF_ONE)) {
+      if (order <= 0) {
+        copies.add(copy(at, there, here));
+      }
+      if (copies.size() >= (purpose == Purpose.REPAIR ? COPIES_AT_ONCE : COPIES_OF_ONE)) {
         repaired += awaitAll(copies);
+        keepToBudget();
       }
     }
-    return repaired + awaitAll(copies);
+    repaired += awaitAll(copies);
+    keepToBudget();
+    return repaired;
+  }
+
+  /** A move has no budget of bytes, and its pauses are too long for a few rows. */
+  private void keepToBudget() throws InterruptedException {
+    if (purpose != Purpose.MOVE) {
+      pace.afterPage();
+    }
   }
 
   private static int order(@Nullable Row a, @Nullable Row b) {
     if (a == null || b == null) {
       return a == null ? -1 : 1;
     }
-    return LastWriteWins.stamp(a).compareTo(LastWriteWins.stamp(b));
+    return LastWriteWins.stamp(a).time().compareTo(LastWriteWins.stamp(b).time());
   }
 
   private CompletionStage<Boolean> copyThere(ReplicaKey key) {

@@ -21,6 +21,7 @@ import io.capstan.version.Stamp;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.List;
+import java.util.Map;
 import java.util.Optional;
 import java.util.concurrent.atomic.AtomicLong;
 import java.util.stream.IntStream;
@@ -42,6 +43,7 @@ class ConvergenceTest {
   private final FakeReplica here = new FakeReplica();
   private final FakeReplica there = new FakeReplica();
   private final AtomicLong nanos = new AtomicLong();
+  private final AtomicLong pauses = new AtomicLong();
   private final ManualScheduler timers = new ManualScheduler();
   private final Convergence convergence =
       new Convergence(
@@ -51,6 +53,7 @@ class ConvergenceTest {
           () -> List.of("n2"),
           Duration.ofMinutes(10),
           Patience.of(Duration.ofSeconds(10)),
+          pauses::incrementAndGet,
           nanos::get,
           Runnable::run,
           timers);
@@ -86,6 +89,7 @@ class ConvergenceTest {
       assertEquals(each.slice() != DAMAGED, isThere(each.slice()), each.toString());
     }
     assertEquals(9, convergence.repaired());
+    assertEquals(2 * 9, pauses.get(), "after the copies, and after the slice");
     assertEquals(1, convergence.failed());
   }
 
@@ -151,5 +155,23 @@ class ConvergenceTest {
     assertEquals(Optional.of(later), there.held(key(0)));
     assertEquals(1, convergence.failed());
     assertTrue(isThere(9));
+  }
+
+  @Test
+  void theAgreementIsAsOldAsTheSliceThatCannotBeCompared() {
+    timers.tick();
+    timers.tick();
+    nanos.addAndGet(Duration.ofMinutes(11).toNanos());
+    assertEquals(Map.of("n2", 10L), convergence.slicesLeft());
+    timers.tick();
+    timers.tick();
+    assertEquals(Map.of("n2", 1L), convergence.slicesLeft());
+    assertEquals(Map.of("n2", 660L), convergence.agreementAgeSeconds());
+
+    there.store.write(new RowStore.Batch().delete(key(DAMAGED).toBytes()));
+    nanos.addAndGet(Duration.ofSeconds(5).toNanos());
+    timers.tick();
+    assertEquals(Map.of("n2", 0L), convergence.slicesLeft());
+    assertEquals(Map.of("n2", 5L), convergence.agreementAgeSeconds());
   }
 }

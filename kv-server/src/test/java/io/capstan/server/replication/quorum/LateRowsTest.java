@@ -188,7 +188,8 @@ class LateRowsTest {
         SliceComparison.forHere(
             n3.among(List.of(n1, n2), Part.SOME),
             n1.among(List.of(n2, n3)),
-            Patience.of(Duration.ofSeconds(10)));
+            Patience.of(Duration.ofSeconds(10)),
+            () -> {});
     n2.outOfReach(true);
     n3.failing(Failure.NOT_CAUGHT_UP);
     assertThrows(ReplicaLostException.class, () -> comparison.compare(KEYSPACE, SLICE));
@@ -207,7 +208,8 @@ class LateRowsTest {
         SliceComparison.forHere(
                 n3.among(List.of(n1, n2)),
                 n1.among(List.of(n2, n3)),
-                Patience.of(Duration.ofSeconds(10)))
+                Patience.of(Duration.ofSeconds(10)),
+                () -> {})
             .compare(KEYSPACE, SLICE);
     assertEquals(Optional.of(OLD), n3.held(KEY));
     assertEquals(Optional.of(OLD), n1.held(KEY));

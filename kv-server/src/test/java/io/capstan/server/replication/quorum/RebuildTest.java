@@ -70,6 +70,7 @@ class RebuildTest {
         node -> Optional.ofNullable(reached.get(node)),
         () -> Optional.of(held),
         Patience.of(PATIENCE),
+        () -> {},
         nanos::get,
         background,
         timers);

@@ -152,4 +152,42 @@ class SliceComparisonTest {
     assertEquals(Optional.of(row(7)), there.held(written));
     assertEquals(0, compare());
   }
+
+  @Test
+  void ofTwoRowsWithTheSameTimeTheLaterWriterWinsOnEitherSide() throws Exception {
+    fillBoth();
+    Row earlier = Row.of(new Stamp(HybridTime.ofMillis(7), 1, 0, 0), VALUE);
+    Row later = Row.of(new Stamp(HybridTime.ofMillis(7), 2, 0, 0), VALUE);
+    here.with(KEYS.get(1), earlier);
+    there.with(KEYS.get(1), later);
+    here.with(KEYS.get(2), later);
+    there.with(KEYS.get(2), earlier);
+
+    assertTrue(compare() >= 2);
+
+    assertEquals(Optional.of(later), here.held(KEYS.get(1)));
+    assertEquals(Optional.of(later), there.held(KEYS.get(2)));
+  }
+
+  @Test
+  void aReleaseThatSendsWholeStampsIsUnderstood() throws Exception {
+    fillBoth();
+    there.with(KEYS.get(1), row(7));
+    Replica older =
+        new RemoteReplica(
+            () -> true,
+            request -> {
+              if (request.hasKnown()) {
+                request.getKnownBuilder().clearTimesOnly();
+              }
+              return answering.answer(request.build());
+            },
+            Ticker.system());
+
+    assertEquals(
+        1,
+        new SliceComparison(here, older, Patience.of(Duration.ofSeconds(10)))
+            .compare(KEYSPACE, SLICE));
+    assertEquals(Optional.of(row(7)), here.held(KEYS.get(1)));
+  }
 }

@@ -1,0 +1,57 @@
+package io.capstan.server.replication.quorum;
+
+import io.capstan.runtime.Ticker;
+import java.time.Duration;
+import java.util.function.LongSupplier;
+
+/**
+ * Holds a node's comparisons and its rebuild, together, to a number of bytes per second. The size
+ * of an answer is known only afterwards, so each step waits for the bytes that it has already
+ * moved.
+ *
+ * <p>Thread safety: safe for use by several threads, which it blocks.
+ */
+public final class RepairBudget implements SliceComparison.Pace {
+  private static final long SECOND_NANOS = Duration.ofSeconds(1).toNanos();
+
+  private final long bytesPerSecond;
+  private final LongSupplier movedBytes;
+  private final Ticker ticker;
+  private final Patience patience;
+
+  // Guarded by this.
+  private long chargedBytes;
+  private long paidUntilNanos;
+
+  /**
+   * Begins with one second's bytes saved up, which is the most that it ever saves.
+   *
+   * @param movedBytes the total so far
+   */
+  public RepairBudget(
+      long bytesPerSecond, LongSupplier movedBytes, Ticker ticker, Patience patience) {
+    this.bytesPerSecond = bytesPerSecond;
+    this.movedBytes = movedBytes;
+    this.ticker = ticker;
+    this.patience = patience;
+    this.paidUntilNanos = ticker.nanos() - SECOND_NANOS;
+  }
+
+  @Override
+  public void afterPage() throws InterruptedException {
+    long debtNanos = charge();
+    if (debtNanos > 0) {
+      patience.pause(Duration.ofNanos(debtNanos));
+    }
+  }
+
+  private synchronized long charge() {
+    long now = ticker.nanos();
+    long bytes = movedBytes.getAsLong() - chargedBytes;
+    chargedBytes += bytes;
+    long costNanos = (long) ((double) bytes * SECOND_NANOS / bytesPerSecond);
+    long debtNanos = Math.max(paidUntilNanos - now, -SECOND_NANOS) + costNanos;
+    paidUntilNanos = now + debtNanos;
+    return debtNanos;
+  }
+}
