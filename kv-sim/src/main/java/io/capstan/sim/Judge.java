@@ -12,9 +12,11 @@ import java.util.Collection;
 import java.util.Comparator;
 import java.util.EnumMap;
 import java.util.HashMap;
+import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.Set;
 import java.util.function.BinaryOperator;
 import java.util.function.LongSupplier;
 import org.jspecify.annotations.Nullable;
@@ -30,6 +32,7 @@ final class Judge {
   private final Map<Stamp, ClientWrite> byStamp = new HashMap<>();
   private final Map<Integer, Stamp> settled = new HashMap<>();
   private final Map<Level, Long> reads = new EnumMap<>(Level.class);
+  private final Set<Stamp> lostOnADisk = new HashSet<>();
   private final LongSupplier purgedMillis;
   private long answers;
   private long purged;
@@ -39,9 +42,11 @@ final class Judge {
    * What a read may not miss, by what there was when it began.
    *
    * @param least the least stamp that it has to find; null: any, or none
+   * @param evicted the same of a row that a token no longer lists. It holds until a disk loses the
+   *     row: the replicas together cannot tell that a row is missing on all of them
    * @param answers how many writes had been answered, each of which it has to find; 0: none of them
    */
-  record Floor(@Nullable Stamp least, long answers) {}
+  record Floor(@Nullable Stamp least, @Nullable Stamp evicted, long answers) {}
 
   /**
    * Knows nothing yet.
@@ -119,6 +124,7 @@ final class Judge {
       if (write.stamp().compareTo(latest) <= 0
           && (left == null || write.stamp().compareTo(left) > 0)) {
         write.lostBy(node);
+        lostOnADisk.add(write.stamp());
       }
     }
   }
@@ -132,13 +138,16 @@ final class Judge {
    * What a read that begins may not miss.
    *
    * @param seen what its session has seen of the key; null: nothing
+   * @param isEvicted whether the session's token no longer lists that
    */
-  Floor floor(Step.Read read, @Nullable Stamp seen) {
-    Stamp least = read.level() == Level.LEVEL_SESSION ? seen : null;
+  Floor floor(Step.Read read, @Nullable Stamp seen, boolean isEvicted) {
+    Stamp ofSession = read.level() == Level.LEVEL_SESSION ? seen : null;
+    Stamp least = isEvicted ? null : ofSession;
     if (read.quorum() != Quorum.QUORUM_ONE) {
       least = later(least, settled.get(read.key()));
     }
-    return new Floor(least, read.level() == Level.LEVEL_BOUNDED ? answers : 0);
+    return new Floor(
+        least, isEvicted ? ofSession : null, read.level() == Level.LEVEL_BOUNDED ? answers : 0);
   }
 
   /**
@@ -170,7 +179,7 @@ final class Judge {
       ClockSpan clock,
       @Nullable Stamp version,
       Optional<ByteString> value) {
-    Stamp least = later(floor.least(), latestKept(read.key(), floor.answers()));
+    Stamp least = least(read.key(), floor);
     if (version == null) {
       return least == null || mayBeGone(read.key(), least)
           ? Optional.empty()
@@ -192,6 +201,11 @@ final class Judge {
         : Optional.of(
             "%s was read as %s, while the node's clock showed %s"
                 .formatted(write, value.map(ByteString::toStringUtf8).orElse("nothing"), clock));
+  }
+
+  private @Nullable Stamp least(int key, Floor floor) {
+    Stamp least = later(floor.least(), latestKept(key, floor.answers()));
+    return lostOnADisk.contains(floor.evicted()) ? least : later(least, floor.evicted());
   }
 
   /**

@@ -79,6 +79,7 @@ record Plan(
     if (moves(seed)) {
       addMoves(random, nodes, steps);
     }
+    steps.add(new Step.HandOver(random.nextInt(MILLIS), random.nextInt(clients)));
     steps.sort(Comparator.comparingLong(Step::atMillis));
     long last = steps.get(steps.size() - 1).atMillis();
     return new Plan(seed, nodes, clients, keys, syncMillis, steps, last);

@@ -5,6 +5,8 @@ import io.capstan.client.session.HeldToken;
 import io.capstan.client.session.Stamps;
 import io.capstan.runtime.Stamper;
 import io.capstan.server.membership.ClusterState;
+import io.capstan.session.KeyId;
+import io.capstan.session.SessionToken;
 import io.capstan.sim.ClientWrite.Fate;
 import io.capstan.sim.SimulatedCall.Answer;
 import io.capstan.v1.Delete;
@@ -41,12 +43,13 @@ final class SimulatedClient {
   private final String id;
   private final SimulatedCluster cluster;
   private final SplittableRandom random;
-  private final HeldToken token = new HeldToken(Optional.empty());
+
   private final Stamps stamps;
   private final long clockErrorMillis;
   private final Queue<Step> waiting = new ArrayDeque<>();
   private final Map<Integer, Stamp> seen = new HashMap<>();
   private final Map<String, Long> avoided = new HashMap<>();
+  private HeldToken token = new HeldToken(Optional.empty());
   private ClusterState placed;
   private boolean busy;
   private int values;
@@ -71,6 +74,17 @@ final class SimulatedClient {
   void take(Step step) {
     waiting.add(step);
     next();
+  }
+
+  /** Goes on with a token from which other keys have evicted all that the session has seen. */
+  void handOver() {
+    Map<KeyId, Stamp> others = new HashMap<>();
+    int keyspace = cluster.formation().keyspace().getIncarnation();
+    for (int hash = 0; hash <= SessionToken.KEYS_MAX; hash++) {
+      KeyId key = new KeyId(keyspace, hash);
+      token.latestStamp().ifPresent(latest -> others.put(key, latest));
+    }
+    token = new HeldToken(Optional.of(token.current().withStamps(others)));
   }
 
   private void next() {
@@ -154,7 +168,8 @@ final class SimulatedClient {
 
   private void read(Step.Read step) {
     ByteString key = cluster.formation().key(step.key());
-    Judge.Floor floor = cluster.judge().floor(step, seen.get(step.key()));
+    Stamp last = seen.get(step.key());
+    Judge.Floor floor = cluster.judge().floor(step, last, last != null && isEvicted(last));
     OperationHeader.Builder header = header(step.quorum()).setLevel(step.level());
     if (step.level() == Level.LEVEL_SESSION) {
       int incarnation = cluster.formation().keyspace().getIncarnation();
@@ -169,6 +184,10 @@ final class SimulatedClient {
             answered(step, floor, answer);
           }
         });
+  }
+
+  private boolean isEvicted(Stamp stamp) {
+    return token.current().evicted().filter(evicted -> stamp.compareTo(evicted) <= 0).isPresent();
   }
 
   private void answered(Step.Read step, Judge.Floor floor, Answer answer) {

@@ -140,6 +140,8 @@ final class SimulatedCluster {
       clients.get(write.client()).take(write);
     } else if (step instanceof Step.Read read) {
       clients.get(read.client()).take(read);
+    } else if (step instanceof Step.HandOver handOver) {
+      clients.get(handOver.client()).handOver();
     } else if (step instanceof Step.Cut cut) {
       network.cut(cut.nodes());
     } else if (step instanceof Step.Heal) {

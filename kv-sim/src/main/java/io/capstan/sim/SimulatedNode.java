@@ -14,6 +14,7 @@ import io.capstan.server.replication.ReplicaEvents;
 import io.capstan.server.replication.ReplicaRuntime;
 import io.capstan.server.replication.quorum.ClosedStamps;
 import io.capstan.server.replication.quorum.Completeness;
+import io.capstan.server.storage.RocksOptions;
 import io.capstan.server.storage.StoreException;
 import java.io.IOException;
 import java.io.UncheckedIOException;
@@ -134,7 +135,9 @@ final class SimulatedNode {
           new EventualNode(
               CONFIGS.computeIfAbsent(id, SimulatedNode::config),
               new EventualNode.Machine(
-                  disk,
+                  substitutes
+                      .eventualRows((directory, options) -> disk)
+                      .apply(SimulatedDisk.DIRECTORY, RocksOptions.EVENTUAL),
                   completeness,
                   ClosedStamps.of(disk, SimulatedDisk.DIRECTORY, cluster.events()::nowNanos),
                   cluster.metadata().decisions(id, started),

@@ -55,4 +55,7 @@ sealed interface Step {
 
   /** Deleted rows go because they are old, as a cluster must never decide. */
   record PurgeByAge(long atMillis) implements Step {}
+
+  /** A session goes on in another process, after it has seen more keys than its token lists. */
+  record HandOver(long atMillis, int client) implements Step {}
 }

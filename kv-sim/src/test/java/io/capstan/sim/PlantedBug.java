@@ -11,8 +11,12 @@ import io.capstan.server.replication.quorum.Convergence;
 import io.capstan.server.replication.quorum.ReadResult;
 import io.capstan.server.replication.quorum.Rebuild.Held;
 import io.capstan.server.replication.quorum.ReplicaKey;
+import io.capstan.server.replication.quorum.ReplicaRequests.Fence;
 import io.capstan.server.replication.quorum.SliceQuorums;
 import io.capstan.server.replication.quorum.WriteResult;
+import io.capstan.server.storage.RocksOptions;
+import io.capstan.server.storage.RowStore;
+import java.nio.file.Path;
 import java.time.InstantSource;
 import java.util.HashSet;
 import java.util.List;
@@ -20,7 +24,9 @@ import java.util.Optional;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
+import java.util.function.BiFunction;
 import java.util.function.IntPredicate;
+import org.jspecify.annotations.Nullable;
 
 /** Bugs that a simulation has to find: what the nodes of one run have in the place of their own. */
 enum PlantedBug {
@@ -73,6 +79,73 @@ enum PlantedBug {
         @Override
         public SliceQuorums sliceQuorums(SliceQuorums own) {
           return new RepairSkipped(own);
+        }
+      };
+    }
+  },
+
+  /** Replicas answer coordinators that act by an earlier placement. */
+  EPOCH_IGNORED {
+    @Override
+    Substitutes plant() {
+      return new Substitutes() {
+        @Override
+        public Fence fence(Fence own) {
+          return (keyspace, slice, epoch) -> own.check(keyspace, slice, Long.MAX_VALUE);
+        }
+      };
+    }
+  },
+
+  /** A key that was evicted from a token counts as one that the session has never seen. */
+  EVICTION_IGNORED {
+    @Override
+    Substitutes plant() {
+      return new Substitutes() {
+        @Override
+        public SliceQuorums sliceQuorums(SliceQuorums own) {
+          return new EvictionIgnored(own);
+        }
+      };
+    }
+  },
+
+  /** A node that has seen a later stamp, of whatever key, takes a session's floor as met. */
+  SCALAR_FLOOR {
+    @Override
+    Substitutes plant() {
+      return new Substitutes() {
+        @Override
+        public SliceQuorums sliceQuorums(SliceQuorums own) {
+          return new ScalarFloor(own);
+        }
+      };
+    }
+  },
+
+  /** A row and its leaf of the hash tree are changed from an old row read outside the lock. */
+  LEAF_WITHOUT_LOCK {
+    @Override
+    Substitutes plant() {
+      return new Substitutes() {
+        @Override
+        public BiFunction<Path, RocksOptions, RowStore> eventualRows(
+            BiFunction<Path, RocksOptions, RowStore> own) {
+          return own.andThen(AlteredRows.Unlocked::new);
+        }
+      };
+    }
+  },
+
+  /** A node removes tombstones without proof that all replicas have them. */
+  PURGE_WITHOUT_PROOF {
+    @Override
+    Substitutes plant() {
+      return new Substitutes() {
+        @Override
+        public BiFunction<Path, RocksOptions, RowStore> eventualRows(
+            BiFunction<Path, RocksOptions, RowStore> own) {
+          return own.andThen(AlteredRows.PurgedAlone::new);
         }
       };
     }
@@ -159,6 +232,45 @@ enum PlantedBug {
     private static ReadResult merged(ReadResult a, ReadResult b) {
       Row later = LastWriteWins.later(a.row().orElse(null), b.row().orElse(null));
       return new ReadResult(Optional.ofNullable(later), both(a.answered(), b.answered()), true);
+    }
+  }
+
+  private static final class EvictionIgnored extends AlteredQuorums {
+    EvictionIgnored(SliceQuorums own) {
+      super(own);
+    }
+
+    @Override
+    public CompletionStage<ReadResult> read(
+        ReplicaKey key, List<String> nodes, int needed, SessionFloor floor, long deadlineNanos) {
+      return super.read(
+          key, nodes, needed, new SessionFloor(floor.exact(), Optional.empty()), deadlineNanos);
+    }
+  }
+
+  private static final class ScalarFloor extends AlteredQuorums {
+    private @Nullable Row latest;
+
+    ScalarFloor(SliceQuorums own) {
+      super(own);
+    }
+
+    @Override
+    public CompletionStage<WriteResult> write(
+        ReplicaKey key, Row row, List<String> nodes, int needed, long deadlineNanos) {
+      latest = LastWriteWins.later(latest, row);
+      return super.write(key, row, nodes, needed, deadlineNanos);
+    }
+
+    @Override
+    public CompletionStage<ReadResult> read(
+        ReplicaKey key, List<String> nodes, int needed, SessionFloor floor, long deadlineNanos) {
+      return super.read(
+          key,
+          nodes,
+          needed,
+          floor.isMetBy(latest, false) ? SessionFloor.NONE : floor,
+          deadlineNanos);
     }
   }
 }

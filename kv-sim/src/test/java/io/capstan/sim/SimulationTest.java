@@ -13,6 +13,7 @@ import java.io.PrintStream;
 import java.nio.charset.StandardCharsets;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Optional;
 import java.util.ServiceLoader;
 import java.util.function.Supplier;
 import java.util.stream.LongStream;
@@ -93,11 +94,15 @@ class SimulationTest {
   }
 
   private static void assertFound(String name, Supplier<Substitutes> planted) {
-    assertTrue(
+
+    Outcome first =
         LongStream.rangeClosed(1, SEEDS_TO_FIND_A_BUG)
-            .parallel()
-            .anyMatch(seed -> run(Plan.of(seed), planted.get()).violation().isPresent()),
-        name);
+            .mapToObj(seed -> run(Plan.of(seed), planted.get()))
+            .filter(outcome -> outcome.violation().isPresent())
+            .findFirst()
+            .orElseThrow(() -> new AssertionError(name + " is not found"));
+    assertEquals(Optional.empty(), run(Plan.of(first.seed()), Substitutes.NONE).violation());
+    System.out.printf("[measured] %s is found by seed %d%n", name, first.seed());
   }
 
   /** Seldom: replicas ask each other before they refuse an old row. */

@@ -1,0 +1,110 @@
+package io.capstan.sim;
+
+import io.capstan.server.storage.RowCodec;
+import io.capstan.server.storage.RowKey;
+import io.capstan.server.storage.RowStore;
+import org.jspecify.annotations.Nullable;
+
+/** The rows of a node, with a planted bug. */
+abstract class AlteredRows implements RowStore {
+  private static final int BATCHES_PER_MISTAKE = 10;
+
+  private final RowStore own;
+  private int batches;
+
+  private AlteredRows(RowStore own) {
+    this.own = own;
+  }
+
+  final boolean isMistakeDue() {
+    return batches % BATCHES_PER_MISTAKE == 0;
+  }
+
+  private static boolean isRow(byte[] key) {
+    return RowKey.parse(key).kind() == RowKey.Kind.ROW;
+  }
+
+  @Override
+  public byte @Nullable [] get(byte[] key) {
+    return own.get(key);
+  }
+
+  @Override
+  public void write(Batch batch) {
+    batches++;
+    own.write(batch);
+  }
+
+  @Override
+  public View snapshot() {
+    return own.snapshot();
+  }
+
+  @Override
+  public void flush() {
+    own.flush();
+  }
+
+  @Override
+  public void reopen() {
+    own.reopen();
+  }
+
+  @Override
+  public void close() {
+    own.close();
+  }
+
+  /**
+   * As two writers without a lock would see them: now and then, a batch is merged with the rows
+   * from before the last one. Readers see the rows as they are.
+   */
+  static final class Unlocked extends AlteredRows {
+    private View beforeLastBatch;
+
+    Unlocked(RowStore own) {
+      super(own);
+      beforeLastBatch = own.snapshot();
+    }
+
+    @Override
+    public byte @Nullable [] get(byte[] key) {
+      return isMistakeDue() && isMerging() && isRow(key)
+          ? beforeLastBatch.get(key)
+          : super.get(key);
+    }
+
+    private static boolean isMerging() {
+      return StackWalker.getInstance()
+          .walk(
+              frames ->
+                  frames.limit(3).anyMatch(frame -> frame.getClassName().endsWith(".MergedBatch")));
+    }
+
+    @Override
+    public void write(Batch batch) {
+      beforeLastBatch = snapshot();
+      super.write(batch);
+    }
+  }
+
+  /** Now and then, a tombstone is removed although the cluster has decided on no purge. */
+  static final class PurgedAlone extends AlteredRows {
+    PurgedAlone(RowStore own) {
+      super(own);
+    }
+
+    @Override
+    public void write(Batch batch) {
+      super.write(batch);
+      for (Change change : batch.changes()) {
+        if (isMistakeDue()
+            && change instanceof Change.Put put
+            && isRow(put.key())
+            && RowCodec.decode(put.key(), put.value()).isDeleted()) {
+          super.write(new Batch().delete(put.key()));
+        }
+      }
+    }
+  }
+}
