@@ -23,7 +23,8 @@ record Labs(List<Lab> each) {
             new GrowthLab(),
             new RebuildLab(),
             new DeletesLab(),
-            new PartitionLab()));
+            new PartitionLab(),
+            new ConflictsLab()));
   }
 
   /**
