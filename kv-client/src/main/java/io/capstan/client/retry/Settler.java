@@ -50,15 +50,24 @@ final class Settler {
     if (keyspace == null || keyspace.getOptions().getSyncIntervalMillis() != 0) {
       return;
     }
+    session.settleQueue().sawEpoch(view.epoch());
     for (ByteString key : SeenRows.keys(request.operation())) {
       enqueue(session, new QueuedKey(keyspace.getName(), keyspace.getIncarnation(), key));
       for (int i = 0; i < READS_PER_ROW && maySend(); i++) {
-        session
-            .settleQueue()
-            .takeDue()
-            .filter(due -> exists(view, due))
-            .ifPresent(due -> settle(session, due));
+        session.settleQueue().takeDue().ifPresent(due -> settleOrForget(session, view, due));
       }
+    }
+  }
+
+  private void settleOrForget(HeldToken session, ClusterView view, QueuedKey key) {
+    if (exists(view, key)) {
+      settle(session, key);
+    } else if (session.settleQueue().isLatest(view.epoch())) { // the keyspace was dropped
+      session
+          .unsettled(key.incarnation(), key.bytes())
+          .ifPresent(floor -> session.purged(key.incarnation(), key.bytes(), floor));
+    } else {
+      enqueue(session, key);
     }
   }
 

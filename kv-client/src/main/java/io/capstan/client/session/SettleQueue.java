@@ -17,6 +17,7 @@ public final class SettleQueue {
 
   // Guarded by this.
   private final Set<QueuedKey> keys = new LinkedHashSet<>();
+  private long latestEpoch;
   private volatile boolean enabled;
 
   /** A key of an EVENTUAL keyspace. */
@@ -25,6 +26,16 @@ public final class SettleQueue {
   /** Notes that the session reads at level SESSION. */
   public void enable() {
     enabled = true;
+  }
+
+  /** Notes the epoch of the view in which the next keys have their keyspace. */
+  public synchronized void sawEpoch(long epoch) {
+    latestEpoch = Math.max(latestEpoch, epoch);
+  }
+
+  /** Whether a view of this epoch lacks the keyspace of a key here only if that was dropped. */
+  public synchronized boolean isLatest(long epoch) {
+    return epoch >= latestEpoch;
   }
 
   /** Appends a key, unless it is there. A full queue drops its oldest. */

@@ -29,17 +29,9 @@ import org.junit.jupiter.api.Test;
 /** What a session asks of its reads after many writes at quorum ONE. Key n has stamp n. */
 class SettlerTest {
   private static final int KEYSPACE = 9;
-  private static final ClusterView VIEW =
-      new ClusterView(
-          GetClusterResponse.newBuilder()
-              .addKeyspaces(
-                  Keyspace.newBuilder()
-                      .setName("e")
-                      .setIncarnation(KEYSPACE)
-                      .setMode(Mode.MODE_EVENTUAL))
-              .build());
 
   private final HeldToken session = new HeldToken(Optional.empty());
+  private ClusterView view = view(1, KEYSPACE);
   private long nanos;
   private int reads;
   private IntPredicate onMajority = key -> true;
@@ -127,17 +119,49 @@ class SettlerTest {
     assertEquals(Optional.empty(), floor(1).evicted());
   }
 
+  @Test
+  void rowsOfADroppedKeyspaceAreForgottenButNotByAnOlderView() {
+    session.settleQueue().enable();
+    view = view(5, KEYSPACE);
+    write(1, 4_000);
+
+    view = view(4, KEYSPACE - 1);
+    write(4_001, 5_000);
+    assertEquals(Optional.of(stamp(1)), session.unsettled(KEYSPACE, key(1)));
+
+    view = view(6, KEYSPACE + 1);
+    write(5_001, 10_000);
+    assertEquals(Optional.empty(), session.unsettled(KEYSPACE, key(1)));
+    assertEquals(Optional.empty(), floor(1).evicted());
+  }
+
+  private static ClusterView view(long epoch, int incarnation) {
+    return new ClusterView(
+        GetClusterResponse.newBuilder()
+            .setEpoch(epoch)
+            .addKeyspaces(
+                Keyspace.newBuilder()
+                    .setName("e")
+                    .setIncarnation(incarnation)
+                    .setMode(Mode.MODE_EVENTUAL))
+            .build());
+  }
+
+  private int incarnation() {
+    return view.keyspace("e").orElseThrow().getIncarnation();
+  }
+
   private void write(int first, int last) {
     for (int n = first; n <= last; n++) {
       ByteString key = key(n);
       session.merge(answer(n, stamp(n), false));
       settler.sawUnsettled(
           session,
-          VIEW,
+          view,
           new Request(
               Operation.newBuilder().setPut(Put.newBuilder().setKey(key)).build(),
               OperationHeader.newBuilder().setKeyspace("e").build(),
-              view -> view.targetOf("e", key),
+              known -> known.targetOf("e", key),
               1));
     }
   }
@@ -157,9 +181,10 @@ class SettlerTest {
         new Completion(Outcome.getDefaultInstance(), receipt.build(), 1, "n1", 0));
   }
 
-  private static OutcomeHeader answer(int n, Stamp stamp, boolean settled) {
+  private OutcomeHeader answer(int n, Stamp stamp, boolean settled) {
     ByteString seen =
-        ByteString.copyFrom(SessionToken.empty(5).withStamp(KEYSPACE, hash(n), stamp).toBytes());
+        ByteString.copyFrom(
+            SessionToken.empty(5).withStamp(incarnation(), hash(n), stamp).toBytes());
     return OutcomeHeader.newBuilder()
         .setSession(seen)
         .setUnsettled(settled ? ByteString.EMPTY : seen)
