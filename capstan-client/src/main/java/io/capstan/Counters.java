@@ -37,6 +37,19 @@ public final class Counters<K> {
     Call.await(caller.write("add", key, sender -> counters.add(key(key), delta)));
   }
 
+  /**
+   * Adds to a counter once for each request id, such as that of an order: a second call with the
+   * same id and delta changes nothing, from whichever process it comes. Each id leaves a small row
+   * with the counter for ever, and {@link #get} reads them all.
+   *
+   * @throws OutcomeUnknownException call it again then
+   */
+  public void add(K key, long delta, String requestId) {
+    Call.checkMayBlock();
+    byte[] id = Codec.utf8().encode(Objects.requireNonNull(requestId, "the request id is null"));
+    Call.await(caller.write("add", key, sender -> counters.add(key(key), delta, id)));
+  }
+
   private byte[] key(K key) {
     return keys.encode(Objects.requireNonNull(key, "the key is null"));
   }

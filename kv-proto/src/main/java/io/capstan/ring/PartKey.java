@@ -19,7 +19,7 @@ import java.util.Optional;
  * lies in the slice of the user's key: the replicas of that one slice have all parts.
  *
  * @param key the user's
- * @param name of a field or an element; empty for the other kinds
+ * @param name of a field or an element, or the request id of an addition; otherwise empty
  */
 public record PartKey(ByteString key, Kind kind, ByteString name, long id) {
   private static final byte ESCAPED = (byte) 0xFF;
@@ -29,7 +29,7 @@ public record PartKey(ByteString key, Kind kind, ByteString name, long id) {
   public enum Kind {
     /** One of the values of a key. */
     VALUE('v'),
-    /** What one client has counted. */
+    /** What one client has counted, or one request has added. */
     COUNT('c'),
     /** An element of a set. */
     ELEMENT('s'),

@@ -105,6 +105,27 @@ public final class AsyncCounters {
     return addition.promise();
   }
 
+  /**
+   * Adds to a counter once for each request id, whichever client sends it and however often. When
+   * the outcome is unknown, call it again. If calls with one id have different deltas, the last one
+   * counts.
+   *
+   * <p>Each id leaves a small row with the counter for ever, and a get reads them all.
+   *
+   * @param requestId not empty
+   */
+  public CompletionStage<Void> add(byte[] key, long delta, byte[] requestId) {
+    if (requestId.length == 0) {
+      return CompletableFuture.failedFuture(
+          CapstanException.of(Failure.INVALID_ARGUMENT, "the request id is empty"));
+    }
+    PartKey part =
+        PartKey.near(
+            ByteString.copyFrom(key), PartKey.Kind.COUNT, ByteString.copyFrom(requestId), 0);
+    return rows.put(part.row().toByteArray(), Long.toString(delta).getBytes(US_ASCII))
+        .thenAccept(written -> {});
+  }
+
   /** Writes one row for all that has been added meanwhile, as long as there is something. */
   private void send(Own counted) {
     for (List<Addition> next = take(counted); !next.isEmpty(); next = take(counted)) {

@@ -169,6 +169,18 @@ class MergeTest {
   }
 
   @Test
+  void anAdditionWithARequestIdCountsOnceWhoeverRepeatsIt() {
+    AsyncCounters mine = new AsyncCounters(rows(one));
+    AsyncCounters theirs = new AsyncCounters(rows(other));
+    done(mine.add(KEY, 1));
+    done(mine.add(KEY, 10, bytes("order 1")));
+    done(theirs.add(KEY, 10, bytes("order 1")));
+    done(theirs.add(KEY, 100, bytes("order 2")));
+    assertEquals(111, done(mine.get(KEY)).value());
+    assertEquals(Failure.INVALID_ARGUMENT, failure(mine.add(KEY, 1, new byte[0])));
+  }
+
+  @Test
   void anAdditionOfUnknownOutcomeCountsOnceWithTheNextOne() {
     AsyncCounters counters = new AsyncCounters(rows(one));
     done(counters.add(KEY, 1));
