@@ -10,13 +10,16 @@ import io.capstan.server.membership.SliceHolders;
 import io.capstan.server.replication.quorum.ReplicaKey;
 import io.capstan.session.SessionToken;
 import io.capstan.v1.Keyspace;
+import io.capstan.v1.Node;
 import io.capstan.v1.OperationHeader;
 import io.capstan.v1.OutcomeHeader;
 import io.capstan.v1.Receipt;
 import io.capstan.version.Stamp;
 import java.util.ArrayList;
 import java.util.Collection;
+import java.util.Comparator;
 import java.util.List;
+import java.util.Optional;
 import java.util.TreeSet;
 
 /**
@@ -38,12 +41,12 @@ record EventualContext(ClusterState state, String self, Keyspace keyspace, Reque
   }
 
   /**
-   * The replicas of a slice that are read, this node first if it is one.
+   * The replicas of a slice that are read: this node first if it is one, then those in its zone.
    *
    * @throws CapstanException NOT_A_REPLICA when this node does not hold the slice
    */
   List<String> replicas(int slice) {
-    return selfFirst(holders(slice).read());
+    return nearestFirst(holders(slice).read());
   }
 
   /**
@@ -53,7 +56,7 @@ record EventualContext(ClusterState state, String self, Keyspace keyspace, Reque
    * @throws CapstanException NOT_A_REPLICA when this node does not hold the slice
    */
   List<List<String>> replicaSets(int slice) {
-    return holders(slice).written().stream().map(this::selfFirst).toList();
+    return holders(slice).written().stream().map(this::nearestFirst).toList();
   }
 
   private SliceHolders holders(int slice) {
@@ -67,12 +70,18 @@ record EventualContext(ClusterState state, String self, Keyspace keyspace, Reque
     return holders;
   }
 
-  private List<String> selfFirst(List<String> replicas) {
-    List<String> selfFirst = new ArrayList<>(replicas);
-    if (selfFirst.remove(self)) {
-      selfFirst.add(0, self);
-    }
-    return selfFirst;
+  private List<String> nearestFirst(List<String> replicas) {
+    return nearestFirst(state, self, replicas);
+  }
+
+  /** The node itself, then those in its zone, then the others; otherwise in the given order. */
+  static List<String> nearestFirst(ClusterState state, String self, List<String> replicas) {
+    Optional<String> zone = state.node(self).map(Node::getZone);
+    List<String> ordered = new ArrayList<>(replicas);
+    ordered.sort(
+        Comparator.comparing((String node) -> !node.equals(self))
+            .thenComparing(node -> !state.node(node).map(Node::getZone).equals(zone)));
+    return ordered;
   }
 
   /** What the session has seen; empty for a request without a token. */
