@@ -101,7 +101,18 @@ class MergingTest {
     counters.add("all", 5);
     client.counters("carts", Codec.utf8()).add("all", -2);
     assertEquals(3, counters.get("all"));
+    counters.add("all", 10, "order 1");
+    client.counters("carts", Codec.utf8()).add("all", 10, "order 1");
+    assertEquals(13, counters.get("all"));
     assertEquals(List.of(), carts.getAll("all"));
+  }
+
+  @Test
+  void aCompareAndSetIsRefusedByNameWithTheWayOut() {
+    RefusedException refused =
+        assertThrows(RefusedException.class, () -> client.keyspace("carts").putIfPresent("k", "v"));
+    assertTrue(refused.toString().contains("a compare-and-set needs a STRONG"), refused::toString);
+    assertTrue(refused.toString().contains("update the siblings"), refused::toString);
   }
 
   @Test

@@ -19,9 +19,6 @@ import java.util.concurrent.Executor;
  * <p>Thread safety: safe for use by several threads.
  */
 public final class EventualOperations {
-  private static final String WAY_OUT_OF_SIBLINGS =
-      "the operation needs a STRONG keyspace; here, a put replaces just what its writer has seen, and counters merge";
-
   private final String self;
   private final PlacementRetries retries;
   private final EventualReads reads;
@@ -83,7 +80,7 @@ public final class EventualOperations {
               "keyspace '%s' is EVENTUAL: %s"
                   .formatted(
                       context.keyspace().getName(),
-                      context.keyspace().getSiblings() ? WAY_OUT_OF_SIBLINGS : wayOut(kind)));
+                      context.keyspace().getSiblings() ? wayOutWithSiblings(kind) : wayOut(kind)));
     };
   }
 
@@ -103,6 +100,15 @@ public final class EventualOperations {
           "keyspace '%s' keeps siblings, which have requests of their own: see docs/client.md, or use kv"
               .formatted(context.keyspace().getName()));
     }
+  }
+
+  private static String wayOutWithSiblings(Operation.KindCase kind) {
+    return switch (kind) {
+      case COMPARE_AND_SET ->
+          "a compare-and-set needs a STRONG keyspace; here, update the siblings: a put replaces just what its writer has seen";
+      case INCREMENT -> "an increment needs a STRONG keyspace; here, use counters, which merge";
+      default -> wayOut(kind);
+    };
   }
 
   /** What needs an order of all writes, and what to do without. */
