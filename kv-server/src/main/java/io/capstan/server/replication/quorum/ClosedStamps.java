@@ -213,9 +213,9 @@ public final class ClosedStamps {
     }
   }
 
-  /** A row came that is too old. */
-  void refuse() {
-    refused.incrementAndGet();
+  /** Counts a row that is too old; answers with how many have come. */
+  long refuse() {
+    return refused.incrementAndGet();
   }
 
   /**

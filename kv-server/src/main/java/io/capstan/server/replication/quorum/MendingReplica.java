@@ -16,6 +16,8 @@ import java.util.function.Function;
 import java.util.function.IntFunction;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
 
 /**
  * This node's own replicas, which get a row back that the disk has damaged: a write to it is merged
@@ -25,6 +27,8 @@ import org.jspecify.annotations.Nullable;
  * <p>Thread safety: safe for use by several threads.
  */
 public final class MendingReplica extends ForwardingReplica {
+  private static final Logger LOG = LoggerFactory.getLogger(MendingReplica.class);
+
   /** In the place of a damaged row that nobody else has any more. */
   private static final Row NOTHING = Row.tombstone(new Stamp(HybridTime.ZERO, 0, 0, 0));
 
@@ -109,7 +113,7 @@ public final class MendingReplica extends ForwardingReplica {
               }
               boolean wasDeleted = latest.isDeleted() && !row.isDeleted();
               if (wasDeleted || 2L * (found.rows().size() + own - having.size()) > voting) {
-                return refuse(refusal);
+                return refuse(key, refusal);
               }
               return CompletableFuture.failedFuture(
                   CapstanException.of(
@@ -125,7 +129,7 @@ public final class MendingReplica extends ForwardingReplica {
   private CompletionStage<Stored> take(ReplicaKey key, Row row, Row latest, Throwable refusal) {
     CompletionStage<Stored> taken = held(key, () -> takingOldRows.store(key, latest));
     if (latest.isDeleted() && !row.isDeleted()) {
-      return taken.thenCompose(done -> refuse(refusal));
+      return taken.thenCompose(done -> refuse(key, refusal));
     }
     return latest.version().equals(row.version())
         ? taken
@@ -141,8 +145,16 @@ public final class MendingReplica extends ForwardingReplica {
         : store.get();
   }
 
-  private CompletionStage<Stored> refuse(Throwable refusal) {
-    closed.refuse();
+  private CompletionStage<Stored> refuse(ReplicaKey key, Throwable refusal) {
+    long count = closed.refuse();
+    if (Long.bitCount(count) == 1) { // the first, the second, the fourth: an old disk brings many
+      LOG.warn(
+          "A row that was deleted and purged has come again, in slice {} of keyspace incarnation {},"
+              + " and is refused ({} since the start). Some node may run on an old copy of its rows",
+          key.slice(),
+          Integer.toUnsignedString(key.keyspaceIncarnation()),
+          count);
+    }
     return CompletableFuture.failedFuture(refusal);
   }
 
