@@ -25,6 +25,7 @@ import io.capstan.server.replication.quorum.Completeness;
 import io.capstan.server.replication.quorum.ConflictPages;
 import io.capstan.server.replication.quorum.Convergence;
 import io.capstan.server.replication.quorum.CountedReplica;
+import io.capstan.server.replication.quorum.FileRepair;
 import io.capstan.server.replication.quorum.HeldReplica;
 import io.capstan.server.replication.quorum.HintDelivery;
 import io.capstan.server.replication.quorum.HintStore;
@@ -96,6 +97,7 @@ final class EventualShards implements AutoCloseable {
   private final CountedReplica counted;
   private final ArrivingRows arriving;
   private final Rebuild rebuild;
+  private final FileRepair fileRepair;
   private final PeerClocks clocks;
   private final ClockSkew skew;
   private final StalenessChecks checks;
@@ -175,7 +177,19 @@ final class EventualShards implements AutoCloseable {
     IntPredicate holds = slice -> view.get().holdersOfSlice(slice).include(self);
     this.completeness = completeness;
     this.ticker = runtime.ticker();
-    counted = new CountedReplica(local, completeness);
+    fileRepair =
+        new FileRepair(
+            rows,
+            writer,
+            completeness,
+            this::comparedReplica,
+            slices::held,
+            patience,
+            runtime.ticker(),
+            runtime.random(),
+            threads.rebuilding(),
+            runtime.timers());
+    counted = new CountedReplica(fileRepair.guard(local), completeness);
     arriving = new ArrivingRows(copying);
     digests = new SliceDigests(self, view, this.rows, threads.summing());
     hints =
@@ -404,6 +418,8 @@ final class EventualShards implements AutoCloseable {
     metrics.count(Metric.EVENTUAL_COMPARED_ROWS, convergence::repaired);
     metrics.count(Metric.EVENTUAL_COMPARED_BYTES, comparedBytes::total);
     metrics.watch(Metric.EVENTUAL_INCOMPLETE, () -> completeness.loss().isPresent() ? 1 : 0);
+    metrics.watch(Metric.EVENTUAL_DAMAGED, () -> fileRepair.isDamaged() ? 1 : 0);
+    metrics.count(Metric.EVENTUAL_FILE_REPAIRS, fileRepair::repairs);
     metrics.count(Metric.EVENTUAL_COMPARISONS_FAILED, convergence::failed);
     metrics.watchByPeer(Metric.EVENTUAL_UNCOMPARED_SLICES, convergence::slicesLeft);
     metrics.watchByPeer(Metric.EVENTUAL_AGREEMENT_AGE, convergence::agreementAgeSeconds);
@@ -499,6 +515,7 @@ final class EventualShards implements AutoCloseable {
     delivery.close();
     convergence.close();
     rebuild.close();
+    fileRepair.close();
     quorum.close();
     links.close();
     threads.close();

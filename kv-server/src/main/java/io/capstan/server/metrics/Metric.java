@@ -149,6 +149,16 @@ public enum Metric {
       Kind.GAUGE,
       Labels.NONE,
       "1 while this node may lack rows that it acknowledged and so counts in no quorum, else 0"),
+  EVENTUAL_DAMAGED(
+      "capstan_eventual_damaged_boolean",
+      Kind.GAUGE,
+      Labels.NONE,
+      "1 while a file of EVENTUAL rows that has failed its checksum waits for its repair, else 0"),
+  EVENTUAL_FILE_REPAIRS(
+      "capstan_eventual_file_repairs_total",
+      Kind.COUNTER,
+      Labels.NONE,
+      "times that this node got rid of damaged files by copying the rows that it could read"),
   EVENTUAL_COMPARED_ROWS(
       "capstan_eventual_compared_rows_total",
       Kind.COUNTER,

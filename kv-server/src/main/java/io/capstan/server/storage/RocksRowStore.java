@@ -11,6 +11,7 @@ import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.locks.ReadWriteLock;
 import java.util.concurrent.locks.ReentrantReadWriteLock;
+import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 import org.rocksdb.Checkpoint;
 import org.rocksdb.CompactRangeOptions;
@@ -34,7 +35,7 @@ public final class RocksRowStore implements RowStore {
   private static final byte[] FIRST_KEY = {};
 
   /** Kinds of keys have small numbers. */
-  private static final byte[] BEHIND_ALL_KEYS = {(byte) 0xFF};
+  static final byte[] BEHIND_ALL_KEYS = {(byte) 0xFF};
 
   private final Path directory;
   private final RocksOptions options;
@@ -42,8 +43,9 @@ public final class RocksRowStore implements RowStore {
   private final Set<RocksView> views = ConcurrentHashMap.newKeySet();
   // Written under the exclusive lock. Null: closed, or not open again yet after a failure.
   private @Nullable OpenRocks rocks;
-  private boolean closed;
+  private volatile boolean closed;
   private volatile boolean damagedFile;
+  private volatile @Nullable String damage;
 
   static {
     RocksLibrary.load();
@@ -80,6 +82,7 @@ public final class RocksRowStore implements RowStore {
 
   private static OpenRocks openFiles(Path directory, RocksOptions options, boolean mergesFiles) {
     try {
+      new SalvageFiles(directory).finish();
       return OpenRocks.open(directory, options, mergesFiles);
     } catch (RocksDBException | IOException e) {
       throw failure(directory, e);
@@ -220,10 +223,11 @@ public final class RocksRowStore implements RowStore {
    */
   @Override
   public void reopen() {
-    requireRoom();
     lifetime.writeLock().lock();
     try {
       if (!closed) {
+        new SalvageFiles(directory).finish(); // a copy that has failed may fill the disk
+        requireRoom(0);
         free();
         rocks = openFiles(directory, options.whole(), !damagedFile);
       }
@@ -231,6 +235,58 @@ public final class RocksRowStore implements RowStore {
       throw failure(directory, e);
     } finally {
       lifetime.writeLock().unlock();
+    }
+  }
+
+  @Override
+  public Optional<String> damage() {
+    return Optional.ofNullable(damage);
+  }
+
+  /** RocksDB can neither drop a damaged file nor merge it with others. */
+  @Override
+  public void salvage(Consumer<RowStore> beforeReplacing) {
+    SalvageFiles files = new SalvageFiles(directory);
+    try {
+      requireRoom(files.bytes());
+      exclusively(this::free);
+      try (RocksRowStore damaged =
+              new RocksRowStore(directory, options, openFiles(directory, options.whole(), false));
+          RocksRowStore copy = open(files.copy(), options.whole());
+          View view = damaged.uncachedSnapshot()) {
+        copy(new ReadableEntries(view), copy);
+        beforeReplacing.accept(copy);
+      }
+      exclusively(files::replace);
+      damagedFile = false;
+      damage = null;
+    } catch (IOException e) {
+      throw failure(directory, e);
+    }
+  }
+
+  private void copy(ReadableEntries entries, RowStore copy) {
+    for (List<Entry> page = entries.next(); !page.isEmpty(); page = entries.next()) {
+      requireNotClosed();
+      Batch batch = new Batch();
+      page.forEach(entry -> batch.put(entry.key(), entry.value()));
+      copy.write(batch);
+    }
+  }
+
+  private void exclusively(FileStep step) throws IOException {
+    lifetime.writeLock().lock();
+    try {
+      requireNotClosed();
+      step.run();
+    } finally {
+      lifetime.writeLock().unlock();
+    }
+  }
+
+  private void requireNotClosed() {
+    if (closed) {
+      throw new StoreClosedException("the store at " + directory + " is closed");
     }
   }
 
@@ -253,16 +309,18 @@ public final class RocksRowStore implements RowStore {
   <T> T whileOpen(NativeCall<T> call) {
     lifetime.readLock().lock();
     try {
-      if (closed) {
-        throw new StoreClosedException("the store at " + directory + " is closed");
-      }
+      requireNotClosed();
       OpenRocks open = rocks;
       if (open == null) {
         throw new StoreException("The store at " + directory + " is not open again yet", null);
       }
       return call.run(open);
     } catch (RocksDBException | IOException e) {
-      throw failure(directory, e);
+      StoreException failure = failure(directory, e);
+      if (failure instanceof StoreCorruptException corrupt) {
+        damage = corrupt.found();
+      }
+      throw failure;
     } finally {
       lifetime.readLock().unlock();
     }
@@ -283,6 +341,10 @@ public final class RocksRowStore implements RowStore {
   /** What needs the native memory. */
   interface NativeCall<T> {
     T run(OpenRocks open) throws RocksDBException, IOException;
+  }
+
+  private interface FileStep {
+    void run() throws IOException;
   }
 
   private interface NativeStep {
@@ -320,12 +382,12 @@ public final class RocksRowStore implements RowStore {
   }
 
   /** As it opens, RocksDB writes what its log has into a file. */
-  private void requireRoom() {
+  private void requireRoom(long moreBytes) {
     try {
       Path trial = Files.createTempFile(directory, "trial", ".tmp");
       Files.delete(trial);
       long free = Files.getFileStore(directory).getUsableSpace();
-      long wanted = options.memtableBytes() * options.memtables();
+      long wanted = options.memtableBytes() * options.memtables() + moreBytes;
       if (free < wanted) {
         throw new IOException(free + " bytes are free, and it takes " + wanted + " to open it");
       }

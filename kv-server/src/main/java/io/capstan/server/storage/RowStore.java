@@ -5,6 +5,8 @@ import java.util.ArrayList;
 import java.util.Collections;
 import java.util.Iterator;
 import java.util.List;
+import java.util.Optional;
+import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -52,6 +54,21 @@ public interface RowStore extends AutoCloseable {
    * all that come after. Views end. When it fails, it may be called again.
    */
   default void reopen() {}
+
+  /** What was wrong when a file failed its checksum; empty: none has. */
+  default Optional<String> damage() {
+    return Optional.empty();
+  }
+
+  /**
+   * Replaces the files by a copy of all entries that can be read. Views end, and other calls fail
+   * until {@link #reopen}, which must follow, also after a failure. Only for a store with files.
+   *
+   * @param beforeReplacing gets the finished copy; the store stays as it was if it throws
+   */
+  default void salvage(Consumer<RowStore> beforeReplacing) {
+    throw new UnsupportedOperationException("a store without files");
+  }
 
   /**
    * Puts other entries in the place of those under some prefixes, and makes that survive a crash. A

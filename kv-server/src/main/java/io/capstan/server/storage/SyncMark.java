@@ -32,8 +32,11 @@ final class SyncMark implements AutoCloseable {
 
   /** The mark of the store in a directory, which need not exist. */
   static SyncMark of(Path store) throws IOException {
-    Path file = store.resolveSibling(store.getFileName() + ".synced");
-    return new SyncMark(FileChannel.open(file, CREATE, READ, WRITE));
+    return new SyncMark(FileChannel.open(file(store), CREATE, READ, WRITE));
+  }
+
+  static Path file(Path store) {
+    return store.resolveSibling(store.getFileName() + ".synced");
   }
 
   /** The last batch that was on the disk; 0 when nothing is known. */

@@ -86,6 +86,15 @@ public final class Completeness {
         found);
   }
 
+  /** Has the node count again, unless it has lost more since; answers whether it counts. */
+  synchronized boolean regained(Loss merged) throws IOException {
+    boolean isAll = merged.equals(loss);
+    if (isAll) {
+      regained();
+    }
+    return isAll;
+  }
+
   /** From now on the node counts again. */
   public synchronized void regained() throws IOException {
     files.delete(file);

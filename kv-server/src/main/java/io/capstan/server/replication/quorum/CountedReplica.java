@@ -66,16 +66,18 @@ public final class CountedReplica extends ForwardingReplica {
     return whole(() -> super.others(known));
   }
 
-  /** Looks before the read alone: rows may come back meanwhile, and a loss is found at a start. */
+  /** Looks before the read and after it: rows may come back meanwhile, or go with a repair. */
   private <T> CompletionStage<T> whole(Supplier<CompletionStage<T>> read) {
-    return completeness.loss().isPresent() ? CompletableFuture.failedFuture(refusal()) : read.get();
+    return completeness.loss().isPresent()
+        ? CompletableFuture.failedFuture(refusal())
+        : read.get().thenApply(this::counted);
   }
 
-  private Stored counted(Stored stored) {
+  private <T> T counted(T answer) {
     if (completeness.loss().isPresent()) {
       throw refusal();
     }
-    return stored;
+    return answer;
   }
 
   private static CapstanException refusal() {

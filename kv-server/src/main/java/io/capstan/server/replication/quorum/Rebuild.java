@@ -65,6 +65,8 @@ public final class Rebuild implements AutoCloseable {
   private final Map<Shared, Set<String>> merged = new HashMap<>();
   private final Map<Pair, String> obstacles = Collections.synchronizedMap(new LinkedHashMap<>());
   private final AtomicLong rows = new AtomicLong();
+  // The loss that all this is about. Guarded by busy.
+  private Optional<Completeness.Loss> loss;
   private long pauseNanos;
   private volatile long dueNanos;
   private volatile @Nullable String obstacle;
@@ -105,6 +107,7 @@ public final class Rebuild implements AutoCloseable {
     this.patience = patience;
     this.pace = pace;
     this.ticker = ticker;
+    this.loss = completeness.loss();
     this.dueNanos = ticker.nanos() + patience.limit().toNanos();
     this.background = background;
     this.rounds =
@@ -119,7 +122,9 @@ public final class Rebuild implements AutoCloseable {
           () -> {
             try {
               Optional<List<Held>> slices = held.get();
-              if (slices.isPresent()) {
+              if (!loss.equals(completeness.loss())) {
+                beginAnew();
+              } else if (loss.isPresent() && slices.isPresent()) {
                 merge(slices.get());
               }
             } catch (InterruptedException e) {
@@ -131,6 +136,14 @@ public final class Rebuild implements AutoCloseable {
             }
           });
     }
+  }
+
+  /** For a loss while the node runs: what was merged before it counts for nothing. */
+  private void beginAnew() {
+    loss = completeness.loss();
+    merged.clear();
+    rows.set(0);
+    dueNanos = ticker.nanos() + patience.limit().toNanos();
   }
 
   private void merge(List<Held> slices) throws InterruptedException, IOException {
@@ -145,9 +158,8 @@ public final class Rebuild implements AutoCloseable {
     for (CompletableFuture<Boolean> slice : each) {
       whole &= result(slice);
     }
-    if (whole) {
+    if (whole && completeness.regained(loss.orElseThrow())) {
       obstacles.clear();
-      completeness.regained();
       LOG.info("This node has merged {} rows with the others, and counts again", rows);
     }
     synchronized (obstacles) {

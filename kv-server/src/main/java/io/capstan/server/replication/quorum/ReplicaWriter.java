@@ -225,6 +225,29 @@ public final class ReplicaWriter implements AutoCloseable {
     return cause == null ? queue.flush() : CompletableFuture.failedFuture(refusal(cause));
   }
 
+  /**
+   * Has the store replaced by a copy of what can be read of it. Rows are refused meanwhile, as on a
+   * disk that fails.
+   *
+   * @param noteLoss runs before the copy is used
+   */
+  CompletionStage<Void> salvage(Runnable noteLoss) {
+    return CompletableFuture.runAsync(
+        () -> {
+          refuseUntilReopened(new StoreException("a damaged file is being repaired", null));
+          try {
+            store.salvage(
+                copy -> {
+                  HintStore.countAnew(copy);
+                  noteLoss.run();
+                });
+          } finally {
+            queue.wake();
+          }
+        },
+        turns);
+  }
+
   /** The rows that are not on the disk yet. */
   UnsyncedRows unsynced() {
     return unsynced;
@@ -328,13 +351,17 @@ public final class ReplicaWriter implements AutoCloseable {
       replies.execute(() -> complete(batch, done));
     } catch (RuntimeException | LinkageError e) { // of a library that was replaced meanwhile
       LOG.error("Rows of EVENTUAL keyspaces are refused until the disk is well again", e);
-      failure = e;
-      dueNanos = ticker.nanos() + RETRY_NANOS;
-      trees.forget(slice -> true);
+      refuseUntilReopened(e);
       fail(batch, e);
-      failFlushes(e);
-      unsynced.failed(refusal(e));
     }
+  }
+
+  private void refuseUntilReopened(Throwable cause) {
+    failure = cause;
+    dueNanos = ticker.nanos() + RETRY_NANOS;
+    trees.forget(slice -> true);
+    failFlushes(cause);
+    unsynced.failed(refusal(cause));
   }
 
   /** A batch that fails has written nothing: what was there can still be shown. */

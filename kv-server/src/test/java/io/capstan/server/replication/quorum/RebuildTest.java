@@ -179,6 +179,24 @@ class RebuildTest {
   }
 
   @Test
+  void aLossWhileTheNodeRunsIsMergedFromTheBeginningAfterTheSameWait() throws IOException {
+    tickAfter(PATIENCE);
+    assertEquals(Optional.empty(), completeness.loss());
+    b.with(key("b"), row(1, "v"));
+    c.outOfReach(true);
+    completeness.lost("a repair left rows out", Randoms.seeded(2));
+    tickAfter(Duration.ofHours(1));
+    tickAfter(PATIENCE.minusNanos(1));
+    assertEquals(Optional.empty(), here.held(key("b")));
+    tickAfter(Duration.ofNanos(1));
+    assertTrue(here.held(key("b")).isPresent());
+    assertTrue(completeness.loss().isPresent(), "c was merged before this loss only");
+    c.outOfReach(false);
+    tickAfter(Duration.ofSeconds(1));
+    assertEquals(Optional.empty(), completeness.loss());
+  }
+
+  @Test
   void aRestartInTheMiddleChangesNothing() throws IOException {
     Completeness later = Completeness.of(FileOps.system(), directory);
     assertEquals(completeness.loss(), later.loss());

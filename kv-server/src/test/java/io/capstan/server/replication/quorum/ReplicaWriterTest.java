@@ -11,6 +11,7 @@ import io.capstan.server.core.Row;
 import io.capstan.server.replication.Await;
 import io.capstan.server.storage.FaultyRowStore;
 import io.capstan.server.storage.MemoryRowStore;
+import io.capstan.server.storage.RowStore;
 import io.capstan.version.HybridTime;
 import io.capstan.version.Stamp;
 import java.time.Duration;
@@ -196,6 +197,22 @@ class ReplicaWriterTest {
     Await.result(mending.store(key("k"), row(1, "v")));
     assertEquals(Optional.of(row(3, "later")), Await.result(mending.read(key("k"))));
     other.close();
+  }
+
+  @Test
+  void aDamagedRowThatNobodyAsksForIsReplacedWhenItsSliceIsRead() {
+    try (FakeReplica other = new FakeReplica().with(key("k"), row(2, "whole"))) {
+      MendingReplica mending =
+          new MendingReplica(
+              replica,
+              key -> new MendingReplica.Others(List.of(other), 1),
+              ClosedStamps.none(),
+              slice -> MendingReplica.Part.WHOLE);
+      store("k", row(2, "whole"), AT_ONCE);
+      store.write(new RowStore.Batch().put(key("k").toBytes(), new byte[20]));
+      var unused = Await.result(mending.sum(key("k").keyspaceIncarnation(), key("k").slice()));
+      assertEquals(Optional.of(row(2, "whole")), Await.result(replica.read(key("k"))));
+    }
   }
 
   @Test

@@ -1,6 +1,7 @@
 package io.capstan.server.replication.quorum;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import com.google.protobuf.ByteString;
@@ -8,7 +9,9 @@ import io.capstan.runtime.Ticker;
 import io.capstan.server.core.Row;
 import io.capstan.server.replication.Await;
 import io.capstan.server.replication.quorum.Convergence.Shared;
+import io.capstan.server.storage.CorruptRowException;
 import io.capstan.server.storage.MemoryRowStore;
+import io.capstan.server.storage.RowStore;
 import io.capstan.version.HybridTime;
 import io.capstan.version.Stamp;
 import java.time.Duration;
@@ -16,6 +19,7 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.SplittableRandom;
 import java.util.concurrent.CompletionStage;
+import java.util.concurrent.atomic.AtomicLong;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
@@ -71,6 +75,20 @@ class SliceTreesTest {
     Await.result(writer.remove(key(1).toBytes(), held(1).version(), Duration.ZERO));
     assertEquals(onDisk(), tree.total());
     assertEquals(readAnew().deleted(), tree.deleted());
+  }
+
+  @Test
+  void aSliceIsReadAgainAfterADayWhichFindsADamagedRow() {
+    AtomicLong nanos = new AtomicLong();
+    SliceTrees trees = new SliceTrees(store, nanos::get);
+    write(1, 1);
+    SliceSum whole = trees.of(SLICE).total();
+    store.write(new RowStore.Batch().put(key(0).toBytes(), new byte[20]));
+    nanos.addAndGet(Duration.ofDays(1).toNanos() - 1);
+    assertEquals(whole, trees.of(SLICE).total());
+    nanos.incrementAndGet();
+    assertThrows(CorruptRowException.class, () -> trees.of(SLICE));
+    assertEquals(List.of(ByteString.copyFrom(key(0).toBytes())), trees.takeDamaged());
   }
 
   private Row held(int number) {

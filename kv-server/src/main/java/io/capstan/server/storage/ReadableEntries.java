@@ -1,0 +1,97 @@
+package io.capstan.server.storage;
+
+import io.capstan.server.storage.RowStore.Entry;
+import io.capstan.server.storage.RowStore.PageLimit;
+import java.math.BigInteger;
+import java.util.Arrays;
+import java.util.List;
+
+/**
+ * The entries of a store with damaged files, page by page, without the ranges of keys that cannot
+ * be read. A range is left out of all files at once, so no overwritten value shows through.
+ *
+ * <p>Thread safety: for one thread.
+ */
+final class ReadableEntries {
+  private static final PageLimit PAGE = new PageLimit(1024, 1 << 20);
+
+  /** How exactly the end of a damaged range is found: keys that share so many bytes go together. */
+  private static final int PREFIX_BYTES = 32;
+
+  private static final byte[] END = RocksRowStore.BEHIND_ALL_KEYS;
+  private static final BigInteger LAST = number(END);
+
+  private final RowStore.View view;
+  private byte[] from = {};
+  private PageLimit limit = PAGE;
+
+  ReadableEntries(RowStore.View view) {
+    this.view = view;
+  }
+
+  /** The next page; empty at the end. */
+  List<Entry> next() {
+    while (true) {
+      try {
+        List<Entry> page = view.scan(from, END, limit);
+        if (!page.isEmpty()) {
+          byte[] last = page.get(page.size() - 1).key();
+          from = Arrays.copyOf(last, last.length + 1);
+        }
+        return page;
+      } catch (StoreCorruptException damage) {
+        if (limit.equals(PAGE)) {
+          limit = PageLimit.FIRST; // up to the damage, entry by entry
+        } else {
+          from = key(firstReadableAfter(number(from)));
+          limit = PAGE;
+        }
+      }
+    }
+  }
+
+  /** An exponential search, because nothing tells which keys a damaged block had. */
+  private BigInteger firstReadableAfter(BigInteger damaged) {
+    BigInteger low = damaged;
+    BigInteger high = damaged.add(BigInteger.ONE);
+    while (!isReadable(high)) {
+      low = high;
+      high = high.add(high.subtract(damaged)).min(LAST);
+    }
+    while (high.subtract(low).compareTo(BigInteger.ONE) > 0) {
+      BigInteger middle = low.add(high).shiftRight(1);
+      if (isReadable(middle)) {
+        high = middle;
+      } else {
+        low = middle;
+      }
+    }
+    return high;
+  }
+
+  private boolean isReadable(BigInteger position) {
+    if (position.equals(LAST)) {
+      return true;
+    }
+    try {
+      var unused = view.scan(key(position), END, PageLimit.FIRST);
+      return true;
+    } catch (StoreCorruptException damage) {
+      return false;
+    }
+  }
+
+  private static BigInteger number(byte[] key) {
+    return new BigInteger(1, Arrays.copyOf(key, PREFIX_BYTES));
+  }
+
+  /** The lowest key with this number. */
+  private static byte[] key(BigInteger number) {
+    byte[] padded = number.setBit(PREFIX_BYTES * Byte.SIZE).toByteArray();
+    int end = padded.length;
+    while (end > 1 && padded[end - 1] == 0) {
+      end--;
+    }
+    return Arrays.copyOfRange(padded, 1, end);
+  }
+}
