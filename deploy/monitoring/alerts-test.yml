@@ -100,6 +100,33 @@ tests:
         eval_time: 20m
         exp_samples: [{ labels: '{alertname="CapstanRowsLost", instance="ill"}', value: 1 }]
 
+  - name: CapstanFileDamaged, until a day after the repair
+    interval: 1m
+    input_series:
+      - { series: 'capstan_eventual_damaged_boolean{instance="well"}', values: "0x1600" }
+      - { series: 'capstan_eventual_file_repairs_total{instance="well"}', values: "0x1600" }
+      - { series: 'capstan_eventual_damaged_boolean{instance="ill"}', values: "1x10 0x1600" }
+      - { series: 'capstan_eventual_file_repairs_total{instance="ill"}', values: "0x10 1x1600" }
+    promql_expr_test:
+      - expr: sum by (alertname, instance) (ALERTS{alertstate="firing"})
+        eval_time: 5m
+        exp_samples: [{ labels: '{alertname="CapstanFileDamaged", instance="ill"}', value: 1 }]
+      - expr: sum by (alertname, instance) (ALERTS{alertstate="firing"})
+        eval_time: 12h
+        exp_samples: [{ labels: '{alertname="CapstanFileDamaged", instance="ill"}', value: 1 }]
+      - { expr: 'count(ALERTS) or vector(0)', eval_time: 25h, exp_samples: [{ value: 0 }] }
+
+  - name: CapstanDeletedRowSeenAgain, for an hour
+    interval: 1m
+    input_series:
+      - { series: 'capstan_eventual_old_rows_refused_total{instance="well"}', values: "3x100" }
+      - { series: 'capstan_eventual_old_rows_refused_total{instance="ill"}', values: "0x10 1x90" }
+    promql_expr_test:
+      - expr: sum by (alertname, instance) (ALERTS{alertstate="firing"})
+        eval_time: 30m
+        exp_samples: [{ labels: '{alertname="CapstanDeletedRowSeenAgain", instance="ill"}', value: 1 }]
+      - { expr: 'count(ALERTS) or vector(0)', eval_time: 90m, exp_samples: [{ value: 0 }] }
+
   - name: CapstanNodeOutdated
     interval: 1m
     input_series:

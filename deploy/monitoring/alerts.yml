@@ -71,6 +71,22 @@ groups:
           summary: "{{ $labels.instance }} may lack rows of EVENTUAL keyspaces"
           description: "It counts in no quorum until it has merged its rows with the others. /ready says why."
 
+      - alert: CapstanFileDamaged
+        expr: |
+          capstan_eventual_damaged_boolean == 1
+            or increase(capstan_eventual_file_repairs_total[1d]) > 0
+        labels: { severity: warning }
+        annotations:
+          summary: "The disk of {{ $labels.instance }} has damaged a file of EVENTUAL rows"
+          description: "The node repairs it from the other replicas, or logs why it cannot. Check the disk."
+
+      - alert: CapstanDeletedRowSeenAgain
+        expr: increase(capstan_eventual_old_rows_refused_total[1h]) > 0
+        labels: { severity: warning }
+        annotations:
+          summary: "{{ $labels.instance }} was sent rows that were deleted and purged"
+          description: "It has refused them. Find out whether a node was started on an old copy of its directory."
+
       - alert: CapstanDeletedRowsStay
         expr: max by (cluster) (capstan_eventual_purge_delay_seconds) > 3600
         for: 10m
