@@ -54,7 +54,7 @@ final class DeletesLab implements Lab {
 
   @Override
   public Seeds usual() {
-    return Seeds.parse("1..10");
+    return Seeds.parse("1..20");
   }
 
   @Override

@@ -76,7 +76,7 @@ final class PartitionLab implements Lab {
 
   @Override
   public Seeds usual() {
-    return Seeds.parse("0..2");
+    return Seeds.parse("1..20");
   }
 
   @Override
