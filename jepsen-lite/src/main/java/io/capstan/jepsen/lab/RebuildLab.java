@@ -30,6 +30,7 @@ final class RebuildLab implements Lab {
   private static final double PERCENTILE = 99;
   private static final double MILLIS = 1e6;
   private static final Duration LONGEST = Duration.ofMinutes(30);
+  private static final Duration ANSWERED_WITHIN = Duration.ofSeconds(10);
 
   private static final String COMPARED = "capstan_eventual_compared_bytes_total";
 
@@ -93,6 +94,14 @@ final class RebuildLab implements Lab {
     }
   }
 
+  private enum Verdict {
+    REBUILT,
+    /** The rebuild or the comparisons moved more bytes than they may. */
+    EXPENSIVE,
+    /** Requests of clients failed during the rebuild. */
+    INTERRUPTED
+  }
+
   private final Ticker ticker = Ticker.system();
 
   @Override
@@ -127,15 +136,17 @@ final class RebuildLab implements Lab {
       write(rows, size.rows());
       context.progress().accept("%,d rows are written".formatted(size.rows()));
       String away = "n" + (1 + Randoms.seeded(seed).nextInt(3));
-      boolean cheap = true;
+      Verdict verdict = Verdict.REBUILT;
       if (!brief || seed % 2 == 1) {
-        cheap = rebuild(cluster, away, rows, size, results, context);
+        verdict = rebuild(cluster, away, rows, size, results, context);
         cluster.awaitEqual();
       }
       if (!brief || seed % 2 == 0) {
-        cheap &= compare(cluster, away, keyspace, size, results, context);
+        boolean cheap = compare(cluster, away, keyspace, size, results, context);
+        verdict = verdict == Verdict.REBUILT && !cheap ? Verdict.EXPENSIVE : verdict;
       }
-      return new Outcome(size.rows(), cheap ? "rebuilt" : "expensive", cheap, results);
+      String word = verdict.name().toLowerCase(Locale.ROOT);
+      return new Outcome(size.rows(), word, verdict == Verdict.REBUILT, results);
     }
   }
 
@@ -153,8 +164,8 @@ final class RebuildLab implements Lab {
     }
   }
 
-  /** Whether the rebuild kept to its budget. */
-  private boolean rebuild(
+  /** Has a node lose its rows and get them back, while clients go on. */
+  private Verdict rebuild(
       LabCluster cluster,
       String lost,
       Workload rows,
@@ -162,12 +173,14 @@ final class RebuildLab implements Lab {
       Map<String, String> results,
       LabContext context)
       throws IOException, InterruptedException {
+    SteadyLoad.Stretch during;
+    boolean cheap;
     try (SteadyLoad load = new SteadyLoad(List.of(rows), size.perSecond(), ticker)) {
       pause(size.measured()); // until the code of all is compiled
       var unused = load.take();
       pause(size.measured());
       note("before", load.take(), results, context);
-      long failures = load.failures();
+      during = load.begin();
       cluster.nodes().node(lost).kill();
       cluster.loseRows(lost);
       long begun = ticker.nanos();
@@ -179,15 +192,32 @@ final class RebuildLab implements Lab {
       results.put("rebuild_seconds", rounded(seconds));
       results.put("copy_seconds", rounded(copying));
       results.put("rebuild_bytes", Long.toString(bytes));
-      results.put("rebuild_failures", Long.toString(load.failures() - failures));
       context
           .progress()
           .accept(
-              "%s has its rows after %s s; %,d bytes came in %s s, %d requests failed meanwhile"
-                  .formatted(
-                      lost, rounded(seconds), bytes, rounded(copying), load.failures() - failures));
-      return bytes <= BUDGET_PER_SECOND * (copying + BUDGET_SLACK_SECONDS);
+              "%s has its rows after %s s; %,d bytes came in %s s"
+                  .formatted(lost, rounded(seconds), bytes, rounded(copying)));
+      cheap = bytes <= BUDGET_PER_SECOND * (copying + BUDGET_SLACK_SECONDS);
     }
+    if (!allServed(during, results, context)) {
+      return Verdict.INTERRUPTED;
+    }
+    return cheap ? Verdict.REBUILT : Verdict.EXPENSIVE;
+  }
+
+  /** Whether no request failed, not even one that was under way when the rebuild ended. */
+  private static boolean allServed(
+      SteadyLoad.Stretch during, Map<String, String> results, LabContext context) {
+    during.awaitAnswers(ANSWERED_WITHIN);
+    long failed = during.due() - during.served();
+    results.put("rebuild_failures", Long.toString(failed));
+    String why = during.firstFailure();
+    context
+        .progress()
+        .accept(
+            "%d of %,d requests failed meanwhile%s"
+                .formatted(failed, during.due(), why.isEmpty() ? "" : "; " + why));
+    return failed == 0;
   }
 
   /** Waits for the end of a rebuild; answers with the time from its first bytes. */
