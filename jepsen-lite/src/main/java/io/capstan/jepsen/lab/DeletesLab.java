@@ -25,17 +25,6 @@ final class DeletesLab implements Lab {
   private static final List<Mishap> MISHAPS = List.of(Mishap.values());
   private static final Duration SAME_WITHIN = Duration.ofMinutes(5);
   private static final Duration PURGED_WITHIN = Duration.ofMinutes(5);
-  private static final String DELETED = "capstan_eventual_deleted_rows";
-  private static final String PURGED = "capstan_eventual_purged_rows_total";
-
-  /** The least that a node takes: its longest request and twice the skew. */
-  private static final Map<String, String> PURGING =
-      Map.of(
-          "eventual-purge-after", "5s",
-          "eventual-purge-start-delay", "5s",
-          "timeout-request-max", "3s",
-          "eventual-clock-skew-max", "1s",
-          "eventual-compare-interval", "5s");
 
   @Override
   public String name() {
@@ -63,7 +52,8 @@ final class DeletesLab implements Lab {
     RandomGenerator random = Randoms.seeded(seed);
     Course course = new Course(new ArrayList<>(), context);
     try (ProxyNetwork network = new ProxyNetwork(Randoms.system(), Ticker.system(), false);
-        LabCluster cluster = new LabCluster(context.directory(), name(), 3, PURGING, network)) {
+        LabCluster cluster =
+            new LabCluster(context.directory(), name(), 3, Tombstones.PURGED_SOON, network)) {
       DeletingClients clients = new DeletingClients(cluster.client(), seed);
       try {
         for (int i = 0; i < (brief ? 1 : 12); i++) {
@@ -99,11 +89,12 @@ final class DeletesLab implements Lab {
     readAllOnceSame(cluster, clients);
     course.tell(clients, "all replicas are the same");
 
+    Tombstones tombstones = new Tombstones(cluster);
     long begun = Ticker.system().nanos();
-    boolean purged = awaitPurged(cluster);
+    boolean purged = tombstones.awaitGone(PURGED_WITHIN);
     double seconds = (Ticker.system().nanos() - begun) / 1e9;
-    long rows = cluster.total(PURGED);
-    course.tell(clients, "%d deleted rows are left".formatted(cluster.total(DELETED)));
+    long rows = tombstones.purged();
+    course.tell(clients, "%d deleted rows are left".formatted(tombstones.left()));
 
     cluster.nodes().node(gets).kill();
     place.putCopyBack();
@@ -132,18 +123,6 @@ final class DeletesLab implements Lab {
     results.put("first_fault", faults.stream().findFirst().orElse(""));
     String verdict = !faults.isEmpty() ? "wrong" : purged ? "whole" : "unpurged";
     return new Outcome(clients.acknowledged(), verdict, verdict.equals("whole"), results);
-  }
-
-  private static boolean awaitPurged(LabCluster cluster) {
-    try {
-      var unused =
-          Await.system()
-              .until(
-                  () -> "no deleted row is left", PURGED_WITHIN, () -> cluster.total(DELETED) == 0);
-      return true;
-    } catch (IllegalStateException late) {
-      return false;
-    }
   }
 
   /** What happened, for a person who looks for the cause. */

@@ -23,6 +23,7 @@ record Labs(List<Lab> each) {
             new GrowthLab(),
             new RebuildLab(),
             new DeletesLab(),
+            new TombstonesLab(),
             new PartitionLab(),
             new ConflictsLab()));
   }

@@ -1,6 +1,5 @@
 package io.capstan.jepsen.lab;
 
-import io.capstan.client.bench.ClosedLoop;
 import io.capstan.client.bench.Workload;
 import io.capstan.jepsen.cluster.Await;
 import io.capstan.jepsen.nemesis.Disturbance;
@@ -156,11 +155,7 @@ final class PartitionLab implements Lab {
   private static void fill(LabCluster cluster, int rows) throws InterruptedException {
     Workload workload =
         new Workload(cluster.client().keyspaceAsync("eventual"), rows, 100, VALUE_BYTES);
-    ClosedLoop filling = new ClosedLoop(workload::fillNext, IN_FLIGHT, Ticker.system());
-    filling.start();
-    if (!filling.awaitIdle(LONGEST.toMillis())) {
-      throw new IllegalStateException("the rows are not written within " + LONGEST);
-    }
+    new Bulk(IN_FLIGHT, LONGEST).attempt(workload::fillNext);
   }
 
   private static List<String> shuffled(RandomGenerator random) {

@@ -1,7 +1,6 @@
 package io.capstan.jepsen.lab;
 
 import io.capstan.client.AsyncKeyspace;
-import io.capstan.client.bench.ClosedLoop;
 import io.capstan.client.bench.LatencyRecorder;
 import io.capstan.client.bench.Workload;
 import io.capstan.jepsen.cluster.Await;
@@ -151,17 +150,10 @@ final class RebuildLab implements Lab {
   }
 
   /** Writes the first rows, each once. */
-  private void write(Workload rows, int count) throws InterruptedException {
+  private static void write(Workload rows, int count) throws InterruptedException {
     AtomicInteger begun = new AtomicInteger();
-    ClosedLoop writing =
-        new ClosedLoop(
-            () -> begun.getAndIncrement() < count ? rows.fillNext() : null, IN_FLIGHT, ticker);
-    var tally = writing.newTally();
-    writing.start();
-    boolean written = writing.awaitIdle(LONGEST.toMillis());
-    if (!written || writing.finalFailure().isPresent()) {
-      throw new IllegalStateException("the rows are not written: " + tally.failures());
-    }
+    new Bulk(IN_FLIGHT, LONGEST)
+        .attempt(() -> begun.getAndIncrement() < count ? rows.fillNext() : null);
   }
 
   /** Has a node lose its rows and get them back, while clients go on. */

@@ -1,0 +1,127 @@
+package io.capstan.jepsen.lab;
+
+import static java.nio.charset.StandardCharsets.UTF_8;
+
+import io.capstan.client.AsyncKeyspace;
+import io.capstan.jepsen.cluster.Await;
+import io.capstan.runtime.Ticker;
+import java.time.Duration;
+import java.util.Locale;
+import java.util.Map;
+import java.util.TreeMap;
+
+/**
+ * All rows of an EVENTUAL keyspace are deleted while its three nodes are up: five minutes after the
+ * last delete, no node may have a tombstone. The settings are the defaults, so the deletes begin
+ * once the nodes have run for long enough to purge. Briefly, the settings are shortened.
+ */
+final class TombstonesLab implements Lab {
+  private static final int VALUE_BYTES = 200;
+  private static final Duration LONGEST = Duration.ofMinutes(10);
+  private static final Bulk BULK = new Bulk(64, LONGEST);
+
+  private final Ticker ticker = Ticker.system();
+
+  /**
+   * How much a seed does.
+   *
+   * @param startDelay the {@code eventual-purge-start-delay} of nodes with these settings
+   * @param limit from the last acknowledged delete until no tombstone is left
+   */
+  private record Size(int rows, Map<String, String> settings, Duration startDelay, Duration limit) {
+    static Size of(boolean brief) {
+      return brief
+          ? new Size(1_000, Tombstones.PURGED_SOON, Duration.ofSeconds(5), Duration.ofSeconds(45))
+          : new Size(100_000, Map.of(), Duration.ofMinutes(15), Duration.ofMinutes(5));
+    }
+  }
+
+  @Override
+  public String name() {
+    return "tombstones";
+  }
+
+  @Override
+  public String description() {
+    return "with all replicas up, no tombstone is left five minutes after the last delete";
+  }
+
+  @Override
+  public Duration typical() {
+    return Duration.ofMinutes(20);
+  }
+
+  @Override
+  public Seeds usual() {
+    return Seeds.parse("1..1");
+  }
+
+  @Override
+  public Outcome run(long seed, boolean brief, LabContext context) throws InterruptedException {
+    Size size = Size.of(brief);
+    try (LabCluster cluster = new LabCluster(context.directory(), name(), size.settings())) {
+      long started = ticker.nanos();
+      AsyncKeyspace rows = cluster.client().keyspaceAsync("eventual");
+      byte[] value = "v".repeat(VALUE_BYTES).getBytes(UTF_8);
+      BULK.complete(size.rows(), row -> rows.put(key(seed, row), value));
+      var unused = cluster.awaitSameRows(LONGEST);
+      Duration delay = left(size.startDelay(), started);
+      context
+          .progress()
+          .accept(
+              "%,d rows are written; the nodes may purge in %d s"
+                  .formatted(size.rows(), delay.toSeconds()));
+      new Await(ticker, delay).pauseOnce();
+
+      long begun = ticker.nanos();
+      BULK.complete(size.rows(), row -> rows.delete(key(seed, row)));
+      Map<String, String> results = new TreeMap<>(Map.of("delete_seconds", seconds(since(begun))));
+      String verdict = watch(new Tombstones(cluster), size, results, context);
+      return new Outcome(size.rows(), verdict, verdict.equals("purged"), results);
+    }
+  }
+
+  /** Follows the tombstones from the last acknowledged delete on; answers with the verdict. */
+  private String watch(
+      Tombstones tombstones, Size size, Map<String, String> results, LabContext context) {
+    long deleted = ticker.nanos();
+    boolean shown = tombstones.awaitShown(size.rows(), size.limit());
+    long most = tombstones.left();
+    results.put("shown_rows", Long.toString(most));
+    context
+        .progress()
+        .accept("the rows are deleted; the nodes show %,d tombstones".formatted(most));
+    if (!shown) {
+      return "unseen";
+    }
+    boolean gone = tombstones.awaitGone(left(size.limit(), deleted));
+    Duration took = since(deleted);
+    long left = tombstones.left();
+    results.put("left_rows", Long.toString(left));
+    results.put("purged_rows", Long.toString(tombstones.purged()));
+    results.put(gone ? "zero_after_seconds" : "waited_seconds", seconds(took));
+    context.progress().accept("%,d are left after %s s".formatted(left, seconds(took)));
+    if (!gone || took.compareTo(size.limit()) > 0) {
+      return "late";
+    }
+    return tombstones.arePurgedByAll(size.rows()) ? "purged" : "uncounted";
+  }
+
+  private static byte[] key(long seed, int row) {
+    return (seed + ":" + row).getBytes(UTF_8);
+  }
+
+  private Duration since(long nanos) {
+    return Duration.ofNanos(ticker.nanos() - nanos);
+  }
+
+  /** What is left of a time that began then. */
+  private Duration left(Duration whole, long begunNanos) {
+    Duration left = whole.minus(since(begunNanos));
+    return left.isNegative() ? Duration.ZERO : left;
+  }
+
+  private static String seconds(Duration time) {
+    return String.format(Locale.ROOT, "%.1f", time.toMillis() / 1e3);
+  }
+}
