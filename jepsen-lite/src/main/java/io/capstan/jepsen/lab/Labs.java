@@ -25,6 +25,7 @@ record Labs(List<Lab> each) {
             new DeletesLab(),
             new TombstonesLab(),
             new PartitionLab(),
+            new JournalLab(),
             new ConflictsLab()));
   }
 

@@ -2,21 +2,15 @@ package io.capstan.jepsen.lab;
 
 import io.capstan.client.bench.Workload;
 import io.capstan.jepsen.cluster.Await;
-import io.capstan.jepsen.nemesis.Disturbance;
-import io.capstan.jepsen.nemesis.Link;
 import io.capstan.jepsen.nemesis.ProxyNetwork;
 import io.capstan.runtime.Randoms;
 import io.capstan.runtime.Ticker;
 import java.io.IOException;
 import java.time.Duration;
-import java.util.ArrayList;
-import java.util.HashSet;
 import java.util.List;
 import java.util.Locale;
 import java.util.Map;
-import java.util.Set;
 import java.util.TreeMap;
-import java.util.random.RandomGenerator;
 
 /**
  * Five nodes that each have all rows of an EVENTUAL keyspace are cut into two and three: both sides
@@ -24,8 +18,6 @@ import java.util.random.RandomGenerator;
  * turns with what has to bring the missed writes; briefly, no node is started again.
  */
 final class PartitionLab implements Lab {
-  private static final List<String> NODES = List.of("n1", "n2", "n3", "n4", "n5");
-  private static final int SMALLER_SIDE = 2;
   private static final int VALUE_BYTES = 200;
   private static final int IN_FLIGHT = 64;
   private static final Duration LONGEST = Duration.ofMinutes(5);
@@ -45,7 +37,7 @@ final class PartitionLab implements Lab {
     REBUILD;
 
     Map<String, String> settings(boolean brief) {
-      Map<String, String> settings = new TreeMap<>(Map.of("replication", "" + NODES.size()));
+      Map<String, String> settings = new TreeMap<>(Map.of("replication", "" + Sides.NODES.size()));
       if (this == COMPARISONS) {
         settings.put("eventual-hint-rows-max", "0");
       }
@@ -83,21 +75,19 @@ final class PartitionLab implements Lab {
       throws IOException, InterruptedException {
     List<Repair> repairs = brief ? WITHOUT_START : List.of(Repair.values());
     Repair repair = repairs.get((int) (seed % repairs.size()));
-    List<String> nodes = shuffled(Randoms.seeded(seed));
-    List<String> two = nodes.subList(0, SMALLER_SIDE);
-    List<String> three = nodes.subList(SMALLER_SIDE, nodes.size());
+    Sides nodes = Sides.chosen(Randoms.seeded(seed));
     int rows = brief ? 1_000 : 100_000;
     Map<String, String> results = new TreeMap<>(Map.of("repair", word(repair)));
     try (ProxyNetwork network = new ProxyNetwork(Randoms.system(), Ticker.system(), false);
         LabCluster cluster =
             new LabCluster(
-                context.directory(), name(), NODES.size(), repair.settings(brief), network)) {
+                context.directory(), name(), Sides.NODES.size(), repair.settings(brief), network)) {
       fill(cluster, rows);
       context.progress().accept("%,d rows are written".formatted(rows));
-      List<SideLoad> sides = cut(cluster, network, two, three, rows, brief);
+      List<SideLoad> sides = cut(cluster, network, nodes, rows, brief);
       sides.forEach(side -> side.note(results, context));
       Duration limit = brief ? SAME_WITHIN_BRIEFLY : LONGEST;
-      Duration same = heal(cluster, network, repair, three.get(0), limit);
+      Duration same = heal(cluster, network, repair, nodes.three().get(0), limit);
       String seconds = String.format(Locale.ROOT, "%.1f", same.toMillis() / 1e3);
       results.put("same_after_seconds", seconds);
       context
@@ -113,19 +103,14 @@ final class PartitionLab implements Lab {
 
   /** Cuts two nodes off from three; answers with what was served on both sides. */
   private static List<SideLoad> cut(
-      LabCluster cluster,
-      ProxyNetwork network,
-      List<String> two,
-      List<String> three,
-      int rows,
-      boolean brief)
+      LabCluster cluster, ProxyNetwork network, Sides nodes, int rows, boolean brief)
       throws InterruptedException {
     Duration length = Duration.ofSeconds(brief ? 6 : 60);
     int perSecond = brief ? 25 : 100;
-    try (SideLoad few = new SideLoad("two", two, cluster, network, rows, perSecond);
-        SideLoad many = new SideLoad("three", three, cluster, network, rows, perSecond)) {
+    try (SideLoad few = new SideLoad("two", nodes.two(), cluster, network, rows, perSecond);
+        SideLoad many = new SideLoad("three", nodes.three(), cluster, network, rows, perSecond)) {
       pause(length.dividedBy(2)); // until the code of all is compiled
-      network.disturb(between(two, three), new Disturbance.Cut());
+      nodes.cut(network);
       pause(SERVED_AFTER);
       few.begin();
       many.begin();
@@ -156,21 +141,6 @@ final class PartitionLab implements Lab {
     Workload workload =
         new Workload(cluster.client().keyspaceAsync("eventual"), rows, 100, VALUE_BYTES);
     new Bulk(IN_FLIGHT, LONGEST).attempt(workload::fillNext);
-  }
-
-  private static List<String> shuffled(RandomGenerator random) {
-    List<String> left = new ArrayList<>(NODES);
-    List<String> shuffled = new ArrayList<>();
-    while (!left.isEmpty()) {
-      shuffled.add(left.remove(random.nextInt(left.size())));
-    }
-    return shuffled;
-  }
-
-  private static Set<Link> between(List<String> some, List<String> others) {
-    Set<Link> links = new HashSet<>();
-    some.forEach(one -> links.addAll(Link.around(one, others)));
-    return links;
   }
 
   private static String word(Repair repair) {

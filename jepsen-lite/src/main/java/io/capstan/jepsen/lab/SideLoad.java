@@ -1,16 +1,9 @@
 package io.capstan.jepsen.lab;
 
-import io.capstan.client.AsyncKeyspace;
-import io.capstan.client.CapstanClient;
-import io.capstan.client.Level;
-import io.capstan.client.Quorum;
-import io.capstan.client.RequestOptions;
 import io.capstan.client.bench.Workload;
 import io.capstan.jepsen.nemesis.ProxyNetwork;
 import io.capstan.runtime.Ticker;
-import io.capstan.transport.ChannelFactory;
 import java.time.Duration;
-import java.util.ArrayList;
 import java.util.List;
 import java.util.Locale;
 import java.util.Map;
@@ -22,15 +15,11 @@ import java.util.Map;
  * <p>Thread safety: for one thread.
  */
 final class SideLoad implements AutoCloseable {
-  private static final RequestOptions ONE =
-      RequestOptions.DEFAULT.withLevel(Level.EVENTUAL).withQuorum(Quorum.ONE);
-
   private static final int VALUE_BYTES = 200;
   private static final Duration ANSWERED_WITHIN = Duration.ofSeconds(10);
 
   private final String name;
-  private final List<CapstanClient> clients = new ArrayList<>();
-  private final List<ChannelFactory> channels = new ArrayList<>();
+  private final SideClients clients;
   private final SteadyLoad reads;
   private final SteadyLoad writes;
   private SteadyLoad.Stretch ofReads;
@@ -51,16 +40,7 @@ final class SideLoad implements AutoCloseable {
       int rows,
       double perSecond) {
     this.name = name;
-    for (String node : nodes) {
-      ChannelFactory beside = network.channelsBeside(node);
-      channels.add(beside);
-      clients.add(
-          CapstanClient.builder()
-              .seeds(cluster.nodes().addresses())
-              .prefer(node)
-              .clientChannels(beside)
-              .build());
-    }
+    clients = new SideClients(nodes, cluster, network);
     reads = new SteadyLoad(workloads(rows, 0), perSecond, Ticker.system());
     writes = new SteadyLoad(workloads(rows, 100), perSecond, Ticker.system());
     ofReads = reads.begin();
@@ -68,12 +48,8 @@ final class SideLoad implements AutoCloseable {
   }
 
   private List<Workload> workloads(int rows, int putPercent) {
-    return clients.stream()
-        .map(
-            client -> {
-              AsyncKeyspace keyspace = client.keyspaceAsync("eventual").with(ONE);
-              return new Workload(keyspace, rows, putPercent, VALUE_BYTES);
-            })
+    return clients.each().stream()
+        .map(client -> new Workload(SideClients.atOne(client), rows, putPercent, VALUE_BYTES))
         .toList();
   }
 
@@ -122,7 +98,6 @@ final class SideLoad implements AutoCloseable {
     writes.close();
     ofReads.awaitAnswers(ANSWERED_WITHIN);
     ofWrites.awaitAnswers(ANSWERED_WITHIN);
-    clients.forEach(CapstanClient::close);
-    channels.forEach(ChannelFactory::close);
+    clients.close();
   }
 }

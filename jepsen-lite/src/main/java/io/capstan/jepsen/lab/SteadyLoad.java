@@ -7,7 +7,9 @@ import io.capstan.runtime.Threads;
 import io.capstan.runtime.Ticker;
 import java.time.Duration;
 import java.util.List;
+import java.util.concurrent.CompletionStage;
 import java.util.concurrent.atomic.AtomicLong;
+import java.util.function.LongFunction;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -20,7 +22,7 @@ final class SteadyLoad implements AutoCloseable {
   private static final Duration STEP = Duration.ofMillis(1);
   private static final double NANOS = 1e9;
 
-  private final List<Workload> workloads;
+  private final LongFunction<CompletionStage<?>> requests;
   private final double perSecond;
   private final Ticker ticker;
   private final Thread sender;
@@ -72,7 +74,16 @@ final class SteadyLoad implements AutoCloseable {
    * @param workloads take turns
    */
   SteadyLoad(List<Workload> workloads, double perSecond, Ticker ticker) {
-    this.workloads = workloads;
+    this(number -> workloads.get((int) (number % workloads.size())).next(), perSecond, ticker);
+  }
+
+  /**
+   * The same with other requests.
+   *
+   * @param requests starts the one of a number, from 0 on
+   */
+  SteadyLoad(LongFunction<CompletionStage<?>> requests, double perSecond, Ticker ticker) {
+    this.requests = requests;
     this.perSecond = perSecond;
     this.ticker = ticker;
     this.sender = Threads.start("lab-steady-load", this::send);
@@ -85,18 +96,17 @@ final class SteadyLoad implements AutoCloseable {
     while (!stopped && poll.pause()) {
       long lastDue = (long) ((ticker.nanos() - start) / NANOS * perSecond);
       for (; sent <= lastDue; sent++) {
-        request(start + (long) (sent / perSecond * NANOS), (int) (sent % workloads.size()));
+        request(start + (long) (sent / perSecond * NANOS), sent);
       }
     }
   }
 
-  private void request(long dueNanos, int workload) {
+  private void request(long dueNanos, long number) {
     Stretch now = stretch;
     now.due.incrementAndGet();
     var unused =
-        workloads
-            .get(workload)
-            .next()
+        requests
+            .apply(number)
             .whenComplete(
                 (answer, failure) -> {
                   latencies.record(ticker.nanos() - dueNanos);

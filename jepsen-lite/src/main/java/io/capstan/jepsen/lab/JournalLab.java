@@ -1,0 +1,196 @@
+package io.capstan.jepsen.lab;
+
+import io.capstan.jepsen.cluster.Await;
+import io.capstan.jepsen.cluster.ServerProcess;
+import io.capstan.jepsen.lab.Losers.Journal;
+import io.capstan.jepsen.lab.Losers.Write;
+import io.capstan.jepsen.nemesis.ProxyNetwork;
+import io.capstan.limits.Limits;
+import io.capstan.runtime.Randoms;
+import io.capstan.runtime.Ticker;
+import java.io.IOException;
+import java.nio.file.Files;
+import java.time.Duration;
+import java.util.List;
+import java.util.Locale;
+import java.util.Map;
+import java.util.Set;
+import java.util.TreeMap;
+import java.util.concurrent.ConcurrentHashMap;
+import java.util.random.RandomGenerator;
+
+/**
+ * Clients on both sides of a partition of five nodes overwrite the same few keys at quorum ONE,
+ * without having seen them. Afterwards each acknowledged value must be the final one, or in a
+ * journal of conflicts, or counted as evicted from one. No disk is lost: its journal would be too.
+ */
+final class JournalLab implements Lab {
+  private static final int SMALL_JOURNAL = 40;
+  private static final Duration LONGEST = Duration.ofMinutes(2);
+
+  /** How long the clients write before the cut, and before and after the fault within it. */
+  private static final Duration PHASE = Duration.ofSeconds(2);
+
+  /** What befalls one node during the partition. */
+  private enum Fault {
+    NONE,
+    KILLED,
+    PAUSED
+  }
+
+  /**
+   * What a seed does. Seeds take turns with the fault; one in four has small journals, and two in
+   * five have no hints, so that comparisons bring the writes of the other side.
+   *
+   * @param node whom the fault befalls
+   * @param length of the fault
+   */
+  private record Plan(
+      Sides sides, Journal journal, boolean hints, Fault fault, String node, Duration length) {
+    static Plan of(long seed, boolean brief) {
+      RandomGenerator random = Randoms.seeded(seed);
+      List<Fault> faults = brief ? List.of(Fault.NONE, Fault.PAUSED) : List.of(Fault.values());
+      return new Plan(
+          Sides.chosen(random),
+          seed % 4 == 0 ? Journal.SMALL : Journal.AMPLE,
+          Math.floorMod(seed, 5) >= 2,
+          faults.get(Math.floorMod(seed, 3) % faults.size()),
+          Sides.NODES.get(random.nextInt(Sides.NODES.size())),
+          Duration.ofMillis(1_000 + random.nextInt(3_000)));
+    }
+
+    Map<String, String> settings() {
+      Map<String, String> settings = new TreeMap<>();
+      settings.put("replication", "" + Sides.NODES.size());
+      settings.put("eventual-compare-interval", "5s");
+      if (!hints) {
+        settings.put("eventual-hint-rows-max", "0");
+      }
+      return settings;
+    }
+
+    Map<String, String> described() {
+      return Map.of(
+          "side_of_two", String.join(" ", sides.two()),
+          "journal", word(journal),
+          "hints", Boolean.toString(hints),
+          "fault", fault == Fault.NONE ? word(fault) : node + " " + word(fault));
+    }
+  }
+
+  @Override
+  public String name() {
+    return "journal";
+  }
+
+  @Override
+  public String description() {
+    return "under faults, each write that loses is in a journal of conflicts or counted as evicted";
+  }
+
+  @Override
+  public Duration typical() {
+    return Duration.ofSeconds(45);
+  }
+
+  @Override
+  public Seeds usual() {
+    return Seeds.parse("1..20");
+  }
+
+  @Override
+  public Outcome run(long seed, boolean brief, LabContext context)
+      throws IOException, InterruptedException {
+    Plan plan = Plan.of(seed, brief);
+    Set<Write> acknowledged = ConcurrentHashMap.newKeySet();
+    try (ProxyNetwork network = new ProxyNetwork(Randoms.system(), Ticker.system(), false);
+        LabCluster cluster =
+            new LabCluster(
+                context.directory(), name(), Sides.NODES.size(), plan.settings(), network)) {
+      Journals journals = new Journals(cluster);
+      journals.begin(plan.journal() == Journal.SMALL ? SMALL_JOURNAL : Limits.CONFLICTS_MAX);
+      context.progress().accept("the clients begin: " + new TreeMap<>(plan.described()));
+      long leastServed = write(plan, cluster, network, journals, acknowledged);
+      context.progress().accept("%,d writes are acknowledged".formatted(acknowledged.size()));
+      network.heal();
+      cluster.nodes().awaitReady();
+      var unused = cluster.awaitSameRows(LONGEST);
+      Set<Write> all = Set.copyOf(acknowledged);
+      return outcome(
+          plan, all.size(), leastServed, journals.losers(all, BlindWriters.KEYS), context);
+    }
+  }
+
+  /**
+   * Writes before and during the partition. The clients end first, so that it is hints and
+   * comparisons that replace the last values of a side.
+   *
+   * @return how many writes were acknowledged during the partition, on the side with fewer
+   */
+  private static long write(
+      Plan plan, LabCluster cluster, ProxyNetwork network, Journals journals, Set<Write> into)
+      throws IOException, InterruptedException {
+    Sides sides = plan.sides();
+    try (var few = new BlindWriters("two", new SideClients(sides.two(), cluster, network), into);
+        var many =
+            new BlindWriters("three", new SideClients(sides.three(), cluster, network), into)) {
+      pause(PHASE);
+      sides.cut(network);
+      few.begin();
+      many.begin();
+      pause(PHASE);
+      disturb(plan, cluster, network, journals);
+      pause(PHASE);
+      return Math.min(few.served(), many.served());
+    }
+  }
+
+  private static void disturb(
+      Plan plan, LabCluster cluster, ProxyNetwork network, Journals journals) throws IOException {
+    switch (plan.fault()) {
+      case NONE -> pause(plan.length());
+      case PAUSED ->
+          Mishap.PAUSED.happen(new Mishap.Place(cluster, network, plan.node(), plan.length()));
+      case KILLED -> {
+        // Unlike Mishap.KILLED this does not wait until it is ready: its side may lack a majority.
+        ServerProcess node = cluster.nodes().node(plan.node());
+        journals.kill(node);
+        pause(plan.length());
+        node.start();
+        cluster.awaitComplete(plan.node(), LONGEST);
+      }
+    }
+  }
+
+  private static Outcome outcome(
+      Plan plan, long acknowledged, long leastServed, Losers losers, LabContext context)
+      throws IOException {
+    Map<String, String> results = new TreeMap<>(plan.described());
+    results.put("least_served_in_partition", Long.toString(leastServed));
+    results.put("losers", Long.toString(losers.count()));
+    results.put("missing", Integer.toString(losers.missing().size()));
+    results.put("evicted", Long.toString(losers.evicted()));
+    context
+        .progress()
+        .accept(
+            "%,d writes have lost; %,d are in no journal, and %,d evictions are counted"
+                .formatted(losers.count(), losers.missing().size(), losers.evicted()));
+    Losers.Verdict verdict = losers.verdict(plan.journal());
+    if (verdict == Losers.Verdict.LOST) {
+      List<String> lines = losers.missing().stream().map(Write::toString).toList();
+      var unused = Files.write(context.directory().resolve("missing.txt"), lines);
+    }
+    boolean accounted = verdict == Losers.Verdict.ACCOUNTED;
+    return accounted && leastServed == 0
+        ? new Outcome(acknowledged, "one-sided", false, results)
+        : new Outcome(acknowledged, word(verdict), accounted, results);
+  }
+
+  private static String word(Enum<?> constant) {
+    return constant.name().toLowerCase(Locale.ROOT);
+  }
+
+  private static void pause(Duration time) {
+    new Await(Ticker.system(), time).pauseOnce();
+  }
+}
