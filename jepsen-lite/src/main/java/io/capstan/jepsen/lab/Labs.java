@@ -23,7 +23,9 @@ record Labs(List<Lab> each) {
             new GrowthLab(),
             new RebuildLab(),
             new DeletesLab(),
+            new TombstonesLab(),
             new PartitionLab(),
+            new JournalLab(),
             new ConflictsLab()));
   }
 
