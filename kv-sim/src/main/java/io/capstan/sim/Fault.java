@@ -7,7 +7,8 @@ enum Fault {
   KILL("kill"),
   LOST_DISK("lost disk"),
   FAILING_DISK("failing disk"),
-  CLOCK("wrong clock");
+  CLOCK("wrong clock"),
+  DRIFT("drifting clock");
 
   private final String title;
 

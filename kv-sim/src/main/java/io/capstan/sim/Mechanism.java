@@ -12,7 +12,8 @@ enum Mechanism {
   READ_HEDGED("slow read asks more replicas"),
   FLOOR("read refused for its session"),
   CLOCK_GUARD("request refused for a clock"),
-  SLICE_MOVED("slice moved");
+  SLICE_MOVED("slice moved"),
+  PURGE_ROUND("purge round begun");
 
   private final String title;
 

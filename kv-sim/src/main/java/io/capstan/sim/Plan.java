@@ -1,15 +1,15 @@
 package io.capstan.sim;
 
+import static io.capstan.sim.FaultSteps.FAULT_MILLIS_MAX;
+import static io.capstan.sim.FaultSteps.FAULT_MILLIS_MIN;
+import static io.capstan.sim.FaultSteps.WELL_MILLIS;
+
 import io.capstan.v1.Level;
 import io.capstan.v1.Quorum;
 import java.util.ArrayList;
 import java.util.Comparator;
-import java.util.HashSet;
 import java.util.List;
-import java.util.Set;
 import java.util.SplittableRandom;
-import java.util.stream.Collectors;
-import java.util.stream.IntStream;
 
 /**
  * What a seed has happen: how many nodes and clients there are, what the clients do, and which
@@ -28,6 +28,10 @@ record Plan(
     List<Step> steps,
     long lastsMillis) {
   static final int KEYS_MAX = 24;
+
+  /** Within this time all requests and faults begin. */
+  static final int MILLIS = 8_000;
+
   private static final int NODES_MIN = 3;
   private static final int PURGES_EVERY = 4;
   private static final int MOVES_EVERY = 3;
@@ -35,22 +39,9 @@ record Plan(
   private static final int SLOWER = 8;
   private static final int NODES_MAX = 7;
   private static final int OPERATIONS = 200;
-  private static final int FAULTS_MIN = 3;
-  private static final int FAULTS_MAX = 6;
-  private static final int MILLIS = 8_000;
-
-  /** Before the first fault every node has met the others. */
-  private static final int WELL_MILLIS = 500;
-
-  private static final int FAULT_MILLIS_MIN = 300;
-  private static final int FAULT_MILLIS_MAX = 4_000;
-  private static final int CLOCK_ERROR_MAX = 20_000;
   private static final int TTL_MILLIS_MIN = 100;
   private static final int TTL_MILLIS_MAX = 5_000;
   private static final int SYNC_MILLIS = 1_000;
-
-  /** Until a node that has lost its disk has had the time to merge with one that it can ask. */
-  private static final int REBUILD_MILLIS = 5_000;
 
   Plan {
     steps = List.copyOf(steps);
@@ -71,11 +62,7 @@ record Plan(
     for (int i = 0; i < OPERATIONS; i++) {
       steps.add(operation(random, clients, keys, hasty));
     }
-    int faults = random.nextInt(FAULTS_MIN, FAULTS_MAX + 1);
-    boolean wiped = false;
-    for (int i = 0; i < faults; i++) {
-      wiped |= addFault(random, nodes, !wiped, steps);
-    }
+    steps.addAll(FaultSteps.of(random, nodes));
     if (moves(seed)) {
       addMoves(random, nodes, steps);
     }
@@ -98,8 +85,9 @@ record Plan(
     return moves(seed);
   }
 
+  /** More often in slow runs: there moves end while clients and faults still go on. */
   private static boolean moves(long seed) {
-    return seed % MOVES_EVERY == 0;
+    return seed % MOVES_EVERY == 0 || seed % (2 * PURGES_EVERY) == 0;
   }
 
   /** By how much more time passes between two steps. */
@@ -139,76 +127,11 @@ record Plan(
     return new Step.Read(at, client, key, level, quorum);
   }
 
-  /**
-   * Adds a fault and its end.
-   *
-   * @param mayWipe a second disk that is lost may take what only the first one had
-   * @return whether a disk is lost
-   */
-  private static boolean addFault(
-      SplittableRandom random, int nodes, boolean mayWipe, List<Step> steps) {
-    long at = random.nextInt(WELL_MILLIS, MILLIS);
-    long end = at + random.nextInt(FAULT_MILLIS_MIN, FAULT_MILLIS_MAX);
-    int number = random.nextInt(nodes);
-    String node = node(number, nodes);
-    switch (random.nextInt(mayWipe ? 7 : 5)) {
-      case 0 -> addCut(random, nodes, at, end, steps);
-      case 1 -> {
-        steps.add(new Step.Kill(at, node));
-        steps.add(new Step.Start(end, node));
-      }
-      case 2 -> {
-        steps.add(new Step.Disturb(at, random.nextInt(300), random.nextInt(300)));
-        steps.add(new Step.Disturb(end, 0, Network.TWICE_USUAL));
-      }
-      case 3 -> {
-        steps.add(new Step.SetClock(at, node, random.nextInt(-CLOCK_ERROR_MAX, CLOCK_ERROR_MAX)));
-        steps.add(new Step.SetClock(end, node, 0));
-      }
-      case 4 -> {
-        steps.add(new Step.FailDisk(at, node, true));
-        steps.add(new Step.FailDisk(end, node, false));
-      }
-      case 5 -> {
-        steps.add(new Step.Wipe(at, node));
-        return true;
-      }
-      default -> {
-        addAwayInTurns(random, number, nodes, steps);
-        return true;
-      }
-    }
-    return false;
-  }
-
-  /** Clients reach one side. In half of the cuts that is one node, and then all the others. */
-  private static void addCut(
-      SplittableRandom random, int nodes, long at, long end, List<Step> steps) {
-    Set<String> group = new HashSet<>();
-    boolean turns = random.nextInt(2) == 0;
-    int size = turns ? 1 : random.nextInt(1, nodes);
-    while (group.size() < size) {
-      group.add(node(random.nextInt(nodes), nodes));
-    }
-    if (turns) {
-      steps.add(new Step.Cut(Math.max(WELL_MILLIS, at - FAULT_MILLIS_MAX), others(group, nodes)));
-    }
-    steps.add(new Step.Cut(at, group));
-    steps.add(new Step.Heal(turns ? at + FAULT_MILLIS_MAX : end));
-  }
-
-  private static Set<String> others(Set<String> group, int nodes) {
-    return IntStream.range(0, nodes)
-        .mapToObj(number -> node(number, nodes))
-        .filter(node -> !group.contains(node))
-        .collect(Collectors.toSet());
-  }
-
   /** Nodes give their slices away, and most get some back, whether or not they were done. */
   private static void addMoves(SplittableRandom random, int nodes, List<Step> steps) {
     int moves = random.nextInt(1, MOVES_MAX + 1);
     for (int i = 0; i < moves; i++) {
-      String node = node(random.nextInt(nodes), nodes);
+      String node = node(random.nextInt(nodes));
       long at = random.nextInt(WELL_MILLIS, MILLIS);
       steps.add(new Step.Drain(at, node));
       if (random.nextInt(4) > 0) {
@@ -217,21 +140,8 @@ record Plan(
     }
   }
 
-  private static String node(int number, int nodes) {
-    return "n" + (1 + number % nodes);
-  }
-
-  /**
-   * A node loses its disk, when another one has just come back that missed writes, and the one that
-   * has them goes away.
-   */
-  private static void addAwayInTurns(
-      SplittableRandom random, int wiped, int nodes, List<Step> steps) {
-    long at = random.nextInt(WELL_MILLIS, MILLIS / 2);
-    long wipe = at + random.nextInt(FAULT_MILLIS_MIN, FAULT_MILLIS_MAX / 2);
-    steps.add(new Step.Cut(at, Set.of(node(wiped + 1, nodes))));
-    steps.add(new Step.Wipe(wipe, node(wiped, nodes)));
-    steps.add(new Step.Cut(wipe, Set.of(node(wiped + 2, nodes))));
-    steps.add(new Step.Heal(wipe + REBUILD_MILLIS));
+  /** The id of a node, by its number from 0. */
+  static String node(int number) {
+    return "n" + (1 + number);
   }
 }

@@ -109,6 +109,7 @@ final class SimulatedCall {
     Request request =
         new Request(
             RequestContext.getDefaultInstance(), header, operation, "", now + DEADLINE_NANOS);
+    SimulatedClock.Reading sent = cluster.node(node).clock().read();
     Network network = cluster.network();
     network.sendOnce(
         client,
@@ -120,7 +121,7 @@ final class SimulatedCall {
                     request,
                     response ->
                         network.sendOnce(
-                            node, client, () -> answered(attempt, node, now, response))));
+                            node, client, () -> answered(attempt, node, sent, response))));
     cluster.events().after(ATTEMPT_NANOS, () -> givenUp(attempt, node));
   }
 
@@ -132,13 +133,13 @@ final class SimulatedCall {
     }
   }
 
-  private void answered(int attempt, String node, long sentNanos, Response response) {
+  private void answered(int attempt, String node, SimulatedClock.Reading sent, Response response) {
     if (attempt != waitedFor) {
       return;
     }
     waitedFor = 0;
     if (!response.outcome().hasError()) {
-      Answer answer = new Answer(response, cluster.node(node).clockSince(sentNanos));
+      Answer answer = new Answer(response, cluster.node(node).clock().since(sent));
       end.with(answer, mayHaveHappened);
       return;
     }

@@ -13,7 +13,6 @@ import java.util.SplittableRandom;
 
 /** A cluster and its clients, from the first step of a plan until every replica is the same. */
 final class SimulatedCluster {
-  private static final long WALL_MILLIS = 1_700_000_000_000L;
   private static final Duration SETTLES_WITHIN = Duration.ofMinutes(5);
   private static final long PURGED_AFTER_MILLIS = 100;
   private static final long LOOK_NANOS = Duration.ofSeconds(1).toNanos();
@@ -21,6 +20,7 @@ final class SimulatedCluster {
   private final Plan plan;
   private final Formation formation;
   private final Events events = new Events();
+  private final SimulatedClock rightClock = new SimulatedClock(events);
   private final SimulatedMetadata metadata;
   private final Judge judge;
   private final Coverage coverage = new Coverage(this::faults);
@@ -90,7 +90,7 @@ final class SimulatedCluster {
 
   /** The right time, in milliseconds since 1970. */
   long wallMillis() {
-    return WALL_MILLIS + Duration.ofNanos(events.nowNanos()).toMillis();
+    return rightClock.millis();
   }
 
   /** Carries out the plan; what went wrong is with the judge. */
@@ -155,7 +155,9 @@ final class SimulatedCluster {
     } else if (step instanceof Step.Wipe wipe) {
       wipe(node(wipe.node()));
     } else if (step instanceof Step.SetClock clock) {
-      node(clock.node()).setClockError(clock.errorMillis());
+      node(clock.node()).clock().set(clock.errorMillis());
+    } else if (step instanceof Step.Drift drift) {
+      node(drift.node()).clock().drift(drift.perMille());
     } else if (step instanceof Step.FailDisk disk) {
       node(disk.node()).disk().fail(disk.fails());
     } else if (step instanceof Step.SlowDisk disk) {
@@ -188,7 +190,8 @@ final class SimulatedCluster {
     network.cut(Set.of());
     network.disturb(0, Network.TWICE_USUAL);
     for (SimulatedNode node : nodes.values()) {
-      node.setClockError(0);
+      node.clock().drift(0);
+      node.clock().set(0);
       node.disk().fail(false);
       node.disk().syncIn(Duration.ZERO);
       start(node);
@@ -204,7 +207,8 @@ final class SimulatedCluster {
       add(faults, Fault.KILL, !node.isUp());
       add(faults, Fault.LOST_DISK, node.disk().lacksRows());
       add(faults, Fault.FAILING_DISK, node.disk().fails());
-      add(faults, Fault.CLOCK, node.isClockWrong());
+      add(faults, Fault.CLOCK, node.clock().isSetWrong());
+      add(faults, Fault.DRIFT, node.clock().drifts());
     }
     return faults;
   }

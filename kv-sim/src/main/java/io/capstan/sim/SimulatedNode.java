@@ -14,11 +14,11 @@ import io.capstan.server.replication.ReplicaEvents;
 import io.capstan.server.replication.ReplicaRuntime;
 import io.capstan.server.replication.quorum.ClosedStamps;
 import io.capstan.server.replication.quorum.Completeness;
+import io.capstan.server.replication.quorum.Convergence;
 import io.capstan.server.storage.RocksOptions;
 import io.capstan.server.storage.StoreException;
 import java.io.IOException;
 import java.io.UncheckedIOException;
-import java.time.Duration;
 import java.time.Instant;
 import java.util.List;
 import java.util.Map;
@@ -42,8 +42,7 @@ final class SimulatedNode {
   private final Substitutes substitutes;
   private final SplittableRandom random;
   private final SimulatedDisk disk;
-  private long clockErrorMillis;
-  private long clockSetNanos;
+  private final SimulatedClock clock;
   private @Nullable SimulatedProcess process;
   private @Nullable EventualNode server;
 
@@ -59,6 +58,7 @@ final class SimulatedNode {
     this.substitutes = substitutes;
     this.random = random;
     this.disk = new SimulatedDisk(cluster.watchOf(id));
+    this.clock = new SimulatedClock(cluster.events());
   }
 
   /** Requests have short deadlines, so that a node that has lost rows need not wait long. */
@@ -84,23 +84,8 @@ final class SimulatedNode {
     return disk;
   }
 
-  /** Sets the clock wrong. */
-  void setClockError(long millis) {
-    if (millis != clockErrorMillis) {
-      clockErrorMillis = millis;
-      clockSetNanos = cluster.events().nowNanos();
-    }
-  }
-
-  boolean isClockWrong() {
-    return clockErrorMillis != 0;
-  }
-
-  /** What the clock has shown since a moment of the simulation. */
-  ClockSpan clockSince(long nanos) {
-    long now = clockMillis();
-    long passed = Duration.ofNanos(cluster.events().nowNanos() - nanos).toMillis();
-    return clockSetNanos >= nanos ? ClockSpan.ANY : new ClockSpan(now - passed - 1, now);
+  SimulatedClock clock() {
+    return clock;
   }
 
   boolean isUp() {
@@ -149,13 +134,27 @@ final class SimulatedNode {
                   started,
                   started),
               metadata,
-              substitutes);
+              substitutes.andThen(markingComparisons(started)));
       cluster.metadata().keepInformed(id, started);
     } catch (StoreException e) {
       started.kill(); // as a node does that cannot read its disk
     } catch (IOException e) {
       throw new UncheckedIOException(e);
     }
+  }
+
+  /**
+   * Changes nothing, but tells the routine comparisons from rebuilds, moves and purge rounds, which
+   * send the same requests.
+   */
+  private static Substitutes markingComparisons(SimulatedProcess process) {
+    return new Substitutes() {
+      @Override
+      public List<Convergence.Shared> comparedSlices(List<Convergence.Shared> own) {
+        process.goOnFor(SimulatedProcess.Occasion.COMPARISON);
+        return own;
+      }
+    };
   }
 
   /** Has heard of a state of the cluster. */
@@ -201,7 +200,7 @@ final class SimulatedNode {
   }
 
   private long clockMillis() {
-    return cluster.wallMillis() + clockErrorMillis;
+    return clock.millis();
   }
 
   /** Ends the process as a power cut does. */

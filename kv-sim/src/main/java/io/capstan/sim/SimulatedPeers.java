@@ -95,11 +95,16 @@ final class SimulatedPeers implements ReplicaPeers {
     over.forEach(each -> giveUp(each.answer(), each.nodeId()));
   }
 
-  /** Clients scan nothing here, so that only a comparison asks for a page. */
+  /** A comparison asks for parts of a tree, or for a page, only after sums have differed. */
   private void note(ReplicaRequest sent) {
     Coverage coverage = cluster.coverage();
     switch (sent.getKindCase()) {
-      case PAGE -> coverage.saw(Mechanism.COMPARISON);
+      case TREE, PAGE -> {
+        if (asking.occasion() == Occasion.COMPARISON) {
+          coverage.saw(Mechanism.COMPARISON);
+        }
+      }
+      case REMOVABLE -> coverage.saw(Mechanism.PURGE_ROUND);
       case READ -> {
         if (asking.occasion() == Occasion.TIMER) {
           coverage.saw(Mechanism.READ_HEDGED);

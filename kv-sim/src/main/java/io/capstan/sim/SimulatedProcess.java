@@ -37,7 +37,9 @@ final class SimulatedProcess extends AbstractExecutorService
     /** That some time has passed. */
     TIMER,
     /** What another node has read. */
-    READ
+    READ,
+    /** That replicas are due for their routine comparison. */
+    COMPARISON
   }
 
   /** Unwinds what a killed process was about to do. */
@@ -84,6 +86,11 @@ final class SimulatedProcess extends AbstractExecutorService
   /** What the present task follows from. */
   Occasion occasion() {
     return occasion;
+  }
+
+  /** The rest of the present task follows from something else. */
+  void goOnFor(Occasion from) {
+    occasion = from;
   }
 
   /** Runs a task now, if the process is alive. */

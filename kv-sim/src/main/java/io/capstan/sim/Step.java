@@ -38,8 +38,11 @@ sealed interface Step {
   /** A node loses its disk, and starts on an empty one. */
   record Wipe(long atMillis, String node) implements Step {}
 
-  /** A node's clock is wrong from now on. */
+  /** A node's clock jumps to a time that is so far ahead of the right one; negative: behind. */
   record SetClock(long atMillis, String node, long errorMillis) implements Step {}
+
+  /** A node's clock gains so many milliseconds a second from now on; negative: loses. */
+  record Drift(long atMillis, String node, int perMille) implements Step {}
 
   /** A node's disk takes nothing, or works again. */
   record FailDisk(long atMillis, String node, boolean fails) implements Step {}

@@ -55,23 +55,30 @@ class SimulationTest {
     assertTrue(purged > SEEDS, () -> purged + " deleted rows removed");
     CoverageTable table = new CoverageTable();
     outcomes.forEach(table::add);
+    table.print(System.out);
     for (Fault fault : Fault.values()) {
       for (Mechanism mechanism : Mechanism.values()) {
         double percent = table.percent(new Coverage.Cell(fault, mechanism));
-        assertTrue(percent >= leastPercent(fault, mechanism), () -> printed(table));
+        assertTrue(percent >= PERCENT_LEAST, () -> printed(table));
       }
     }
-  }
-
-  /** A session misses its row when the clients come to the other side of a cut, and seldom else. */
-  private static double leastPercent(Fault fault, Mechanism mechanism) {
-    return mechanism == Mechanism.FLOOR && fault != Fault.CUT ? 0 : PERCENT_LEAST;
   }
 
   private static String printed(CoverageTable table) {
     ByteArrayOutputStream bytes = new ByteArrayOutputStream();
     table.print(new PrintStream(bytes, true, StandardCharsets.UTF_8));
     return "some seeds are too tame\n" + bytes.toString(StandardCharsets.UTF_8);
+  }
+
+  /** Rebuilds, moves and purge rounds send the same requests. */
+  @Test
+  void nothingElseCountsAsAComparison() {
+    for (long seed = 1; seed <= 50; seed++) {
+      Outcome outcome = run(Plan.of(seed), PlantedBug.COMPARISON_SKIPPED.plant());
+      assertTrue(
+          outcome.cells().stream().noneMatch(cell -> cell.mechanism() == Mechanism.COMPARISON),
+          outcome::toString);
+    }
   }
 
   @Test

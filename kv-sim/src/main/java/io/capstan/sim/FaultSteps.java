@@ -1,0 +1,188 @@
+package io.capstan.sim;
+
+import java.util.ArrayList;
+import java.util.HashSet;
+import java.util.List;
+import java.util.Set;
+import java.util.SplittableRandom;
+import java.util.stream.Collectors;
+import java.util.stream.IntStream;
+
+/** The steps of one plan with which its faults begin and end. */
+final class FaultSteps {
+  /** Before the first fault every node has met the others. */
+  static final int WELL_MILLIS = 500;
+
+  static final int FAULT_MILLIS_MIN = 300;
+  static final int FAULT_MILLIS_MAX = 4_000;
+
+  private static final int FAULTS_MIN = 3;
+  private static final int FAULTS_MAX = 6;
+  private static final int LONG_EVERY = 3;
+  private static final int LONG_MILLIS_MAX = 10_000;
+  private static final int OVERLAP_EVERY = 3;
+  private static final int OVERLAP_WITHIN_MILLIS = 1_000;
+  private static final int CLOCK_ERROR_MAX = 20_000;
+
+  /** Far more than any quartz, so that a clock passes the limit of its skew within a run. */
+  private static final int DRIFT_PER_MILLE_MAX = 900;
+
+  /** Until a node that has lost its disk has had the time to merge with one that it can ask. */
+  private static final int REBUILD_MILLIS = 5_000;
+
+  private final SplittableRandom random;
+  private final int nodes;
+  private final List<Step> steps = new ArrayList<>();
+  private boolean wiped;
+
+  private FaultSteps(SplittableRandom random, int nodes) {
+    this.random = random;
+    this.nodes = nodes;
+  }
+
+  /** Some faults, in no order. */
+  static List<Step> of(SplittableRandom random, int nodes) {
+    FaultSteps faults = new FaultSteps(random, nodes);
+    int count = random.nextInt(FAULTS_MIN, FAULTS_MAX + 1);
+    if (random.nextInt(OVERLAP_EVERY) == 0) {
+      faults.addOverlapping(count);
+    } else {
+      faults.addScattered(count);
+    }
+    return faults.steps;
+  }
+
+  private void addScattered(int count) {
+    for (int i = 0; i < count; i++) {
+      Fault fault = anyFault();
+      if (fault == Fault.LOST_DISK && random.nextBoolean()) {
+        addAwayInTurns();
+      } else {
+        add(fault, random.nextInt(WELL_MILLIS, Plan.MILLIS));
+      }
+    }
+  }
+
+  /**
+   * The other faults begin just after the clients have come to the other side of a cut. Then
+   * sessions miss their rows, and seldom else.
+   */
+  private void addOverlapping(int count) {
+    long turn = random.nextInt(Plan.MILLIS / 4, Plan.MILLIS * 3 / 4);
+    addAlternatingCut(turn);
+    for (int left = count - 1; left > 0; ) {
+      Fault fault = anyFault();
+      if (fault != Fault.CUT) { // it would end the first one
+        add(fault, turn + random.nextInt(OVERLAP_WITHIN_MILLIS));
+        left--;
+      }
+    }
+  }
+
+  /** One disk is lost at most: a second one may take what only the first one had. */
+  private Fault anyFault() {
+    List<Fault> faults = new ArrayList<>(List.of(Fault.values()));
+    if (wiped) {
+      faults.remove(Fault.LOST_DISK);
+    } else {
+      faults.add(Fault.LOST_DISK); // twice as likely
+    }
+    return faults.get(random.nextInt(faults.size()));
+  }
+
+  /** Adds a fault and its end. */
+  private void add(Fault fault, long at) {
+    long end = at + lastsMillis();
+    String node = anyNode();
+    switch (fault) {
+      case CUT -> addCut(at, end);
+      case NETWORK ->
+          add(
+              new Step.Disturb(at, random.nextInt(300), random.nextInt(300)),
+              new Step.Disturb(end, 0, Network.TWICE_USUAL));
+      case KILL -> add(new Step.Kill(at, node), new Step.Start(end, node));
+      case LOST_DISK -> addWipe(at, node);
+      case FAILING_DISK ->
+          add(new Step.FailDisk(at, node, true), new Step.FailDisk(end, node, false));
+      case CLOCK ->
+          add(
+              new Step.SetClock(at, node, random.nextInt(-CLOCK_ERROR_MAX, CLOCK_ERROR_MAX)),
+              new Step.SetClock(end, node, 0));
+      case DRIFT -> addDrift(at, end, node);
+    }
+  }
+
+  /** Some faults last long enough for a whole rebuild, or the whole move of a slice. */
+  private int lastsMillis() {
+    return random.nextInt(LONG_EVERY) == 0
+        ? random.nextInt(FAULT_MILLIS_MAX, LONG_MILLIS_MAX)
+        : random.nextInt(FAULT_MILLIS_MIN, FAULT_MILLIS_MAX);
+  }
+
+  private void add(Step... more) {
+    steps.addAll(List.of(more));
+  }
+
+  private void addWipe(long at, String node) {
+    wiped = true;
+    add(new Step.Wipe(at, node));
+  }
+
+  /** A clock runs fast or slow, until somebody notices and sets it right. */
+  private void addDrift(long at, long end, String node) {
+    int perMille = random.nextInt(1, DRIFT_PER_MILLE_MAX + 1);
+    add(
+        new Step.Drift(at, node, random.nextBoolean() ? perMille : -perMille),
+        new Step.Drift(end, node, 0),
+        new Step.SetClock(end, node, 0));
+  }
+
+  /** Clients reach one side. Half of the cuts alternate. */
+  private void addCut(long at, long end) {
+    if (random.nextBoolean()) {
+      addAlternatingCut(at);
+      return;
+    }
+    Set<String> group = new HashSet<>();
+    int size = random.nextInt(1, nodes);
+    while (group.size() < size) {
+      group.add(anyNode());
+    }
+    add(new Step.Cut(at, group), new Step.Heal(end));
+  }
+
+  /** Clients reach one node, and from the turn on all the others. */
+  private void addAlternatingCut(long turn) {
+    String alone = anyNode();
+    Set<String> others =
+        IntStream.range(0, nodes)
+            .mapToObj(this::node)
+            .filter(node -> !node.equals(alone))
+            .collect(Collectors.toSet());
+    add(
+        new Step.Cut(Math.max(WELL_MILLIS, turn - FAULT_MILLIS_MAX), others),
+        new Step.Cut(turn, Set.of(alone)),
+        new Step.Heal(turn + FAULT_MILLIS_MAX));
+  }
+
+  /**
+   * A node loses its disk, when another one has just come back that missed writes, and the one that
+   * has them goes away.
+   */
+  private void addAwayInTurns() {
+    int number = random.nextInt(nodes);
+    long at = random.nextInt(WELL_MILLIS, Plan.MILLIS / 2);
+    long wipe = at + random.nextInt(FAULT_MILLIS_MIN, FAULT_MILLIS_MAX / 2);
+    add(new Step.Cut(at, Set.of(node(number + 1))));
+    addWipe(wipe, node(number));
+    add(new Step.Cut(wipe, Set.of(node(number + 2))), new Step.Heal(wipe + REBUILD_MILLIS));
+  }
+
+  private String anyNode() {
+    return node(random.nextInt(nodes));
+  }
+
+  private String node(int number) {
+    return Plan.node(number % nodes);
+  }
+}
