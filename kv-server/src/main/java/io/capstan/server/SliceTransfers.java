@@ -68,12 +68,11 @@ final class SliceTransfers {
   private final Set<String> damaged = ConcurrentHashMap.newKeySet();
 
   /**
-   * Up to which change of the slices nothing is left here that is not this node's. Confined to
-   * {@link #blocking}.
+   * Up to which epoch nothing is left here that is not this node's. Confined to {@link #blocking}.
    */
   private long cleanedEpoch;
 
-  /** The change after which it looks for such rows, and since when. Confined as well. */
+  /** The epoch after which it looks for such rows, and since when. Confined as well. */
   private long leftEpoch;
 
   private long leftNanos;
@@ -147,16 +146,23 @@ final class SliceTransfers {
     }
   }
 
+  /**
+   * Removes rows of slices that other nodes hold. It looks once after every epoch, also one that
+   * moves no slice: until this node knew it, it took rows of any slice from those who did.
+   */
   private void leave(ClusterState state) throws InterruptedException, ExecutionException {
-    if (cleanedEpoch >= state.slicesChanged()) {
+    if (cleanedEpoch >= state.epoch()) {
       return;
     }
-    if (leftEpoch != state.slicesChanged()) {
-      leftEpoch = state.slicesChanged();
+    if (leftEpoch == cleanedEpoch || leftEpoch < state.slicesChanged()) {
+      leftEpoch = state.epoch();
       leftNanos = ticker.nanos();
     }
     // What was on its way here when a slice went may come after its rows are gone.
     boolean clean = ticker.nanos() - leftNanos > 2 * patience.limit().toNanos();
+    if (!clean && cleanedEpoch >= state.slicesChanged()) {
+      return;
+    }
     boolean removed = false;
     for (int slice = 0; slice < state.metadata().getSlicesCount(); slice++) {
       if (!state.holdersOfSlice(slice).include(self) && hasRows(state, slice)) {
@@ -169,7 +175,7 @@ final class SliceTransfers {
       patience.awaitEnd(writer.flush()); // a disk that fails would bring the rows back
     }
     if (clean) {
-      cleanedEpoch = state.slicesChanged();
+      cleanedEpoch = leftEpoch;
     }
   }
 
