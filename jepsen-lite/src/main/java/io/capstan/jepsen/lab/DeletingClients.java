@@ -31,7 +31,10 @@ import java.util.random.RandomGenerator;
 final class DeletingClients {
   private static final int CLIENTS = 6;
   private static final int KEYS_EACH = 50;
-  private static final Await BETWEEN = new Await(Ticker.system(), Duration.ofMillis(5));
+
+  /** So slow that many tombstones get old enough for a purge before their key is written again. */
+  private static final Await BETWEEN = new Await(Ticker.system(), Duration.ofMillis(150));
+
   private static final int FAULTS_MAX = 1_000;
 
   private static final RequestOptions MAJORITY =
