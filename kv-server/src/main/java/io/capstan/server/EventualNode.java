@@ -81,6 +81,7 @@ public final class EventualNode {
             machine.decisions(),
             Optional::empty,
             Optional::empty,
+            () -> Long.MAX_VALUE,
             view,
             machine.peers(),
             machine.clockOf(),

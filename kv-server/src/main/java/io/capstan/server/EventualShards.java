@@ -48,6 +48,7 @@ import io.capstan.server.replication.quorum.ReplicaWriter;
 import io.capstan.server.replication.quorum.SliceRows;
 import io.capstan.server.replication.quorum.SteadyClock;
 import io.capstan.server.storage.RowStore;
+import io.capstan.server.storage.StoreException;
 import io.capstan.server.tracing.Tracing;
 import io.capstan.server.transport.ReplicaPeers;
 import io.capstan.v1.Node;
@@ -114,6 +115,7 @@ final class EventualShards implements AutoCloseable {
    * @param decisions what the cluster decides
    * @param newRefused why nothing may happen that the first release does not know; empty: it may
    * @param full why this node's disk has no room for more rows; empty: it has
+   * @param spareBytes what the disk has free beyond its reserve
    * @param links to the other members' replicas; closed with this
    * @param clockOf asks another member for its clock
    * @param threads closed with this
@@ -126,6 +128,7 @@ final class EventualShards implements AutoCloseable {
       Decisions decisions,
       Supplier<Optional<CapstanException>> newRefused,
       Supplier<Optional<String>> full,
+      LongSupplier spareBytes,
       MembershipView view,
       ReplicaPeers links,
       Function<String, CompletionStage<Long>> clockOf,
@@ -184,6 +187,7 @@ final class EventualShards implements AutoCloseable {
             completeness,
             this::comparedReplica,
             slices::held,
+            spareBytes,
             patience,
             runtime.ticker(),
             runtime.random(),
@@ -356,9 +360,13 @@ final class EventualShards implements AutoCloseable {
     return arriving.bytes();
   }
 
-  /** About what the rows take on the disk. */
+  /** About what the rows take on the disk; 0 while their files are not open. */
   long diskBytes() {
-    return rows.diskBytes();
+    try {
+      return rows.diskBytes();
+    } catch (StoreException notOpen) {
+      return 0;
+    }
   }
 
   /** This node's journal of conflicts. */

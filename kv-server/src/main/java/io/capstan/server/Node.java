@@ -194,6 +194,7 @@ public final class Node implements AutoCloseable {
             decisions,
             storage.wayBack()::refusal,
             () -> disk.writesAllowed() ? Optional.empty() : Optional.of(disk.refusal()),
+            disk::spareBytes,
             view,
             new ReplicaLinks(
                 channels,

@@ -72,6 +72,7 @@ class EventualShardsTest {
             new NoDecisions(),
             Optional::empty,
             Optional::empty,
+            () -> Long.MAX_VALUE,
             view,
             new ReplicaLinks(
                 channels,

@@ -61,6 +61,11 @@ public final class DiskGuard implements AutoCloseable {
     return writesAllowed && usableBytes >= 2 * reserve.of(totalBytes);
   }
 
+  /** Bytes free beyond the reserve at the last check; below 0 when less is free. */
+  public long spareBytes() {
+    return usableBytes - reserve.of(totalBytes);
+  }
+
   /** Bytes free at the last check. */
   public long usableBytes() {
     return usableBytes;

@@ -43,7 +43,11 @@ final class ReadableEntries {
         if (limit.equals(PAGE)) {
           limit = PageLimit.FIRST; // up to the damage, entry by entry
         } else {
-          from = key(firstReadableAfter(number(from)));
+          BigInteger readable = firstReadableAfter(number(from));
+          if (readable.equals(LAST)) {
+            return List.of();
+          }
+          from = key(readable);
           limit = PAGE;
         }
       }

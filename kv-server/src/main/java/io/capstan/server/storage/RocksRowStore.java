@@ -227,7 +227,7 @@ public final class RocksRowStore implements RowStore {
     try {
       if (!closed) {
         new SalvageFiles(directory).finish(); // a copy that has failed may fill the disk
-        requireRoom(0);
+        requireRoom();
         free();
         rocks = openFiles(directory, options.whole(), !damagedFile);
       }
@@ -248,7 +248,6 @@ public final class RocksRowStore implements RowStore {
   public void salvage(Consumer<RowStore> beforeReplacing) {
     SalvageFiles files = new SalvageFiles(directory);
     try {
-      requireRoom(files.bytes());
       exclusively(this::free);
       try (RocksRowStore damaged =
               new RocksRowStore(directory, options, openFiles(directory, options.whole(), false));
@@ -382,12 +381,12 @@ public final class RocksRowStore implements RowStore {
   }
 
   /** As it opens, RocksDB writes what its log has into a file. */
-  private void requireRoom(long moreBytes) {
+  private void requireRoom() {
     try {
       Path trial = Files.createTempFile(directory, "trial", ".tmp");
       Files.delete(trial);
       long free = Files.getFileStore(directory).getUsableSpace();
-      long wanted = options.memtableBytes() * options.memtables() + moreBytes;
+      long wanted = options.memtableBytes() * options.memtables();
       if (free < wanted) {
         throw new IOException(free + " bytes are free, and it takes " + wanted + " to open it");
       }

@@ -7,7 +7,6 @@ import java.io.IOException;
 import java.nio.channels.FileChannel;
 import java.nio.file.Files;
 import java.nio.file.Path;
-import java.util.stream.Stream;
 
 /**
  * The directories of {@link RowStore#salvage}. The copy is made beside the store and takes its
@@ -22,13 +21,6 @@ record SalvageFiles(Path store) {
 
   Path replaced() {
     return store.resolveSibling(store.getFileName() + ".salvage-old.tmp");
-  }
-
-  /** What the files of the store take, which a copy needs at most. */
-  long bytes() throws IOException {
-    try (Stream<Path> files = Files.list(store)) {
-      return files.mapToLong(file -> file.toFile().length()).sum(); // 0 for one that has just gone
-    }
   }
 
   /** Has the copy, which is complete and closed, take the place of the store. */

@@ -21,6 +21,7 @@ import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.concurrent.atomic.AtomicLong;
 import java.util.function.Function;
+import java.util.function.LongSupplier;
 import java.util.function.Supplier;
 import java.util.random.RandomGenerator;
 import org.slf4j.Logger;
@@ -53,6 +54,7 @@ public final class FileRepair implements AutoCloseable {
   private final Completeness completeness;
   private final Function<String, Optional<Replica>> replicas;
   private final Supplier<Optional<List<Held>>> held;
+  private final LongSupplier spareBytes;
   private final Patience patience;
   private final Ticker ticker;
   private final RandomGenerator random;
@@ -72,6 +74,7 @@ public final class FileRepair implements AutoCloseable {
    * Begins to watch the store.
    *
    * @param held all slices that this node holds; empty: it does not know yet
+   * @param spareBytes what the disk has free beyond its reserve
    * @param background may be blocked
    */
   public FileRepair(
@@ -80,6 +83,7 @@ public final class FileRepair implements AutoCloseable {
       Completeness completeness,
       Function<String, Optional<Replica>> replicas,
       Supplier<Optional<List<Held>>> held,
+      LongSupplier spareBytes,
       Patience patience,
       Ticker ticker,
       RandomGenerator random,
@@ -90,6 +94,7 @@ public final class FileRepair implements AutoCloseable {
     this.completeness = completeness;
     this.replicas = replicas;
     this.held = held;
+    this.spareBytes = spareBytes;
     this.patience = patience;
     this.ticker = ticker;
     this.random = random;
@@ -132,7 +137,7 @@ public final class FileRepair implements AutoCloseable {
             } catch (InterruptedException e) {
               Thread.currentThread().interrupt(); // the node stops
             } catch (ExecutionException | RuntimeException e) {
-              LOG.error("The damaged file could not be repaired; again in an hour", e);
+              LOG.error("The damaged file could not be repaired; again within an hour", e);
             } finally {
               underWay = false;
               busy.set(false);
@@ -151,10 +156,10 @@ public final class FileRepair implements AutoCloseable {
       writer.trees().forget(slice -> true); // so that others find out which slices are damaged
     }
     underWay = true;
+    dueNanos = ticker.nanos() + AFTER_OBSTACLE.toNanos();
     Optional<String> obstacle = obstacle();
     if (obstacle.isPresent()) {
       tell(obstacle.get());
-      dueNanos = ticker.nanos() + AFTER_OBSTACLE.toNanos();
     } else {
       repair(damage.get());
     }
@@ -187,8 +192,11 @@ public final class FileRepair implements AutoCloseable {
     }
   }
 
-  /** Why the others might not bring back what a copy leaves out; empty: they can. */
+  /** Why there should be no copy now; empty: it fits, and the others have what it leaves out. */
   private Optional<String> obstacle() throws InterruptedException {
+    if (spareBytes.getAsLong() < store.diskBytes()) {
+      return Optional.of("the disk has no room for a copy of the rows beside its reserve");
+    }
     Optional<List<Held>> slices = held.get();
     if (slices.isEmpty()) {
       return Optional.of("the node does not know its cluster yet");

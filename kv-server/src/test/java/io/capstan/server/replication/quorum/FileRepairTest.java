@@ -38,6 +38,7 @@ class FileRepairTest {
 
   @TempDir Path directory;
   private final AtomicLong nanos = new AtomicLong();
+  private final AtomicLong spareBytes = new AtomicLong(1 << 20);
   private final ManualScheduler timers = new ManualScheduler();
   private final FakeReplica b = new FakeReplica();
   private final FakeReplica c = new FakeReplica();
@@ -66,6 +67,7 @@ class FileRepairTest {
             completeness,
             node -> Optional.ofNullable(others.get(node)),
             () -> Optional.of(List.of(new Held(new Shared(2, 7), List.copyOf(others.keySet()), 2))),
+            spareBytes::get,
             Patience.of(Duration.ofSeconds(10)),
             nanos::get,
             Randoms.seeded(1),
@@ -107,6 +109,12 @@ class FileRepairTest {
     assertFalse(repair.isDamaged());
     assertTrue(completeness.loss().orElseThrow().found().contains("checksum"));
     Await.until("rows are written again", () -> writer.failure().isEmpty());
+  }
+
+  @Test
+  void theCopyLeavesTheReserveOfTheDiskAlone() {
+    spareBytes.set(10);
+    assertItWaits();
   }
 
   @Test
