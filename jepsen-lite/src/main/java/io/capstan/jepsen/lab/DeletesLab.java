@@ -38,7 +38,7 @@ final class DeletesLab implements Lab {
 
   @Override
   public Duration typical() {
-    return Duration.ofMinutes(6);
+    return Duration.ofMinutes(3);
   }
 
   @Override
@@ -56,10 +56,12 @@ final class DeletesLab implements Lab {
             new LabCluster(context.directory(), name(), 3, Tombstones.PURGED_SOON, network)) {
       DeletingClients clients = new DeletingClients(cluster.client(), seed);
       try {
-        for (int i = 0; i < (brief ? 1 : 12); i++) {
+        List<Mishap> left = new ArrayList<>(MISHAPS); // each once, in the order of the seed
+        for (int i = 0; i < (brief ? 1 : MISHAPS.size()); i++) {
+          Mishap mishap = left.remove(random.nextInt(left.size()));
           String node = "n" + (1 + random.nextInt(3));
           Duration length = Duration.ofMillis(1_000 + random.nextInt(brief ? 3_000 : 15_000));
-          disturb(new Mishap.Place(cluster, network, node, length), random, clients, course);
+          disturb(new Mishap.Place(cluster, network, node, length), mishap, clients, course);
           pause(random.nextInt(brief ? 3_000 : 20_000)); // sometimes long enough for a purge
         }
       } finally {
@@ -70,9 +72,8 @@ final class DeletesLab implements Lab {
   }
 
   private static void disturb(
-      Mishap.Place place, RandomGenerator random, DeletingClients clients, Course course)
+      Mishap.Place place, Mishap mishap, DeletingClients clients, Course course)
       throws IOException {
-    Mishap mishap = MISHAPS.get(random.nextInt(MISHAPS.size()));
     course.tell(
         clients, "%s: %s, %d ms".formatted(place.node(), mishap, place.length().toMillis()));
     mishap.happen(place);

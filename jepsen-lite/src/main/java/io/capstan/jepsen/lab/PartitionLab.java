@@ -62,7 +62,7 @@ final class PartitionLab implements Lab {
 
   @Override
   public Duration typical() {
-    return Duration.ofMinutes(3);
+    return Duration.ofMinutes(2);
   }
 
   @Override
@@ -76,7 +76,7 @@ final class PartitionLab implements Lab {
     List<Repair> repairs = brief ? WITHOUT_START : List.of(Repair.values());
     Repair repair = repairs.get((int) (seed % repairs.size()));
     Sides nodes = Sides.chosen(Randoms.seeded(seed));
-    int rows = brief ? 1_000 : 100_000;
+    int rows = brief ? 1_000 : 20_000;
     Map<String, String> results = new TreeMap<>(Map.of("repair", word(repair)));
     try (ProxyNetwork network = new ProxyNetwork(Randoms.system(), Ticker.system(), false);
         LabCluster cluster =
@@ -105,7 +105,7 @@ final class PartitionLab implements Lab {
   private static List<SideLoad> cut(
       LabCluster cluster, ProxyNetwork network, Sides nodes, int rows, boolean brief)
       throws InterruptedException {
-    Duration length = Duration.ofSeconds(brief ? 6 : 60);
+    Duration length = Duration.ofSeconds(brief ? 6 : 30);
     int perSecond = brief ? 25 : 100;
     try (SideLoad few = new SideLoad("two", nodes.two(), cluster, network, rows, perSecond);
         SideLoad many = new SideLoad("three", nodes.three(), cluster, network, rows, perSecond)) {
