@@ -14,6 +14,7 @@ import io.capstan.server.membership.MembershipView;
 import io.capstan.server.replication.quorum.ClosedStamps;
 import io.capstan.server.replication.quorum.OldRows;
 import io.capstan.server.replication.quorum.Patience;
+import io.capstan.server.replication.quorum.Purge;
 import io.capstan.server.replication.quorum.Replica;
 import io.capstan.server.replication.quorum.ReplicaLostException;
 import io.capstan.v1.Node;
@@ -58,12 +59,6 @@ final class PurgeRounds {
 
   /** Of the time for which rows are kept anyway, so small a part. */
   private static final int WAIT_PART = 2;
-
-  /**
-   * After a round there is none for so many times as long: where clients write all the time, rounds
-   * read all rows of many slices.
-   */
-  private static final int REST = 9;
 
   /** Keyspaces are decided on together, but none waits for longer. */
   private static final long TOGETHER_NANOS = Duration.ofSeconds(30).toNanos();
@@ -158,7 +153,7 @@ final class PurgeRounds {
     } catch (CapstanException e) {
       failed(e.getMessage());
     }
-    restsUntilNanos = ticker.nanos() + REST * (ticker.nanos() - begun);
+    restsUntilNanos = ticker.nanos() + Purge.restNanos(ticker.nanos() - begun);
   }
 
   private void failed(@Nullable String why) {

@@ -42,6 +42,8 @@ public final class Purge {
   /** To find what can be removed, whole slices are read: not for more than a tenth of the time. */
   private static final int REST = 9;
 
+  private static final long REST_NANOS_MAX = Duration.ofMinutes(1).toNanos();
+
   private final ClosedStamps closed;
   private final BooleanSupplier lacksRows;
   private final ReplicaWriter writer;
@@ -192,7 +194,16 @@ public final class Purge {
         LOG.debug("What was deleted in {} cannot be removed now; again soon", slice, e);
       }
     }
-    restsUntilNanos = ticker.nanos() + REST * (ticker.nanos() - begun);
+    restsUntilNanos = ticker.nanos() + restNanos(ticker.nanos() - begun);
+  }
+
+  /**
+   * How long to rest after work for purges, which reads many rows where clients write all the time.
+   * Long work was often a wait for a node that is back by now: so the rest is cut at a minute, but
+   * is never shorter than the work.
+   */
+  public static long restNanos(long workNanos) {
+    return Math.min(REST * workNanos, Math.max(REST_NANOS_MAX, workNanos));
   }
 
   private void look(Shared slice, @Nullable SliceTree tree)

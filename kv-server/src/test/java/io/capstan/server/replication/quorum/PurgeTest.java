@@ -117,6 +117,17 @@ class PurgeTest {
   }
 
   @Test
+  void aLongWaitForANodeHoldsUpTheNextPurgeForAMinuteAtMost() {
+    assertEquals(Duration.ofSeconds(9), restAfter(Duration.ofSeconds(1)));
+    assertEquals(Duration.ofMinutes(1), restAfter(Duration.ofSeconds(40)));
+    assertEquals(Duration.ofMinutes(3), restAfter(Duration.ofMinutes(3)));
+  }
+
+  private static Duration restAfter(Duration work) {
+    return Duration.ofNanos(Purge.restNanos(work.toNanos()));
+  }
+
+  @Test
   void whileARoundIsOpenNoEarlierRowIsTakenAndLaterOnesAre() {
     store("old", value(10));
     Await.result(purge.close(KEYSPACE, 1, 100));
