@@ -106,10 +106,10 @@ final class PartitionLab implements Lab {
       LabCluster cluster, ProxyNetwork network, Sides nodes, int rows, boolean brief)
       throws InterruptedException {
     Duration length = Duration.ofSeconds(brief ? 6 : 30);
-    int perSecond = brief ? 25 : 100;
+    int perSecond = brief ? 25 : 50;
     try (SideLoad few = new SideLoad("two", nodes.two(), cluster, network, rows, perSecond);
         SideLoad many = new SideLoad("three", nodes.three(), cluster, network, rows, perSecond)) {
-      pause(length.dividedBy(2)); // until the code of all is compiled
+      pause(length.dividedBy(3)); // until the code of all is compiled
       nodes.cut(network);
       pause(SERVED_AFTER);
       few.begin();
