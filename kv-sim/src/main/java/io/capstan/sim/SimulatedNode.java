@@ -1,8 +1,10 @@
 package io.capstan.sim;
 
+import com.google.protobuf.ByteString;
 import io.capstan.log.v1.ClusterMetadata;
 import io.capstan.peer.v1.ReplicaAnswer;
 import io.capstan.peer.v1.ReplicaRequest;
+import io.capstan.ring.Token;
 import io.capstan.server.EventualNode;
 import io.capstan.server.Substitutes;
 import io.capstan.server.config.ServerConfig;
@@ -224,8 +226,28 @@ final class SimulatedNode {
   void answer(ReplicaRequest request, Consumer<ReplicaAnswer> answer) {
     inProcess(
         (on, there) -> {
-          var unused = there.answer(request).thenAccept(done -> on.run(() -> answer.accept(done)));
+          boolean isStale = isByEarlierPlacement(request);
+          var unused =
+              there
+                  .answer(request)
+                  .thenAccept(
+                      done -> {
+                        if (isStale && !done.hasError()) {
+                          cluster.judge().violated(id + " has served an earlier placement");
+                        }
+                        on.run(() -> answer.accept(done));
+                      });
         });
+  }
+
+  /** Whether the row of a read or write is in a slice that has moved on since the sender heard. */
+  private boolean isByEarlierPlacement(ReplicaRequest request) {
+    if (!request.hasRead() && !request.hasMutation()) {
+      return false;
+    }
+    ByteString key = request.hasRead() ? request.getRead() : request.getMutation().getKey();
+    int slice = Token.sliceOf(key.toByteArray());
+    return request.getEpoch() < metadata.getSlices(slice).getChangedEpoch();
   }
 
   private interface Work {
