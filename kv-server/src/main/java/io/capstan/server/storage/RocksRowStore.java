@@ -133,9 +133,18 @@ public final class RocksRowStore implements RowStore {
 
   @Override
   public long diskBytes() {
+    return withMemtables("rocksdb.estimate-live-data-size"); // leaves out files that overlap others
+  }
+
+  @Override
+  public long fileBytes() {
+    return withMemtables("rocksdb.live-sst-files-size");
+  }
+
+  private long withMemtables(String sizeProperty) {
     return whileOpen(
         open ->
-            open.db().getLongProperty("rocksdb.estimate-live-data-size")
+            open.db().getLongProperty(sizeProperty)
                 + bytes(open, FIRST_KEY, BEHIND_ALL_KEYS, SizeApproximationFlag.INCLUDE_MEMTABLES));
   }
 

@@ -44,6 +44,14 @@ public interface RowStore extends AutoCloseable {
     return Long.MAX_VALUE;
   }
 
+  /**
+   * The same, with what has been overwritten and is still in its files: an upper bound for a copy
+   * of it.
+   */
+  default long fileBytes() {
+    return diskBytes();
+  }
+
   /** About how many bytes the entries under some prefixes take on the disk; 0: not known. */
   default long diskBytes(List<RowKey> prefixes) {
     return 0;

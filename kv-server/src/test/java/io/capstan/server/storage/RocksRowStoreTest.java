@@ -16,6 +16,7 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.nio.file.StandardOpenOption;
 import java.util.List;
+import java.util.SplittableRandom;
 import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.atomic.AtomicReference;
 import org.junit.jupiter.api.AfterEach;
@@ -67,6 +68,22 @@ class RocksRowStoreTest extends RowStoreContract {
     store.flush();
     long onDisk = store.diskBytes();
     assertTrue(onDisk > 0 && onDisk < inMemory, () -> onDisk + " bytes, compressed");
+  }
+
+  @Test
+  void filesWhoseKeysOverlapAllCountForTheSizeOfACopy() {
+    SplittableRandom random = new SplittableRandom(1);
+    for (int file = 0; file < 2; file++) {
+      Batch rows = new Batch();
+      for (int i = 0; i < 100; i++) {
+        byte[] value = new byte[1_000];
+        random.nextBytes(value);
+        rows.put(b("row-" + i + "-" + file), value);
+      }
+      write(rows);
+      store.flush();
+    }
+    assertTrue(store.fileBytes() >= 200_000, () -> store.fileBytes() + " bytes");
   }
 
   @Test

@@ -194,7 +194,7 @@ public final class FileRepair implements AutoCloseable {
 
   /** Why there should be no copy now; empty: it fits, and the others have what it leaves out. */
   private Optional<String> obstacle() throws InterruptedException {
-    if (spareBytes.getAsLong() < store.diskBytes()) {
+    if (spareBytes.getAsLong() < store.fileBytes()) {
       return Optional.of("the disk has no room for a copy of the rows beside its reserve");
     }
     Optional<List<Held>> slices = held.get();
