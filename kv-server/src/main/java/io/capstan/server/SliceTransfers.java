@@ -268,10 +268,12 @@ final class SliceTransfers {
   private boolean merge(ClusterState state, int slice, String node, Replica there) {
     for (Keyspace keyspace : eventual(state)) {
       SlicePace pace = new SlicePace(strain, ticker);
+      SliceComparison comparison =
+          state.holdersOfSlice(slice).include(self)
+              ? SliceComparison.forMove(here, there, patience, pace)
+              : SliceComparison.forLeaving(here, there, patience, pace);
       try {
-        var unused =
-            SliceComparison.forMove(here, there, patience, pace)
-                .compare(keyspace.getIncarnation(), slice);
+        var unused = comparison.compare(keyspace.getIncarnation(), slice);
       } catch (InterruptedException e) {
         Thread.currentThread().interrupt(); // the node stops
         return false;

@@ -51,6 +51,7 @@ public final class SliceComparison {
   private enum Purpose {
     REPAIR,
     MOVE,
+    LEAVE,
     REBUILD
   }
 
@@ -83,9 +84,15 @@ public final class SliceComparison {
     return new SliceComparison(here, there, patience, Purpose.REPAIR, pace);
   }
 
-  /** One for a slice that comes to this node or leaves it; several go on side by side. */
+  /** One for a slice that comes to this node; several go on side by side. */
   public static SliceComparison forMove(Replica here, Replica there, Patience patience, Pace pace) {
     return new SliceComparison(here, there, patience, Purpose.MOVE, pace);
+  }
+
+  /** One for a slice that has left this node: it does not copy the whole slice back. */
+  public static SliceComparison forLeaving(
+      Replica here, Replica there, Patience patience, Pace pace) {
+    return new SliceComparison(here, there, patience, Purpose.LEAVE, pace);
   }
 
   /**
@@ -107,6 +114,9 @@ public final class SliceComparison {
     Sums sums = sums(keyspaceIncarnation, slice);
     if (!needsAll(sums)) {
       return repairDifferences(keyspaceIncarnation, slice, sums);
+    }
+    if (purpose == Purpose.LEAVE) {
+      return giveAll(keyspaceIncarnation, slice);
     }
     int taken = takeAll(keyspaceIncarnation, slice);
     return sums.mine().rows() == 0
@@ -183,6 +193,20 @@ public final class SliceComparison {
       }
     }
     return taken;
+  }
+
+  /** Copies the few rows that are here, and asks for none. */
+  private int giveAll(int keyspaceIncarnation, int slice)
+      throws ReplicaLostException, InterruptedException {
+    int given = 0;
+    ByteString from = ByteString.EMPTY;
+    while (from != null) {
+      RowPage mine =
+          patience.answer(here.page(page(keyspaceIncarnation, slice, from, PAGE_BYTES, true)));
+      given += repair(keyspaceIncarnation, slice, before(mine, null), new TreeMap<>(ORDER));
+      from = mine.next();
+    }
+    return given;
   }
 
   /** Compares versions, and copies the rows whose versions differ. */
@@ -304,7 +328,7 @@ public final class SliceComparison {
 
   /** A move has no budget of bytes, and its pauses are too long for a few rows. */
   private void keepToBudget() throws InterruptedException {
-    if (purpose != Purpose.MOVE) {
+    if (purpose != Purpose.MOVE && purpose != Purpose.LEAVE) {
       pace.afterPage();
     }
   }

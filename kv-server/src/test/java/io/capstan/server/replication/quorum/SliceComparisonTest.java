@@ -154,6 +154,20 @@ class SliceComparisonTest {
   }
 
   @Test
+  void aLateRowOfASliceThatHasLeftIsHandedOverAndNothingIsFetched() throws Exception {
+    fill(there);
+    here.with(KEYS.get(1), row(7));
+    Patience patience = Patience.of(Duration.ofSeconds(10));
+
+    assertEquals(
+        1, SliceComparison.forLeaving(here, remote, patience, () -> {}).compare(KEYSPACE, SLICE));
+
+    assertEquals(Optional.of(row(7)), there.held(KEYS.get(1)));
+    assertEquals(Optional.empty(), here.held(KEYS.get(2)));
+    assertTrue(bytes.get() < 1_000, bytes + " bytes");
+  }
+
+  @Test
   void ofTwoRowsWithTheSameTimeTheLaterWriterWinsOnEitherSide() throws Exception {
     fillBoth();
     Row earlier = Row.of(new Stamp(HybridTime.ofMillis(7), 1, 0, 0), VALUE);
