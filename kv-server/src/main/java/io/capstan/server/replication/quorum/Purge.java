@@ -39,7 +39,7 @@ public final class Purge {
   /** After so long no other slice is begun. */
   private static final long RUN_NANOS = Duration.ofSeconds(2).toNanos();
 
-  /** To find what can be removed, whole slices are read: not for more than a tenth of the time. */
+  /** To find what can be removed, whole slices are read: a rest is so many times as long. */
   private static final int REST = 9;
 
   private static final long REST_NANOS_MAX = Duration.ofMinutes(1).toNanos();

@@ -117,7 +117,7 @@ class PurgeTest {
   }
 
   @Test
-  void aLongWaitForANodeHoldsUpTheNextPurgeForAMinuteAtMost() {
+  void theRestAfterLongWorkIsAMinuteOrAsLongAsTheWork() {
     assertEquals(Duration.ofSeconds(9), restAfter(Duration.ofSeconds(1)));
     assertEquals(Duration.ofMinutes(1), restAfter(Duration.ofSeconds(40)));
     assertEquals(Duration.ofMinutes(3), restAfter(Duration.ofMinutes(3)));
