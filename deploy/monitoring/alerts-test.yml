@@ -127,6 +127,17 @@ tests:
         exp_samples: [{ labels: '{alertname="CapstanDeletedRowSeenAgain", instance="ill"}', value: 1 }]
       - { expr: 'count(ALERTS) or vector(0)', eval_time: 90m, exp_samples: [{ value: 0 }] }
 
+  - name: CapstanStampConflict, for an hour
+    interval: 1m
+    input_series:
+      - { series: 'capstan_eventual_stamp_conflicts_total{instance="well"}', values: "3x100" }
+      - { series: 'capstan_eventual_stamp_conflicts_total{instance="ill"}', values: "0x10 1x90" }
+    promql_expr_test:
+      - expr: sum by (alertname, instance) (ALERTS{alertstate="firing"})
+        eval_time: 30m
+        exp_samples: [{ labels: '{alertname="CapstanStampConflict", instance="ill"}', value: 1 }]
+      - { expr: 'count(ALERTS) or vector(0)', eval_time: 90m, exp_samples: [{ value: 0 }] }
+
   - name: CapstanNodeOutdated
     interval: 1m
     input_series:

@@ -87,6 +87,13 @@ groups:
           summary: "{{ $labels.instance }} was sent rows that were deleted and purged"
           description: "It has refused them. Find out whether a node was started on an old copy of its directory."
 
+      - alert: CapstanStampConflict
+        expr: increase(capstan_eventual_stamp_conflicts_total[1h]) > 0
+        labels: { severity: warning }
+        annotations:
+          summary: "{{ $labels.instance }} was sent different values of a key with the same stamp"
+          description: "The larger value is kept. Find the client that makes its own stamps and uses one twice."
+
       - alert: CapstanDeletedRowsStay
         expr: max by (cluster) (capstan_eventual_purge_delay_seconds) > 3600
         for: 10m

@@ -1,9 +1,7 @@
 package io.capstan.server;
 
 import io.capstan.error.CapstanException;
-import io.capstan.error.Failure;
 import io.capstan.peer.v1.ReplicaAnswer;
-import io.capstan.peer.v1.ReplicaRequest;
 import io.capstan.runtime.Stamper;
 import io.capstan.runtime.Ticker;
 import io.capstan.server.config.EventualConfig;
@@ -20,7 +18,6 @@ import io.capstan.server.metrics.Metrics;
 import io.capstan.server.replication.ReplicaRuntime;
 import io.capstan.server.replication.quorum.ArrivingRows;
 import io.capstan.server.replication.quorum.ClosedStamps;
-import io.capstan.server.replication.quorum.ComparedBytes;
 import io.capstan.server.replication.quorum.Completeness;
 import io.capstan.server.replication.quorum.ConflictPages;
 import io.capstan.server.replication.quorum.Convergence;
@@ -38,7 +35,6 @@ import io.capstan.server.replication.quorum.Purge;
 import io.capstan.server.replication.quorum.QuorumOperations;
 import io.capstan.server.replication.quorum.Rebuild;
 import io.capstan.server.replication.quorum.Rebuild.Held;
-import io.capstan.server.replication.quorum.RemoteReplica;
 import io.capstan.server.replication.quorum.RepairBudget;
 import io.capstan.server.replication.quorum.Replica;
 import io.capstan.server.replication.quorum.ReplicaKey;
@@ -58,12 +54,10 @@ import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.concurrent.CompletionStage;
-import java.util.concurrent.ConcurrentHashMap;
 import java.util.function.Function;
 import java.util.function.IntPredicate;
 import java.util.function.LongSupplier;
 import java.util.function.Supplier;
-import org.jspecify.annotations.Nullable;
 
 /**
  * This node's part in EVENTUAL keyspaces: wires its parts, and gives them back.
@@ -87,9 +81,7 @@ final class EventualShards implements AutoCloseable {
   private final Replica local;
   private final HintStore hints;
   private final ReplicaPeers links;
-  private final Map<String, Replica> remotes = new ConcurrentHashMap<>();
-  private final Map<String, Replica> compared = new ConcurrentHashMap<>();
-  private final ComparedBytes comparedBytes = new ComparedBytes();
+  private final RemoteReplicas remotes;
   private final QuorumOperations quorum;
   private final HintDelivery delivery;
   private final Convergence convergence;
@@ -144,6 +136,7 @@ final class EventualShards implements AutoCloseable {
     this.threads = threads;
     Patience patience = new Patience(config.timeouts().requestDeadlineMax(), threads.waiting());
     placements = new Placements(view, runtime.replies(), runtime.timers());
+    remotes = new RemoteReplicas(links, view, placements, runtime.ticker());
     writer =
         ReplicaWriter.on(
             threads.writing(),
@@ -185,7 +178,7 @@ final class EventualShards implements AutoCloseable {
             rows,
             writer,
             completeness,
-            this::comparedReplica,
+            remotes::forComparison,
             slices::held,
             spareBytes,
             patience,
@@ -213,11 +206,11 @@ final class EventualShards implements AutoCloseable {
             this::hasRegisters);
     delivery = new HintDelivery(hints, this::replica, runtime.replies(), runtime.timers());
     RepairBudget budget =
-        new RepairBudget(eventual.repairBytesPerSecond(), comparedBytes::total, ticker, patience);
+        new RepairBudget(eventual.repairBytesPerSecond(), remotes::comparedBytes, ticker, patience);
     convergence =
         new Convergence(
             new HeldReplica(local, holds),
-            this::comparedReplica,
+            remotes::forComparison,
             node -> substitutes.comparedSlices(slices.compared(node)),
             this::comparedMembers,
             eventual.compareInterval(),
@@ -230,7 +223,7 @@ final class EventualShards implements AutoCloseable {
         new Rebuild(
             completeness,
             new HeldReplica(copying, holds),
-            this::comparedReplica,
+            remotes::forComparison,
             () -> slices.held().map(substitutes::rebuiltSlices),
             patience,
             budget,
@@ -423,8 +416,9 @@ final class EventualShards implements AutoCloseable {
     metrics.count(Metric.EVENTUAL_HINTS_DROPPED, hints::dropped);
     metrics.count(Metric.EVENTUAL_CONFLICTS, writer.conflicts()::journalled);
     metrics.count(Metric.EVENTUAL_CONFLICTS_EVICTED, writer.conflicts()::evicted);
+    metrics.count(Metric.EVENTUAL_STAMP_CONFLICTS, writer::stampConflicts);
     metrics.count(Metric.EVENTUAL_COMPARED_ROWS, convergence::repaired);
-    metrics.count(Metric.EVENTUAL_COMPARED_BYTES, comparedBytes::total);
+    metrics.count(Metric.EVENTUAL_COMPARED_BYTES, remotes::comparedBytes);
     metrics.watch(Metric.EVENTUAL_INCOMPLETE, () -> completeness.loss().isPresent() ? 1 : 0);
     metrics.watch(Metric.EVENTUAL_DAMAGED, () -> fileRepair.isDamaged() ? 1 : 0);
     metrics.count(Metric.EVENTUAL_FILE_REPAIRS, fileRepair::repairs);
@@ -458,35 +452,7 @@ final class EventualShards implements AutoCloseable {
   }
 
   private Optional<Replica> replica(String node) {
-    if (node.equals(self)) {
-      return Optional.of(counted);
-    }
-    return Optional.of(
-        remotes.computeIfAbsent(node, each -> remote(each, request -> ask(each, request))));
-  }
-
-  /** Another node's, for comparisons: their bytes are counted. */
-  private Optional<Replica> comparedReplica(String node) {
-    return Optional.of(
-        compared.computeIfAbsent(
-            node, each -> remote(each, comparedBytes.counting(request -> ask(each, request)))));
-  }
-
-  private Replica remote(
-      String node, Function<ReplicaRequest.Builder, CompletionStage<ReplicaAnswer>> peer) {
-    return new RemoteReplica(() -> links.isReachable(node), peer, ticker);
-  }
-
-  private CompletionStage<ReplicaAnswer> ask(String node, ReplicaRequest.Builder request) {
-    return links
-        .replicate(node, request.setEpoch(view.get().epoch()))
-        .whenComplete((answer, failure) -> note(failure));
-  }
-
-  private void note(@Nullable Throwable failure) {
-    if (failure != null && CapstanException.from(failure).failure() == Failure.EPOCH_STALE) {
-      placements.refused();
-    }
+    return Optional.of(node.equals(self) ? counted : remotes.of(node));
   }
 
   private MendingReplica.Others others(ReplicaKey key) {

@@ -159,6 +159,11 @@ public enum Metric {
       Kind.COUNTER,
       Labels.NONE,
       "times that this node got rid of damaged files by copying the rows that it could read"),
+  EVENTUAL_STAMP_CONFLICTS(
+      "capstan_eventual_stamp_conflicts_total",
+      Kind.COUNTER,
+      Labels.NONE,
+      "rows that arrived with the stamp of a different row, which only a faulty client sends"),
   EVENTUAL_COMPARED_ROWS(
       "capstan_eventual_compared_rows_total",
       Kind.COUNTER,

@@ -208,6 +208,7 @@ class MetricsTest {
     metrics.count(Metric.EVENTUAL_OLD_ROWS_REFUSED, () -> 1);
     metrics.count(Metric.EVENTUAL_COMPARISONS_FAILED, () -> 1);
     metrics.count(Metric.EVENTUAL_FILE_REPAIRS, () -> 1);
+    metrics.count(Metric.EVENTUAL_STAMP_CONFLICTS, () -> 1);
     metrics.count(Metric.CLOCK_SKEW_REFUSED, () -> 1);
     metrics.peerHelloFailed();
     metrics.staleness().compared("orders", 0);

@@ -56,6 +56,7 @@ public final class ReplicaWriter implements AutoCloseable {
   private final ConflictJournal conflicts;
   private final ScheduledExecutorService turns;
   private final WriterQueue queue;
+  private final StampConflicts stampConflicts = new StampConflicts();
 
   // Confined to the turns. When to sync next, or while the disk fails to look whether it is well
   // again; null: nothing is due.
@@ -268,6 +269,11 @@ public final class ReplicaWriter implements AutoCloseable {
     return conflicts;
   }
 
+  /** How often a row arrived whose stamp a different row had already. */
+  public long stampConflicts() {
+    return stampConflicts.count();
+  }
+
   /** Why nothing can be stored now; empty: it can. */
   public Optional<Throwable> failure() {
     return Optional.ofNullable(failure);
@@ -372,6 +378,7 @@ public final class ReplicaWriter implements AutoCloseable {
       List<Stored> done =
           MergedBatch.write(store, isDropped, closedStamps, hints, conflicts, trees, batch);
       written = true;
+      stampConflicts.note(done);
       return done;
     } finally {
       if (!written) {

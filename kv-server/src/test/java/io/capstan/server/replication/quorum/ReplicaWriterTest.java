@@ -98,6 +98,16 @@ class ReplicaWriterTest {
   }
 
   @Test
+  void onlyAnotherValueWithTheSameStampRaisesTheAlarm() {
+    for (Row row : List.of(row(2, "a"), row(2, "a"), row(1, "b"), row(3, "b"))) {
+      var unused = store("k", row, AT_ONCE);
+    }
+    assertEquals(0, writer.stampConflicts());
+    var unused = store("k", row(3, "c"), AT_ONCE);
+    assertEquals(1, writer.stampConflicts());
+  }
+
+  @Test
   void anAnsweredWriteSurvivesACrash() {
     Row row = row(1, "v");
     // On the writer's thread, at the moment of the answer.
