@@ -15,6 +15,7 @@ import java.time.Duration;
 import java.util.List;
 import java.util.concurrent.Callable;
 import java.util.regex.Pattern;
+import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Model.CommandSpec;
@@ -30,7 +31,8 @@ import picocli.CommandLine.Spec;
       "%nExamples:",
       "  kv incr visits             a row that does not exist counts as 0",
       "  kv incr stock -5",
-      "  kv incr hits:ann --ttl 1m  a new count every minute"
+      "  kv incr hits:ann --ttl 1m  a new count every minute",
+      "  kv incr sold -k carts --request-id order-17"
     })
 public final class IncrementCommand implements Callable<Integer>, WritingCommand {
   private static final Pattern NEGATIVE = Pattern.compile("-\\d+");
@@ -45,6 +47,14 @@ public final class IncrementCommand implements Callable<Integer>, WritingCommand
       description =
           "How long a number lives that was not there, such as 30s or 12h; without it, for ever.")
   private Duration ttl = Duration.ZERO;
+
+  @Option(
+      names = "--request-id",
+      paramLabel = "ID",
+      description =
+          "In a keyspace that keeps siblings: the addition counts once, however often it is sent"
+              + " with this id.")
+  private @Nullable String requestId;
 
   @Parameters(index = "0", paramLabel = "KEY", description = "The key.")
   private String key = "";
@@ -74,13 +84,17 @@ public final class IncrementCommand implements Callable<Integer>, WritingCommand
         terminal,
         rows -> {
           if (!SiblingValues.areIn(rows)) {
+            if (requestId != null) {
+              throw CommandFailed.usage(
+                  "--request-id is for keyspaces that keep siblings", "leave it out");
+            }
             return increment(rows, bytes);
           }
           if (!ttl.isZero()) {
             throw CommandFailed.usage(
                 "counters of a keyspace that keeps siblings live for ever", "leave --ttl out");
           }
-          return new SiblingValues(terminal, request.json(), rows).count(bytes, delta);
+          return new SiblingValues(terminal, request.json(), rows).count(bytes, delta, requestId);
         });
   }
 

@@ -213,10 +213,16 @@ record SiblingValues(Terminal terminal, boolean json, Keyspace rows) {
     return (existed ? Exit.OK : Exit.NOT_FOUND).code();
   }
 
-  /** Adds to a counter, and prints what it is then. */
-  int count(byte[] key, long delta) {
+  /**
+   * Adds to a counter, and prints what it is then.
+   *
+   * @param requestId null: every call counts
+   */
+  int count(byte[] key, long delta, @Nullable String requestId) {
     AsyncCounters counters = new AsyncCounters(rows.async());
-    if (delta != 0) {
+    if (requestId != null) {
+      await(counters.add(key, delta, bytes(requestId)));
+    } else if (delta != 0) {
       await(counters.add(key, delta));
     }
     Answer<Long> sum = await(counters.get(key));

@@ -87,6 +87,14 @@ class SiblingValuesTest {
   }
 
   @Test
+  void anAdditionWithARequestIdCountsOnce() {
+    assertEquals("5\n", run(0, "incr", "sold", "5", "-k", "carts", "--request-id", "a").out());
+    assertEquals("5\n", run(0, "incr", "sold", "5", "-k", "carts", "--request-id", "a").out());
+    assertEquals("7\n", run(0, "incr", "sold", "2", "-k", "carts", "--request-id", "b").out());
+    assertTrue(run(2, "incr", "sold", "-k", "k", "--request-id", "a").err().contains("siblings"));
+  }
+
+  @Test
   void setsAndMapsArePrintedAndDeletedAndCountersAreKept() {
     try (CapstanClient client = CapstanClient.builder().seeds(cluster.address("n1")).build()) {
       AsyncKeyspace carts = client.keyspaceAsync("carts");
