@@ -1,5 +1,6 @@
 package io.capstan.client;
 
+import com.google.protobuf.ByteString;
 import io.capstan.client.session.HeldToken;
 import io.capstan.error.CapstanException;
 import io.capstan.error.Failure;
@@ -52,6 +53,15 @@ public final class Session {
   /** The floors as of now; empty before the first answer. */
   public SessionToken token() {
     return held.current();
+  }
+
+  /**
+   * The floors that a read of one key in an EVENTUAL keyspace is sent with. They can be lower than
+   * those of {@link #token}, which has room for few keys.
+   */
+  public SessionToken tokenOfKey(int keyspaceIncarnation, byte[] key) {
+    ByteString floors = held.floorOfKey(keyspaceIncarnation, ByteString.copyFrom(key));
+    return floors.isEmpty() ? token() : SessionToken.parse(floors.toByteArray());
   }
 
   /**

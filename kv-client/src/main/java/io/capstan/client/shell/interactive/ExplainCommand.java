@@ -1,9 +1,12 @@
 package io.capstan.client.shell.interactive;
 
+import io.capstan.client.CapstanClient;
+import io.capstan.client.Session;
 import io.capstan.client.routing.ClusterView;
 import io.capstan.client.shell.Exit;
 import io.capstan.client.shell.Terminal;
 import io.capstan.session.SessionToken;
+import io.capstan.v1.Mode;
 import java.util.List;
 import java.util.concurrent.Callable;
 import picocli.CommandLine.Command;
@@ -43,9 +46,20 @@ final class ExplainCommand implements Callable<Integer> {
       return Exit.OK.code();
     }
     Sketch request = Sketch.of(parsed, connection.connection().node());
-    SessionToken session = connection.use(client -> client.session().token());
+    Session seen = connection.use(CapstanClient::session);
     ClusterView view = connection.now();
+    SessionToken session = floors(request, view, seen);
     Explanation.of(request, view, session).forEach(terminal.out()::println);
     return Exit.OK.code();
+  }
+
+  /** What the request would be sent with. */
+  private static SessionToken floors(Sketch request, ClusterView view, Session session) {
+    return view.keyspace(request.keyspace())
+        .filter(keyspace -> keyspace.getMode() == Mode.MODE_EVENTUAL)
+        .flatMap(
+            keyspace ->
+                request.bytes().map(key -> session.tokenOfKey(keyspace.getIncarnation(), key)))
+        .orElseGet(session::token);
   }
 }
