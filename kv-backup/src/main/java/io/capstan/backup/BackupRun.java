@@ -266,7 +266,8 @@ final class BackupRun {
           "node %s does not give its rows of EVENTUAL keyspaces: %s"
               .formatted(node, e.getMessage()),
           silent
-              ? "start it; or add --without %s: what only that node has is missing then"
+              ? ("start it, or wait until it serves; or add --without %s: what only that node has"
+                      + " is missing then")
                   .formatted(node)
               : "see to that, and run the same command again");
     }
