@@ -18,11 +18,12 @@ import java.util.random.RandomGenerator;
 /**
  * Clients delete, write again and read the same few hundred keys, while nodes miss deletions in all
  * ways there are and deleted rows are purged. No deleted row may come back, no acknowledged write
- * may be lost, and in the end all deleted rows must be purged; then an old copy of a node's rows
- * must bring none back either.
+ * may be lost, and in the end all deleted rows must be purged; then a node starts on a copy of its
+ * rows from before the first delete, and must bring none back either.
  */
 final class DeletesLab implements Lab {
   private static final List<Mishap> MISHAPS = List.of(Mishap.values());
+  private static final String FIRST_COPY = "first";
   private static final Duration SAME_WITHIN = Duration.ofMinutes(5);
   private static final Duration PURGED_WITHIN = Duration.ofMinutes(5);
 
@@ -55,6 +56,11 @@ final class DeletesLab implements Lab {
         LabCluster cluster =
             new LabCluster(context.directory(), name(), 3, Tombstones.PURGED_SOON, network)) {
       DeletingClients clients = new DeletingClients(cluster.client(), seed);
+      clients.fill();
+      Mishap.Place restored =
+          new Mishap.Place(cluster, network, "n" + (1 + random.nextInt(3)), Duration.ZERO);
+      restored.keepCopy(FIRST_COPY);
+      clients.start();
       try {
         List<Mishap> left = new ArrayList<>(MISHAPS); // each once, in the order of the seed
         for (int i = 0; i < (brief ? 1 : MISHAPS.size()); i++) {
@@ -67,7 +73,7 @@ final class DeletesLab implements Lab {
       } finally {
         clients.stop();
       }
-      return judge(cluster, network, clients, course, "n" + (1 + random.nextInt(3)));
+      return judge(restored, clients, course);
     }
   }
 
@@ -81,12 +87,11 @@ final class DeletesLab implements Lab {
   }
 
   /** Waits until all is settled, brings an old copy back, and reads all keys after each. */
-  private static Outcome judge(
-      LabCluster cluster, ProxyNetwork network, DeletingClients clients, Course course, String gets)
+  private static Outcome judge(Mishap.Place restored, DeletingClients clients, Course course)
       throws IOException {
+    LabCluster cluster = restored.cluster();
+    String gets = restored.node();
     course.tell(clients, "the clients have ended");
-    Mishap.Place place = new Mishap.Place(cluster, network, gets, Duration.ZERO);
-    place.keepCopy(); // with rows that have yet to be purged
     readAllOnceSame(cluster, clients);
     course.tell(clients, "all replicas are the same");
 
@@ -98,14 +103,15 @@ final class DeletesLab implements Lab {
     course.tell(clients, "%d deleted rows are left".formatted(tombstones.left()));
 
     cluster.nodes().node(gets).kill();
-    place.putCopyBack();
+    restored.putCopyBack(FIRST_COPY);
     var unused = cluster.start(gets);
     readAllOnceSame(cluster, clients);
     course.tell(clients, gets + " came back with an old copy");
     Map<String, String> results = new TreeMap<>();
     results.put("purged_rows", Long.toString(rows));
     results.put("purged_after_seconds", String.format(Locale.ROOT, "%.1f", seconds));
-    return outcome(clients, purged, course, results);
+    results.put("deleted_keys_in_old_copy", Long.toString(clients.deletedKeys()));
+    return outcome(clients, purged && rows > 0 && clients.deletedKeys() > 0, course, results);
   }
 
   private static void readAllOnceSame(LabCluster cluster, DeletingClients clients) {

@@ -2,6 +2,7 @@ package io.capstan.jepsen.lab;
 
 import static java.nio.charset.StandardCharsets.UTF_8;
 
+import io.capstan.client.AsyncKeyspace;
 import io.capstan.client.CapstanClient;
 import io.capstan.client.Keyspace;
 import io.capstan.client.Level;
@@ -21,6 +22,7 @@ import java.util.Queue;
 import java.util.concurrent.ConcurrentLinkedQueue;
 import java.util.concurrent.atomic.AtomicLong;
 import java.util.random.RandomGenerator;
+import java.util.stream.Stream;
 
 /**
  * Clients that put, delete and read the keys of an EVENTUAL keyspace, with majorities. Each has
@@ -36,6 +38,8 @@ final class DeletingClients {
   private static final Await BETWEEN = new Await(Ticker.system(), Duration.ofMillis(150));
 
   private static final int FAULTS_MAX = 1_000;
+  private static final String FIRST = "first value";
+  private static final Duration FILLED_WITHIN = Duration.ofMinutes(2);
 
   private static final RequestOptions MAJORITY =
       RequestOptions.DEFAULT
@@ -51,14 +55,32 @@ final class DeletingClients {
   private final AtomicLong acknowledged = new AtomicLong();
   private volatile boolean stopped;
 
-  /** Starts them. */
+  /** They wait for {@link #start}. */
   DeletingClients(CapstanClient client, long seed) {
     rows = client.keyspace("eventual").with(MAJORITY);
     for (int i = 0; i < CLIENTS; i++) {
-      Client each = new Client(i, Randoms.seeded(seed * CLIENTS + i));
-      clients.add(each);
-      threads.add(Threads.start("lab-client-" + i, each));
+      clients.add(new Client(i, Randoms.seeded(seed * CLIENTS + i)));
     }
+  }
+
+  /** Gives every key a value on all replicas, before these clients start. */
+  void fill() throws InterruptedException {
+    List<KnownKey> keys = keys().toList();
+    AsyncKeyspace all = rows.with(MAJORITY.withQuorum(Quorum.ALL)).async();
+    new Bulk(CLIENTS, FILLED_WITHIN)
+        .complete(
+            keys.size(), i -> all.put(keys.get(i).name().getBytes(UTF_8), FIRST.getBytes(UTF_8)));
+    keys.forEach(key -> key.acknowledged(FIRST));
+  }
+
+  void start() {
+    for (Client each : clients) {
+      threads.add(Threads.start("lab-client-" + threads.size(), each));
+    }
+  }
+
+  private Stream<KnownKey> keys() {
+    return clients.stream().flatMap(client -> client.keys.stream());
   }
 
   /** One client and its keys. */
@@ -113,12 +135,15 @@ final class DeletingClients {
   private void read(KnownKey key) {
     double at = seconds();
     try {
-      String read = held(key);
-      tell(key, at, read, "read");
-      key.fault(read).ifPresent(this::note);
+      check(key, at, held(key));
     } catch (CapstanException e) {
       tell(key, at, "read", e.failure().name());
     }
+  }
+
+  private void check(KnownKey key, double at, String read) {
+    tell(key, at, read, "read");
+    key.fault(read).ifPresent(this::note);
   }
 
   private String held(KnownKey key) {
@@ -156,9 +181,20 @@ final class DeletingClients {
     }
   }
 
-  /** Reads every key, once these clients have ended. */
+  /**
+   * Reads every key, once these clients have ended.
+   *
+   * @throws IllegalStateException when one cannot be read
+   */
   void readAll() {
-    clients.stream().flatMap(client -> client.keys.stream()).forEach(this::read);
+    keys()
+        .forEach(
+            key -> check(key, seconds(), Retried.get(key.name() + " is read", () -> held(key))));
+  }
+
+  /** How many keys are certain to have no row, once these clients have ended. */
+  long deletedKeys() {
+    return keys().filter(KnownKey::isDeleted).count();
   }
 
   /** What was read and cannot be, with the time. */

@@ -43,6 +43,11 @@ final class KnownKey {
     possible.add(value);
   }
 
+  /** Whether the key is certain to have no row. */
+  boolean isDeleted() {
+    return possible.equals(Set.of(NONE));
+  }
+
   /** Remembers the latest things that happened to the key, for a person. */
   void tell(String event) {
     story.add(event);

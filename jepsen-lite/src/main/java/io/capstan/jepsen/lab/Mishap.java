@@ -60,10 +60,10 @@ enum Mishap {
   OLD_COPY {
     @Override
     void happen(Place place) throws IOException {
-      place.keepCopy();
+      place.keepCopy("recent");
       place.pause();
       place.process().kill();
-      place.putCopyBack();
+      place.putCopyBack("recent");
       place.start(place.node);
     }
   };
@@ -101,27 +101,27 @@ enum Mishap {
       var unused = cluster.start(id);
     }
 
-    private Path copy() {
-      return process().plan().directory().resolve("old-eventual");
+    private Path copy(String name) {
+      return process().plan().directory().resolve(name + "-eventual");
     }
 
     /** Copies the EVENTUAL rows of the node as they are at one moment. */
-    void keepCopy() throws IOException {
-      Directories.remove(copy());
+    void keepCopy(String name) throws IOException {
+      Directories.remove(copy(name));
       process().pause();
       try {
         var unused =
             Await.system().until(() -> node + " stands still", STOPS_WITHIN, process()::isPaused);
-        copy(cluster.eventualRows(node), copy());
+        copy(cluster.eventualRows(node), copy(name));
       } finally {
         process().resume();
       }
     }
 
-    /** Replaces the EVENTUAL rows of the node, which does not run, by the copy. */
-    void putCopyBack() throws IOException {
+    /** Replaces the EVENTUAL rows of the node, which does not run, by the copy of that name. */
+    void putCopyBack(String name) throws IOException {
       cluster.loseRows(node);
-      copy(copy(), cluster.eventualRows(node));
+      copy(copy(name), cluster.eventualRows(node));
     }
 
     private static void copy(Path from, Path to) throws IOException {
