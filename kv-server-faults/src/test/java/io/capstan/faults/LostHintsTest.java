@@ -25,6 +25,15 @@ class LostHintsTest {
   }
 
   @Test
+  void withoutComparisonsAloneTheHintIsKept() throws Exception {
+    try (ThreeReplicas broken = healed(new NoComparisons())) {
+      broken.compare("k", "n3");
+      assertEquals(false, broken.held("n3", "k").isPresent());
+      assertEquals(1, broken.hintsKept());
+    }
+  }
+
+  @Test
   void replicasStayDifferentWhereAnHonestNodeWouldFindIt() throws Exception {
     try (ThreeReplicas broken = healed(new LostHints());
         ThreeReplicas honest = healed(Substitutes.NONE)) {

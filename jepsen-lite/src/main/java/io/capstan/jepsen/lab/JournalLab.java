@@ -112,9 +112,12 @@ final class JournalLab implements Lab {
       context.progress().accept("the clients begin: " + new TreeMap<>(plan.described()));
       long leastServed = write(plan, cluster, network, journals, acknowledged);
       context.progress().accept("%,d writes are acknowledged".formatted(acknowledged.size()));
+      Canary canary = new Canary(plan.sides(), cluster, network);
+      canary.requireCutOff();
       network.heal();
       cluster.nodes().awaitReady();
       var unused = cluster.awaitSameRows(LONGEST);
+      canary.requireArrived();
       Set<Write> all = Set.copyOf(acknowledged);
       return outcome(
           plan, all.size(), leastServed, journals.losers(all, BlindWriters.KEYS), context);
@@ -136,6 +139,7 @@ final class JournalLab implements Lab {
             new BlindWriters("three", new SideClients(sides.three(), cluster, network), into)) {
       pause(PHASE);
       sides.cut(network);
+      new Canary(sides, cluster, network).write();
       few.begin();
       many.begin();
       pause(PHASE);

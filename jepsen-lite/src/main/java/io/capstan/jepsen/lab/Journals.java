@@ -7,18 +7,13 @@ import io.capstan.client.Conflicts;
 import io.capstan.client.Keyspace;
 import io.capstan.client.Quorum;
 import io.capstan.client.RequestOptions;
-import io.capstan.error.CapstanException;
-import io.capstan.jepsen.cluster.Await;
 import io.capstan.jepsen.cluster.ServerProcess;
 import io.capstan.jepsen.lab.Losers.Write;
 import io.capstan.v1.AlterKeyspaceRequest;
 import io.capstan.v1.Conflict;
-import java.time.Duration;
 import java.util.HashSet;
 import java.util.List;
 import java.util.Set;
-import java.util.concurrent.CompletionException;
-import java.util.concurrent.atomic.AtomicReference;
 
 /**
  * The journals of conflicts that a cluster's nodes keep of the EVENTUAL keyspace.
@@ -28,7 +23,6 @@ import java.util.concurrent.atomic.AtomicReference;
 final class Journals {
   private static final String KEYSPACE = "eventual";
   private static final String EVICTED = "capstan_eventual_conflicts_evicted_total";
-  private static final Duration LONGEST = Duration.ofMinutes(1);
 
   private final LabCluster cluster;
   private long evictedByKilled;
@@ -41,10 +35,11 @@ final class Journals {
   void begin(int writes) {
     var request = AlterKeyspaceRequest.newBuilder().setName(KEYSPACE).setConflictJournal(writes);
     Admin admin = cluster.client().admin();
-    persist(
-        "the journal is on",
-        () -> admin.alterKeyspace(request.build()).toCompletableFuture().join());
-    var unused = journalled(); // a node that knows of no journal refuses
+    var unused =
+        Retried.get(
+            "the journal is on",
+            () -> admin.alterKeyspace(request.build()).toCompletableFuture().join());
+    var unusedToo = journalled(); // a node that knows of no journal refuses
   }
 
   /**
@@ -71,53 +66,28 @@ final class Journals {
         cluster.client().keyspace(KEYSPACE).with(RequestOptions.DEFAULT.withQuorum(Quorum.ALL));
     Set<Write> holding = new HashSet<>();
     for (String key : keys) {
-      persist(
-          key + " is read",
-          () ->
-              rows.get(key.getBytes(UTF_8))
-                  .value()
-                  .ifPresent(
-                      value -> holding.add(new Write(key, new String(value.bytes(), UTF_8)))));
+      Retried.get(key + " is read", () -> rows.get(key.getBytes(UTF_8)))
+          .value()
+          .ifPresent(value -> holding.add(new Write(key, new String(value.bytes(), UTF_8))));
     }
     return holding;
   }
 
   /** What any node has, as soon as all of them answer. */
   private Set<Write> journalled() {
-    Set<Write> writes = new HashSet<>();
-    persist("all nodes list their journals", () -> listInto(writes));
-    return writes;
+    return Retried.get("all nodes list their journals", this::list);
   }
 
-  private void listInto(Set<Write> writes) {
+  private Set<Write> list() {
     Conflicts.Found found =
         cluster.client().conflicts(KEYSPACE).list(new byte[0], 0, 0).toCompletableFuture().join();
     if (!found.silent().isEmpty()) {
       throw found.silent().values().iterator().next();
     }
+    Set<Write> writes = new HashSet<>();
     for (Conflict each : found.conflicts()) {
       writes.add(new Write(each.getKey().toStringUtf8(), each.getLost().getValue().toStringUtf8()));
     }
-  }
-
-  /** Repeats a request until it succeeds: on a busy machine, nodes miss deadlines. */
-  private static void persist(String what, Runnable request) {
-    AtomicReference<String> failure = new AtomicReference<>("");
-    var unused =
-        Await.system()
-            .until(
-                () -> what + "; last seen: " + failure.get(),
-                LONGEST,
-                () -> succeeds(request, failure));
-  }
-
-  private static boolean succeeds(Runnable request, AtomicReference<String> failure) {
-    try {
-      request.run();
-      return true;
-    } catch (CompletionException | CapstanException notYet) {
-      failure.set(notYet.toString());
-      return false;
-    }
+    return writes;
   }
 }

@@ -162,7 +162,17 @@ final class LabCluster implements AutoCloseable {
    */
   LabCluster(
       Path directory, String name, int nodes, Map<String, String> settings, Network network) {
-    ServerJvm jvm = ServerJvm.ofThisProcess();
+    this(directory, name, nodes, ServerJvm.ofThisProcess(), settings, network);
+  }
+
+  /** The same, with this JVM for the servers. */
+  LabCluster(
+      Path directory,
+      String name,
+      int nodes,
+      ServerJvm jvm,
+      Map<String, String> settings,
+      Network network) {
     cluster = new ProcessCluster(directory, name, nodes, jvm, settings, network);
     client =
         CapstanClient.builder()

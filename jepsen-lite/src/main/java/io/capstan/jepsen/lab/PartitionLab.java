@@ -2,14 +2,18 @@ package io.capstan.jepsen.lab;
 
 import io.capstan.client.bench.Workload;
 import io.capstan.jepsen.cluster.Await;
+import io.capstan.jepsen.cluster.ServerJvm;
 import io.capstan.jepsen.nemesis.ProxyNetwork;
+import io.capstan.jepsen.run.FaultsJar;
 import io.capstan.runtime.Randoms;
 import io.capstan.runtime.Ticker;
 import java.io.IOException;
+import java.nio.file.Path;
 import java.time.Duration;
 import java.util.List;
 import java.util.Locale;
 import java.util.Map;
+import java.util.Optional;
 import java.util.TreeMap;
 
 /**
@@ -30,6 +34,7 @@ final class PartitionLab implements Lab {
 
   /** What brings the writes that a side has missed. */
   private enum Repair {
+    /** Comparisons are off, where the servers' faults are there to do that. */
     HINTS,
     /** Without hints, comparisons have to find them. */
     COMPARISONS,
@@ -41,7 +46,7 @@ final class PartitionLab implements Lab {
       if (this == COMPARISONS) {
         settings.put("eventual-hint-rows-max", "0");
       }
-      if (this != HINTS) { // else within ten minutes
+      if (this != HINTS) {
         settings.put("eventual-compare-interval", brief ? "10s" : "30s");
       }
       return settings;
@@ -76,18 +81,19 @@ final class PartitionLab implements Lab {
     List<Repair> repairs = brief ? WITHOUT_START : List.of(Repair.values());
     Repair repair = repairs.get((int) (seed % repairs.size()));
     Sides nodes = Sides.chosen(Randoms.seeded(seed));
-    int rows = brief ? 1_000 : 20_000;
+    int rows = brief ? 1_000 : 5_000;
     Map<String, String> results = new TreeMap<>(Map.of("repair", word(repair)));
     try (ProxyNetwork network = new ProxyNetwork(Randoms.system(), Ticker.system(), false);
-        LabCluster cluster =
-            new LabCluster(
-                context.directory(), name(), Sides.NODES.size(), repair.settings(brief), network)) {
+        LabCluster cluster = start(context, repair, brief, network, results)) {
       fill(cluster, rows);
       context.progress().accept("%,d rows are written".formatted(rows));
       List<SideLoad> sides = cut(cluster, network, nodes, rows, brief);
       sides.forEach(side -> side.note(results, context));
+      Canary canary = new Canary(nodes, cluster, network);
+      canary.requireCutOff();
       Duration limit = brief ? SAME_WITHIN_BRIEFLY : LONGEST;
       Duration same = heal(cluster, network, repair, nodes.three().get(0), limit);
+      canary.requireArrived();
       String seconds = String.format(Locale.ROOT, "%.1f", same.toMillis() / 1e3);
       results.put("same_after_seconds", seconds);
       context
@@ -99,6 +105,23 @@ final class PartitionLab implements Lab {
       boolean served = sides.stream().allMatch(side -> side.leastServed() >= SERVED_MIN);
       return new Outcome(requests, served ? "served" : "interrupted", served, results);
     }
+  }
+
+  private LabCluster start(
+      LabContext context,
+      Repair repair,
+      boolean brief,
+      ProxyNetwork network,
+      Map<String, String> results) {
+    ServerJvm jvm = ServerJvm.ofThisProcess();
+    Map<String, String> settings = repair.settings(brief);
+    Optional<Path> faults = FaultsJar.find(jvm.classPath());
+    if (repair == Repair.HINTS && faults.isPresent()) {
+      jvm = jvm.with(faults.get());
+      settings.put("faults", "no-comparisons");
+    }
+    results.put("comparisons", settings.containsKey("faults") ? "off" : "on");
+    return new LabCluster(context.directory(), name(), Sides.NODES.size(), jvm, settings, network);
   }
 
   /** Cuts two nodes off from three; answers with what was served on both sides. */
@@ -114,6 +137,7 @@ final class PartitionLab implements Lab {
       pause(SERVED_AFTER);
       few.begin();
       many.begin();
+      new Canary(nodes, cluster, network).write();
       pause(length);
       return List.of(few, many);
     }

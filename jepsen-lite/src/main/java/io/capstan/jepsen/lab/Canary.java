@@ -1,0 +1,60 @@
+package io.capstan.jepsen.lab;
+
+import static java.nio.charset.StandardCharsets.UTF_8;
+
+import io.capstan.client.Keyspace;
+import io.capstan.client.Level;
+import io.capstan.client.Quorum;
+import io.capstan.client.RequestOptions;
+import io.capstan.jepsen.nemesis.ProxyNetwork;
+import java.util.List;
+
+/**
+ * A row that is written on the smaller side of a partition. It proves that the partition was one,
+ * and that what this side wrote survives. Each check throws an {@link IllegalStateException} when
+ * it fails.
+ */
+record Canary(Sides sides, LabCluster cluster, ProxyNetwork network) {
+  private static final byte[] KEY = "canary".getBytes(UTF_8);
+
+  /** Writes it, after the cut. */
+  void write() {
+    try (SideClients clients = beside(sides.two())) {
+      Keyspace rows = rows(clients, Quorum.ONE);
+      var unused = Retried.get("the canary is written", () -> rows.put(KEY, KEY));
+    }
+  }
+
+  /** Checks that no node of the larger side has it, before the partition heals. */
+  void requireCutOff() {
+    if (isSeenByLargerSide()) {
+      throw new IllegalStateException("the partition has let a write through");
+    }
+  }
+
+  /** Checks that the larger side has it, once all replicas are the same. */
+  void requireArrived() {
+    if (!isSeenByLargerSide()) {
+      throw new IllegalStateException("a write of the smaller side is lost");
+    }
+  }
+
+  private boolean isSeenByLargerSide() {
+    try (SideClients clients = beside(sides.three())) {
+      Keyspace rows = rows(clients, Quorum.MAJORITY);
+      return Retried.get("the canary is read", () -> rows.get(KEY)).value().isPresent();
+    }
+  }
+
+  private SideClients beside(List<String> side) {
+    return new SideClients(side.subList(0, 1), cluster, network);
+  }
+
+  private static Keyspace rows(SideClients clients, Quorum quorum) {
+    return clients
+        .each()
+        .get(0)
+        .keyspace("eventual")
+        .with(RequestOptions.DEFAULT.withLevel(Level.EVENTUAL).withQuorum(quorum));
+  }
+}
