@@ -258,8 +258,8 @@
             <groups>${test.only}</groups>
             <forkCount>${test.forks}</forkCount>
             <systemPropertyVariables>
-              <!-- Each has ports of its own. -->
-              <capstan.test.fork>${surefire.forkNumber}</capstan.test.fork>
+              <!-- Each has ports of its own. With one dollar sign, Maven would leave it empty. -->
+              <capstan.test.fork>$${surefire.forkNumber}</capstan.test.fork>
             </systemPropertyVariables>
             <trimStackTrace>false</trimStackTrace>
           </configuration>
@@ -273,8 +273,8 @@
             <excludedGroups>${test.left-out}</excludedGroups>
             <forkCount>${test.e2e-forks}</forkCount>
             <systemPropertyVariables>
-              <!-- Each has ports of its own. -->
-              <capstan.test.fork>${surefire.forkNumber}</capstan.test.fork>
+              <!-- Each has ports of its own. With one dollar sign, Maven would leave it empty. -->
+              <capstan.test.fork>$${surefire.forkNumber}</capstan.test.fork>
             </systemPropertyVariables>
             <trimStackTrace>false</trimStackTrace>
           </configuration>

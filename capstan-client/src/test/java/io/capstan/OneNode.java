@@ -4,10 +4,9 @@ import io.capstan.client.CapstanClient;
 import io.capstan.server.Node;
 import io.capstan.server.Seams;
 import io.capstan.server.config.ServerConfig;
+import io.capstan.transport.UnusedPorts;
 import io.capstan.v1.KeyspaceOptions;
 import java.io.IOException;
-import java.io.UncheckedIOException;
-import java.net.ServerSocket;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.List;
@@ -24,7 +23,7 @@ final class OneNode implements AutoCloseable {
 
   /** Starts it, and waits until it serves. */
   static OneNode start(Path directory) throws IOException {
-    int port = freePort();
+    int port = UnusedPorts.one();
     String address = "127.0.0.1:" + port;
     List<String> flags =
         List.of(
@@ -33,8 +32,8 @@ final class OneNode implements AutoCloseable {
             "--initial-nodes=n1=" + address,
             "--directory=" + directory,
             "--port=" + port,
-            "--raft-port=" + freePort(),
-            "--admin-port=" + freePort(),
+            "--raft-port=" + UnusedPorts.one(),
+            "--admin-port=" + UnusedPorts.one(),
             "--strong-shards=4",
             "--raft-first-election-timeout-min=50ms",
             "--raft-first-election-timeout-max=100ms");
@@ -44,14 +43,6 @@ final class OneNode implements AutoCloseable {
       client.connect(Duration.ofSeconds(30));
     }
     return new OneNode(node, address);
-  }
-
-  static int freePort() {
-    try (ServerSocket socket = new ServerSocket(0)) {
-      return socket.getLocalPort();
-    } catch (IOException e) {
-      throw new UncheckedIOException(e);
-    }
   }
 
   /** Makes a keyspace with hash tags. */

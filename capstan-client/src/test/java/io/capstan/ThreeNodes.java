@@ -3,6 +3,7 @@ package io.capstan;
 import io.capstan.server.Node;
 import io.capstan.server.Seams;
 import io.capstan.server.config.ServerConfig;
+import io.capstan.transport.UnusedPorts;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.net.URI;
@@ -21,7 +22,7 @@ final class ThreeNodes implements AutoCloseable {
 
   private final List<Node> nodes = new ArrayList<>();
   private final HttpClient http = HttpClient.newHttpClient();
-  final List<String> addresses = IDS.stream().map(id -> "127.0.0.1:" + OneNode.freePort()).toList();
+  final List<String> addresses = IDS.stream().map(id -> "127.0.0.1:" + UnusedPorts.one()).toList();
 
   /**
    * Starts them, and waits until each reaches the others' replicas.
@@ -32,7 +33,7 @@ final class ThreeNodes implements AutoCloseable {
     ThreeNodes cluster = new ThreeNodes();
     List<Integer> adminPorts = new ArrayList<>();
     for (int i = 0; i < IDS.size(); i++) {
-      adminPorts.add(OneNode.freePort());
+      adminPorts.add(UnusedPorts.one());
       cluster.start(i, adminPorts.get(i), directory, settings);
     }
     for (int port : adminPorts) {
@@ -56,7 +57,7 @@ final class ThreeNodes implements AutoCloseable {
                 "--initial-nodes=" + initial,
                 "--directory=" + directory.resolve(IDS.get(i)),
                 "--port=" + addresses.get(i).substring("127.0.0.1:".length()),
-                "--raft-port=" + OneNode.freePort(),
+                "--raft-port=" + UnusedPorts.one(),
                 "--admin-port=" + adminPort,
                 "--raft-first-election-timeout-min=100ms",
                 "--raft-first-election-timeout-max=400ms"));

@@ -35,6 +35,7 @@ import io.capstan.server.replication.rows.DigestMarks;
 import io.capstan.server.storage.MemoryRowStore;
 import io.capstan.server.storage.RowStore;
 import io.capstan.session.SessionToken;
+import io.capstan.transport.UnusedPorts;
 import io.capstan.v1.ErrorCode;
 import java.io.IOException;
 import java.nio.file.Path;
@@ -83,7 +84,7 @@ class LocalShardsTest {
           .setId("n1")
           .setIncarnation("d1")
           .setAddress("127.0.0.1:1")
-          .setRaftAddress("127.0.0.1:" + FreePorts.one())
+          .setRaftAddress("127.0.0.1:" + UnusedPorts.one())
           .setZone("z")
           .setWeight(100)
           .build();

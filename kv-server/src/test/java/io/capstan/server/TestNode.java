@@ -4,6 +4,7 @@ import io.capstan.server.config.ServerConfig;
 import io.capstan.server.files.FileOps;
 import io.capstan.server.replication.Await;
 import io.capstan.transport.PlaintextChannels;
+import io.capstan.transport.UnusedPorts;
 import io.capstan.v1.AdminGrpc;
 import io.capstan.v1.KeyValueGrpc;
 import io.capstan.v1.OperationHeader;
@@ -36,9 +37,9 @@ final class TestNode implements AutoCloseable {
 
   TestNode(Path directory) {
     this.directory = directory;
-    port = FreePorts.one();
-    raftPort = FreePorts.one();
-    adminPort = FreePorts.one();
+    port = UnusedPorts.one();
+    raftPort = UnusedPorts.one();
+    adminPort = UnusedPorts.one();
   }
 
   /** The node's configuration; later flags replace earlier ones of the same name. */

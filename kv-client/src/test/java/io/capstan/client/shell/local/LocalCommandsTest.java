@@ -6,6 +6,7 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.capstan.client.shell.CapturedTerminal;
 import io.capstan.runtime.Poll;
+import io.capstan.transport.UnusedPorts;
 import java.io.IOException;
 import java.net.InetAddress;
 import java.net.ServerSocket;
@@ -58,7 +59,9 @@ class LocalCommandsTest {
   @Test
   void aSettingThatNoNodeStartsWithIsNamedWithItsFileAndCanBeTakenBack() throws IOException {
     ClusterDirectory cluster =
-        makeClusterOn(new LocalNode("n1", LocalNode.HOST, freePort(), freePort(), freePort()));
+        makeClusterOn(
+            new LocalNode(
+                "n1", LocalNode.HOST, UnusedPorts.one(), UnusedPorts.one(), UnusedPorts.one()));
     // No server is on the class path here: its process ends at once, as with a setting it refuses.
     assertEquals(5, kv("up", "--set", "typo=1"));
     String message = terminal.err();
@@ -68,12 +71,6 @@ class LocalCommandsTest {
 
     assertEquals(5, kv("up", "--set", "typo="));
     assertEquals(Map.of(), cluster.require().settings());
-  }
-
-  private static int freePort() throws IOException {
-    try (var free = new ServerSocket(0, 1, InetAddress.getLoopbackAddress())) {
-      return free.getLocalPort();
-    }
   }
 
   @Test

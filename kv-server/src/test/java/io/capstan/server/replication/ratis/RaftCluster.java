@@ -6,7 +6,6 @@ import io.capstan.runtime.Clocks;
 import io.capstan.runtime.Randoms;
 import io.capstan.runtime.Threads;
 import io.capstan.runtime.Ticker;
-import io.capstan.server.FreePorts;
 import io.capstan.server.replication.Await;
 import io.capstan.server.replication.LogApplier;
 import io.capstan.server.replication.LogDisk;
@@ -15,6 +14,7 @@ import io.capstan.server.replication.ReplicaEvents;
 import io.capstan.server.replication.ReplicaRuntime;
 import io.capstan.server.replication.log.PeerTerms;
 import io.capstan.server.replication.log.TermAnswerer;
+import io.capstan.transport.UnusedPorts;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.nio.charset.StandardCharsets;
@@ -91,7 +91,7 @@ public final class RaftCluster implements AutoCloseable {
   }
 
   private static Node node(String id, Path directory) {
-    String address = "127.0.0.1:" + FreePorts.one();
+    String address = "127.0.0.1:" + UnusedPorts.one();
     return new Node(new RaftPeerSpec(id, "d1", address), directory.resolve(id));
   }
 
