@@ -10,6 +10,7 @@ import io.capstan.server.membership.SliceHolders;
 import io.capstan.v1.Keyspace;
 import io.capstan.v1.Mode;
 import io.capstan.v1.Slice;
+import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
@@ -24,6 +25,10 @@ import org.slf4j.LoggerFactory;
  * group (protocols.md Q6). What is between is up to the node that receives the slice: {@link
  * SliceTransfers}.
  *
+ * <p>Slices move in batches, because every change of the metadata costs all nodes a flush of their
+ * STRONG rows, and all clients a new view. If each slice that has arrived were followed by the next
+ * at once, there would be several changes for each slice.
+ *
  * <p>Thread safety: safe for use by several threads.
  */
 final class SliceMoves {
@@ -32,22 +37,25 @@ final class SliceMoves {
   /** How many slices move at a time. */
   private static final int AT_ONCE = 64;
 
-  /** The same while requests have to wait: those for a moving slice need two quorums. */
-  private static final int AT_ONCE_UNDER_STRAIN = 16;
+  /** How long slices that do not get on hold up others. */
+  private static final long BATCH_NANOS_MAX = Duration.ofSeconds(30).toNanos();
 
   private final MembershipView view;
   private final Decisions decisions;
   private final KnownEpochs epochs;
-  private final Strain strain;
+  private final Ticker ticker;
   private final SilentNodes silent;
   private final AtomicBoolean busy = new AtomicBoolean();
 
-  SliceMoves(
-      MembershipView view, Decisions decisions, KnownEpochs epochs, Strain strain, Ticker ticker) {
+  /** When slices last began to move, as far as this node knows. */
+  private volatile long begunNanos;
+
+  SliceMoves(MembershipView view, Decisions decisions, KnownEpochs epochs, Ticker ticker) {
     this.view = view;
     this.decisions = decisions;
     this.epochs = epochs;
-    this.strain = strain;
+    this.ticker = ticker;
+    this.begunNanos = ticker.nanos();
     this.silent = new SilentNodes(SilentNodes.LOST_AFTER, ticker);
   }
 
@@ -106,12 +114,13 @@ final class SliceMoves {
     silent.note(state.nodes(), known.keySet());
     List<Slice> slices = state.metadata().getSlicesList();
     long moving = slices.stream().filter(slice -> slice.getNextReplicasCount() > 0).count();
-    int movingMax = strain.isCalm() ? AT_ONCE : AT_ONCE_UNDER_STRAIN;
+    boolean mayBegin = moving == 0 || ticker.nanos() - begunNanos > BATCH_NANOS_MAX;
     List<Integer> due = new ArrayList<>();
     for (int i = 0; i < slices.size(); i++) {
       Slice slice = slices.get(i);
       if (slice.getNextReplicasCount() == 0) {
-        if (slice.getPlannedReplicasCount() > 0 && moving < movingMax) {
+        if (slice.getPlannedReplicasCount() > 0 && mayBegin && moving < AT_ONCE) {
+          begunNanos = ticker.nanos();
           moving++;
           due.add(i);
         }

@@ -17,25 +17,24 @@ import org.junit.jupiter.api.Test;
 /** How many slices move at a time, when all of them are to go from n1 to n2. */
 class SliceMovesTest {
   private final AtomicLong now = new AtomicLong();
-  private final Strain strain = new Strain(neverRuns -> {}, now::get);
 
   @Test
-  void manySlicesMoveWhileRequestsAreQuick() {
-    assertEquals(64, begunBeside(0));
-    assertEquals(54, begunBeside(10));
+  void aBatchBeginsWhenNoSliceMoves() {
+    assertEquals(64, begunBeside(0, Duration.ZERO));
   }
 
   @Test
-  void fewSlicesMoveWhileRequestsHaveToWait() {
-    strain.run();
-    now.addAndGet(Duration.ofMillis(50).toNanos());
-
-    assertEquals(16, begunBeside(0));
-    assertEquals(6, begunBeside(10));
-    assertEquals(0, begunBeside(64));
+  void noSliceBeginsWhileTheRestOfABatchMoves() {
+    assertEquals(0, begunBeside(1, Duration.ofSeconds(29)));
   }
 
-  private int begunBeside(int moving) {
+  @Test
+  void slicesThatDoNotGetOnHoldUpOthersForAWhileOnly() {
+    assertEquals(54, begunBeside(10, Duration.ofSeconds(31)));
+    assertEquals(0, begunBeside(64, Duration.ofSeconds(31)));
+  }
+
+  private int begunBeside(int moving, Duration since) {
     ClusterMetadata.Builder metadata = ClusterMetadata.newBuilder().setClusterId("c").setEpoch(1);
     for (int i = 0; i < 256; i++) {
       metadata
@@ -48,7 +47,9 @@ class SliceMovesTest {
     view.advance(metadata.build());
     Undecided log = new Undecided(new ArrayList<>());
     KnownEpochs epochs = members -> CompletableFuture.completedFuture(Map.of());
-    new SliceMoves(view, log, epochs, strain, now::get).run();
+    SliceMoves moves = new SliceMoves(view, log, epochs, now::get);
+    now.addAndGet(since.toNanos());
+    moves.run();
     return log.proposed().stream().mapToInt(each -> each.getAdvanceSlices().getSlicesCount()).sum();
   }
 
