@@ -23,15 +23,23 @@ import java.util.stream.Collectors;
  * <p>What a move costs is measured against the same load without one, in the half minutes before
  * and after it together: the nodes share their processors, and whatever else slows them down comes
  * and goes. A rehearsal comes first, so that the code of all nodes is compiled.
+ *
+ * <p>On shared processors five nodes may do less than three. The load is half of the lower rate, so
+ * that it is half of what the cluster can do, or less, in every step.
  */
 final class ExpansionLab implements Lab {
-  private static final int IN_FLIGHT = 64;
+  /**
+   * Enough to saturate the nodes, which batch what waits: with 64 in flight they answer a third as
+   * many requests a second, and with 4,096 no more.
+   */
+  private static final int IN_FLIGHT = 1_024;
+
   private static final int VALUE_BYTES = 1_000;
   private static final int PUT_PERCENT = 50;
   private static final int REPLICAS = 3;
 
   /** How long all five nodes serve before anything is measured. */
-  private static final Duration WARM_UP = Duration.ofMinutes(2);
+  private static final Duration WARM_UP = Duration.ofSeconds(90);
 
   /** More than the usual: nodes with so much have both compilers, as those of {@code kv up}. */
   private static final int HEAP_MEBIBYTES = 512;
@@ -56,7 +64,7 @@ final class ExpansionLab implements Lab {
 
   @Override
   public Duration typical() {
-    return Duration.ofMinutes(18);
+    return Duration.ofMinutes(30);
   }
 
   @Override
@@ -84,12 +92,15 @@ final class ExpansionLab implements Lab {
         cluster.nodes().add(cluster.nodes().joining(spare)).start();
         cluster.nodes().awaitReady(spare);
       }
+      double highest = Double.MAX_VALUE;
       if (!brief) {
-        rehearse(new Members(cluster.client()), workloads);
+        highest = rehearse(new Members(cluster.client()), workloads, measured);
+        noteRate("five", highest, results, context);
       }
-      double highest = highestRate(workloads, measured);
+      double ofThree = highestRate(workloads, measured, measured);
+      noteRate("three", ofThree, results, context);
+      highest = Math.min(highest, ofThree);
       results.put("highest_rate", rounded(highest));
-      context.progress().accept(rounded(highest) + " requests a second at most");
       long longest = 0;
       long requests = 0;
       try (SteadyLoad load = new SteadyLoad(workloads, highest / 2, ticker)) {
@@ -206,25 +217,26 @@ final class ExpansionLab implements Lab {
   /**
    * Moves replicas to the new nodes, has all nodes serve, and moves the replicas back: so the code
    * of all is compiled before anything is measured, for they share the processors.
+   *
+   * @return the highest rate of five nodes
    */
-  private void rehearse(Members members, List<Workload> workloads) throws InterruptedException {
+  private double rehearse(Members members, List<Workload> workloads, Duration measured)
+      throws InterruptedException {
     add(members, "n4");
     add(members, "n5");
-    ClosedLoop loop = closedLoop(workloads);
-    loop.start();
-    pause(WARM_UP);
-    stop(loop);
+    double highest = highestRate(workloads, WARM_UP, measured);
     members.drain("n4");
     members.drain("n5");
     members.awaitMoved();
+    return highest;
   }
 
   /** What a closed loop gets once the servers' code is compiled. */
-  private double highestRate(List<Workload> workloads, Duration measured)
+  private double highestRate(List<Workload> workloads, Duration warmUp, Duration measured)
       throws InterruptedException {
     ClosedLoop loop = closedLoop(workloads);
     loop.start();
-    pause(measured);
+    pause(warmUp);
     long begun = ticker.nanos();
     var tally = loop.newTally();
     pause(measured);
@@ -262,6 +274,12 @@ final class ExpansionLab implements Lab {
         .accept(
             "%s: p99 %s ms, longest %s ms, %,d requests"
                 .formatted(when, rounded(p99), rounded(max), latencies.count()));
+  }
+
+  private static void noteRate(
+      String nodes, double rate, Map<String, String> results, LabContext context) {
+    results.put("highest_rate_of_" + nodes, rounded(rate));
+    context.progress().accept(nodes + " nodes: " + rounded(rate) + " requests a second at most");
   }
 
   private static String rounded(double number) {
