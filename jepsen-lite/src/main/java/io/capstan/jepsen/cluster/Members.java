@@ -5,14 +5,12 @@ import static java.util.stream.Collectors.joining;
 import com.google.protobuf.TextFormat;
 import io.capstan.client.CapstanClient;
 import io.capstan.client.routing.ClusterView;
-import io.capstan.error.CapstanException;
+import io.capstan.runtime.Ticker;
 import io.capstan.v1.ChangeNodesRequest;
 import io.capstan.v1.ChangeNodesRequest.Change;
 import io.capstan.v1.Duty;
 import java.time.Duration;
-import java.util.ArrayList;
 import java.util.List;
-import java.util.concurrent.CompletionException;
 import java.util.concurrent.CompletionStage;
 import java.util.concurrent.atomic.AtomicReference;
 import java.util.function.Supplier;
@@ -27,6 +25,12 @@ import java.util.stream.Stream;
 public final class Members {
   /** A node that is down is taken for lost after half a minute. */
   private static final Duration LONGEST = Duration.ofMinutes(5);
+
+  /** Moves pause for most of the time on nodes that are always busy. */
+  private static final Duration MOVES_MAX = Duration.ofMinutes(15);
+
+  /** A view of the cluster costs as much as several requests, and labs measure those. */
+  private static final Duration LOOK_EVERY = Duration.ofMillis(500);
 
   private final CapstanClient client;
   private long epoch;
@@ -80,10 +84,10 @@ public final class Members {
   public void awaitMoved() {
     AtomicReference<String> seen = new AtomicReference<>("nothing");
     var unused =
-        Await.system()
+        new Await(Ticker.system(), LOOK_EVERY)
             .until(
                 () -> "the moves have ended: " + seen.get(),
-                LONGEST,
+                MOVES_MAX,
                 () -> {
                   ClusterView view = tried("the cluster is shown", client::cluster);
                   seen.set(view.movesLeft().toString());
@@ -102,22 +106,6 @@ public final class Members {
   }
 
   private static <T> T tried(String what, Supplier<CompletionStage<T>> call) {
-    List<T> answers = new ArrayList<>();
-    AtomicReference<String> refusal = new AtomicReference<>("");
-    var unused =
-        Await.system()
-            .until(
-                () -> what + ": " + refusal.get(),
-                LONGEST,
-                () -> {
-                  try {
-                    answers.add(call.get().toCompletableFuture().join());
-                    return true;
-                  } catch (CompletionException e) {
-                    refusal.set(CapstanException.from(e).toString());
-                    return false;
-                  }
-                });
-    return answers.get(0);
+    return Retried.get(what, LONGEST, () -> call.get().toCompletableFuture().join());
   }
 }

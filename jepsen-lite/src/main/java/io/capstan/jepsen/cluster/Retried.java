@@ -1,9 +1,8 @@
-package io.capstan.jepsen.lab;
+package io.capstan.jepsen.cluster;
 
 import static java.util.Objects.requireNonNull;
 
 import io.capstan.error.CapstanException;
-import io.capstan.jepsen.cluster.Await;
 import java.time.Duration;
 import java.util.concurrent.CompletionException;
 import java.util.concurrent.atomic.AtomicReference;
@@ -11,7 +10,7 @@ import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
 /** Requests that are repeated until they succeed: on a busy machine, nodes miss deadlines. */
-final class Retried {
+public final class Retried {
   private static final Duration LONGEST = Duration.ofMinutes(1);
 
   private Retried() {}
@@ -22,20 +21,25 @@ final class Retried {
    * @param what is the case once it succeeds
    * @throws IllegalStateException when there is none within a minute
    */
-  static <T> T get(String what, Supplier<T> request) {
+  public static <T> T get(String what, Supplier<T> request) {
+    return get(what, LONGEST, request);
+  }
+
+  /** The same with another limit. */
+  static <T> T get(String what, Duration longest, Supplier<T> request) {
     AtomicReference<String> failure = new AtomicReference<>("");
     AtomicReference<@Nullable T> answer = new AtomicReference<>();
     var unused =
         Await.system()
             .until(
                 () -> what + "; last seen: " + failure.get(),
-                LONGEST,
+                longest,
                 () -> {
                   try {
                     answer.set(request.get());
                     return true;
                   } catch (CompletionException | CapstanException notYet) {
-                    failure.set(notYet.toString());
+                    failure.set(CapstanException.from(notYet).toString());
                     return false;
                   }
                 });

@@ -6,6 +6,7 @@ import io.capstan.client.Keyspace;
 import io.capstan.client.Level;
 import io.capstan.client.Quorum;
 import io.capstan.client.RequestOptions;
+import io.capstan.jepsen.cluster.Retried;
 import io.capstan.jepsen.nemesis.ProxyNetwork;
 import java.util.List;
 

@@ -10,6 +10,7 @@ import io.capstan.client.Quorum;
 import io.capstan.client.RequestOptions;
 import io.capstan.error.CapstanException;
 import io.capstan.jepsen.cluster.Await;
+import io.capstan.jepsen.cluster.Retried;
 import io.capstan.runtime.Randoms;
 import io.capstan.runtime.Threads;
 import io.capstan.runtime.Ticker;

@@ -7,6 +7,7 @@ import io.capstan.client.Conflicts;
 import io.capstan.client.Keyspace;
 import io.capstan.client.Quorum;
 import io.capstan.client.RequestOptions;
+import io.capstan.jepsen.cluster.Retried;
 import io.capstan.jepsen.cluster.ServerProcess;
 import io.capstan.jepsen.lab.Losers.Write;
 import io.capstan.v1.AlterKeyspaceRequest;

@@ -10,10 +10,12 @@ import io.capstan.client.shell.output.ByteSizes;
 import io.capstan.client.shell.output.Json;
 import io.capstan.client.shell.output.Table;
 import io.capstan.runtime.Poll;
+import io.capstan.runtime.Ticker;
 import io.capstan.v1.ChangeNodesRequest;
 import io.capstan.v1.ChangeNodesRequest.Change;
 import io.capstan.v1.ChangeNodesResponse;
 import io.capstan.v1.ReplicaMove;
+import java.time.Duration;
 import java.util.List;
 import java.util.concurrent.Callable;
 import picocli.CommandLine.Mixin;
@@ -21,6 +23,9 @@ import picocli.CommandLine.Option;
 
 /** What every command has that changes members: the plan, and the wait for its end. */
 abstract class NodeChange implements Callable<Integer> {
+  /** A view of the cluster costs a node as much as several requests. */
+  private static final Duration LOOK_EVERY = Duration.ofMillis(500);
+
   @Mixin private AdminFlags flags = new AdminFlags();
 
   @Option(names = "--plan", description = "Only shows what would move, and changes nothing.")
@@ -142,7 +147,7 @@ abstract class NodeChange implements Callable<Integer> {
           terminal.say(told);
         }
       }
-      if (!Poll.system().pause()) {
+      if (!new Poll(Ticker.system(), LOOK_EVERY).pause()) {
         throw CommandFailed.unavailable(
             "interrupted", "the cluster goes on; run the command again to wait for the end");
       }
