@@ -102,7 +102,7 @@ public final class EventualNode {
     requests = shards.requests();
     Ticker ticker = machine.runtime().ticker();
     Strain strain = new Strain(threads, ticker); // no request ever waits for a thread
-    moves = new SliceMoves(view, machine.decisions(), machine.epochs(), ticker);
+    moves = new SliceMoves(view, machine.decisions(), machine.epochs(), strain, ticker);
     transfers =
         shards.transfers(
             machine.decisions(),

@@ -98,9 +98,9 @@ final class GroupMoves {
   }
 
   /**
-   * Whether the move of a group may begin. Of the groups that come to the same node, the first in
-   * the metadata moves first, so that their leaders agree. One that does not get on holds up the
-   * others for a while only.
+   * Whether the move of a group may begin. Of the groups that come to the same node or leave it,
+   * the first in the metadata moves first, so that their leaders agree. One that does not get on
+   * holds up the others for a while only.
    */
   private boolean isItsTurn(ClusterState state, Shard group) {
     Set<String> newcomers = newcomers(group);
@@ -108,13 +108,26 @@ final class GroupMoves {
       waitingSince.remove(group.getLineage());
       return false;
     }
-    boolean isFirst =
-        state.groups().stream()
-            .takeWhile(other -> other.getLineage() != group.getLineage())
-            .allMatch(other -> Collections.disjoint(newcomers(other), newcomers));
     long now = ticker.nanos();
     long since = waitingSince.computeIfAbsent(group.getLineage(), lineage -> now);
-    return isFirst || now - since > TURN_MAX.toNanos();
+    return isFirst(state.groups(), group) || now - since > TURN_MAX.toNanos();
+  }
+
+  /** Whether no group before this one is to come to, or leave, a node that this one does. */
+  static boolean isFirst(List<Shard> groups, Shard group) {
+    return groups.stream()
+        .takeWhile(other -> other.getLineage() != group.getLineage())
+        .allMatch(other -> Collections.disjoint(concerned(other), concerned(group)));
+  }
+
+  /** The nodes that are to get a replica, or to give theirs away. */
+  private static Set<String> concerned(Shard group) {
+    List<String> planned = group.getPlannedReplicasList();
+    Set<String> nodes = newcomers(group);
+    if (!planned.isEmpty()) {
+      group.getReplicasList().stream().filter(node -> !planned.contains(node)).forEach(nodes::add);
+    }
+    return nodes;
   }
 
   /** Whether a replica of some group is on its way to one of the nodes. */

@@ -216,7 +216,7 @@ public final class Node implements AutoCloseable {
             shards,
             new PlacedGroups(id, strong.raft(), metadata, shards::leave, threads.membership()),
             new GroupMoves(id, strong.raft(), view, metadata, runtime.ticker(), threads.moving()),
-            new SliceMoves(view, decisions, epochs, runtime.ticker()),
+            new SliceMoves(view, decisions, epochs, strain, runtime.ticker()),
             eventual.transfers(
                 decisions,
                 epochs,

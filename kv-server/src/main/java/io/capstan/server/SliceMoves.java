@@ -12,6 +12,7 @@ import io.capstan.v1.Mode;
 import io.capstan.v1.Slice;
 import java.time.Duration;
 import java.util.ArrayList;
+import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.concurrent.CompletableFuture;
@@ -29,6 +30,9 @@ import org.slf4j.LoggerFactory;
  * STRONG rows, and all clients a new view. If each slice that has arrived were followed by the next
  * at once, there would be several changes for each slice.
  *
+ * <p>While requests have to wait, less is done side by side: Raft groups move first, and a node
+ * gives the slices of a batch to one other node only.
+ *
  * <p>Thread safety: safe for use by several threads.
  */
 final class SliceMoves {
@@ -37,23 +41,26 @@ final class SliceMoves {
   /** How many slices move at a time. */
   private static final int AT_ONCE = 64;
 
-  /** How long slices that do not get on hold up others. */
+  /** How long moves that do not get on hold up slices. */
   private static final long BATCH_NANOS_MAX = Duration.ofSeconds(30).toNanos();
 
   private final MembershipView view;
   private final Decisions decisions;
   private final KnownEpochs epochs;
+  private final Strain strain;
   private final Ticker ticker;
   private final SilentNodes silent;
   private final AtomicBoolean busy = new AtomicBoolean();
 
-  /** When slices last began to move, as far as this node knows. */
+  /** When slices last began to move, or none had to, as far as this node knows. */
   private volatile long begunNanos;
 
-  SliceMoves(MembershipView view, Decisions decisions, KnownEpochs epochs, Ticker ticker) {
+  SliceMoves(
+      MembershipView view, Decisions decisions, KnownEpochs epochs, Strain strain, Ticker ticker) {
     this.view = view;
     this.decisions = decisions;
     this.epochs = epochs;
+    this.strain = strain;
     this.ticker = ticker;
     this.begunNanos = ticker.nanos();
     this.silent = new SilentNodes(SilentNodes.LOST_AFTER, ticker);
@@ -62,9 +69,11 @@ final class SliceMoves {
   /** Does what is due. Called at intervals; nothing here waits. */
   void run() {
     ClusterState state = view.get();
-    if (state.metadata().getSlicesList().stream().noneMatch(SliceMoves::isConcerned)
-        || !decisions.areMine()
-        || !busy.compareAndSet(false, true)) {
+    if (state.metadata().getSlicesList().stream().noneMatch(SliceMoves::isConcerned)) {
+      begunNanos = ticker.nanos();
+      return;
+    }
+    if (!decisions.areMine() || !busy.compareAndSet(false, true)) {
       return;
     }
     var unused =
@@ -113,24 +122,48 @@ final class SliceMoves {
   private List<Integer> due(ClusterState state, Map<String, Long> known) {
     silent.note(state.nodes(), known.keySet());
     List<Slice> slices = state.metadata().getSlicesList();
-    long moving = slices.stream().filter(slice -> slice.getNextReplicasCount() > 0).count();
-    boolean mayBegin = moving == 0 || ticker.nanos() - begunNanos > BATCH_NANOS_MAX;
     List<Integer> due = new ArrayList<>();
+    int moving = 0;
     for (int i = 0; i < slices.size(); i++) {
       Slice slice = slices.get(i);
-      if (slice.getNextReplicasCount() == 0) {
-        if (slice.getPlannedReplicasCount() > 0 && mayBegin && moving < AT_ONCE) {
-          begunNanos = ticker.nanos();
-          moving++;
+      if (slice.getNextReplicasCount() > 0) {
+        moving++;
+        if (slice.getNextAreRead()
+            ? mayEnd(state, slice, known)
+            : new SliceHolders(slice).needNoRows()) {
           due.add(i);
         }
-      } else if (slice.getNextAreRead()
-          ? mayEnd(state, slice, known)
-          : new SliceHolders(slice).needNoRows()) {
-        due.add(i);
       }
     }
+    boolean calm = strain.isCalm();
+    boolean groupsMove =
+        state.groups().stream().anyMatch(group -> group.getPlannedReplicasCount() > 0);
+    if ((moving == 0 && (calm || !groupsMove)) || ticker.nanos() - begunNanos > BATCH_NANOS_MAX) {
+      due.addAll(batch(slices, AT_ONCE - moving, calm));
+    }
     return due;
+  }
+
+  /** The slices that begin to move next. */
+  private List<Integer> batch(List<Slice> slices, int max, boolean calm) {
+    List<Integer> batch = new ArrayList<>();
+    Map<List<String>, List<String>> receivers = new HashMap<>();
+    for (int i = 0; i < slices.size() && batch.size() < max; i++) {
+      Slice slice = slices.get(i);
+      if (slice.getNextReplicasCount() == 0 && slice.getPlannedReplicasCount() > 0) {
+        List<String> givers = without(slice.getReplicasList(), slice.getPlannedReplicasList());
+        List<String> newcomers = without(slice.getPlannedReplicasList(), slice.getReplicasList());
+        if (calm || receivers.computeIfAbsent(givers, first -> newcomers).equals(newcomers)) {
+          batch.add(i);
+          begunNanos = ticker.nanos();
+        }
+      }
+    }
+    return batch;
+  }
+
+  private static List<String> without(List<String> nodes, List<String> others) {
+    return nodes.stream().filter(node -> !others.contains(node)).sorted().toList();
   }
 
   /**

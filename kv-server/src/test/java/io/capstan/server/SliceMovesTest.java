@@ -14,9 +14,12 @@ import java.util.concurrent.CompletionStage;
 import java.util.concurrent.atomic.AtomicLong;
 import org.junit.jupiter.api.Test;
 
-/** How many slices move at a time, when all of them are to go from n1 to n2. */
+/** How many slices move at a time, when all of them are to go from n1 to n2 and n3. */
 class SliceMovesTest {
   private final AtomicLong now = new AtomicLong();
+  private final Strain strain = new Strain(neverRuns -> {}, now::get);
+  private final ClusterMetadata.Builder metadata =
+      ClusterMetadata.newBuilder().setClusterId("c").setEpoch(1);
 
   @Test
   void aBatchBeginsWhenNoSliceMoves() {
@@ -34,20 +37,43 @@ class SliceMovesTest {
     assertEquals(0, begunBeside(64, Duration.ofSeconds(31)));
   }
 
+  @Test
+  void whileRequestsHaveToWaitANodeGivesToOneOtherAtATime() {
+    haveRequestsWait();
+
+    assertEquals(32, begunBeside(0, Duration.ZERO));
+  }
+
+  @Test
+  void whileRequestsHaveToWaitGroupsMoveFirstForAWhile() {
+    metadata.addShardsBuilder().addReplicas("n1").addPlannedReplicas("n2");
+    assertEquals(64, begunBeside(0, Duration.ZERO));
+
+    haveRequestsWait();
+
+    assertEquals(0, begunBeside(0, Duration.ofSeconds(29)));
+    assertEquals(32, begunBeside(0, Duration.ofSeconds(31)));
+  }
+
+  private void haveRequestsWait() {
+    strain.run();
+    now.addAndGet(Duration.ofMillis(50).toNanos());
+  }
+
   private int begunBeside(int moving, Duration since) {
-    ClusterMetadata.Builder metadata = ClusterMetadata.newBuilder().setClusterId("c").setEpoch(1);
+    metadata.clearSlices();
     for (int i = 0; i < 256; i++) {
       metadata
           .addSlicesBuilder()
           .addReplicas("n1")
-          .addPlannedReplicas("n2")
-          .addAllNextReplicas(i < moving ? List.of("n2") : List.of());
+          .addPlannedReplicas(i < 32 ? "n2" : "n3")
+          .addAllNextReplicas(i < moving ? List.of(i < 32 ? "n2" : "n3") : List.of());
     }
     MembershipView view = new MembershipView();
     view.advance(metadata.build());
     Undecided log = new Undecided(new ArrayList<>());
     KnownEpochs epochs = members -> CompletableFuture.completedFuture(Map.of());
-    SliceMoves moves = new SliceMoves(view, log, epochs, now::get);
+    SliceMoves moves = new SliceMoves(view, log, epochs, strain, now::get);
     now.addAndGet(since.toNanos());
     moves.run();
     return log.proposed().stream().mapToInt(each -> each.getAdvanceSlices().getSlicesCount()).sum();

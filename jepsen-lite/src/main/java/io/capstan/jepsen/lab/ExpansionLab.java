@@ -64,7 +64,7 @@ final class ExpansionLab implements Lab {
 
   @Override
   public Duration typical() {
-    return Duration.ofMinutes(30);
+    return Duration.ofMinutes(20);
   }
 
   @Override
