@@ -22,12 +22,15 @@ public final class UnusedPorts {
   static final String FORK = "capstan.test.fork";
 
   private static final int JVMS = 4;
-  private static final int PORTS = 5_000; // for each
-  private static final int FIRST = 12_000 + PORTS * (Integer.getInteger(FORK, 0) % JVMS);
+  private static final int PORTS = 3_500; // for each
+
+  /** Above 17,602: the stored data of the first release, which a test opens, name such ports. */
+  private static final int FIRST = 18_000 + PORTS * (Integer.getInteger(FORK, 0) % JVMS);
+
   private static final int ATTEMPTS_MAX = 1_000;
 
   /** More than all nodes have that there are at a time, and few enough to find free ones. */
-  private static final int NOT_AGAIN = PORTS / 2;
+  private static final int NOT_AGAIN = 2_500;
 
   /** The latest ones, in this order. */
   private static final Set<Integer> GIVEN = new LinkedHashSet<>();

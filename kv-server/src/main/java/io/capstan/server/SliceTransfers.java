@@ -77,9 +77,6 @@ final class SliceTransfers {
 
   private long leftNanos;
 
-  /** The last change of slices after which it has removed all such rows. Confined as well. */
-  private long sweptEpoch;
-
   /**
    * Transfers nothing yet.
    *
@@ -162,12 +159,11 @@ final class SliceTransfers {
       leftNanos = ticker.nanos();
     }
     // What was on its way here when a slice went may come after its rows are gone.
-    boolean settled = ticker.nanos() - leftNanos > 2 * patience.limit().toNanos();
-    if (!settled && sweptEpoch >= state.slicesChanged()) {
+    boolean clean = ticker.nanos() - leftNanos > 2 * patience.limit().toNanos();
+    if (!clean && cleanedEpoch >= state.slicesChanged()) {
       return;
     }
     boolean removed = false;
-    boolean clean = true;
     for (int slice = 0; slice < state.metadata().getSlicesCount(); slice++) {
       if (!state.holdersOfSlice(slice).include(self) && hasRows(state, slice)) {
         boolean gone = remove(state, slice);
@@ -179,8 +175,7 @@ final class SliceTransfers {
       patience.awaitEnd(writer.flush()); // a disk that fails would bring the rows back
     }
     if (clean) {
-      sweptEpoch = state.slicesChanged();
-      cleanedEpoch = settled ? leftEpoch : cleanedEpoch;
+      cleanedEpoch = leftEpoch;
     }
   }
 
