@@ -26,6 +26,7 @@ import java.util.concurrent.CompletionStage;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.Executor;
 import java.util.concurrent.atomic.AtomicLong;
+import java.util.function.Function;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -41,8 +42,14 @@ import org.slf4j.LoggerFactory;
 final class GroupMoves {
   private static final Logger LOG = LoggerFactory.getLogger(GroupMoves.class);
 
-  /** How long a group that does not begin to move holds up the next. */
-  private static final Duration TURN_MAX = Duration.ofSeconds(30);
+  /** How long a group holds up the next one that leaves the same node. */
+  private static final Duration GIVER_TURN_MAX = Duration.ofSeconds(30);
+
+  /**
+   * How long a group that does not begin to move holds up the next one for the same node. Longer,
+   * so that those which have waited for a giver still begin in their order.
+   */
+  private static final Duration RECEIVER_TURN_MAX = GIVER_TURN_MAX.multipliedBy(2);
 
   private final String self;
   private final RaftHost host;
@@ -110,24 +117,28 @@ final class GroupMoves {
     }
     long now = ticker.nanos();
     long since = waitingSince.computeIfAbsent(group.getLineage(), lineage -> now);
-    return isFirst(state.groups(), group) || now - since > TURN_MAX.toNanos();
+    return hasWaitedEnough(state.groups(), group, Duration.ofNanos(now - since));
   }
 
-  /** Whether no group before this one is to come to, or leave, a node that this one does. */
-  static boolean isFirst(List<Shard> groups, Shard group) {
+  /** Whether the groups before this one hold it up no longer. */
+  static boolean hasWaitedEnough(List<Shard> groups, Shard group, Duration waited) {
+    return (isFirst(groups, group, GroupMoves::givers) || waited.compareTo(GIVER_TURN_MAX) > 0)
+        && (isFirst(groups, group, GroupMoves::newcomers)
+            || waited.compareTo(RECEIVER_TURN_MAX) > 0);
+  }
+
+  private static boolean isFirst(
+      List<Shard> groups, Shard group, Function<Shard, Set<String>> nodes) {
     return groups.stream()
         .takeWhile(other -> other.getLineage() != group.getLineage())
-        .allMatch(other -> Collections.disjoint(concerned(other), concerned(group)));
+        .allMatch(other -> Collections.disjoint(nodes.apply(other), nodes.apply(group)));
   }
 
-  /** The nodes that are to get a replica, or to give theirs away. */
-  private static Set<String> concerned(Shard group) {
-    List<String> planned = group.getPlannedReplicasList();
-    Set<String> nodes = newcomers(group);
-    if (!planned.isEmpty()) {
-      group.getReplicasList().stream().filter(node -> !planned.contains(node)).forEach(nodes::add);
-    }
-    return nodes;
+  /** The nodes that are to give their replica away. */
+  private static Set<String> givers(Shard group) {
+    Set<String> givers = new HashSet<>(group.getReplicasList());
+    givers.removeAll(group.getPlannedReplicasList());
+    return group.getPlannedReplicasCount() == 0 ? Set.of() : givers;
   }
 
   /** Whether a replica of some group is on its way to one of the nodes. */

@@ -12,9 +12,11 @@ import io.capstan.v1.Mode;
 import io.capstan.v1.Slice;
 import java.time.Duration;
 import java.util.ArrayList;
+import java.util.Collections;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 import java.util.concurrent.atomic.AtomicBoolean;
@@ -139,13 +141,18 @@ final class SliceMoves {
     boolean groupsMove =
         state.groups().stream().anyMatch(group -> group.getPlannedReplicasCount() > 0);
     if ((moving == 0 && (calm || !groupsMove)) || ticker.nanos() - begunNanos > BATCH_NANOS_MAX) {
-      due.addAll(batch(slices, AT_ONCE - moving, calm));
+      due.addAll(batch(slices, AT_ONCE - moving, calm ? Set.of() : known.keySet()));
     }
     return due;
   }
 
-  /** The slices that begin to move next. */
-  private List<Integer> batch(List<Slice> slices, int max, boolean calm) {
+  /**
+   * The slices that begin to move next.
+   *
+   * @param spared nodes that are to give to one other at a time. None that is lost: each receiver
+   *     waits for such a one for a while, and slices lack a replica meanwhile
+   */
+  private List<Integer> batch(List<Slice> slices, int max, Set<String> spared) {
     List<Integer> batch = new ArrayList<>();
     Map<List<String>, List<String>> receivers = new HashMap<>();
     for (int i = 0; i < slices.size() && batch.size() < max; i++) {
@@ -153,7 +160,8 @@ final class SliceMoves {
       if (slice.getNextReplicasCount() == 0 && slice.getPlannedReplicasCount() > 0) {
         List<String> givers = without(slice.getReplicasList(), slice.getPlannedReplicasList());
         List<String> newcomers = without(slice.getPlannedReplicasList(), slice.getReplicasList());
-        if (calm || receivers.computeIfAbsent(givers, first -> newcomers).equals(newcomers)) {
+        if (Collections.disjoint(givers, spared)
+            || receivers.computeIfAbsent(givers, first -> newcomers).equals(newcomers)) {
           batch.add(i);
           begunNanos = ticker.nanos();
         }

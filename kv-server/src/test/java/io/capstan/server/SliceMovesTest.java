@@ -20,6 +20,7 @@ class SliceMovesTest {
   private final Strain strain = new Strain(neverRuns -> {}, now::get);
   private final ClusterMetadata.Builder metadata =
       ClusterMetadata.newBuilder().setClusterId("c").setEpoch(1);
+  private Map<String, Long> answering = Map.of("n1", 1L);
 
   @Test
   void aBatchBeginsWhenNoSliceMoves() {
@@ -55,6 +56,14 @@ class SliceMovesTest {
     assertEquals(32, begunBeside(0, Duration.ofSeconds(31)));
   }
 
+  @Test
+  void theSlicesOfALostNodeGoToAllOthersAtOnce() {
+    haveRequestsWait();
+    answering = Map.of();
+
+    assertEquals(64, begunBeside(0, Duration.ZERO));
+  }
+
   private void haveRequestsWait() {
     strain.run();
     now.addAndGet(Duration.ofMillis(50).toNanos());
@@ -72,7 +81,7 @@ class SliceMovesTest {
     MembershipView view = new MembershipView();
     view.advance(metadata.build());
     Undecided log = new Undecided(new ArrayList<>());
-    KnownEpochs epochs = members -> CompletableFuture.completedFuture(Map.of());
+    KnownEpochs epochs = members -> CompletableFuture.completedFuture(answering);
     SliceMoves moves = new SliceMoves(view, log, epochs, strain, now::get);
     now.addAndGet(since.toNanos());
     moves.run();
