@@ -102,7 +102,16 @@ public final class Members {
   /** Has the cluster forget a node, as soon as that one holds nothing. */
   public void remove(String node) {
     var unused =
-        tried(node + " is removed", () -> client.admin().removeNode(node).thenApply(done -> node));
+        Retried.get(
+            node + " is removed",
+            MOVES_MAX,
+            () ->
+                client
+                    .admin()
+                    .removeNode(node)
+                    .thenApply(done -> node)
+                    .toCompletableFuture()
+                    .join());
   }
 
   private static <T> T tried(String what, Supplier<CompletionStage<T>> call) {
