@@ -26,6 +26,7 @@
     <module>kv-server-faults</module>
     <module>kv-sim</module>
     <module>kv-backup</module>
+    <module>kv-etcd</module>
     <module>jepsen-lite</module>
     <module>deploy</module>
   </modules>
@@ -143,6 +144,11 @@
       <dependency>
         <groupId>io.capstan</groupId>
         <artifactId>kv-backup</artifactId>
+        <version>${project.version}</version>
+      </dependency>
+      <dependency>
+        <groupId>io.capstan</groupId>
+        <artifactId>kv-etcd</artifactId>
         <version>${project.version}</version>
       </dependency>
       <dependency>

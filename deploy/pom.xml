@@ -29,6 +29,10 @@
     </dependency>
     <dependency>
       <groupId>io.capstan</groupId>
+      <artifactId>kv-etcd</artifactId>
+    </dependency>
+    <dependency>
+      <groupId>io.capstan</groupId>
       <artifactId>kv-sim</artifactId>
     </dependency>
     <dependency>

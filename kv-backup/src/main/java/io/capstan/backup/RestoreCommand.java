@@ -176,6 +176,7 @@ final class RestoreCommand implements Callable<Integer> {
     if (present.get().getMode() != keyspace.getMode()
         || present.get().getHashTags() != keyspace.getHashTags()
         || present.get().getLinearizableRegister() != keyspace.getLinearizableRegister()
+        || present.get().hasHistory() != keyspace.hasHistory()
         || present.get().getSiblings() != keyspace.getSiblings()) {
       throw CommandFailed.usage(
           "the cluster has a keyspace \"%s\" of another kind".formatted(name),
@@ -219,6 +220,11 @@ final class RestoreCommand implements Callable<Integer> {
         keyspace.getOptions().toBuilder().clearMaxValueBytes().clearConflictJournal().build();
     if (client.cluster().toCompletableFuture().join().keyspace(name).isPresent()) {
       alter(client, name, unlimited);
+      return;
+    }
+    if (keyspace.hasHistory()) {
+      var made = client.admin().createHistoryKeyspace(name, keyspace.getHistory(), keyspace.getHashTags(), unlimited);
+      var unused = made.toCompletableFuture().join();
       return;
     }
     if (keyspace.getLinearizableRegister() || keyspace.getSiblings()) {

@@ -1,5 +1,6 @@
 package io.capstan.client;
 
+import io.capstan.v1.Retention;
 import io.capstan.client.routing.ClusterView;
 import io.capstan.client.routing.ClusterViews;
 import io.capstan.client.transport.AdminCalls;
@@ -141,6 +142,24 @@ public final class Admin {
             .setMode(Mode.MODE_EVENTUAL)
             .setOptions(options)
             .setSiblings(true)
+            .build());
+  }
+
+  /**
+   * The same for a STRONG keyspace with history, for {@link ShardHistory}. Fails with
+   * VERSION_UNSUPPORTED until all members answer and know of it.
+   *
+   * @return without history when a node of an earlier release has decided
+   */
+  public CompletionStage<Keyspace> createHistoryKeyspace(
+      String name, Retention history, boolean hashTags, KeyspaceOptions options) {
+    return create(
+        CreateKeyspaceRequest.newBuilder()
+            .setName(name)
+            .setMode(Mode.MODE_STRONG)
+            .setOptions(options)
+            .setHashTags(hashTags)
+            .setHistory(history)
             .build());
   }
 

@@ -1,5 +1,6 @@
 package io.capstan.client;
 
+import java.util.stream.IntStream;
 import com.google.protobuf.ByteString;
 import io.capstan.client.retry.Completion;
 import io.capstan.client.retry.Request;
@@ -282,6 +283,25 @@ public final class AsyncKeyspace {
     return new RangeDeletion(this, range);
   }
 
+  /** The history of the shard that a key lies in, in a keyspace that keeps one. */
+  public CompletionStage<ShardHistory> historyOf(byte[] key) {
+    ByteString bytes = ByteString.copyFrom(key);
+    return requests
+        .viewWith(name, deadlineNanos)
+        .thenApply(view -> new ShardHistory(this, view.isEventual(name) ? 0 : view.targetOf(name, bytes).number()));
+  }
+
+  /** The histories of all shards, in their order. */
+  public CompletionStage<List<ShardHistory>> histories() {
+    return requests
+        .viewWith(name, deadlineNanos)
+        .thenApply(
+            view ->
+                IntStream.range(0, view.shards().size())
+                    .mapToObj(shard -> new ShardHistory(this, shard))
+                    .toList());
+  }
+
   CompletionStage<List<Target>> targets() {
     return reads().targets();
   }
@@ -326,7 +346,7 @@ public final class AsyncKeyspace {
     }
   }
 
-  private <T> CompletionStage<Answer<T>> submit(
+  <T> CompletionStage<Answer<T>> submit(
       Operation operation, Function<ClusterView, Target> target, Function<Outcome, T> result) {
     return requests
         .submit(new Request(operation, header, target, deadlineNanos, session))

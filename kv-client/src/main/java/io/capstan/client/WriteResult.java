@@ -1,5 +1,6 @@
 package io.capstan.client;
 
+import io.capstan.v1.HistoryResult;
 import java.util.Optional;
 
 /** What one write did: alone, in a batch, or when it was retried by its id. */
@@ -64,4 +65,7 @@ public sealed interface WriteResult {
   record DeleteRange(long deleted, byte[] next) implements WriteResult {}
 
   record Batch(BatchOutcome outcome) implements WriteResult {}
+
+  /** A transaction, a compaction, or a change of a lease. */
+  record History(HistoryResult result) implements WriteResult {}
 }

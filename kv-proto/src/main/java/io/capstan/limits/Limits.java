@@ -54,6 +54,12 @@ public final class Limits {
   /** The most conflicts that each node's journal keeps of a keyspace. */
   public static final int CONFLICTS_MAX = 100_000;
 
+  /** The most rows that one transaction compares or deletes in ranges. */
+  public static final int TRANSACTION_ROWS_MAX = 10_000;
+
+  /** The most transactions that stand within each other. */
+  public static final int TRANSACTION_DEPTH_MAX = 16;
+
   private static final Pattern KEYSPACE_NAME = Pattern.compile("[a-z][a-z0-9_-]*");
 
   private Limits() {}
@@ -102,6 +108,15 @@ public final class Limits {
           Failure.LIMIT_EXCEEDED,
           "answer bytes: more than %d; get fewer keys at once".formatted(max));
     }
+  }
+
+  /** The rows of a transaction's ranges so far. */
+  public static void checkTransactionRows(int rows) {
+    checkAtMost("rows in ranges", rows, "TRANSACTION_ROWS_MAX", TRANSACTION_ROWS_MAX);
+  }
+
+  public static void checkTransactionDepth(int depth) {
+    checkAtMost("nested transactions", depth, "TRANSACTION_DEPTH_MAX", TRANSACTION_DEPTH_MAX);
   }
 
   public static void checkFrame(int bytes) {

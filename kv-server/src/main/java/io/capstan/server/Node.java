@@ -116,6 +116,7 @@ public final class Node implements AutoCloseable {
   private volatile @Nullable PeerService answersPeers;
   private volatile @Nullable RunningServer server;
   private volatile @Nullable AdminHttp admin;
+  private volatile @Nullable EtcdListener etcd;
 
   /**
    * Opens the directory and the rows; nothing listens yet.
@@ -330,6 +331,9 @@ public final class Node implements AutoCloseable {
     repeat(connections::refresh);
     threads.repeat(threads.purging(), strong.purges()::run, HOUSEKEEPING_MILLIS);
     threads.repeat(Runnable::run, strain::run, STRAIN_MILLIS);
+    if (config.etcd().port() != 0) {
+      etcd = EtcdListener.start(config, self);
+    }
     enter();
     LOG.info("node {} of cluster {} listens on {}", self.getId(), clusterId(), self.getAddress());
   }
@@ -512,6 +516,7 @@ public final class Node implements AutoCloseable {
   }
 
   private void closeListeners() {
+    Optional.ofNullable(etcd).ifPresent(EtcdListener::close);
     RunningServer listening = server;
     KeyValueService service = data;
     PeerService peerService = answersPeers;

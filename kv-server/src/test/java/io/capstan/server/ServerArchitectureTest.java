@@ -81,11 +81,12 @@ class ServerArchitectureTest {
   void theCoreKnowsOnlyPureThings() {
     classes()
         .that()
-        .resideInAPackage(SERVER + ".core")
+        .resideInAnyPackage(SERVER + ".core", SERVER + ".core.history")
         .should()
         .onlyDependOnClassesThat()
         .resideInAnyPackage(
             SERVER + ".core",
+            SERVER + ".core.history",
             "io.capstan.error",
             "io.capstan.limits",
             "io.capstan.ring",

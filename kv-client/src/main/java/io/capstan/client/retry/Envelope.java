@@ -67,7 +67,7 @@ final class Envelope {
     }
     Shard shard = view.shards().get(target.number());
     return switch (request.operation().getKindCase()) {
-      case GET, BATCH_GET, SCAN, REVERSE_SCAN ->
+      case GET, BATCH_GET, SCAN, REVERSE_SCAN, HISTORY_READ, READ_CHANGES ->
           readAffinity(level(view, request), token(request).wantsStrong(shard.getLineage()));
       default -> Affinity.LEADER;
     };

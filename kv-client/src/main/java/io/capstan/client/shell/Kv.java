@@ -1,5 +1,6 @@
 package io.capstan.client.shell;
 
+import io.capstan.client.shell.data.WatchCommand;
 import io.capstan.client.shell.admin.AdminCommand;
 import io.capstan.client.shell.admin.ConflictsCommand;
 import io.capstan.client.shell.admin.KeyspaceCommand;
@@ -189,6 +190,7 @@ public final class Kv implements Callable<Integer> {
     commands.put("getdel", GetAndDeleteCommand::new);
     commands.put("touch", TouchCommand::new);
     commands.put("scan", ScanCommand::new);
+    commands.put("watch", WatchCommand::new);
     commands.put("outcome", OutcomeCommand::new);
     commands.put("load", LoadCommand::new);
     commands.put("export", ExportCommand::new);

@@ -57,6 +57,7 @@ final class Proposals {
    * @throws CapstanException LIMIT_EXCEEDED, INVALID_ARGUMENT
    */
   static void checkCreate(CreateKeyspaceRequest request) {
+    HistoryValidation.check(request.getHistory());
     Limits.checkKeyspaceName(request.getName());
     if (request.getOptions().getConflictJournal() != 0) {
       throw invalid(

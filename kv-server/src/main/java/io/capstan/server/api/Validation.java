@@ -58,6 +58,9 @@ final class Validation {
       case DELETE_RANGE -> deleteRange(operation.getDeleteRange());
       case SCAN -> scan(operation.getScan());
       case REVERSE_SCAN -> scan(operation.getReverseScan());
+      case HISTORY_WRITE -> HistoryValidation.check(operation.getHistoryWrite());
+      case HISTORY_READ -> HistoryValidation.check(operation.getHistoryRead());
+      case READ_CHANGES -> HistoryValidation.check(operation.getReadChanges());
       case OPEN_SESSION -> {}
       case FIND_OUTCOME -> findOutcome(header.getRequestId(), operation.getFindOutcome());
       case KIND_NOT_SET -> throw invalid("the request holds no operation that this node knows");
@@ -163,8 +166,8 @@ final class Validation {
     Operation write = question.getWrite();
     boolean known =
         switch (write.getKindCase()) {
-          case GET, BATCH_GET, SCAN, REVERSE_SCAN, OPEN_SESSION, FIND_OUTCOME, KIND_NOT_SET ->
-              false;
+          case GET, BATCH_GET, SCAN, REVERSE_SCAN, HISTORY_READ, READ_CHANGES, OPEN_SESSION, FIND_OUTCOME, KIND_NOT_SET -> false;
+          case HISTORY_WRITE -> !write.getHistoryWrite().hasTransaction();
           case BATCH_WRITE ->
               write.getBatchWrite().getWritesList().stream()
                   .noneMatch(part -> part.getKindCase() == BatchWrite.Write.KindCase.KIND_NOT_SET);

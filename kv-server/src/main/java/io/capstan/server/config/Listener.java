@@ -5,7 +5,8 @@ import java.io.IOException;
 /** What listens on a port of its own; the Raft library does so too, but finds out by itself. */
 public enum Listener {
   DATA("the data, admin and peer services", ListenConfig.PORT.key()),
-  ADMIN("health and metrics", ListenConfig.ADMIN_PORT.key());
+  ADMIN("health and metrics", ListenConfig.ADMIN_PORT.key()),
+  ETCD("the etcd API", EtcdConfig.PORT.key());
 
   private final String what;
   private final String key;

@@ -20,7 +20,8 @@ public record ServerConfig(
     Limits limits,
     Timeouts timeouts,
     LogConfig log,
-    TraceConfig trace) {
+    TraceConfig trace,
+    EtcdConfig etcd) {
 
   /**
    * Reads the flags, the environment and the file, in this order of precedence.
@@ -63,6 +64,7 @@ public record ServerConfig(
         Limits.of(values),
         Timeouts.of(values),
         LogConfig.of(values),
-        TraceConfig.of(values));
+        TraceConfig.of(values),
+        EtcdConfig.of(values, security));
   }
 }

@@ -23,7 +23,7 @@ public final class Settings {
           Limits.SECTION,
           Timeouts.SECTION,
           LogConfig.SECTION,
-          TraceConfig.SECTION);
+          TraceConfig.SECTION, EtcdConfig.SECTION);
 
   private static final Map<String, Setting<?>> BY_KEY =
       all().collect(toUnmodifiableMap(Setting::key, Function.identity()));

@@ -1,5 +1,6 @@
 package io.capstan.server.coordinator;
 
+import io.capstan.log.v1.Command;
 import io.capstan.error.CapstanException;
 import io.capstan.error.Failure;
 import io.capstan.runtime.Ticker;
@@ -171,10 +172,11 @@ public final class Coordinator {
           operation.hasOpenSession()
               ? operation.getOpenSession().getShard()
               : operation.getFindOutcome().getShard();
-      return write(state, replica(state.shard(shard)), 0, request);
+      return write(state, replica(state.shard(shard)), Keyspace.getDefaultInstance(), request);
     }
     OperationHeader header = request.header();
     Keyspace keyspace = state.keyspace(header.getKeyspace(), header.getKeyspaceIncarnation());
+    HistoryWrites.requireHistory(keyspace, operation);
     boolean isWrite = StrongWrites.isWrite(operation);
     if (isWrite) {
       Routing.checkMode(header, keyspace);
@@ -189,26 +191,31 @@ public final class Coordinator {
     request.span().note(RequestSpans.SHARD, shard.getId());
     ShardReplica replica = replica(shard);
     return isWrite
-        ? write(state, replica, keyspace.getIncarnation(), request)
-        : reads.read(state, replica, keyspace, request);
+        ? write(state, replica, keyspace, request)
+        : reads.read(state, replica, keyspace, request, ticker);
   }
 
   private CompletionStage<Response> write(
-      ClusterState state, ShardReplica replica, int keyspaceIncarnation, Request request) {
+      ClusterState state, ShardReplica replica, Keyspace keyspace, Request request) {
     Operation operation = request.operation();
-    var command =
+    int keyspaceIncarnation = keyspace.getIncarnation();
+    Command plain =
         StrongWrites.command(operation, request.header().getRequestId(), keyspaceIncarnation)
             .toBuilder()
             .setUser(request.user())
             .build();
+    Command command = keyspace.hasHistory() ? HistoryWrites.withHistory(plain, keyspace) : plain;
     Receipts receipts = new Receipts(state, self, request, replica);
     Span commit = request.span().begin(Span.Kind.INTERNAL, "commit", "");
     return commit
         .endWith(replica.log().write(command, request.deadlineNanos()))
-        .thenApply(written -> receipts.written(operation, written))
         .thenCompose(
-            response ->
-                reads.withPresent(replica, keyspaceIncarnation, operation, receipts, response));
+            written -> {
+              Response response = receipts.written(operation, written);
+              return response.outcome().getHistory().hasTransaction()
+                  ? reads.history(replica, keyspaceIncarnation).withRows(operation.getHistoryWrite().getTransaction(), written.outcome().getHistory(), response)
+                  : reads.withPresent(replica, keyspaceIncarnation, operation, receipts, response);
+            });
   }
 
   private ShardReplica replica(Shard shard) {
@@ -245,6 +252,10 @@ public final class Coordinator {
   }
 
   private Response measured(Request request, Response response, long began) {
+    if (response.outcome().hasChanges()) { // it was meant to wait, and is no measure of latency
+      RequestSpans.end(request.span(), response);
+      return response;
+    }
     var operation = request.operation().getKindCase();
     Level level = request.header().getLevel();
     long now = ticker.nanos();

@@ -1,5 +1,7 @@
 package io.capstan.server.coordinator;
 
+import io.capstan.runtime.Ticker;
+import java.util.function.Function;
 import com.google.protobuf.ByteString;
 import com.google.protobuf.UnsafeByteOperations;
 import io.capstan.limits.Limits;
@@ -57,7 +59,7 @@ public final class StrongReads {
   }
 
   CompletionStage<Response> read(
-      ClusterState state, ShardReplica replica, Keyspace keyspace, Request request) {
+      ClusterState state, ShardReplica replica, Keyspace keyspace, Request request, Ticker ticker) {
     OperationHeader header = request.header();
     Level level = level(header, keyspace);
     boolean floorIsOfTheShard =
@@ -79,9 +81,15 @@ public final class StrongReads {
             .log()
             .readPoint(level, floor, header.getMaxStalenessMillis(), request.deadlineNanos());
     Answer answer = new Answer(state, replica, keyspace.getIncarnation(), request, given);
+    Function<ReadPoint, CompletionStage<Response>> read =
+        request.operation().hasReadChanges() ? at -> answer.changes(at, ticker) : answer::at;
     return point.toCompletableFuture().isDone()
-        ? point.thenCompose(answer::at)
-        : point.thenComposeAsync(answer::at, readers);
+        ? point.thenCompose(read)
+        : point.thenComposeAsync(read, readers);
+  }
+
+  HistoryReads history(ShardReplica replica, int incarnation) {
+    return new HistoryReads(replica.rows().history(), incarnation, readers);
   }
 
   /**
@@ -160,6 +168,12 @@ public final class StrongReads {
           : CompletableFuture.completedFuture(response);
     }
 
+    CompletionStage<Response> changes(ReadPoint point, Ticker ticker) {
+      return history(replica, incarnation)
+          .changes(request.operation().getReadChanges(), request.deadlineNanos(), ticker)
+          .thenApply(page -> answer(point, ByteString.EMPTY, Outcome.newBuilder().setChanges(page)));
+    }
+
     private Response read(ReadPoint point) {
       ByteString version = ByteString.EMPTY;
       Outcome.Builder outcome = Outcome.newBuilder();
@@ -175,8 +189,14 @@ public final class StrongReads {
         case SCAN -> outcome.setScan(scan(request.operation().getScan(), ScanOrder.FORWARD));
         case REVERSE_SCAN ->
             outcome.setReverseScan(scan(request.operation().getReverseScan(), ScanOrder.REVERSE));
+        case HISTORY_READ ->
+            outcome.setHistory(history(replica, incarnation).read(request.operation().getHistoryRead(), clock.millis()));
         default -> throw new AssertionError(request.operation().getKindCase());
       }
+      return answer(point, version, outcome);
+    }
+
+    private Response answer(ReadPoint point, ByteString version, Outcome.Builder outcome) {
       long seen = Math.max(point.index(), replica.log().visibleIndex());
       return receipts.read(point, given, seen, version, outcome.build());
     }

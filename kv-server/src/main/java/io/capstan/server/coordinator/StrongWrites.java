@@ -53,6 +53,7 @@ final class StrongWrites {
       case GET_AND_SET -> command.setWrite(getAndSet(operation.getGetAndSet()));
       case BATCH_WRITE -> command.setBatch(batch(operation.getBatchWrite()));
       case DELETE_RANGE -> command.setDeleteRange(deleteRange(operation.getDeleteRange()));
+      case HISTORY_WRITE -> command.getHistoryBuilder().setRequest(operation.getHistoryWrite());
       case OPEN_SESSION ->
           command.setOpenSession(io.capstan.log.v1.OpenSession.getDefaultInstance());
       case FIND_OUTCOME ->
@@ -177,6 +178,8 @@ final class StrongWrites {
           outcome.setDeleteRange(
               DeleteRangeResult.newBuilder().setDeleted(done.getNumber()).setNext(done.getNext()));
       case BATCH_WRITE -> outcome.setBatchWrite(batched(operation.getBatchWrite(), done));
+      case HISTORY_WRITE ->
+ outcome.setHistory(HistoryWrites.result(operation.getHistoryWrite(), done.getHistory()));
       default -> throw new AssertionError(operation.getKindCase());
     }
     return outcome.build();
@@ -251,6 +254,7 @@ final class StrongWrites {
       case GET_AND_SET -> !operation.getGetAndSet().hasDelete();
       case BATCH_WRITE ->
           !operation.getBatchWrite().getWritesList().stream().allMatch(BatchWrite.Write::hasDelete);
+      case HISTORY_WRITE -> operation.getHistoryWrite().hasGrant() || HistoryWrites.puts(operation.getHistoryWrite()).findAny().isPresent();
       case OPEN_SESSION, FIND_OUTCOME -> false;
       default -> true;
     };
@@ -271,6 +275,7 @@ final class StrongWrites {
                           write.getCompareAndSet().getValue().size()))
               .max()
               .orElse(0);
+      case HISTORY_WRITE -> HistoryWrites.puts(operation.getHistoryWrite()).mapToInt(put -> put.getValue().size()).max().orElse(0);
       default -> 0;
     };
   }
@@ -286,10 +291,11 @@ final class StrongWrites {
           GET_AND_SET,
           BATCH_WRITE,
           DELETE_RANGE,
+          HISTORY_WRITE,
           OPEN_SESSION,
           FIND_OUTCOME ->
           true;
-      case GET, BATCH_GET, SCAN, REVERSE_SCAN -> false;
+      case GET, BATCH_GET, SCAN, REVERSE_SCAN, HISTORY_READ, READ_CHANGES -> false;
       case KIND_NOT_SET ->
           throw CapstanException.of(
               Failure.OPERATION_UNSUPPORTED, "the operation is of a kind this node does not know");

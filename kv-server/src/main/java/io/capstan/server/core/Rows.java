@@ -1,5 +1,6 @@
 package io.capstan.server.core;
 
+import io.capstan.server.core.history.Records;
 import com.google.protobuf.ByteString;
 import io.capstan.log.v1.DeleteRange;
 import org.jspecify.annotations.Nullable;
@@ -36,6 +37,11 @@ public interface Rows {
    */
   record Removed(long rows, ByteString next) {}
 
-  /** Takes away every row of that life of a keyspace. */
+  /** The history of a keyspace, which changes with the rows. */
+  default Records.Writable history(int keyspaceIncarnation) {
+    throw new UnsupportedOperationException("rows without history");
+  }
+
+  /** Takes away every row of that life of a keyspace, and its history. */
   void drop(int keyspaceIncarnation);
 }

@@ -1,5 +1,8 @@
 package io.capstan.server.core;
 
+import io.capstan.log.v1.HistoryHead;
+import io.capstan.server.core.history.History;
+import java.util.Map;
 import io.capstan.error.Failure;
 import io.capstan.log.v1.AppliedRecord;
 import io.capstan.log.v1.Command;
@@ -39,6 +42,8 @@ public final class ShardState {
   // Of the entry that is being applied: what each deletion of a range may take away.
   private int rangeRowsMax;
   private final SessionTable sessions = new SessionTable();
+  private final Histories histories = new Histories();
+  private Map<Integer, History.Added> added = Map.of();
   private final TreeSet<Integer> droppedKeyspaces = new TreeSet<>(Integer::compareUnsigned);
 
   /** A shard that has applied nothing. */
@@ -54,6 +59,20 @@ public final class ShardState {
 
   public void restoreSession(long session, SessionRecord row) {
     sessions.restore(session, row);
+  }
+
+  public void restoreHistory(int keyspaceIncarnation, HistoryHead head) {
+    histories.restore(keyspaceIncarnation, head);
+  }
+
+  /** What the last entry has added to histories, by keyspace. */
+  public Map<Integer, History.Added> added() {
+    return added;
+  }
+
+  /** The shard time from which an entry ends a lease or trims a history; the highest: never. */
+  public long historyDueMillis() {
+    return histories.dueMillis();
   }
 
   /** The highest leader clock in the log so far, in milliseconds. */
@@ -100,11 +119,13 @@ public final class ShardState {
     shardTimeMillis = Math.max(shardTimeMillis, entry.getTimeMillis());
     sessions.expire(shardTimeMillis);
     rows.expire(shardTimeMillis, expiredRowsMax(entry));
+    histories.begin(shardTimeMillis, index, rows);
     rangeRowsMax = rangeRowsMax(entry);
     List<WriteOutcome> outcomes = new ArrayList<>(entry.getCommandsCount());
     for (int position = 0; position < entry.getCommandsCount(); position++) {
       outcomes.add(apply(entry.getCommands(position), new LogVersion(index, position), rows));
     }
+    added = histories.finish();
     return outcomes;
   }
 
@@ -117,13 +138,13 @@ public final class ShardState {
   }
 
   private static int rangeRowsMax(ShardEntry entry) {
-    long ranges = entry.getCommandsList().stream().filter(Command::hasDeleteRange).count();
+    long ranges = entry.getCommandsList().stream().filter(command -> command.hasDeleteRange() || command.getHistory().hasDeleteRange()).count();
     return (int) Math.max(1, RANGE_ROWS_MAX / Math.max(1, ranges));
   }
 
   private WriteOutcome apply(Command command, LogVersion at, Rows rows) {
     return switch (command.getKindCase()) {
-      case WRITE, BATCH, DELETE_RANGE ->
+      case WRITE, BATCH, DELETE_RANGE, HISTORY ->
           command.getSession() == 0
               ? write(command, at, rows)
               : once(command, () -> write(command, at, rows));
@@ -145,6 +166,7 @@ public final class ShardState {
     boolean existed = droppedKeyspaces.add(incarnation);
     if (existed) {
       rows.drop(incarnation);
+      histories.drop(incarnation);
     }
     return WriteOutcome.newBuilder().setApplied(true).setExisted(existed).build();
   }
@@ -165,7 +187,10 @@ public final class ShardState {
       return Outcomes.refused(refused.failure(), refused.message());
     }
     WriteOutcome outcome = effect.get();
-    sessions.remember(command.getSession(), command.getSequence(), outcome);
+    // What did not fit into this entry is tried again under the same id.
+    if (outcome.getError() != Failure.OVERLOADED.proto()) {
+      sessions.remember(command.getSession(), command.getSequence(), outcome);
+    }
     return outcome;
   }
 
@@ -175,6 +200,9 @@ public final class ShardState {
       return Outcomes.refused(
           Failure.KEYSPACE_GONE,
           "keyspace incarnation " + Integer.toUnsignedString(keyspace) + " was dropped");
+    }
+    if (command.hasHistory()) {
+      return histories.apply(command.getHistory(), keyspace, at, rangeRowsMax, rows);
     }
     if (command.hasDeleteRange()) {
       return deleteRange(command.getDeleteRange(), keyspace, rows);

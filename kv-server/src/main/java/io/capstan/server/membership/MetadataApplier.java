@@ -52,8 +52,11 @@ public final class MetadataApplier implements LogApplier {
   /** Of keyspaces that keep siblings; an entry of a lower format makes none. */
   static final byte FORMAT_OF_SIBLINGS = 7;
 
+  /** Of keyspaces with history; an entry of a lower format makes none. */
+  static final byte FORMAT_OF_HISTORY = 8;
+
   /** The latest format of commands that this release applies. */
-  public static final byte FORMAT_MAX = 7;
+  public static final byte FORMAT_MAX = 8;
 
   /** The state that the log of the metadata group has led to here. */
   private static final byte[] ROW =
@@ -216,6 +219,9 @@ public final class MetadataApplier implements LogApplier {
     if (format < FORMAT_OF_SIBLINGS) {
       known.clearSiblings();
     }
+    if (format < FORMAT_OF_HISTORY) {
+      known.clearHistory();
+    }
     return command.toBuilder().setCreateKeyspace(known).build();
   }
 
@@ -239,6 +245,9 @@ public final class MetadataApplier implements LogApplier {
   }
 
   private static byte formatOf(CreateKeyspaceRequest request) {
+    if (request.hasHistory()) {
+      return FORMAT_OF_HISTORY;
+    }
     if (request.getSiblings()) {
       return FORMAT_OF_SIBLINGS;
     }

@@ -112,6 +112,7 @@ public final class MetadataGroup {
   private static boolean concernsAll(MetadataCommand command) {
     return command.getCreateKeyspace().getLinearizableRegister()
         || command.getCreateKeyspace().getSiblings()
+        || command.getCreateKeyspace().hasHistory()
         || command.getAlterKeyspace().hasConflictJournal();
   }
 

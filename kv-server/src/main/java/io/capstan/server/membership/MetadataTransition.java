@@ -185,13 +185,21 @@ public final class MetadataTransition {
               ? "the writes of linearizable registers have an order, and leave no siblings; choose one of the two"
               : "siblings are for EVENTUAL keyspaces; in a STRONG one every write has seen the one before it");
     }
-    Keyspace created =
+    if (request.hasHistory() && request.getMode() != Mode.MODE_STRONG) {
+      return refused(
+          state,
+          Failure.INVALID_ARGUMENT,
+          "a history is the order of all writes, which EVENTUAL keyspaces do not have");
+    }
+    Keyspace.Builder created =
         keyspace(name, state.getNextIncarnation(), request.getMode(), request.getOptions())
             .toBuilder()
             .setHashTags(request.getHashTags())
             .setLinearizableRegister(registers)
-            .setSiblings(request.getSiblings())
-            .build();
+            .setSiblings(request.getSiblings());
+    if (request.hasHistory()) {
+      created.setHistory(request.getHistory());
+    }
     ClusterMetadata after =
         nextEpoch(state)
             .setNextIncarnation(state.getNextIncarnation() + 1)

@@ -14,7 +14,7 @@ import java.util.Arrays;
  * <p>So the order is by kind, keyspace, shard, rest, and a keyspace of one shard is one range.
  *
  * @param keyspaceIncarnation an unsigned number; 0 for every kind but {@link Kind#ROW}, {@link
- *     Kind#EXPIRY} and {@link Kind#VERSION}
+ *     Kind#EXPIRY}, {@link Kind#HISTORY} and {@link Kind#VERSION}
  * @param shard from 0 to {@value #SHARD_MAX}
  * @param rest what the kind says
  */
@@ -48,6 +48,8 @@ public record RowKey(Kind kind, int keyspaceIncarnation, int shard, ByteString r
      * is the number of rows and of bytes (8 bytes each, big endian).
      */
     HINT_TOTAL(7),
+    /** A record of the history of a STRONG keyspace; what {@code HistoryKeys} says. */
+    HISTORY(8),
     /**
      * One of several versions of a row of an EVENTUAL keyspace; {@link VersionKey}. By itself it is
      * of a write that has lost against another one.
@@ -70,7 +72,7 @@ public record RowKey(Kind kind, int keyspaceIncarnation, int shard, ByteString r
     }
 
     private boolean isOfKeyspace() {
-      return this == ROW || this == EXPIRY || this == VERSION;
+      return this == ROW || this == EXPIRY || this == HISTORY || this == VERSION;
     }
   }
 

@@ -44,6 +44,11 @@ public final class ShardKeys {
     return expiry.rest().substring(Long.BYTES);
   }
 
+  /** Of a record of a keyspace's history; with the empty key, the prefix of all of them. */
+  public RowKey history(int keyspaceIncarnation, ByteString key) {
+    return new RowKey(Kind.HISTORY, keyspaceIncarnation, shard, key);
+  }
+
   /** Of a session's memory. */
   public RowKey session(long session) {
     byte[] id = ByteBuffer.allocate(Long.BYTES).putLong(session).array();

@@ -69,6 +69,11 @@ public final class NettyServers implements ServerFactory {
 
   @Override
   public RunningServer start(HostPort address, List<BindableService> services) {
+    return start(address, services, Listener.DATA);
+  }
+
+  /** The same for another port than that of the data. */
+  public RunningServer start(HostPort address, List<BindableService> services, Listener listener) {
     EventLoopGroup eventLoops =
         new MultiThreadIoEventLoopGroup(
             threads, Threads.daemon("capstan-server"), NioIoHandler.newFactory());
@@ -82,7 +87,7 @@ public final class NettyServers implements ServerFactory {
     for (int i = interceptors.size() - 1; i >= 0; i--) {
       builder.intercept(interceptors.get(i));
     }
-    return new RunningServer(start(builder.build(), address, eventLoops), health, eventLoops);
+    return new RunningServer(start(builder.build(), address, eventLoops, listener), health, eventLoops);
   }
 
   private NettyServerBuilder builder(HostPort address, EventLoopGroup eventLoops) {
@@ -99,12 +104,12 @@ public final class NettyServers implements ServerFactory {
         .permitKeepAliveWithoutCalls(true);
   }
 
-  private static Server start(Server server, HostPort address, EventLoopGroup eventLoops) {
+  private static Server start(Server server, HostPort address, EventLoopGroup eventLoops, Listener listener) {
     try {
       return server.start();
     } catch (IOException e) {
       var unused = eventLoops.shutdownGracefully(0, 0, TimeUnit.SECONDS);
-      throw Listener.DATA.cannotListen(address, e);
+      throw listener.cannotListen(address, e);
     }
   }
 }

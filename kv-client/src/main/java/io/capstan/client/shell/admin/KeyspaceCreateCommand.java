@@ -1,5 +1,7 @@
 package io.capstan.client.shell.admin;
 
+import io.capstan.v1.Retention;
+import org.jspecify.annotations.Nullable;
 import io.capstan.client.shell.CommandFailed;
 import io.capstan.client.shell.Exit;
 import io.capstan.client.shell.Terminal;
@@ -22,6 +24,7 @@ import picocli.CommandLine.Parameters;
       "%nExamples:",
       "  kv keyspace create orders",
       "  kv keyspace create carts --hash-tags",
+      "  kv keyspace create config --history 10m",
       "  kv keyspace create hits --mode eventual --write-quorum one --default-level eventual",
       "  kv keyspace create flags --mode eventual --linearizable-register --default-level strong",
       "  kv keyspace create carts --mode eventual --siblings"
@@ -64,6 +67,15 @@ final class KeyspaceCreateCommand implements Callable<Integer> {
               + " written meanwhile beside it. For sets, maps and counters that merge, too.")
   private boolean siblings;
 
+  @Option(
+      names = "--history",
+      paramLabel = "TIME|N|all",
+      converter = RetentionText.class,
+      description =
+          "STRONG, for good: keeps its changes for a time, or so many revisions, or all. For watches,"
+              + " leases and transactions.")
+  private @Nullable Retention history;
+
   private final Terminal terminal;
 
   /** What the command line calls the modes. */
@@ -100,6 +112,14 @@ final class KeyspaceCreateCommand implements Callable<Integer> {
           "the writes of --linearizable-register have an order, and leave no --siblings",
           "choose one of the two");
     }
+    if (history != null && (mode != Replication.strong || linearizableRegister || siblings)) {
+      throw CommandFailed.usage(
+          "--history is the order of all writes, which EVENTUAL keyspaces do not have",
+          "leave it out, or give --mode strong");
+    }
+    if (history != null) {
+      return createWithHistory(history, chosen);
+    }
     if (linearizableRegister) {
       return createRegisters(chosen);
     }
@@ -116,6 +136,17 @@ final class KeyspaceCreateCommand implements Callable<Integer> {
     if (hashTags && !made.getHashTags()) {
       throw CommandFailed.unavailable(
           "keyspace '" + name + "' was made without hash tags: a node is of an earlier release",
+          "upgrade all nodes, drop the keyspace, and create it again");
+    }
+    return print(made);
+  }
+
+  private int createWithHistory(Retention kept, KeyspaceOptions chosen) {
+    Keyspace made =
+        flags.ask(terminal, client -> client.admin().createHistoryKeyspace(name, kept, hashTags, chosen));
+    if (!made.hasHistory()) {
+      throw CommandFailed.unavailable(
+          "keyspace '" + name + "' was made without history: a node is of an earlier release",
           "upgrade all nodes, drop the keyspace, and create it again");
     }
     return print(made);

@@ -32,6 +32,7 @@ final class KeyspaceText {
               + (keyspace.getHashTags() ? ", tags" : "")
               + (keyspace.getLinearizableRegister() ? ", registers" : "")
               + (keyspace.getSiblings() ? ", siblings" : "")
+              + (keyspace.hasHistory() ? ", history " + RetentionText.of(keyspace.getHistory()) : "")
               + journal(keyspace.getOptions().getConflictJournal()),
           level(keyspace.getOptions().getDefaultLevel()),
           maxValueBytes(keyspace),
@@ -85,6 +86,9 @@ final class KeyspaceText {
           if (keyspace.getMode() == Mode.MODE_STRONG) {
             json.writeBooleanField("hash_tags", keyspace.getHashTags());
           }
+          if (keyspace.hasHistory()) {
+ json.writeStringField("history", RetentionText.of(keyspace.getHistory()));
+ }
           json.writeNumberField("incarnation", keyspace.getIncarnation());
         });
   }

@@ -16,6 +16,9 @@ final class WriteResultText {
     if (result instanceof WriteResult.CompareAndSet cas) {
       return cas.outcome().applied();
     }
+    if (result instanceof WriteResult.History history) {
+      return !history.result().hasTransaction() || history.result().getTransaction().getSucceeded();
+    }
     return !(result instanceof WriteResult.Batch batch) || batch.outcome().applied();
   }
 
@@ -44,6 +47,10 @@ final class WriteResultText {
       return cas.outcome().applied()
           ? "applied: compare-and-set, the row was as expected"
           : "not applied, and never will be: the row was not as expected";
+    }
+    if (result instanceof WriteResult.History history) {
+      return (isApplied(result) ? "applied" : "a comparison did not hold, and the other branch was applied")
+          + ", at revision " + history.result().getRevision();
     }
     return isApplied(result)
         ? "applied: batch, all of its writes"
@@ -76,6 +83,9 @@ final class WriteResultText {
     } else if (result instanceof WriteResult.CompareAndSet cas) {
       json.writeStringField("write", "compare_and_set");
       writeTo(json, cas.outcome());
+    } else if (result instanceof WriteResult.History history) {
+      json.writeStringField("write", "history");
+      json.writeNumberField("revision", history.result().getRevision());
     } else if (result instanceof WriteResult.Batch batch) {
       json.writeStringField("write", "batch");
       if (batch.outcome().applied()) {

@@ -1,5 +1,6 @@
 package io.capstan.server.replication.rows;
 
+import io.capstan.server.core.history.Records;
 import com.google.protobuf.ByteString;
 import io.capstan.log.v1.DeleteRange;
 import io.capstan.server.core.Effect;
@@ -28,7 +29,7 @@ import org.jspecify.annotations.Nullable;
  *
  * <p>Thread safety: confined to the apply thread.
  */
-final class PendingRows implements Rows {
+final class PendingRows implements Rows, AutoCloseable {
   /** Of larger rows, fewer are removed at once: they are read before. */
   private static final int REMOVED_ROW_BYTES = 4096;
 
@@ -40,6 +41,8 @@ final class PendingRows implements Rows {
   // Of rows as the store has them, those read so far. 0: no row, or one that never expires.
   private final Map<RowKey, Long> storedExpiries = new HashMap<>();
   private final List<RowKey> droppedPrefixes = new ArrayList<>();
+  private final Map<Integer, PendingRecords> histories = new HashMap<>();
+  private RowStore.@Nullable View before;
 
   PendingRows(RowStore store, ShardKeys keys, ExpiryIndex index) {
     this.store = store;
@@ -141,11 +144,38 @@ final class PendingRows implements Rows {
     return Arrays.compareUnsigned(key, from) >= 0 && Arrays.compareUnsigned(key, to) < 0;
   }
 
+  @Override
+  public Records.Writable history(int keyspaceIncarnation) {
+    return histories.computeIfAbsent(
+        keyspaceIncarnation,
+        keyspace -> new PendingRecords(new StoredRecords(before(), keys, keyspace)));
+  }
+
+  /** The store as it is before the entry. */
+  private RowStore.View before() {
+    if (before == null) {
+      before = store.snapshot();
+    }
+    return before;
+  }
+
+  @Override
+  public void close() {
+    if (before != null) {
+      before.close();
+    }
+  }
+
   /** The keyspace must not be read or changed afterwards: the store still has its rows. */
   @Override
   public void drop(int keyspaceIncarnation) {
     effects.keySet().removeIf(rowKey -> rowKey.keyspaceIncarnation() == keyspaceIncarnation);
     droppedPrefixes.add(keys.row(keyspaceIncarnation, ByteString.EMPTY));
+    histories.remove(keyspaceIncarnation);
+    RowKey history = keys.history(keyspaceIncarnation, ByteString.EMPTY);
+    if (before().entries(history, PageLimit.FIRST).iterator().hasNext()) {
+      droppedPrefixes.add(history);
+    }
     if (index.has(keyspaceIncarnation)) {
       droppedPrefixes.add(keys.expiries(keyspaceIncarnation));
       index.drop(keyspaceIncarnation);
@@ -157,6 +187,7 @@ final class PendingRows implements Rows {
       batch.deleteRange(prefix.toBytes(), prefix.toBytesBehindPrefix());
     }
     effects.forEach((rowKey, effect) -> add(rowKey, effect, batch));
+    histories.values().forEach(history -> history.addTo(batch));
   }
 
   private void add(RowKey rowKey, Effect effect, RowStore.Batch batch) {

@@ -84,4 +84,9 @@ public interface RowReader {
 
   /** One page of a range at one moment, in the range's order. */
   At<Page> scan(ScanRange range, ScanLimit limit);
+
+  /** The histories of the keyspaces that have one. */
+  default HistoryReader history() {
+    throw new UnsupportedOperationException("rows without history");
+  }
 }

@@ -1,5 +1,7 @@
 package io.capstan.server.replication.rows;
 
+import io.capstan.server.core.history.HistoryView;
+import io.capstan.server.storage.RowKey;
 import io.capstan.log.v1.AppliedRecord;
 import io.capstan.log.v1.Command;
 import io.capstan.log.v1.SessionRecord;
@@ -42,6 +44,7 @@ public final class ShardApplier implements LogApplier {
   private final RowStore store;
   private final ShardKeys keys;
   private final DigestMarks marks;
+  private final ChangeWaiters waiters = new ChangeWaiters();
   private ShardState state = new ShardState();
   private ExpiryIndex expiries;
   private Health health = Health.NOT_RESTORED;
@@ -83,6 +86,7 @@ public final class ShardApplier implements LogApplier {
       Optional<AppliedRecord> row = AppliedRecords.read(view, keys);
       state = row.map(ShardState::fromRecord).orElseGet(ShardState::new);
       restoreSessions(view);
+      restoreHistories(view);
       expiries = ExpiryIndex.of(view, keys);
       recorded = row.map(AppliedRecords::position).orElse(LogPosition.NOTHING);
       complete = row.map(AppliedRecord::getComplete).orElse(false);
@@ -109,7 +113,10 @@ public final class ShardApplier implements LogApplier {
     }
     ShardEntry commands = EntryCodec.decode(entry);
     PendingRows rows = new PendingRows(store, keys, expiries);
-    List<WriteOutcome> outcomes = state.apply(commands, at.index(), rows);
+    List<WriteOutcome> outcomes;
+    try (rows) {
+      outcomes = state.apply(commands, at.index(), rows);
+    }
     if (commands.getCommandsList().stream().anyMatch(Command::hasDropKeyspace)) {
       dropped = state.droppedKeyspaces(); // before the rows go: whoever misses them finds out why
     }
@@ -121,6 +128,7 @@ public final class ShardApplier implements LogApplier {
     publishTimes();
     entries.increment();
     passMarks(commands, at);
+    state.added().forEach(waiters::changed);
     return new ShardApplied(outcomes, at);
   }
 
@@ -188,11 +196,16 @@ public final class ShardApplier implements LogApplier {
   }
 
   /**
-   * Whether a row may have expired, by a clock or by shard time, and nothing but the next entry
+   * Whether a row, a lease or an old change may have expired, by a clock or by shard time, and nothing but the next entry
    * makes it go.
    */
   public boolean expiryDue(long clockMillis) {
     return expiryMillis <= Math.max(clockMillis, timeMillis);
+  }
+
+  /** Those who wait for this replica to change a history. */
+  public ChangeWaiters waiters() {
+    return waiters;
   }
 
   /** Client sessions that the shard remembers. */
@@ -207,7 +220,7 @@ public final class ShardApplier implements LogApplier {
 
   private void publishTimes() {
     timeMillis = state.timeMillis();
-    expiryMillis = expiries.earliestMillis();
+    expiryMillis = Math.min(expiries.earliestMillis(), state.historyDueMillis());
   }
 
   private void requireRunning(LogPosition next) {
@@ -244,6 +257,12 @@ public final class ShardApplier implements LogApplier {
       if (command.hasMark()) {
         marks.passed(command.getMark(), at);
       }
+    }
+  }
+
+  private void restoreHistories(RowStore.View view) {
+    for (int keyspace : StoredKeyspaces.of(view, RowKey.Kind.HISTORY)) {
+      state.restoreHistory(keyspace, HistoryView.of(new StoredRecords(view, keys, keyspace)).head());
     }
   }
 

@@ -13,8 +13,8 @@ public final class ShardContents {
   private ShardContents() {}
 
   /**
-   * The prefixes of all keys of a shard, in key order: rows, client sessions, the applied record
-   * and the notes of when rows expire.
+   * The prefixes of all keys of a shard, in key order: rows, client sessions, the applied record,
+   * the notes of when rows expire, and histories.
    */
   public static List<RowKey> prefixes(RowStore.View view, ShardKeys keys) {
     List<RowKey> prefixes = new ArrayList<>();
@@ -25,6 +25,9 @@ public final class ShardContents {
     prefixes.add(keys.applied());
     for (int keyspace : StoredKeyspaces.of(view, Kind.EXPIRY)) {
       prefixes.add(keys.expiries(keyspace));
+    }
+    for (int keyspace : StoredKeyspaces.of(view, Kind.HISTORY)) {
+      prefixes.add(keys.history(keyspace, ByteString.EMPTY));
     }
     return prefixes;
   }

@@ -15,7 +15,7 @@ import java.util.function.BooleanSupplier;
 
 /**
  * SHA-256 over all that one shard holds in a view of its store: rows of every keyspace, notes of
- * when they expire, session memories, applied record, each in key order; each key and each value
+ * when they expire, histories, session memories, applied record, each in key order; each key and each value
  * behind its length (4 bytes, big endian).
  *
  * <p>Thread safety: confined to one thread.
@@ -42,6 +42,7 @@ final class ShardHash {
   Digest compute(LogPosition position) {
     long rows = addAllKeyspaces(RowKey.Kind.ROW);
     addAllKeyspaces(RowKey.Kind.EXPIRY);
+    addAllKeyspaces(RowKey.Kind.HISTORY);
     addAllUnder(keys.sessions());
     addAllUnder(keys.applied());
     return new Digest(position, rows, ByteString.copyFrom(sha256.digest()));

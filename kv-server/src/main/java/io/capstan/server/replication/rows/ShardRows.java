@@ -1,5 +1,7 @@
 package io.capstan.server.replication.rows;
 
+import io.capstan.server.core.history.HistoryView;
+import java.util.function.Function;
 import com.google.protobuf.ByteString;
 import io.capstan.error.CapstanException;
 import io.capstan.error.Failure;
@@ -30,13 +32,14 @@ import org.jspecify.annotations.Nullable;
  *
  * <p>Thread safety: safe for use by several threads, while {@link ShardApplier} writes.
  */
-public final class ShardRows implements RowReader {
+public final class ShardRows implements RowReader, HistoryReader {
   private static final int SCAN_STEP_ROWS_MAX = 1000;
   private static final int SCAN_EXPIRED_MAX = 10_000;
 
   private final RowStore store;
   private final ShardKeys keys;
   private final IntPredicate dropped;
+  private final ChangeWaiters waiters;
   private volatile boolean closed;
 
   /**
@@ -45,6 +48,12 @@ public final class ShardRows implements RowReader {
    * @param dropped whether a keyspace's incarnation was dropped; true before its rows go
    */
   public ShardRows(RowStore store, ShardKeys keys, IntPredicate dropped) {
+    this(store, keys, dropped, new ChangeWaiters());
+  }
+
+  /** The same, with those whom the replica's applier wakes. */
+  public ShardRows(RowStore store, ShardKeys keys, IntPredicate dropped, ChangeWaiters waiters) {
+    this.waiters = waiters;
     this.store = store;
     this.keys = keys;
     this.dropped = dropped;
@@ -95,6 +104,24 @@ public final class ShardRows implements RowReader {
       requireKept(range.keyspaceIncarnation());
       return new At<>(page, position(applied));
     }
+  }
+
+  @Override
+  public HistoryReader history() {
+    return this;
+  }
+
+  @Override
+  public <T> T read(int keyspaceIncarnation, Function<HistoryView, T> reading) {
+    try (RowStore.View view = store.snapshot()) {
+      requireKept(keyspaceIncarnation); // what it does not refuse now is whole in the view
+      return reading.apply(HistoryView.of(new StoredRecords(view, keys, keyspaceIncarnation)));
+    }
+  }
+
+  @Override
+  public ChangeWaiters waiters() {
+    return waiters;
   }
 
   /** To be asked after the rows were read: a drop may take them away at any time before. */

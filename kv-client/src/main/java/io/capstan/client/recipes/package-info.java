@@ -1,0 +1,5 @@
+/** Ways to coordinate programs, built on a keyspace with history. */
+@NullMarked
+package io.capstan.client.recipes;
+
+import org.jspecify.annotations.NullMarked;

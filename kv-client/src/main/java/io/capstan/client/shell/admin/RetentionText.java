@@ -1,0 +1,35 @@
+package io.capstan.client.shell.admin;
+
+import io.capstan.client.shell.output.Durations;
+import io.capstan.limits.Limits;
+import io.capstan.v1.Retention;
+import java.time.Duration;
+import picocli.CommandLine.ITypeConverter;
+import picocli.CommandLine.TypeConversionException;
+
+/** How much history a keyspace keeps, as it is typed and shown: a time, a number, or all. */
+final class RetentionText implements ITypeConverter<Retention> {
+  @Override
+  public Retention convert(String text) {
+    if (text.equals("all")) {
+      return Retention.getDefaultInstance();
+    }
+    Retention.Builder kept = Retention.newBuilder();
+    if (text.matches("[0-9]{1,18}")) {
+      kept.setRevisions(Long.parseLong(text));
+    } else {
+      kept.setMillis(Durations.parse(text, Duration.ofMillis(Limits.TTL_MILLIS_MAX)).toMillis());
+    }
+    if (kept.getRevisions() == 0 && kept.getMillis() == 0) {
+      throw new TypeConversionException("a history keeps something: 10m, 1000 revisions, or all");
+    }
+    return kept.build();
+  }
+
+  static String of(Retention kept) {
+    if (kept.getMillis() > 0) {
+      return kept.getMillis() % 1000 == 0 ? kept.getMillis() / 1000 + "s" : kept.getMillis() + "ms";
+    }
+    return kept.getRevisions() > 0 ? Long.toString(kept.getRevisions()) : "all";
+  }
+}

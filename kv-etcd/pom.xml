@@ -1,0 +1,40 @@
+<?xml version="1.0" encoding="UTF-8"?>
+<project xmlns="http://maven.apache.org/POM/4.0.0"
+         xmlns:xsi="http://www.w3.org/2001/XMLSchema-instance"
+         xsi:schemaLocation="http://maven.apache.org/POM/4.0.0 http://maven.apache.org/xsd/maven-4.0.0.xsd">
+  <modelVersion>4.0.0</modelVersion>
+
+  <parent>
+    <groupId>io.capstan</groupId>
+    <artifactId>capstan</artifactId>
+    <version>0.1.0-SNAPSHOT</version>
+  </parent>
+
+  <artifactId>kv-etcd</artifactId>
+  <name>Capstan etcd API</name>
+  <description>The etcd v3 API, served by a node through Capstan's own client</description>
+
+  <dependencies>
+    <dependency>
+      <groupId>io.capstan</groupId>
+      <artifactId>kv-client</artifactId>
+    </dependency>
+    <!-- Starts it. -->
+    <dependency>
+      <groupId>io.capstan</groupId>
+      <artifactId>kv-server</artifactId>
+    </dependency>
+    <!-- Only its messages and services, not the Vert.x stubs. -->
+    <dependency>
+      <groupId>io.etcd</groupId>
+      <artifactId>jetcd-grpc</artifactId>
+      <version>0.8.6</version>
+      <exclusions>
+        <exclusion>
+          <groupId>*</groupId>
+          <artifactId>*</artifactId>
+        </exclusion>
+      </exclusions>
+    </dependency>
+  </dependencies>
+</project>

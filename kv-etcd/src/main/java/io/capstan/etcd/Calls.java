@@ -1,0 +1,82 @@
+package io.capstan.etcd;
+
+import java.util.concurrent.CompletableFuture;
+import io.capstan.client.retry.UnknownWrite;
+import io.capstan.error.CapstanException;
+import io.capstan.error.Failure;
+import io.etcd.jetcd.api.AuthGrpc;
+import io.grpc.BindableService;
+import io.grpc.MethodDescriptor;
+import io.grpc.ServerCall;
+import io.grpc.ServerServiceDefinition;
+import io.grpc.Metadata;
+import io.grpc.Status;
+import io.grpc.stub.ServerCallStreamObserver;
+import io.grpc.stub.StreamObserver;
+import java.util.concurrent.CompletionStage;
+import org.jspecify.annotations.Nullable;
+
+/** What the services share. */
+final class Calls {
+  private Calls() {}
+
+  /** Ends a unary call when its result is there. */
+  static <T> void answer(StreamObserver<T> answer, CompletionStage<T> result) {
+    var unused =
+        result.whenComplete(
+            (value, failure) -> {
+              if (failure == null) {
+                answer.onNext(value);
+                answer.onCompleted();
+              } else {
+                fail(answer, failure);
+              }
+            });
+  }
+
+  static void fail(StreamObserver<?> answer, Throwable failure) {
+    answer.onError(EtcdError.of(failure).asRuntimeException());
+  }
+
+  static boolean is(@Nullable Throwable thrown, Failure failure) {
+    return thrown != null && CapstanException.from(thrown).failure() == failure;
+  }
+
+  /** Ends when the caller goes away; to be asked for before the service method returns. */
+  static CompletableFuture<?> cancelled(StreamObserver<?> answer) {
+    CompletableFuture<Boolean> gone = new CompletableFuture<>();
+    ((ServerCallStreamObserver<?>) answer).setOnCancelHandler(() -> gone.complete(true));
+    return gone;
+  }
+
+  /** Refuses a call, and says what to do in its place. */
+  static void refuse(StreamObserver<?> answer, String what, String instead) {
+    answer.onError(refusal(what, instead).asRuntimeException());
+  }
+
+  private static Status refusal(String what, String instead) {
+    return Status.UNIMPLEMENTED.withDescription(
+        "capstan: the etcd API has no " + what + "; " + instead);
+  }
+
+  /** etcd's service of users and roles, whose calls are all refused. */
+  static BindableService refusingAuth() {
+    return () -> {
+      var service = ServerServiceDefinition.builder(AuthGrpc.getServiceDescriptor());
+      AuthGrpc.getServiceDescriptor().getMethods().forEach(method -> refuse(service, method));
+      return service.build();
+    };
+  }
+
+  private static <Q, A> void refuse(
+      ServerServiceDefinition.Builder service, MethodDescriptor<Q, A> method) {
+    service.addMethod(
+        method,
+        (call, headers) -> {
+          call.close(
+              refusal("users and roles (" + method.getBareMethodName() + ")", "connect without a user"),
+              new Metadata());
+          return new ServerCall.Listener<>() {};
+        });
+  }
+}

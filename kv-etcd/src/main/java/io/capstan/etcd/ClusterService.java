@@ -1,0 +1,84 @@
+package io.capstan.etcd;
+
+import io.capstan.client.CapstanClient;
+import io.capstan.server.EtcdProvider.Settings;
+import io.capstan.v1.Node;
+import io.etcd.jetcd.api.ClusterGrpc;
+import io.etcd.jetcd.api.Member;
+import io.etcd.jetcd.api.MemberAddRequest;
+import io.etcd.jetcd.api.MemberAddResponse;
+import io.etcd.jetcd.api.MemberListRequest;
+import io.etcd.jetcd.api.MemberListResponse;
+import io.etcd.jetcd.api.MemberPromoteRequest;
+import io.etcd.jetcd.api.MemberPromoteResponse;
+import io.etcd.jetcd.api.MemberRemoveRequest;
+import io.etcd.jetcd.api.MemberRemoveResponse;
+import io.etcd.jetcd.api.MemberUpdateRequest;
+import io.etcd.jetcd.api.MemberUpdateResponse;
+import io.grpc.stub.StreamObserver;
+
+/** etcd's Cluster service, which lists the nodes and changes none. */
+final class ClusterService extends ClusterGrpc.ClusterImplBase {
+  private static final String INSTEAD = "change members with kv admin node";
+
+  private final Stores stores;
+  private final CapstanClient client;
+  private final Settings settings;
+
+  ClusterService(Stores stores, CapstanClient client, Settings settings) {
+    this.stores = stores;
+    this.client = client;
+    this.settings = settings;
+  }
+
+  @Override
+  public void memberList(MemberListRequest request, StreamObserver<MemberListResponse> answer) {
+    stores.answer(
+        answer,
+        store ->
+            client
+                .cluster()
+                .thenApply(
+                    view ->
+                        MemberListResponse.newBuilder()
+                            .setHeader(store.header(0))
+                            .addAllMembers(view.nodes().stream().map(this::member).toList())
+                            .build()));
+  }
+
+  /** The metadata do not have the etcd ports: each is taken to lie as far from its node's port as here. */
+  private Member member(Node node) {
+    String address = node.getAddress();
+    int port = port(address) + settings.port() - port(settings.address());
+    return Member.newBuilder()
+        .setID(Store.memberId(node.getId()))
+        .setName(node.getId())
+        .addPeerURLs("http://" + node.getRaftAddress())
+        .addClientURLs("http://" + address.substring(0, address.lastIndexOf(':') + 1) + port)
+        .build();
+  }
+
+  private static int port(String address) {
+    return Integer.parseInt(address.substring(address.lastIndexOf(':') + 1));
+  }
+
+  @Override
+  public void memberAdd(MemberAddRequest request, StreamObserver<MemberAddResponse> answer) {
+    Calls.refuse(answer, "MemberAdd", INSTEAD);
+  }
+
+  @Override
+  public void memberRemove(MemberRemoveRequest request, StreamObserver<MemberRemoveResponse> answer) {
+    Calls.refuse(answer, "MemberRemove", INSTEAD);
+  }
+
+  @Override
+  public void memberUpdate(MemberUpdateRequest request, StreamObserver<MemberUpdateResponse> answer) {
+    Calls.refuse(answer, "MemberUpdate", INSTEAD);
+  }
+
+  @Override
+  public void memberPromote(MemberPromoteRequest request, StreamObserver<MemberPromoteResponse> answer) {
+    Calls.refuse(answer, "MemberPromote", INSTEAD);
+  }
+}

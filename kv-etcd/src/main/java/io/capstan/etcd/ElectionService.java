@@ -1,0 +1,222 @@
+package io.capstan.etcd;
+
+import io.capstan.client.recipes.WaitQueue;
+import io.capstan.ring.KeyRanges;
+import io.capstan.v1.Change;
+import io.capstan.v1.ChangesResult;
+import io.capstan.v1.HistoryResult;
+import io.capstan.v1.Position;
+import io.capstan.v1.ReadChanges;
+import io.capstan.v1.RowRevision;
+import io.capstan.v1.Transaction;
+import io.etcd.jetcd.api.CampaignRequest;
+import io.etcd.jetcd.api.CampaignResponse;
+import io.etcd.jetcd.api.ElectionGrpc;
+import io.etcd.jetcd.api.LeaderKey;
+import io.etcd.jetcd.api.LeaderRequest;
+import io.etcd.jetcd.api.LeaderResponse;
+import io.etcd.jetcd.api.ProclaimRequest;
+import io.etcd.jetcd.api.ProclaimResponse;
+import io.etcd.jetcd.api.ResignRequest;
+import io.etcd.jetcd.api.ResignResponse;
+import io.grpc.stub.StreamObserver;
+import java.util.Comparator;
+import java.util.HashMap;
+import java.util.Map;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CompletionStage;
+import com.google.protobuf.ByteString;
+import io.grpc.stub.ServerCallStreamObserver;
+import org.jspecify.annotations.Nullable;
+
+/** etcd's Election service. */
+final class ElectionService extends ElectionGrpc.ElectionImplBase {
+  private static final int WAIT_MILLIS = 1_000;
+
+  private final Stores stores;
+
+  ElectionService(Stores stores) {
+    this.stores = stores;
+  }
+
+  @Override
+  public void campaign(CampaignRequest request, StreamObserver<CampaignResponse> answer) {
+    CompletionStage<?> gone = Calls.cancelled(answer);
+    stores.answer(
+        answer,
+        store ->
+            Turns.await(store, request.getName(), request.getLease(), request.getValue(), gone)
+                .thenApply(
+                    members -> {
+                      RowRevision own = members.first().orElseThrow();
+                      return CampaignResponse.newBuilder()
+                          .setHeader(store.header(members.revision()))
+                          .setLeader(
+                              LeaderKey.newBuilder()
+                                  .setName(request.getName())
+                                  .setKey(store.keys().told(own.getKey()))
+                                  .setRev(own.getCreated())
+                                  .setLease(own.getLease()))
+                          .build();
+                    }));
+  }
+
+  @Override
+  public void proclaim(ProclaimRequest request, StreamObserver<ProclaimResponse> answer) {
+    stores.answer(
+        answer,
+        store -> {
+          Transaction.Step.Builder put = Transaction.Step.newBuilder();
+          put.getPutBuilder()
+              .setKey(key(store, request.getLeader()))
+              .setValue(request.getValue())
+              .setLease(request.getLeader().getLease());
+          return asLeader(store, request.getLeader(), put.build())
+              .thenApply(
+                  done -> {
+                    if (!done.getTransaction().getSucceeded()) {
+                      throw EtcdError.NOT_ELECTED.exception();
+                    }
+                    return ProclaimResponse.newBuilder().setHeader(store.header(done.getRevision())).build();
+                  });
+        });
+  }
+
+  @Override
+  public void resign(ResignRequest request, StreamObserver<ResignResponse> answer) {
+    stores.answer(
+        answer,
+        store ->
+            asLeader(store, request.getLeader(), WaitQueue.leaving(key(store, request.getLeader())))
+                .thenApply(
+                    done -> ResignResponse.newBuilder().setHeader(store.header(done.getRevision())).build()));
+  }
+
+  private static ByteString key(Store store, LeaderKey leader) {
+    if (leader.equals(LeaderKey.getDefaultInstance())) {
+      throw EtcdError.LEADER_NOT_PROVIDED.exception();
+    }
+    return store.keys().stored(leader.getKey());
+  }
+
+  private static CompletionStage<HistoryResult> asLeader(
+      Store store, LeaderKey leader, Transaction.Step step) {
+    return Turns.queue(store, leader.getName()).ifMember(key(store, leader), leader.getRev(), step);
+  }
+
+  @Override
+  public void leader(LeaderRequest request, StreamObserver<LeaderResponse> answer) {
+    stores.answer(
+        answer,
+        store ->
+            Turns.queue(store, request.getName())
+                .members()
+                .thenApply(
+                    members ->
+                        told(store, members.first().orElseThrow(EtcdError.NOBODY_ELECTED::exception), members.revision())));
+  }
+
+  private static LeaderResponse told(Store store, RowRevision leader, long revision) {
+    return LeaderResponse.newBuilder()
+        .setHeader(store.header(revision))
+        .setKv(store.keys().told(leader))
+        .build();
+  }
+
+  @Override
+  public void observe(LeaderRequest request, StreamObserver<LeaderResponse> answers) {
+    CompletableFuture<?> gone = Calls.cancelled(answers);
+    var unused =
+        stores
+            .with(
+                store -> {
+                  WaitQueue queue = Turns.queue(store, request.getName());
+                  var observer =
+                      new Observer(store, queue, (ServerCallStreamObserver<LeaderResponse>) answers, gone);
+                  return queue.members().thenCompose(observer::begin);
+                })
+            .exceptionally(
+                failure -> {
+                  Calls.fail(answers, failure);
+                  return null;
+                });
+  }
+
+  /** Tells each leader, and each of its values. A client that reads slowly misses some. */
+  private static final class Observer {
+    private final Store store;
+    private final WaitQueue queue;
+    private final ServerCallStreamObserver<LeaderResponse> answers;
+    private final CompletableFuture<?> gone;
+    private final CompletableFuture<Void> ended = new CompletableFuture<>();
+    private final Map<ByteString, RowRevision> members = new HashMap<>();
+    private @Nullable RowRevision told;
+
+    Observer(
+        Store store,
+        WaitQueue queue,
+        ServerCallStreamObserver<LeaderResponse> answers,
+        CompletableFuture<?> gone) {
+      this.store = store;
+      this.queue = queue;
+      this.answers = answers;
+      this.gone = gone;
+    }
+
+    CompletionStage<Void> begin(WaitQueue.Members now) {
+      now.rows().forEach(row -> members.put(row.getKey(), row));
+      tell(now.revision());
+      read(Position.newBuilder().setRevision(now.revision() + 1).build());
+      return ended;
+    }
+
+    private void read(Position from) {
+      if (gone.isDone()) {
+        ended.complete(null);
+        return;
+      }
+      ReadChanges request =
+          ReadChanges.newBuilder()
+              .setKeys(KeyRanges.prefix(queue.prefix()))
+              .setFrom(from)
+              .setWaitMillis(WAIT_MILLIS)
+              .build();
+      var unused =
+          store.history().changes(request).thenAccept(this::take).exceptionally(this::failed);
+    }
+
+    private @Nullable Void failed(Throwable failure) {
+      ended.completeExceptionally(failure);
+      return null;
+    }
+
+    private void take(ChangesResult page) {
+      for (int i = 0; i < page.getChangesCount(); i++) {
+        Change change = page.getChanges(i);
+        if (change.hasAfter()) {
+          members.put(change.getKey(), change.getAfter());
+        } else {
+          members.remove(change.getKey());
+        }
+        if (i + 1 < page.getChangesCount() && page.getChanges(i + 1).getRevision() > change.getRevision()) {
+          tell(change.getRevision());
+        }
+      }
+      if (page.getNext().getChange() == 0) {
+        tell(page.getNext().getRevision() - 1);
+      }
+      read(page.getNext());
+    }
+
+    private void tell(long revision) {
+      members.values().stream()
+          .min(Comparator.comparingLong(RowRevision::getCreated))
+          .filter(leader -> !leader.equals(told) && answers.isReady())
+          .ifPresent(
+              leader -> {
+                told = leader;
+                answers.onNext(ElectionService.told(store, leader, revision));
+              });
+    }
+  }
+}

@@ -1,0 +1,203 @@
+package io.capstan.etcd;
+
+import static java.util.concurrent.CompletableFuture.completedFuture;
+import static java.util.concurrent.CompletableFuture.failedFuture;
+
+import com.google.protobuf.ByteString;
+import io.capstan.error.Failure;
+import io.capstan.limits.Limits;
+import io.capstan.v1.HistoryRead;
+import io.capstan.v1.HistoryResult;
+import io.capstan.v1.Lease;
+import io.etcd.jetcd.api.LeaseGrantRequest;
+import io.etcd.jetcd.api.LeaseGrantResponse;
+import io.etcd.jetcd.api.LeaseGrpc;
+import io.etcd.jetcd.api.LeaseKeepAliveRequest;
+import io.etcd.jetcd.api.LeaseKeepAliveResponse;
+import io.etcd.jetcd.api.LeaseRevokeRequest;
+import io.etcd.jetcd.api.LeaseRevokeResponse;
+import io.etcd.jetcd.api.LeaseTimeToLiveRequest;
+import io.etcd.jetcd.api.LeaseTimeToLiveResponse;
+import io.grpc.stub.ServerCallStreamObserver;
+import io.grpc.stub.StreamObserver;
+import java.time.Duration;
+import java.util.concurrent.CompletionStage;
+import org.jspecify.annotations.Nullable;
+
+/** etcd's Lease service, whose times are whole seconds. */
+final class LeaseService extends LeaseGrpc.LeaseImplBase {
+  /** As in etcd with its default election timeout. */
+  private static final long SECONDS_MIN = 2;
+
+  private static final long MILLIS = 1_000;
+  private static final int RENEWALS_AT_ONCE = 64;
+
+  private final Stores stores;
+
+  LeaseService(Stores stores) {
+    this.stores = stores;
+  }
+
+  @Override
+  public void leaseGrant(LeaseGrantRequest request, StreamObserver<LeaseGrantResponse> answer) {
+    stores.answer(
+        answer,
+        store -> {
+          if (request.getTTL() > Limits.TTL_MILLIS_MAX / MILLIS) {
+            throw EtcdError.LEASE_TTL_TOO_LARGE.exception();
+          }
+          long seconds = Math.max(SECONDS_MIN, request.getTTL());
+          return store
+              .history()
+              .grant(request.getID(), Duration.ofSeconds(seconds))
+              .thenApply(
+                  granted ->
+                      LeaseGrantResponse.newBuilder()
+                          .setHeader(store.header(granted.getRevision()))
+                          .setID(granted.getLease().getLease().getId())
+                          .setTTL(seconds)
+                          .build());
+        });
+  }
+
+  @Override
+  public void leaseRevoke(LeaseRevokeRequest request, StreamObserver<LeaseRevokeResponse> answer) {
+    stores.answer(
+        answer,
+        store ->
+            store
+                .history()
+                .revoke(request.getID())
+                .thenApply(
+                    done -> LeaseRevokeResponse.newBuilder().setHeader(store.header(done.getRevision())).build()));
+  }
+
+  @Override
+  public void leaseTimeToLive(
+      LeaseTimeToLiveRequest request, StreamObserver<LeaseTimeToLiveResponse> answer) {
+    LeaseTimeToLiveResponse.Builder response = LeaseTimeToLiveResponse.newBuilder().setID(request.getID());
+    stores.answer(
+        answer,
+        store ->
+            timeToLive(store, request, ByteString.EMPTY, response)
+                .exceptionallyCompose(
+                    failure ->
+                        orEnded(store, failure)
+                            .thenApply(
+                                now ->
+                                    response.clearKeys().clearGrantedTTL().setTTL(-1).setHeader(store.header(now.getRevision())).build())));
+  }
+
+  private static CompletionStage<LeaseTimeToLiveResponse> timeToLive(
+      Store store, LeaseTimeToLiveRequest request, ByteString start, LeaseTimeToLiveResponse.Builder response) {
+    var asked = HistoryRead.OneLease.newBuilder().setId(request.getID()).setWantKeys(request.getKeys());
+    return store
+        .history()
+        .lease(asked.setStart(start).build())
+        .thenCompose(
+            found -> {
+              Lease lease = found.getLease().getLease();
+              response
+                  .setHeader(store.header(found.getRevision()))
+                  .setTTL(lease.getLeftMillis() / MILLIS)
+                  .setGrantedTTL(lease.getTtlMillis() / MILLIS);
+              found.getLease().getKeysList().stream()
+                  .filter(key -> key.startsWith(store.keys().prefix()))
+                  .forEach(key -> response.addKeys(store.keys().told(key)));
+              ByteString next = found.getLease().getNext();
+              return next.isEmpty()
+                  ? completedFuture(response.build())
+                  : timeToLive(store, request, next, response);
+            });
+  }
+
+  /** For etcd a lease that has ended is no failure here: the result then has only the revision. */
+  private static CompletionStage<HistoryResult> orEnded(Store store, Throwable failure) {
+    return Calls.is(failure, Failure.LEASE_UNKNOWN) ? store.local().revisions() : failedFuture(failure);
+  }
+
+  @Override
+  public StreamObserver<LeaseKeepAliveRequest> leaseKeepAlive(
+      StreamObserver<LeaseKeepAliveResponse> answers) {
+    return new Renewals((ServerCallStreamObserver<LeaseKeepAliveResponse>) answers);
+  }
+
+  private static CompletionStage<LeaseKeepAliveResponse> renew(Store store, long id) {
+    return store
+        .history()
+        .keepAlive(id)
+        .exceptionallyCompose(failure -> orEnded(store, failure))
+        .thenApply(
+            done ->
+                LeaseKeepAliveResponse.newBuilder()
+                    .setHeader(store.header(done.getRevision()))
+                    .setID(id)
+                    .setTTL(done.getLease().getLease().getTtlMillis() / MILLIS)
+                    .build());
+  }
+
+  /** One stream of renewals. More are taken only while the client reads the answers. */
+  private final class Renewals implements StreamObserver<LeaseKeepAliveRequest> {
+    private final ServerCallStreamObserver<LeaseKeepAliveResponse> answers;
+
+    // Guarded by this.
+    private int underWay;
+    private int notRequested = RENEWALS_AT_ONCE;
+    private boolean lastIsIn;
+    private boolean ended;
+
+    Renewals(ServerCallStreamObserver<LeaseKeepAliveResponse> answers) {
+      this.answers = answers;
+      answers.disableAutoRequest();
+      answers.setOnReadyHandler(this::goOn);
+      answers.setOnCancelHandler(this::cancelled);
+    }
+
+    @Override
+    public synchronized void onNext(LeaseKeepAliveRequest request) {
+      underWay++;
+      var unused = stores.with(store -> renew(store, request.getID())).whenComplete(this::renewed);
+    }
+
+    private synchronized void renewed(LeaseKeepAliveResponse response, @Nullable Throwable failure) {
+      underWay--;
+      notRequested++;
+      if (ended) {
+        return;
+      }
+      if (failure == null) {
+        answers.onNext(response);
+        goOn();
+      } else {
+        ended = true;
+        Calls.fail(answers, failure);
+      }
+    }
+
+    private synchronized void goOn() {
+      if (!ended && lastIsIn && underWay == 0) {
+        ended = true;
+        answers.onCompleted();
+      } else if (!ended && notRequested > 0 && answers.isReady()) {
+        int more = notRequested;
+        notRequested = 0;
+        answers.request(more);
+      }
+    }
+
+    private synchronized void cancelled() {
+      ended = true;
+    }
+
+    @Override
+    public void onError(Throwable failure) {
+      cancelled();
+    }
+
+    @Override
+    public synchronized void onCompleted() {
+      lastIsIn = true;
+      goOn();
+    }
+  }
+}

@@ -1,0 +1,121 @@
+package io.capstan.etcd;
+
+import static java.util.concurrent.CompletableFuture.completedFuture;
+
+import io.capstan.client.retry.UnknownWrite;
+import com.google.protobuf.ByteString;
+import io.capstan.client.AsyncKeyspace;
+import io.capstan.client.CapstanClient;
+import io.capstan.client.Level;
+import io.capstan.client.routing.ClusterView;
+import io.capstan.error.CapstanException;
+import io.capstan.error.Failure;
+import io.capstan.server.EtcdProvider.Settings;
+import io.capstan.v1.Keyspace;
+import io.capstan.v1.KeyspaceOptions;
+import io.capstan.v1.Retention;
+import io.grpc.Status;
+import io.grpc.stub.StreamObserver;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CompletionStage;
+import java.util.function.Function;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Finds the keyspace that the etcd API serves, and makes it if it is not there.
+ *
+ * <p>Thread safety: safe for use by several threads.
+ */
+final class Stores {
+  /** Keeps all keys in one shard, in a keyspace with hash tags. */
+  private static final ByteString TAG = ByteString.copyFromUtf8("{etcd}");
+
+  private final CapstanClient client;
+  private final Settings settings;
+  private volatile @Nullable CompletableFuture<Store> found;
+
+  Stores(CapstanClient client, Settings settings) {
+    this.client = client;
+    this.settings = settings;
+  }
+
+  /** Answers a unary call. */
+  <T> void answer(StreamObserver<T> answer, Function<Store, CompletionStage<T>> call) {
+    Calls.answer(answer, with(call));
+  }
+
+  <T> CompletionStage<T> with(Function<Store, CompletionStage<T>> call) {
+    return get()
+        .thenCompose(call)
+        .whenComplete(
+            (result, failure) -> {
+ if (failure != null) { // etcd's clients cannot retry a write under its id
+ UnknownWrite.of(failure).ifPresent(UnknownWrite::forget);
+ }
+              if (Calls.is(failure, Failure.KEYSPACE_UNKNOWN) || Calls.is(failure, Failure.KEYSPACE_GONE)) {
+                found = null;
+              }
+            });
+  }
+
+  private CompletionStage<Store> get() {
+    CompletableFuture<Store> known = found;
+    return known == null || known.isCompletedExceptionally() ? find() : known;
+  }
+
+  private synchronized CompletionStage<Store> find() {
+    CompletableFuture<Store> known = found;
+    if (known == null || known.isCompletedExceptionally()) {
+      known =
+          client
+              .cluster()
+              .thenCompose(view -> keyspace(view).thenCompose(keyspace -> open(view, keyspace)))
+              .toCompletableFuture();
+      found = known;
+    }
+    return known;
+  }
+
+  private CompletionStage<Keyspace> keyspace(ClusterView view) {
+    String name = settings.keyspace();
+    if (view.keyspace(name).isPresent()) {
+      return completedFuture(view.keyspace(name).orElseThrow());
+    }
+    return client
+        .admin()
+        .createHistoryKeyspace(
+            name,
+            Retention.getDefaultInstance(),
+            view.shards().size() > 1,
+            KeyspaceOptions.getDefaultInstance())
+        .exceptionallyCompose(
+            failure ->
+                Calls.is(failure, Failure.KEYSPACE_EXISTS) // another node was first
+                    ? client.admin().latestCluster().thenApply(now -> now.keyspace(name).orElseThrow())
+                    : CompletableFuture.failedFuture(
+                        Status.UNAVAILABLE.withDescription(
+                            "capstan: keyspace '%s' cannot be made now: %s"
+                                .formatted(name, CapstanException.from(failure).getMessage())).asRuntimeException()));
+  }
+
+  private CompletionStage<Store> open(ClusterView view, Keyspace keyspace) {
+    if (!keyspace.hasHistory() || (view.shards().size() > 1 && !keyspace.getHashTags())) {
+      throw Status.FAILED_PRECONDITION
+          .withDescription(
+              "capstan: keyspace '%s' needs history, and with several shards hash tags; name another one in etcd-keyspace"
+                  .formatted(keyspace.getName()))
+          .asRuntimeException();
+    }
+    AsyncKeyspace rows = client.keyspaceAsync(keyspace.getName());
+    Keys keys = new Keys(keyspace.getHashTags() ? TAG : ByteString.EMPTY);
+    return rows.historyOf(TAG.toByteArray())
+        .thenApply(
+            shard ->
+                new Store(
+                    shard.at(Level.STRONG),
+                    shard.at(Level.EVENTUAL),
+                    keys,
+                    view.incarnation(),
+                    Store.memberId(settings.nodeId())));
+  }
+}

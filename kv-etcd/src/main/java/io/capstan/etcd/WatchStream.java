@@ -1,0 +1,178 @@
+package io.capstan.etcd;
+
+import static java.util.concurrent.CompletableFuture.completedFuture;
+
+import io.etcd.jetcd.api.WatchCreateRequest;
+import io.etcd.jetcd.api.WatchRequest;
+import io.etcd.jetcd.api.WatchResponse;
+import io.grpc.stub.ServerCallStreamObserver;
+import io.grpc.stub.StreamObserver;
+import java.util.ArrayDeque;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Queue;
+import java.util.concurrent.CompletionStage;
+import java.util.concurrent.Executor;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * One stream of etcd's Watch service, with all its watchers. Requests are carried out one after the
+ * other, because clients match the answers by their order. While the client does not read, no watcher
+ * asks for its next page.
+ *
+ * <p>Thread safety: its state is confined to the one thread of all watches.
+ */
+final class WatchStream implements StreamObserver<WatchRequest> {
+  private static final long NO_WATCHER = -1;
+
+  /** jetcd's messages lack the id that a client may choose, which etcd has had since 3.4. */
+  private static final int FIELD_WATCH_ID = 7;
+
+  private final Stores stores;
+  private final ServerCallStreamObserver<WatchResponse> answers;
+  private final Executor watching;
+  private final Map<Long, Watcher> watchers = new HashMap<>();
+  private final Queue<Runnable> untilReady = new ArrayDeque<>();
+  private long nextId;
+  private boolean ended;
+
+  /** The answer to a request for progress, while some watchers are not there yet. */
+  private @Nullable WatchResponse progress;
+
+  private long behindProgress;
+
+  WatchStream(Stores stores, ServerCallStreamObserver<WatchResponse> answers, Executor watching) {
+    this.stores = stores;
+    this.answers = answers;
+    this.watching = watching;
+    answers.disableAutoRequest();
+    answers.setOnReadyHandler(() -> watching.execute(this::goOn));
+    answers.setOnCancelHandler(() -> watching.execute(this::end));
+    answers.request(1);
+  }
+
+  @Override
+  public void onNext(WatchRequest request) {
+    var unused =
+        stores
+            .with(store -> store.history().revisions().thenAcceptAsync(now -> take(store, request, now.getRevision()), watching))
+            .whenCompleteAsync(
+                (done, failure) -> {
+                  if (failure == null) {
+                    whenReady(() -> answers.request(1));
+                  } else {
+                    fail(failure);
+                  }
+                },
+                watching);
+  }
+
+  private void take(Store store, WatchRequest request, long revision) {
+    WatchResponse.Builder response = WatchResponse.newBuilder().setHeader(store.header(revision));
+    if (ended) {
+      return;
+    }
+    if (request.hasCreateRequest()) {
+      create(store, request.getCreateRequest(), response);
+    } else if (request.hasCancelRequest()) {
+      cancel(response.setWatchId(request.getCancelRequest().getWatchId()));
+    } else if (request.hasProgressRequest()) {
+      progress = response.setWatchId(NO_WATCHER).build();
+      behindProgress = watchers.values().stream().filter(each -> each.revision() < revision).count();
+      tellProgress();
+    }
+  }
+
+  private void create(Store store, WatchCreateRequest request, WatchResponse.Builder response) {
+    List<Long> chosen = request.getUnknownFields().getField(FIELD_WATCH_ID).getVarintList();
+    long id = chosen.isEmpty() || chosen.get(0) == 0 ? freeId() : chosen.get(0);
+    String refusal = watchers.containsKey(id) ? "mvcc: duplicate watch ID provided on the WatchStream" : Watcher.refusal(store, request);
+    response.setCreated(true);
+    if (!refusal.isEmpty()) {
+      send(response.setWatchId(NO_WATCHER).setCanceled(true).setCancelReason(refusal).build());
+      return;
+    }
+    Watcher watcher = new Watcher(this, store, id, request, response.getHeader().getRevision());
+    watchers.put(id, watcher);
+    if (progress != null && watcher.revision() < progress.getHeader().getRevision()) {
+      behindProgress++;
+    }
+    send(response.setWatchId(id).build());
+    watcher.start(watching);
+  }
+
+  private long freeId() {
+    while (watchers.containsKey(nextId)) {
+      nextId++;
+    }
+    return nextId++;
+  }
+
+  /** Ends the watcher that a response names, and tells the client. */
+  void cancel(WatchResponse.Builder response) {
+    Watcher watcher = watchers.remove(response.getWatchId());
+    if (watcher != null) {
+      watcher.stop();
+      send(response.setCanceled(true).build());
+      advanced(watcher.revision(), Long.MAX_VALUE);
+    }
+  }
+
+  /** Notes that a watcher has told all up to a later revision. */
+  void advanced(long from, long to) {
+    if (progress != null) {
+      long wanted = progress.getHeader().getRevision();
+      behindProgress -= from < wanted && wanted <= to ? 1 : 0;
+      tellProgress();
+    }
+  }
+
+  private void tellProgress() {
+    if (progress != null && behindProgress == 0) {
+      send(progress);
+      progress = null;
+    }
+  }
+
+  void send(WatchResponse response) {
+    if (!ended) {
+      answers.onNext(response);
+    }
+  }
+
+  /** Does something once the client has read most of what was sent. */
+  void whenReady(Runnable next) {
+    untilReady.add(next);
+    goOn();
+  }
+
+  private void goOn() {
+    while (!ended && !untilReady.isEmpty() && answers.isReady()) {
+      untilReady.remove().run();
+    }
+  }
+
+  void fail(Throwable failure) {
+    if (!ended) {
+      end();
+      Calls.fail(answers, failure);
+    }
+  }
+
+  private void end() {
+    ended = true;
+    watchers.values().forEach(Watcher::stop);
+    watchers.clear();
+    untilReady.clear();
+  }
+
+  @Override
+  public void onError(Throwable failure) {
+    watching.execute(this::end);
+  }
+
+  /** As in etcd, the watchers go on when the client has no more to say. */
+  @Override
+  public void onCompleted() {}
+}

@@ -1,0 +1,176 @@
+package io.capstan.etcd;
+
+import static com.google.protobuf.ByteString.copyFromUtf8;
+import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertFalse;
+import static org.junit.jupiter.api.Assertions.assertThrows;
+import static org.junit.jupiter.api.Assertions.assertTrue;
+
+import io.capstan.client.CapstanClient;
+import io.capstan.server.Node;
+import io.capstan.server.Seams;
+import io.capstan.server.config.ServerConfig;
+import io.capstan.transport.UnusedPorts;
+import io.etcd.jetcd.api.CompactionRequest;
+import io.etcd.jetcd.api.DeleteRangeRequest;
+import io.etcd.jetcd.api.Event;
+import io.etcd.jetcd.api.KVGrpc;
+import io.etcd.jetcd.api.LeaseGrantRequest;
+import io.etcd.jetcd.api.LeaseGrpc;
+import io.etcd.jetcd.api.PutRequest;
+import io.etcd.jetcd.api.RangeRequest;
+import io.etcd.jetcd.api.RangeResponse;
+import io.etcd.jetcd.api.TxnRequest;
+import io.etcd.jetcd.api.WatchCreateRequest;
+import io.etcd.jetcd.api.WatchGrpc;
+import io.etcd.jetcd.api.WatchRequest;
+import io.etcd.jetcd.api.WatchResponse;
+import io.etcd.jetcd.api.lock.LockGrpc;
+import io.etcd.jetcd.api.lock.LockRequest;
+import io.etcd.jetcd.api.lock.LockResponse;
+import io.grpc.Grpc;
+import io.grpc.InsecureChannelCredentials;
+import io.grpc.ManagedChannel;
+import io.grpc.StatusRuntimeException;
+import io.grpc.stub.BlockingClientCall;
+import java.io.IOException;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.util.List;
+import org.junit.jupiter.api.AfterAll;
+import org.junit.jupiter.api.BeforeAll;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.TestInstance;
+import org.junit.jupiter.api.Timeout;
+import org.junit.jupiter.api.io.TempDir;
+
+/** etcd's requests at a node with two shards. */
+@Timeout(60)
+@TestInstance(TestInstance.Lifecycle.PER_CLASS)
+class EtcdApiTest {
+  private Node node;
+  private ManagedChannel channel;
+  private KVGrpc.KVBlockingStub kv;
+
+  @BeforeAll
+  void start(@TempDir Path directory) throws IOException {
+    int port = UnusedPorts.one();
+    int etcdPort = UnusedPorts.one();
+    List<String> flags =
+        List.of(
+            "--node-id=n1",
+            "--cluster-id=tests",
+            "--initial-nodes=n1=127.0.0.1:" + port,
+            "--directory=" + directory,
+            "--port=" + port,
+            "--raft-port=" + UnusedPorts.one(),
+            "--admin-port=" + UnusedPorts.one(),
+            "--etcd-port=" + etcdPort,
+            "--strong-shards=2");
+    node = new Node(ServerConfig.ofFlags(flags), Seams.system());
+    node.start();
+    try (CapstanClient client = CapstanClient.builder().seeds("127.0.0.1:" + port).build()) {
+      client.connect(Duration.ofSeconds(30));
+    }
+    channel = Grpc.newChannelBuilder("127.0.0.1:" + etcdPort, InsecureChannelCredentials.create()).build();
+    kv = KVGrpc.newBlockingStub(channel);
+  }
+
+  @AfterAll
+  void stop() {
+    channel.shutdownNow();
+    node.close();
+  }
+
+  @Test
+  void aRangeOfSeveralPagesIsCountedWholeAndCutAtItsLimit() {
+    long first = 0;
+    for (int batch = 0; batch < 11; batch++) {
+      TxnRequest.Builder puts = TxnRequest.newBuilder();
+      for (int i = 0; i < 100; i++) {
+        puts.addSuccessBuilder().setRequestPut(putOf("many/%04d".formatted(100 * batch + i), "v"));
+      }
+      long revision = kv.txn(puts.build()).getHeader().getRevision();
+      first = first == 0 ? revision : first;
+    }
+    RangeRequest.Builder all = RangeRequest.newBuilder().setKey(copyFromUtf8("many/")).setRangeEnd(copyFromUtf8("many0"));
+
+    assertEquals(1_100, kv.range(all.build()).getKvsCount());
+    assertEquals("1100 more [many/0000, many/0001]", told(kv.range(all.setLimit(2).build())));
+    all.setSortOrder(RangeRequest.SortOrder.DESCEND);
+    assertEquals("1100 more [many/1099, many/1098]", told(kv.range(all.build())));
+    assertEquals("100 more [many/0099, many/0098]", told(kv.range(all.setRevision(first).build())));
+  }
+
+  @Test
+  void aKeyThatABranchWritesTwiceIsRefusedEvenWhereItIsNotTaken() {
+    TxnRequest.Builder twice = TxnRequest.newBuilder();
+    twice.addFailureBuilder().setRequestPut(putOf("twice", "v"));
+    twice.addFailureBuilder().setRequestDeleteRange(DeleteRangeRequest.newBuilder().setKey(copyFromUtf8("twice")));
+
+    StatusRuntimeException refusal = assertThrows(StatusRuntimeException.class, () -> kv.txn(twice.build()));
+
+    assertEquals("INVALID_ARGUMENT: etcdserver: duplicate key given in txn request", refusal.getMessage());
+  }
+
+  @Test
+  void aWatchSeesTheRowOfALeaseComeAndGo() throws Exception {
+    BlockingClientCall<WatchRequest, WatchResponse> watch = watch("leased", 0);
+    assertTrue(watch.read().getCreated());
+
+    kv.put(putOf("leased", "v").setLease(lease(2)).build());
+
+    assertEquals(Event.EventType.PUT, watch.read().getEvents(0).getType());
+    assertEquals(Event.EventType.DELETE, watch.read().getEvents(0).getType());
+    watch.cancel("done", null);
+  }
+
+  @Test
+  void theNextInLineGetsALockWhenTheLeaseOfItsHolderEnds() {
+    LockGrpc.LockBlockingStub locks = LockGrpc.newBlockingStub(channel);
+    LockRequest.Builder lock = LockRequest.newBuilder().setName(copyFromUtf8("lock"));
+    LockResponse first = locks.lock(lock.setLease(lease(3)).build());
+
+    LockResponse second = locks.lock(lock.setLease(lease(60)).build());
+
+    RangeRequest.Builder row = RangeRequest.newBuilder().setRevision(second.getHeader().getRevision());
+    assertEquals(0, kv.range(row.setKey(first.getKey()).build()).getCount());
+    assertEquals(1, kv.range(row.setKey(second.getKey()).build()).getCount());
+  }
+
+  @Test
+  void aWatchFromACompactedRevisionIsToldWhereTheHistoryBegins() throws Exception {
+    kv.put(putOf("old", "1").build());
+    long revision = kv.put(putOf("old", "2").build()).getHeader().getRevision();
+    kv.compact(CompactionRequest.newBuilder().setRevision(revision).build());
+
+    BlockingClientCall<WatchRequest, WatchResponse> watch = watch("old", revision - 1);
+
+    assertFalse(watch.read().getCanceled());
+    WatchResponse end = watch.read();
+    assertTrue(end.getCanceled());
+    assertEquals(revision, end.getCompactRevision());
+    watch.cancel("done", null);
+  }
+
+  private BlockingClientCall<WatchRequest, WatchResponse> watch(String key, long from) throws Exception {
+    BlockingClientCall<WatchRequest, WatchResponse> watch = WatchGrpc.newBlockingV2Stub(channel).watch();
+    WatchCreateRequest.Builder create = WatchCreateRequest.newBuilder().setKey(copyFromUtf8(key)).setStartRevision(from);
+    assertTrue(watch.write(WatchRequest.newBuilder().setCreateRequest(create).build()));
+    return watch;
+  }
+
+  private long lease(long seconds) {
+    return LeaseGrpc.newBlockingStub(channel).leaseGrant(LeaseGrantRequest.newBuilder().setTTL(seconds).build()).getID();
+  }
+
+  private static PutRequest.Builder putOf(String key, String value) {
+    return PutRequest.newBuilder().setKey(copyFromUtf8(key)).setValue(copyFromUtf8(value));
+  }
+
+  private static String told(RangeResponse range) {
+    return range.getCount()
+        + (range.getMore() ? " more " : " ")
+        + range.getKvsList().stream().map(row -> row.getKey().toStringUtf8()).toList();
+  }
+}

@@ -1,0 +1,56 @@
+package io.capstan.ring;
+
+import com.google.protobuf.ByteString;
+import io.capstan.v1.KeyRange;
+import java.util.Comparator;
+
+/** Makes ranges of keys, and says what is in them. */
+public final class KeyRanges {
+  /** The order of keys. */
+  public static final Comparator<ByteString> ORDER = ByteString.unsignedLexicographicalComparator();
+
+  public static final KeyRange ALL = KeyRange.getDefaultInstance();
+
+  private static final ByteString ZERO = ByteString.copyFrom(new byte[1]);
+
+  private KeyRanges() {}
+
+  public static KeyRange one(ByteString key) {
+    return KeyRange.newBuilder().setStart(key).setEnd(successor(key)).build();
+  }
+
+  /** The keys that begin with a prefix. */
+  public static KeyRange prefix(ByteString prefix) {
+    return KeyRange.newBuilder().setStart(prefix).setEnd(prefixEnd(prefix)).build();
+  }
+
+  /** The first key behind this one. */
+  public static ByteString successor(ByteString key) {
+    return key.concat(ZERO);
+  }
+
+  /** The first key behind all that begin with a prefix; empty: there is none. */
+  public static ByteString prefixEnd(ByteString prefix) {
+    int last = prefix.size() - 1;
+    while (last >= 0 && prefix.byteAt(last) == (byte) 0xFF) {
+      last--;
+    }
+    byte[] end = prefix.substring(0, last + 1).toByteArray();
+    if (last >= 0) {
+      end[last]++;
+    }
+    return ByteString.copyFrom(end);
+  }
+
+  /** Whether it has just its start. */
+  public static boolean isOne(KeyRange range) {
+    ByteString end = range.getEnd();
+    int size = range.getStart().size();
+    return end.size() == size + 1 && end.byteAt(size) == 0 && end.startsWith(range.getStart());
+  }
+
+  public static boolean contains(KeyRange range, ByteString key) {
+    return ORDER.compare(key, range.getStart()) >= 0
+        && (range.getEnd().isEmpty() || ORDER.compare(key, range.getEnd()) < 0);
+  }
+}

@@ -1,0 +1,171 @@
+package io.capstan.server.api;
+
+import com.google.protobuf.ByteString;
+import com.google.protobuf.Message;
+import io.capstan.error.CapstanException;
+import io.capstan.error.Failure;
+import io.capstan.limits.Limits;
+import io.capstan.v1.Comparison;
+import io.capstan.v1.HistoryRead;
+import io.capstan.v1.HistoryWrite;
+import io.capstan.v1.KeyRange;
+import io.capstan.v1.Position;
+import io.capstan.v1.Range;
+import io.capstan.v1.ReadChanges;
+import io.capstan.v1.Retention;
+import io.capstan.v1.Transaction;
+
+/**
+ * {@link Validation} of the requests for keyspaces with history. Pure.
+ *
+ * <p>Writes go into the log as they are. So fields that this release does not know are refused: a
+ * replica of a later one would act by them, and this one would not.
+ */
+final class HistoryValidation {
+  /** So that no sum of it overflows. */
+  private static final long REVISION_MAX = Long.MAX_VALUE - 1;
+
+  private HistoryValidation() {}
+
+  static void check(HistoryWrite write) {
+    known(write);
+    Limits.checkFrame(write.getSerializedSize());
+    switch (write.getKindCase()) {
+      case TRANSACTION -> Limits.checkBatch(Math.max(1, transaction(write.getTransaction(), 1)));
+      case GRANT -> {
+        known(write.getGrant());
+        Limits.checkTtl(write.getGrant().getTtlMillis());
+        require(write.getGrant().getTtlMillis() > 0, "a lease needs a time to live");
+      }
+      case KEEP_ALIVE, REVOKE -> {}
+      case COMPACT -> revision(write.getCompact());
+      case KIND_NOT_SET -> require(false, "the write is of no kind that this node knows");
+    }
+  }
+
+  static void check(HistoryRead read) {
+    known(read);
+    if (read.hasRange()) {
+      range(read.getRange());
+    }
+    bound(read.getLease().getStart());
+  }
+
+  static void check(ReadChanges read) {
+    keys(read.getKeys());
+    if (read.hasFrom()) {
+      position(read.getFrom());
+    }
+  }
+
+  static void check(Retention retention) {
+    known(retention);
+    Limits.checkTtl(retention.getMillis());
+    require(retention.getRevisions() >= 0, "a history keeps fewer than 2^63 revisions");
+    require(
+        retention.getMillis() == 0 || retention.getRevisions() == 0,
+        "a history keeps a time or a number of revisions, not both");
+  }
+
+  /** Answers with the number of its comparisons and steps. */
+  private static int transaction(Transaction transaction, int depth) {
+    known(transaction);
+    Limits.checkTransactionDepth(depth);
+    transaction.getComparisonsList().forEach(HistoryValidation::comparison);
+    int parts = transaction.getComparisonsCount();
+    for (Transaction.Step step : transaction.getThenList()) {
+      parts += step(step, depth);
+    }
+    for (Transaction.Step step : transaction.getOtherwiseList()) {
+      parts += step(step, depth);
+    }
+    return parts;
+  }
+
+  private static int step(Transaction.Step step, int depth) {
+    known(step);
+    switch (step.getKindCase()) {
+      case RANGE -> range(step.getRange());
+      case PUT -> put(step.getPut());
+      case DELETE -> {
+        known(step.getDelete());
+        require(step.getDelete().hasKeys(), "a delete needs its keys");
+        keys(step.getDelete().getKeys());
+      }
+      case NESTED -> {
+        return 1 + transaction(step.getNested(), depth + 1);
+      }
+      case KIND_NOT_SET -> require(false, "a step is of no kind that this node knows");
+    }
+    return 1;
+  }
+
+  private static void put(Transaction.Put put) {
+    known(put);
+    Limits.checkKey(put.getKey().size());
+    Limits.checkValue(put.getValue().size());
+    require(!put.getKeepValue() || put.getValue().isEmpty(), "a put that keeps the value has none");
+    require(!put.getKeepLease() || put.getLease() == 0, "a put that keeps the lease names none");
+  }
+
+  private static void comparison(Comparison comparison) {
+    known(comparison);
+    keys(comparison.getKeys());
+    Limits.checkValue(comparison.getValue().size());
+    require(
+        comparison.getGivenCase() != Comparison.GivenCase.GIVEN_NOT_SET,
+        "a comparison needs what to compare with");
+    require(
+        comparison.getRelation() != Comparison.Relation.RELATION_UNSPECIFIED
+            && comparison.getRelation() != Comparison.Relation.UNRECOGNIZED,
+        "a comparison needs a relation: equal, not equal, less or greater");
+  }
+
+  private static void range(Range range) {
+    known(range);
+    keys(range.getKeys());
+    Limits.checkScanRows(range.getLimit());
+    if (range.hasRevision()) {
+      revision(range.getRevision());
+    } else if (range.hasBefore()) {
+      position(range.getBefore());
+    }
+  }
+
+  private static void keys(KeyRange keys) {
+    known(keys);
+    bound(keys.getStart());
+    bound(keys.getEnd());
+  }
+
+  /** It may be the longest key and one byte more. */
+  private static void bound(ByteString bound) {
+    if (bound.size() > 1) {
+      Limits.checkKey(bound.size() - 1);
+    }
+  }
+
+  private static void position(Position position) {
+    known(position);
+    revision(position.getRevision());
+  }
+
+  private static void revision(long revision) {
+    require(revision >= 1 && revision <= REVISION_MAX, "revisions count from 1, not " + revision);
+  }
+
+  private static void known(Message message) {
+    if (!message.getUnknownFields().asMap().isEmpty()) {
+      throw CapstanException.of(
+          Failure.OPERATION_UNSUPPORTED,
+          "the request has a field in %s that this node does not know"
+              .formatted(message.getDescriptorForType().getName()));
+    }
+  }
+
+  private static void require(boolean holds, String otherwise) {
+    if (!holds) {
+      throw CapstanException.of(Failure.INVALID_ARGUMENT, otherwise);
+    }
+  }
+}

@@ -1,0 +1,38 @@
+package io.capstan.server.config;
+
+import java.util.List;
+
+/**
+ * Whether and where the node serves the etcd v3 API.
+ *
+ * @param port 0: it does not
+ */
+public record EtcdConfig(int port, String keyspace) {
+  static final Setting<Integer> PORT =
+      Setting.of(
+          "etcd-port",
+          ValueTypes.integer(0, 65_535),
+          "0",
+          "port for the etcd v3 API, such as 2379; 0: the node does not serve it",
+          "the API has neither TLS nor users");
+
+  static final Setting<String> KEYSPACE =
+      Setting.of(
+          "etcd-keyspace",
+          ValueTypes.name(),
+          "etcd",
+          "the keyspace with history that has etcd's keys; the first request makes it",
+          "all nodes must name the same one");
+
+  static final Section SECTION = new Section("The etcd API", List.of(PORT, KEYSPACE), List.of());
+
+  static EtcdConfig of(Values values, SecurityConfig security) {
+    if (values.get(PORT) != 0 && (security.users() || security.tls().isPresent())) {
+      throw new ConfigException(
+          "The etcd API has neither TLS nor users, and would be an open way into a secured cluster. Remove "
+              + PORT.flag()
+              + ".");
+    }
+    return new EtcdConfig(values.get(PORT), values.get(KEYSPACE));
+  }
+}

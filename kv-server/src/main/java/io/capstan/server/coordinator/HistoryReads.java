@@ -1,0 +1,101 @@
+package io.capstan.server.coordinator;
+
+import io.capstan.error.CapstanException;
+import io.capstan.log.v1.HistoryOutcome;
+import io.capstan.runtime.Ticker;
+import io.capstan.server.core.history.ChangeReads;
+import io.capstan.server.core.history.HistoryView;
+import io.capstan.server.core.history.LeaseReads;
+import io.capstan.server.core.history.RangeReads;
+import io.capstan.server.core.history.TransactionResults;
+import io.capstan.server.replication.rows.HistoryReader;
+import io.capstan.v1.ChangesResult;
+import io.capstan.v1.HistoryRead;
+import io.capstan.v1.HistoryResult;
+import io.capstan.v1.Outcome;
+import io.capstan.v1.Position;
+import io.capstan.v1.ReadChanges;
+import io.capstan.v1.Transaction;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CompletionStage;
+import java.util.concurrent.Executor;
+import java.util.concurrent.TimeUnit;
+
+/**
+ * Reads the history of one keyspace in one replica, once the level allows it.
+ *
+ * @param readers go on after a wait
+ */
+record HistoryReads(HistoryReader history, int keyspace, Executor readers) {
+  HistoryResult read(HistoryRead request, long nowMillis) {
+    return history.read(keyspace, view -> read(view, request, nowMillis));
+  }
+
+  private static HistoryResult read(HistoryView view, HistoryRead request, long nowMillis) {
+    HistoryResult.Builder result =
+        HistoryResult.newBuilder()
+            .setRevision(view.head().getRevision())
+            .setCompacted(view.head().getCompacted());
+    switch (request.getKindCase()) {
+      case RANGE -> result.setRange(RangeReads.page(view, request.getRange()));
+      case LEASE -> result.setLease(LeaseReads.one(view, request.getLease(), nowMillis));
+      case LEASES -> result.setLeases(LeaseReads.all(view, request.getLeases(), nowMillis));
+      case KIND_NOT_SET -> {}
+    }
+    return result.build();
+  }
+
+  /** A page of changes; when there is none, after one wait for them. */
+  CompletionStage<ChangesResult> changes(ReadChanges request, long deadlineNanos, Ticker ticker) {
+    ChangesResult page = page(request);
+    long nanos =
+        Math.min(
+            TimeUnit.MILLISECONDS.toNanos(Integer.toUnsignedLong(request.getWaitMillis())),
+            (deadlineNanos - ticker.nanos()) / 2);
+    long next = page.getNext().getRevision();
+    if (page.getChangesCount() > 0 || next <= page.getRevision() || !request.hasFrom() || nanos <= 0) {
+      return CompletableFuture.completedFuture(page);
+    }
+    return history
+        .waiters()
+        .await(keyspace, request.getKeys(), next, nanos)
+        .thenApplyAsync(
+            from ->
+                page(
+                    request.toBuilder()
+                        .setFrom(
+                            from == next
+                                ? page.getNext()
+                                : Position.newBuilder().setRevision(from).build())
+                        .build()),
+            readers);
+  }
+
+  private ChangesResult page(ReadChanges request) {
+    return history.read(keyspace, view -> ChangeReads.page(view, request));
+  }
+
+  /** Adds the rows that a transaction reads to its answer. Never fails: the write has happened. */
+  CompletionStage<Response> withRows(
+      Transaction transaction, HistoryOutcome outcome, Response response) {
+    if (!TransactionResults.wantRows(transaction, outcome)) {
+      return CompletableFuture.completedFuture(response);
+    }
+    return CompletableFuture.supplyAsync(
+            () ->
+                history.read(
+                    keyspace, view -> TransactionResults.withRows(transaction, outcome, view)),
+            readers)
+        .handle(
+            (whole, failure) -> {
+              Outcome.Builder told = response.outcome().toBuilder();
+              if (failure == null) {
+                told.getHistoryBuilder().setTransaction(whole);
+              } else {
+                String reason = CapstanException.from(failure).error().getMessage();
+                told.getHistoryBuilder().getTransactionBuilder().setRowsMissing(reason);
+              }
+              return new Response(response.header(), told.build());
+            });
+  }
+}

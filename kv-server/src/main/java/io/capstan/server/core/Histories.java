@@ -1,0 +1,177 @@
+package io.capstan.server.core;
+
+import com.google.protobuf.ByteString;
+import io.capstan.error.CapstanException;
+import io.capstan.log.v1.DeleteRange;
+import io.capstan.log.v1.HistoryCommand;
+import io.capstan.log.v1.HistoryHead;
+import io.capstan.log.v1.Write;
+import io.capstan.log.v1.WriteOutcome;
+import io.capstan.ring.KeyRanges;
+import io.capstan.server.core.history.Budget;
+import io.capstan.server.core.history.History;
+import io.capstan.v1.KeyRange;
+import io.capstan.version.LogVersion;
+import java.util.ArrayList;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Set;
+import java.util.TreeMap;
+import java.util.stream.Collectors;
+
+/**
+ * The keyspaces with history in one shard, and their commands. Each change goes into the history and
+ * into the plain rows.
+ *
+ * <p>Thread safety: confined to the apply thread.
+ */
+final class Histories {
+  private final Map<Integer, HistoryHead> heads = new TreeMap<>(Integer::compareUnsigned);
+
+  // Of the entry that is being applied.
+  private final Map<Integer, History> open = new HashMap<>();
+  private Budget budget = new Budget();
+  private long timeMillis;
+
+  void restore(int keyspace, HistoryHead head) {
+    heads.put(keyspace, head);
+  }
+
+  /** The shard time from which an entry has work here; {@link Long#MAX_VALUE}: never. */
+  long dueMillis() {
+    long due = Long.MAX_VALUE;
+    for (HistoryHead head : heads.values()) {
+      due = Math.min(due, History.dueMillis(head));
+    }
+    return due;
+  }
+
+  /** Begins an entry with what is due. */
+  void begin(long shardTimeMillis, long index, Rows rows) {
+    timeMillis = shardTimeMillis;
+    budget = new Budget();
+    heads.forEach(
+        (keyspace, head) -> {
+          if (History.dueMillis(head) <= shardTimeMillis) {
+            history(keyspace, rows).tend(latest(keyspace, new LogVersion(index, 0), rows));
+          }
+        });
+  }
+
+  /** Ends an entry, and says what it has added, by keyspace. */
+  Map<Integer, History.Added> finish() {
+    if (open.isEmpty()) {
+      return Map.of();
+    }
+    Map<Integer, History.Added> added = new HashMap<>();
+    open.forEach(
+        (keyspace, history) -> {
+          heads.put(keyspace, history.finish());
+          added.put(keyspace, history.added());
+        });
+    open.clear();
+    return added;
+  }
+
+  void drop(int keyspace) {
+    heads.remove(keyspace);
+    open.remove(keyspace);
+  }
+
+  /**
+   * Applies one command.
+   *
+   * @param rangeRowsMax what a deletion of a range may take away
+   */
+  WriteOutcome apply(
+      HistoryCommand command, int keyspace, LogVersion at, int rangeRowsMax, Rows rows) {
+    History history = history(keyspace, rows);
+    history.keep(command.getRetention());
+    History.LatestValues latest = latest(keyspace, at, rows);
+    return switch (command.getKindCase()) {
+      case REQUEST -> request(history, command, at, latest);
+      case WRITE -> {
+        Write write = command.getWrite();
+        Row current = Transition.readsCurrent(write) ? rows.get(keyspace, write.getKey()) : null;
+        Applied applied = Transition.apply(write, current, at, timeMillis);
+        history.apply(writes(List.of(write), Map.of(write.getKey(), applied.effect())), latest);
+        yield applied.outcome();
+      }
+      case BATCH -> {
+        BatchApplied applied =
+            Transition.applyBatch(
+                command.getBatch(), key -> rows.get(keyspace, key), at, timeMillis);
+        history.apply(writes(command.getBatch().getWritesList(), applied.effects()), latest);
+        yield applied.outcome();
+      }
+      case DELETE_RANGE -> deleteRange(history, command.getDeleteRange(), rangeRowsMax, latest);
+      case KIND_NOT_SET -> throw new UnknownCommandException("a history command of no known kind");
+    };
+  }
+
+  private static WriteOutcome request(
+      History history, HistoryCommand command, LogVersion at, History.LatestValues latest) {
+    long freshId = SessionTable.idOf(at.index(), at.position());
+    try {
+      return Outcomes.DONE.toBuilder()
+          .setHistory(history.apply(command.getRequest(), freshId, latest))
+          .build();
+    } catch (CapstanException refusal) {
+      return Outcomes.refused(refusal.failure(), refusal.error().getMessage());
+    }
+  }
+
+  /** A sum lives as long as the number that was there; every other write ends the row's lease. */
+  private static List<History.Write> writes(List<Write> asked, Map<ByteString, Effect> effects) {
+    Set<ByteString> sums =
+        asked.stream().filter(Write::hasIncrement).map(Write::getKey).collect(Collectors.toSet());
+    List<History.Write> writes = new ArrayList<>(effects.size());
+    effects.forEach(
+        (key, effect) -> {
+          if (effect instanceof Effect.Store store) {
+            writes.add(new History.Write(key, store.row().payload(), sums.contains(key)));
+          } else if (effect instanceof Effect.Remove) {
+            writes.add(new History.Write(key, null, false));
+          }
+        });
+    return writes;
+  }
+
+  private static WriteOutcome deleteRange(
+      History history, DeleteRange range, int rowsMax, History.LatestValues latest) {
+    List<ByteString> keys = history.keys(keys(range), rowsMax + 1);
+    List<History.Write> deletes =
+        keys.stream().limit(rowsMax).map(key -> new History.Write(key, null, false)).toList();
+    history.apply(deletes, latest);
+    return Outcomes.DONE.toBuilder()
+        .setNumber(deletes.size())
+        .setNext(keys.size() > rowsMax ? keys.get(rowsMax) : ByteString.EMPTY)
+        .build();
+  }
+
+  private static KeyRange keys(DeleteRange range) {
+    KeyRange.Builder keys = KeyRanges.prefix(range.getPrefix()).toBuilder();
+    if (KeyRanges.ORDER.compare(range.getStart(), keys.getStart()) > 0) {
+      keys.setStart(range.getStart());
+    }
+    ByteString end = range.getEnd();
+    if (!end.isEmpty()
+        && (keys.getEnd().isEmpty() || KeyRanges.ORDER.compare(end, keys.getEnd()) < 0)) {
+      keys.setEnd(end);
+    }
+    return keys.build();
+  }
+
+  private History history(int keyspace, Rows rows) {
+    return open.computeIfAbsent(
+        keyspace,
+        unused -> new History(rows.history(keyspace), heads.get(keyspace), timeMillis, budget));
+  }
+
+  private static History.LatestValues latest(int keyspace, LogVersion at, Rows rows) {
+    return (key, value) ->
+        rows.change(
+            keyspace, key, value == null ? Effect.REMOVE : new Effect.Store(Row.of(at, value)));
+  }
+}

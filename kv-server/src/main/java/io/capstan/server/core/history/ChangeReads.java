@@ -1,0 +1,84 @@
+package io.capstan.server.core.history;
+
+import io.capstan.limits.Limits;
+import io.capstan.log.v1.ChangeRecord;
+import io.capstan.ring.KeyRanges;
+import io.capstan.server.core.history.Records.Keyed;
+import io.capstan.v1.Change;
+import io.capstan.v1.ChangesResult;
+import io.capstan.v1.Position;
+import io.capstan.v1.ReadChanges;
+import java.util.ArrayList;
+import java.util.List;
+
+/** Reads the changes of a history in their order. */
+public final class ChangeReads {
+  /** How many changes one page looks at, also those of other keys. */
+  private static final int LOOKED_AT_MAX = 10_000;
+
+  private static final int STEP = 256;
+
+  private ChangeReads() {}
+
+  /**
+   * One page, without waiting.
+   *
+   * @throws io.capstan.error.CapstanException REVISION_COMPACTED
+   */
+  public static ChangesResult page(HistoryView view, ReadChanges request) {
+    Position end = RangeReads.end(view);
+    ChangesResult.Builder page = ChangesResult.newBuilder().setRevision(view.head().getRevision());
+    Position from = request.hasFrom() ? request.getFrom() : end;
+    view.requireKept(from.getRevision());
+    if (from.getRevision() >= end.getRevision()) {
+      return page.setNext(from).build();
+    }
+    List<Change> changes = new ArrayList<>();
+    long bytes = 0;
+    int lookedAt = 0;
+    for (Keyed<ChangeRecord> stored : from(view, from)) {
+      if (changes.size() == Limits.SCAN_ROWS_MAX
+          || bytes >= Limits.SCAN_BYTES_MAX
+          || lookedAt++ == LOOKED_AT_MAX) {
+        end = endOfPage(from, HistoryKeys.positionOfChange(stored.key()), changes);
+        break;
+      }
+      if (KeyRanges.contains(request.getKeys(), stored.value().getKey())) {
+        Change change = told(view, stored, request.getWantBefore());
+        changes.add(change);
+        bytes += change.getSerializedSize();
+      }
+    }
+    return page.addAllChanges(changes).setNext(end).build();
+  }
+
+  /** The stored changes from a position on. */
+  static Iterable<Keyed<ChangeRecord>> from(HistoryView view, Position from) {
+    return view.records()
+        .scan(HistoryKeys.change(from), HistoryKeys.CHANGES_END, STEP, ChangeRecord.parser());
+  }
+
+  /** Leaves a revision that does not fit to the next page, unless it is the only one. */
+  private static Position endOfPage(Position from, Position reached, List<Change> changes) {
+    if (reached.getRevision() == from.getRevision()) {
+      return reached;
+    }
+    changes.removeIf(change -> change.getRevision() == reached.getRevision());
+    return HistoryKeys.position(reached.getRevision(), 0);
+  }
+
+  private static Change told(HistoryView view, Keyed<ChangeRecord> stored, boolean wantBefore) {
+    ChangeRecord change = stored.value();
+    Change.Builder told =
+        Change.newBuilder()
+            .setRevision(HistoryKeys.positionOfChange(stored.key()).getRevision())
+            .setKey(change.getKey());
+    if (change.hasAfter()) {
+      told.setAfter(view.row(change.getKey(), change.getAfter(), true));
+    }
+    if (wantBefore && change.hasBefore()) {
+      told.setBefore(view.row(change.getKey(), change.getBefore(), true));
+    }
+    return told.build();
+  }
+}

@@ -1,0 +1,148 @@
+package io.capstan.server.core.history;
+
+import com.google.protobuf.ByteString;
+import io.capstan.log.v1.HistoryHead;
+import io.capstan.log.v1.HistoryOutcome;
+import io.capstan.log.v1.RowState;
+import io.capstan.server.core.history.Records.Keyed;
+import io.capstan.v1.HistoryWrite;
+import io.capstan.v1.KeyRange;
+import io.capstan.v1.Retention;
+import java.util.ArrayList;
+import java.util.List;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * The history of one keyspace while one log entry changes it.
+ *
+ * <p>A method that throws a {@link io.capstan.error.CapstanException} has changed nothing.
+ *
+ * <p>Thread safety: confined to the apply thread.
+ */
+public final class History {
+  private final Records.Writable records;
+  private final HistoryHead.Builder head;
+  private final long firstRevision;
+  private final long timeMillis;
+  private final Budget budget;
+  private final Revisions revisions;
+  private final Leases leases;
+
+  /** The plain rows of the keyspace, which have the latest values for gets, scans and backups. */
+  public interface LatestValues {
+    /** Null: the row is deleted. */
+    void set(ByteString key, @Nullable ByteString value);
+  }
+
+  /**
+   * What a write that is no transaction does to a row.
+   *
+   * @param value null: it is deleted
+   */
+  public record Write(ByteString key, @Nullable ByteString value, boolean keepsLease) {}
+
+  /** What an entry has added to a history: the revisions from one up to another, and their keys. */
+  public record Added(long firstRevision, long lastRevision, List<ByteString> keys) {}
+
+  /**
+   * For one entry.
+   *
+   * @param head as the entry before has left it; null: there is none yet
+   * @param timeMillis the shard time of the entry
+   */
+  public History(
+      Records.Writable records, @Nullable HistoryHead head, long timeMillis, Budget budget) {
+    this.records = records;
+    this.head = (head == null ? HistoryView.NEW : head).toBuilder();
+    this.firstRevision = this.head.getRevision() + 1;
+    this.timeMillis = timeMillis;
+    this.budget = budget;
+    this.revisions = new Revisions(records, this.head, timeMillis);
+    this.leases = new Leases(records, this.head, revisions, timeMillis);
+  }
+
+  /** The shard time from which {@link #tend} has work; {@link Long#MAX_VALUE}: never. */
+  public static long dueMillis(HistoryHead head) {
+    return Math.min(orNever(head.getLeasesDueMillis()), orNever(head.getTrimDueMillis()));
+  }
+
+  private static long orNever(long millis) {
+    return millis == 0 ? Long.MAX_VALUE : millis;
+  }
+
+  /** Ends leases and removes old changes, as far as that is due. Comes before the commands. */
+  public void tend(LatestValues latest) {
+    if (orNever(head.getTrimDueMillis()) <= timeMillis) {
+      revisions.trim();
+    }
+    if (orNever(head.getLeasesDueMillis()) <= timeMillis) {
+      leases.expire(budget, latest);
+    }
+  }
+
+  public void keep(Retention retention) {
+    head.setRetention(retention);
+  }
+
+  /**
+   * Carries out a request.
+   *
+   * @param freshId for a lease; no other command has the same
+   */
+  public HistoryOutcome apply(HistoryWrite write, long freshId, LatestValues latest) {
+    HistoryOutcome.Builder outcome = HistoryOutcome.newBuilder();
+    switch (write.getKindCase()) {
+      case TRANSACTION -> {
+        var plan = new TransactionPlan(write.getTransaction(), revisions.view(), leases, budget);
+        revisions.add(plan.edits(), latest);
+        outcome = plan.outcome();
+      }
+      case GRANT -> outcome.setLease(leases.grant(write.getGrant(), freshId));
+      case KEEP_ALIVE -> outcome.setLease(leases.keepAlive(write.getKeepAlive()));
+      case REVOKE -> leases.revoke(write.getRevoke(), budget, latest);
+      case COMPACT -> revisions.compact(write.getCompact());
+      case KIND_NOT_SET -> throw new IllegalStateException("a history write without a known kind");
+    }
+    return outcome.setRevision(head.getRevision()).build();
+  }
+
+  /** Makes one revision of writes of different keys. Rows that are deleted must be there. */
+  public void apply(List<Write> writes, LatestValues latest) {
+    HistoryView view = revisions.view();
+    List<Edit> edits = new ArrayList<>(writes.size());
+    for (Write write : writes) {
+      RowState before = view.latest(write.key());
+      long lease = before != null && write.keepsLease() ? before.getLease() : 0;
+      edits.add(
+          write.value() == null
+              ? Edit.delete(write.key(), before)
+              : Edit.put(write.key(), before, write.value(), lease));
+    }
+    revisions.add(edits, latest);
+  }
+
+  /** The first keys of a range that have rows, at most so many. */
+  public List<ByteString> keys(KeyRange keys, int max) {
+    List<ByteString> found = new ArrayList<>();
+    ByteString from = HistoryKeys.row(keys.getStart());
+    for (Keyed<RowState> row :
+        records.scan(from, HistoryKeys.rowsEnd(keys), max, RowState.parser())) {
+      found.add(HistoryKeys.keyOfRow(row.key()));
+      if (found.size() == max) {
+        break;
+      }
+    }
+    return found;
+  }
+
+  /** Stores the head, after the entry's last command. */
+  public HistoryHead finish() {
+    HistoryHead finished = head.build();
+    records.put(HistoryKeys.HEAD, finished);
+    return finished;
+  }
+
+  public Added added() {
+    return new Added(firstRevision, head.getRevision(), revisions.changedKeys());
+  }
+}

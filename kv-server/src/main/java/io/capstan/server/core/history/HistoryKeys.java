@@ -1,0 +1,143 @@
+package io.capstan.server.core.history;
+
+import com.google.protobuf.ByteString;
+import com.google.protobuf.UnsafeByteOperations;
+import io.capstan.ring.KeyRanges;
+import io.capstan.v1.KeyRange;
+import io.capstan.v1.Position;
+import java.nio.ByteBuffer;
+
+/**
+ * The keys of a history's records, as they are on disk for ever. Numbers are big endian; a position
+ * is a revision (8 bytes) and the number of a change (4).
+ *
+ * <pre>
+ *   0                              HistoryHead
+ *   1  key                         RowState: the row as it is now
+ *   2  revision  key               ValueRecord: what that revision has put
+ *   3  position                    ChangeRecord
+ *   4  escaped key  0 0  position  ChangeRecord with only the row before: the changes by key
+ *   5  lease                       LeaseRecord
+ *   6  end  lease                  EmptyRecord: the leases in the order in which they end
+ *   7  lease  key                  EmptyRecord: the rows of a lease
+ * </pre>
+ *
+ * <p>In an escaped key each zero byte is followed by a 1, which keeps the order of keys.
+ */
+final class HistoryKeys {
+  static final ByteString HEAD = kind(0);
+  static final ByteString CHANGES_END = kind(4);
+  static final ByteString LEASES_END = kind(6);
+  static final ByteString LEASE_ENDS_END = kind(7);
+
+  private static final ByteString ROW = kind(1);
+  private static final ByteString VALUE = kind(2);
+  private static final ByteString CHANGE = kind(3);
+  private static final ByteString BY_KEY = kind(4);
+  private static final ByteString LEASE = kind(5);
+  private static final ByteString LEASE_END = kind(6);
+  private static final ByteString LEASED = kind(7);
+  private static final int POSITION_BYTES = Long.BYTES + Integer.BYTES;
+
+  private HistoryKeys() {}
+
+  static ByteString row(ByteString key) {
+    return ROW.concat(key);
+  }
+
+  static ByteString rowsEnd(KeyRange keys) {
+    return keys.getEnd().isEmpty() ? VALUE : row(keys.getEnd());
+  }
+
+  static ByteString keyOfRow(ByteString row) {
+    return row.substring(1);
+  }
+
+  static ByteString value(long revision, ByteString key) {
+    return VALUE.concat(number(revision)).concat(key);
+  }
+
+  static ByteString change(Position position) {
+    return CHANGE.concat(bytes(position));
+  }
+
+  static Position positionOfChange(ByteString change) {
+    ByteBuffer fields = change.substring(1).asReadOnlyByteBuffer();
+    return position(fields.getLong(), fields.getInt());
+  }
+
+  static Position position(long revision, int change) {
+    return Position.newBuilder().setRevision(revision).setChange(change).build();
+  }
+
+  /** The prefix of all changes of a key. */
+  static ByteString changesOf(ByteString key) {
+    ByteString.Output escaped = ByteString.newOutput(key.size() + 2);
+    for (int i = 0; i < key.size(); i++) {
+      escaped.write(key.byteAt(i));
+      if (key.byteAt(i) == 0) {
+        escaped.write(1);
+      }
+    }
+    escaped.write(0);
+    escaped.write(0);
+    return BY_KEY.concat(escaped.toByteString());
+  }
+
+  static ByteString changeOf(ByteString key, Position position) {
+    return changesOf(key).concat(bytes(position));
+  }
+
+  static ByteString changesByKeyEnd(KeyRange keys) {
+    return keys.getEnd().isEmpty() ? LEASE : changesOf(keys.getEnd());
+  }
+
+  /** The inverse of {@link #changeOf}. */
+  static ByteString keyOfChange(ByteString changeOf) {
+    ByteString escaped = changeOf.substring(1, changeOf.size() - POSITION_BYTES - 2);
+    ByteString.Output key = ByteString.newOutput(escaped.size());
+    for (int at = 0; at < escaped.size(); at += escaped.byteAt(at) == 0 ? 2 : 1) {
+      key.write(escaped.byteAt(at));
+    }
+    return key.toByteString();
+  }
+
+  static ByteString lease(long id) {
+    return LEASE.concat(number(id));
+  }
+
+  static ByteString leaseEnd(long endMillis, long id) {
+    return LEASE_END.concat(number(endMillis)).concat(number(id));
+  }
+
+  /** The id in a key of {@link #lease} or {@link #leaseEnd}. */
+  static long leaseOf(ByteString key) {
+    return key.substring(key.size() - Long.BYTES).asReadOnlyByteBuffer().getLong();
+  }
+
+  static ByteString leased(long id, ByteString key) {
+    return LEASED.concat(number(id)).concat(key);
+  }
+
+  static ByteString leasedEnd(long id) {
+    return KeyRanges.prefixEnd(leased(id, ByteString.EMPTY));
+  }
+
+  static ByteString keyOfLeased(ByteString leased) {
+    return leased.substring(1 + Long.BYTES);
+  }
+
+  private static ByteString kind(int number) {
+    return ByteString.copyFrom(new byte[] {(byte) number});
+  }
+
+  private static ByteString number(long number) {
+    return UnsafeByteOperations.unsafeWrap(ByteBuffer.allocate(Long.BYTES).putLong(number).array());
+  }
+
+  private static ByteString bytes(Position position) {
+    ByteBuffer fields = ByteBuffer.allocate(POSITION_BYTES);
+    fields.putLong(position.getRevision()).putInt(position.getChange());
+    return UnsafeByteOperations.unsafeWrap(fields.array());
+  }
+}

@@ -1,0 +1,124 @@
+package io.capstan.server.core.history;
+
+import com.google.protobuf.ByteString;
+import io.capstan.error.CapstanException;
+import io.capstan.error.Failure;
+import io.capstan.log.v1.EmptyRecord;
+import io.capstan.log.v1.HistoryHead;
+import io.capstan.log.v1.LeaseRecord;
+import io.capstan.server.core.history.Records.Keyed;
+import io.capstan.v1.Lease;
+import java.util.List;
+
+/**
+ * Grants leases, keeps them alive and ends them (Gray and Cheriton, <em>Leases</em>, 1989), by shard
+ * time.
+ *
+ * <p>The rows of a lease go in one revision, unless they are more than an entry's {@link Budget}.
+ * Then the next entries go on, and the lease cannot be used meanwhile.
+ *
+ * <p>Thread safety: confined to the apply thread.
+ */
+final class Leases {
+  /** What ending a lease costs beside its rows, in rows. */
+  private static final int COST = 10;
+
+  private final Records.Writable records;
+  private final HistoryHead.Builder head;
+  private final Revisions revisions;
+  private final long timeMillis;
+
+  Leases(Records.Writable records, HistoryHead.Builder head, Revisions revisions, long timeMillis) {
+    this.records = records;
+    this.head = head;
+    this.revisions = revisions;
+    this.timeMillis = timeMillis;
+  }
+
+  /**
+   * Makes a lease.
+   *
+   * @param freshId taken when the request names none; no other command has the same
+   */
+  Lease grant(Lease wanted, long freshId) {
+    long id = wanted.getId() == 0 ? freshId : wanted.getId();
+    while (records.get(HistoryKeys.lease(id), LeaseRecord.parser()) != null) {
+      if (wanted.getId() != 0) {
+        throw CapstanException.of(
+            Failure.LEASE_EXISTS, "lease " + Long.toHexString(id) + " exists; choose another id");
+      }
+      id++;
+    }
+    return store(id, wanted.getTtlMillis(), timeMillis + wanted.getTtlMillis());
+  }
+
+  Lease keepAlive(long id) {
+    LeaseRecord lease = requireLive(id);
+    records.delete(HistoryKeys.leaseEnd(lease.getEndMillis(), id));
+    return store(id, lease.getTtlMillis(), timeMillis + lease.getTtlMillis());
+  }
+
+  void revoke(long id, Budget budget, History.LatestValues latest) {
+    LeaseRecord lease = requireLive(id);
+    if (!remove(id, lease, budget, latest)) {
+      records.delete(HistoryKeys.leaseEnd(lease.getEndMillis(), id));
+      var unused = store(id, lease.getTtlMillis(), timeMillis);
+    }
+  }
+
+  /** Refuses a lease that has ended, also while its rows are still there. */
+  LeaseRecord requireLive(long id) {
+    LeaseRecord lease = records.get(HistoryKeys.lease(id), LeaseRecord.parser());
+    if (lease == null || lease.getEndMillis() <= timeMillis) {
+      throw LeaseReads.unknown(id);
+    }
+    return lease;
+  }
+
+  /** Removes the leases whose time is up, and notes when the next one ends. */
+  void expire(Budget budget, History.LatestValues latest) {
+    ByteString from = HistoryKeys.leaseEnd(head.getLeasesDueMillis(), 0);
+    head.setLeasesDueMillis(0);
+    for (Keyed<EmptyRecord> end :
+        records.scan(from, HistoryKeys.LEASE_ENDS_END, COST, EmptyRecord.parser())) {
+      long id = HistoryKeys.leaseOf(end.key());
+      LeaseRecord lease = records.get(HistoryKeys.lease(id), LeaseRecord.parser());
+      if (lease == null) {
+        throw new IllegalStateException("lease " + id + " has an end and no record");
+      }
+      if (lease.getEndMillis() > timeMillis || !remove(id, lease, budget, latest)) {
+        head.setLeasesDueMillis(lease.getEndMillis());
+        return;
+      }
+    }
+  }
+
+  /** Removes the rows of a lease, and the lease; false: some rows are left for later. */
+  private boolean remove(long id, LeaseRecord lease, Budget budget, History.LatestValues latest) {
+    int max = budget.offer();
+    if (max == 0) {
+      return false;
+    }
+    List<ByteString> keys = LeaseReads.keys(records, id, ByteString.EMPTY, max + 1);
+    HistoryView view = revisions.view();
+    List<Edit> edits = keys.stream().limit(max).map(key -> Edit.delete(key, view.latest(key))).toList();
+    revisions.add(edits, latest);
+    budget.taken(edits.size() + COST);
+    if (keys.size() > max) {
+      return false;
+    }
+    records.delete(HistoryKeys.lease(id));
+    records.delete(HistoryKeys.leaseEnd(lease.getEndMillis(), id));
+    return true;
+  }
+
+  private Lease store(long id, long ttlMillis, long endMillis) {
+    records.put(
+        HistoryKeys.lease(id),
+        LeaseRecord.newBuilder().setTtlMillis(ttlMillis).setEndMillis(endMillis).build());
+    records.put(HistoryKeys.leaseEnd(endMillis, id), EmptyRecord.getDefaultInstance());
+    long due = head.getLeasesDueMillis();
+    head.setLeasesDueMillis(due == 0 ? endMillis : Math.min(due, endMillis));
+    return Lease.newBuilder().setId(id).setTtlMillis(ttlMillis).build();
+  }
+}

@@ -1,0 +1,162 @@
+package io.capstan.server.core.history;
+
+import com.google.protobuf.ByteString;
+import io.capstan.limits.Limits;
+import io.capstan.log.v1.ChangeRecord;
+import io.capstan.log.v1.RowState;
+import io.capstan.ring.KeyRanges;
+import io.capstan.server.core.history.Records.Keyed;
+import io.capstan.v1.KeyRange;
+import io.capstan.v1.Position;
+import io.capstan.v1.Range;
+import io.capstan.v1.RangeResult;
+import io.capstan.v1.RowRevision;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Reads rows as they were at a position. A row was then what its first change from there on has
+ * replaced, or without such a change what it is now.
+ */
+public final class RangeReads {
+  /** How many keys one page looks at, also those without a row then. */
+  private static final int KEYS_MAX = 10_000;
+
+  private final HistoryView view;
+  private final Range range;
+  private final Position at;
+  private final long bytesMax;
+  private final int rowsMax;
+  private final RangeResult.Builder page = RangeResult.newBuilder();
+  private long bytes;
+  private int keys;
+
+  private RangeReads(HistoryView view, Range range, Position at, long bytesMax) {
+    this.view = view;
+    this.range = range;
+    this.at = at;
+    this.bytesMax = bytesMax;
+    int usual = range.getCountOnly() ? KEYS_MAX : Limits.SCAN_ROWS_MAX;
+    this.rowsMax = range.getLimit() == 0 ? usual : range.getLimit();
+  }
+
+  /**
+   * One page.
+   *
+   * @throws io.capstan.error.CapstanException REVISION_COMPACTED, REVISION_AHEAD
+   */
+  public static RangeResult page(HistoryView view, Range range) {
+    return page(view, range, end(view), Limits.SCAN_BYTES_MAX);
+  }
+
+  /**
+   * The same within a transaction.
+   *
+   * @param now the position to read at, unless the range names one
+   * @param bytesMax from which on it takes no more rows
+   */
+  static RangeResult page(HistoryView view, Range range, Position now, long bytesMax) {
+    check(view, range);
+    Position at =
+        switch (range.getAtCase()) {
+          case REVISION -> HistoryKeys.position(range.getRevision() + 1, 0);
+          case BEFORE -> range.getBefore();
+          case AT_NOT_SET -> now;
+        };
+    view.requireKept(at.getRevision());
+    return new RangeReads(view, range, at, bytesMax).read();
+  }
+
+  /** Refuses a range of a moment that the history does not have. */
+  static void check(HistoryView view, Range range) {
+    if (range.hasRevision()) {
+      view.requireKept(range.getRevision());
+      view.requireReached(range.getRevision());
+    } else if (range.hasBefore()) {
+      view.requireKept(range.getBefore().getRevision());
+      view.requireReached(range.getBefore().getRevision() - (range.getBefore().getChange() == 0 ? 1 : 0));
+    }
+  }
+
+  /** The position behind the latest revision. */
+  static Position end(HistoryView view) {
+    return HistoryKeys.position(view.head().getRevision() + 1, 0);
+  }
+
+  private RangeResult read() {
+    KeyRange wanted = range.getKeys();
+    if (KeyRanges.isOne(wanted)) {
+      var unused = take(wanted.getStart(), rowThen(wanted.getStart()));
+    } else if (isNow()) {
+      readNow(wanted);
+    } else {
+      ByteString key = firstKey(wanted.getStart());
+      while (key != null && take(key, rowThen(key))) {
+        key = firstKey(KeyRanges.successor(key));
+      }
+    }
+    return page.build();
+  }
+
+  private boolean isNow() {
+    return at.getRevision() > view.head().getRevision();
+  }
+
+  private void readNow(KeyRange wanted) {
+    ByteString from = HistoryKeys.row(wanted.getStart());
+    int step = Math.min(rowsMax, Limits.SCAN_ROWS_MAX) + 1;
+    for (Keyed<RowState> row :
+        view.records().scan(from, HistoryKeys.rowsEnd(wanted), step, RowState.parser())) {
+      if (!take(HistoryKeys.keyOfRow(row.key()), row.value())) {
+        return;
+      }
+    }
+  }
+
+  /** Adds a row to the page; false: it is full, and the next one begins with this key. */
+  private boolean take(ByteString key, @Nullable RowState row) {
+    boolean full = row != null && (page.getCount() == rowsMax || bytes >= bytesMax);
+    if (full || keys++ == KEYS_MAX) {
+      page.setNext(
+          range.toBuilder().setKeys(range.getKeys().toBuilder().setStart(key)).setBefore(at));
+      return false;
+    }
+    if (row != null) {
+      page.setCount(page.getCount() + 1);
+      if (!range.getCountOnly()) {
+        RowRevision found = view.row(key, row, !range.getKeysOnly());
+        page.addRows(found);
+        bytes += found.getSerializedSize();
+      }
+    }
+    return true;
+  }
+
+  /** The first key from one on that has a row now, or a change. */
+  private @Nullable ByteString firstKey(ByteString from) {
+    Records records = view.records();
+    KeyRange wanted = range.getKeys();
+    Keyed<RowState> row =
+        records.first(HistoryKeys.row(from), HistoryKeys.rowsEnd(wanted), RowState.parser());
+    ByteString present = row == null ? null : HistoryKeys.keyOfRow(row.key());
+    ByteString to =
+        present == null ? HistoryKeys.changesByKeyEnd(wanted) : HistoryKeys.changesOf(present);
+    Keyed<ChangeRecord> change =
+        records.first(HistoryKeys.changesOf(from), to, ChangeRecord.parser());
+    return change == null ? present : HistoryKeys.keyOfChange(change.key());
+  }
+
+  private @Nullable RowState rowThen(ByteString key) {
+    Keyed<ChangeRecord> change =
+        isNow()
+            ? null
+            : view.records()
+                .first(
+                    HistoryKeys.changeOf(key, at),
+                    KeyRanges.prefixEnd(HistoryKeys.changesOf(key)),
+                    ChangeRecord.parser());
+    if (change == null) {
+      return view.latest(key);
+    }
+    return change.value().hasBefore() ? change.value().getBefore() : null;
+  }
+}

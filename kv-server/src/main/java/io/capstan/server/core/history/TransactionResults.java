@@ -1,0 +1,112 @@
+package io.capstan.server.core.history;
+
+import io.capstan.limits.Limits;
+import io.capstan.log.v1.ChangeRecord;
+import io.capstan.log.v1.HistoryOutcome;
+import io.capstan.server.core.history.Records.Keyed;
+import io.capstan.v1.Position;
+import io.capstan.v1.Range;
+import io.capstan.v1.RangeResult;
+import io.capstan.v1.RowRevision;
+import io.capstan.v1.Transaction;
+import io.capstan.v1.TransactionResult;
+import java.util.Iterator;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Makes the result of a transaction from its outcome. Its reads are done here, at their positions in
+ * the history: so only the replica that answers does them, and request memory holds no rows.
+ */
+public final class TransactionResults {
+  private final @Nullable HistoryView view;
+  private final long revision;
+  private final boolean wrote;
+  private final Iterator<Boolean> branches;
+  private final Iterator<Integer> changes;
+  private int changed;
+  private long bytes;
+  private boolean wantsRows;
+
+  private TransactionResults(HistoryOutcome outcome, @Nullable HistoryView view) {
+    this.view = view;
+    this.revision = outcome.getRevision();
+    this.wrote = outcome.getChangesList().stream().anyMatch(rows -> rows > 0);
+    this.branches = outcome.getSucceededList().iterator();
+    this.changes = outcome.getChangesList().iterator();
+  }
+
+  /** Whether a step that was taken asks for rows. */
+  public static boolean wantRows(Transaction transaction, HistoryOutcome outcome) {
+    TransactionResults results = new TransactionResults(outcome, null);
+    var unused = results.of(transaction);
+    return results.wantsRows;
+  }
+
+  /** The result without any rows. */
+  public static TransactionResult withoutRows(Transaction transaction, HistoryOutcome outcome) {
+    return new TransactionResults(outcome, null).of(transaction);
+  }
+
+  /**
+   * The whole result.
+   *
+   * @param view after the transaction, or later
+   * @throws io.capstan.error.CapstanException REVISION_COMPACTED, LIMIT_EXCEEDED
+   */
+  public static TransactionResult withRows(
+      Transaction transaction, HistoryOutcome outcome, HistoryView view) {
+    return new TransactionResults(outcome, view).of(transaction);
+  }
+
+  private TransactionResult of(Transaction transaction) {
+    boolean succeeded = branches.next();
+    TransactionResult.Builder result = TransactionResult.newBuilder().setSucceeded(succeeded);
+    for (Transaction.Step step :
+        succeeded ? transaction.getThenList() : transaction.getOtherwiseList()) {
+      TransactionResult.Step.Builder told = result.addStepsBuilder();
+      switch (step.getKindCase()) {
+        case RANGE -> told.setRange(read(step.getRange()));
+        case PUT -> told.setWritten(written(step.getPut().getWantBefore()));
+        case DELETE -> told.setWritten(written(step.getDelete().getWantBefore()));
+        case NESTED -> told.setNested(of(step.getNested()));
+        case KIND_NOT_SET -> throw new AssertionError("validated before");
+      }
+    }
+    return result.build();
+  }
+
+  private Position position() {
+    return wrote ? HistoryKeys.position(revision, changed) : HistoryKeys.position(revision + 1, 0);
+  }
+
+  private RangeResult read(Range range) {
+    wantsRows = true;
+    if (view == null) {
+      return RangeResult.getDefaultInstance();
+    }
+    RangeResult page = RangeReads.page(view, range, position(), Limits.SCAN_BYTES_MAX - bytes);
+    bytes += page.getSerializedSize();
+    return page;
+  }
+
+  private TransactionResult.Written written(boolean wantBefore) {
+    int rows = changes.next();
+    TransactionResult.Written.Builder written = TransactionResult.Written.newBuilder().setRows(rows);
+    wantsRows |= wantBefore && rows > 0;
+    if (view != null && wantBefore && rows > 0) {
+      view.requireKept(revision);
+      Iterator<Keyed<ChangeRecord>> stored = ChangeReads.from(view, position()).iterator();
+      for (int i = 0; i < rows; i++) {
+        ChangeRecord change = stored.next().value();
+        if (change.hasBefore()) {
+          RowRevision before = view.row(change.getKey(), change.getBefore(), true);
+          bytes += before.getSerializedSize();
+          Limits.checkBatchAnswer(bytes);
+          written.addBefore(before);
+        }
+      }
+    }
+    changed += rows;
+    return written.build();
+  }
+}

@@ -1,0 +1,125 @@
+package io.capstan.server.replication.rows;
+
+import com.google.protobuf.ByteString;
+import io.capstan.ring.KeyRanges;
+import io.capstan.server.core.history.History;
+import io.capstan.v1.KeyRange;
+import java.util.ArrayList;
+import java.util.HashMap;
+import java.util.HashSet;
+import java.util.List;
+import java.util.Map;
+import java.util.Set;
+import java.util.TreeSet;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CompletionStage;
+import java.util.concurrent.TimeUnit;
+
+/**
+ * Requests that wait for a change in one replica of a shard. No change is kept here: whoever is woken
+ * reads the history, so a slow watcher costs no memory.
+ *
+ * <p>An entry costs one look-up for each key that it changes, and one for each range that is waited
+ * for, however many wait for it.
+ *
+ * <p>Thread safety: safe for use by several threads.
+ */
+public final class ChangeWaiters {
+  // Guarded by this.
+  private final Map<Integer, OfKeyspace> keyspaces = new HashMap<>();
+
+  private static final class OfKeyspace {
+    private final Map<ByteString, Set<Waiter>> byKey = new HashMap<>();
+    private final Map<KeyRange, Set<Waiter>> byRange = new HashMap<>();
+
+    /** The last revision that was told; 0: none yet. */
+    private long revision;
+  }
+
+  private static final class Waiter {
+    private final CompletableFuture<Boolean> ended = new CompletableFuture<>();
+
+    /** The first revision of the entry that woke it; 0: none has. Guarded by the waiters. */
+    private long wokenBy;
+  }
+
+  /** Nobody waits yet. */
+  public ChangeWaiters() {}
+
+  /**
+   * Waits until keys may have changed, or the time is over. What is chained must not block.
+   *
+   * @param next the first revision that the caller has not seen
+   * @return the revision to read from: none from {@code next} up to it has changed the keys
+   */
+  public CompletionStage<Long> await(int keyspace, KeyRange keys, long next, long nanos) {
+    Waiter waiter = new Waiter();
+    OfKeyspace of;
+    synchronized (this) {
+      of = keyspaces.computeIfAbsent(keyspace, unused -> new OfKeyspace());
+      if (of.revision >= next) {
+        return CompletableFuture.completedFuture(next);
+      }
+      Set<Waiter> waiting =
+          KeyRanges.isOne(keys)
+              ? of.byKey.computeIfAbsent(keys.getStart(), unused -> new HashSet<>())
+              : of.byRange.computeIfAbsent(keys, unused -> new HashSet<>());
+      waiting.add(waiter);
+    }
+    return waiter
+        .ended
+        .completeOnTimeout(false, nanos, TimeUnit.NANOSECONDS)
+        .thenApply(woken -> Math.max(next, leave(of, keys, waiter)));
+  }
+
+  private synchronized long leave(OfKeyspace of, KeyRange keys, Waiter waiter) {
+    if (waiter.wokenBy != 0) {
+      return waiter.wokenBy;
+    }
+    if (KeyRanges.isOne(keys)) {
+      remove(of.byKey, keys.getStart(), waiter);
+    } else {
+      remove(of.byRange, keys, waiter);
+    }
+    return of.revision + 1;
+  }
+
+  private static <K> void remove(Map<K, Set<Waiter>> waiting, K key, Waiter waiter) {
+    Set<Waiter> those = waiting.get(key);
+    if (those != null && those.remove(waiter) && those.isEmpty()) {
+      waiting.remove(key);
+    }
+  }
+
+  /** Wakes those who wait for what an entry has added, once the store has it. */
+  void changed(int keyspace, History.Added added) {
+    List<Waiter> woken = new ArrayList<>();
+    synchronized (this) {
+      OfKeyspace of = keyspaces.computeIfAbsent(keyspace, unused -> new OfKeyspace());
+      of.revision = added.lastRevision();
+      for (ByteString key : added.keys()) {
+        Set<Waiter> waiting = of.byKey.remove(key);
+        woken.addAll(waiting == null ? Set.of() : waiting);
+      }
+      if (!of.byRange.isEmpty()) {
+        takeOfRanges(of, added.keys(), woken);
+      }
+      woken.forEach(waiter -> waiter.wokenBy = added.firstRevision());
+    }
+    woken.forEach(waiter -> waiter.ended.complete(true));
+  }
+
+  private static void takeOfRanges(OfKeyspace of, List<ByteString> keys, List<Waiter> woken) {
+    TreeSet<ByteString> changed = new TreeSet<>(KeyRanges.ORDER);
+    changed.addAll(keys);
+    of.byRange
+        .entrySet()
+        .removeIf(
+            waiting -> {
+              ByteString first = changed.ceiling(waiting.getKey().getStart());
+              return first != null
+                  && KeyRanges.contains(waiting.getKey(), first)
+                  && woken.addAll(waiting.getValue());
+            });
+  }
+}

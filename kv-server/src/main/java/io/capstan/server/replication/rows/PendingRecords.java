@@ -1,0 +1,131 @@
+package io.capstan.server.replication.rows;
+
+import com.google.protobuf.ByteString;
+import com.google.protobuf.MessageLite;
+import com.google.protobuf.Parser;
+import io.capstan.ring.KeyRanges;
+import io.capstan.server.core.history.Records;
+import io.capstan.server.storage.RecordCodec;
+import io.capstan.server.storage.RowStore;
+import java.util.Iterator;
+import java.util.Map;
+import java.util.NoSuchElementException;
+import java.util.Optional;
+import java.util.TreeMap;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * The history of a keyspace in the middle of an entry: that of the store, and over it what the entry
+ * has changed so far.
+ *
+ * <p>Thread safety: confined to the apply thread.
+ */
+final class PendingRecords implements Records.Writable {
+  private final StoredRecords stored;
+
+  /** Empty: deleted. */
+  private final TreeMap<ByteString, Optional<MessageLite>> changes = new TreeMap<>(KeyRanges.ORDER);
+
+  PendingRecords(StoredRecords stored) {
+    this.stored = stored;
+  }
+
+  @Override
+  public <M extends MessageLite> @Nullable M get(ByteString key, Parser<M> parser) {
+    Optional<MessageLite> changed = changes.get(key);
+    return changed == null ? stored.get(key, parser) : PendingRecords.<M>value(changed);
+  }
+
+  @SuppressWarnings({"unchecked", "TypeParameterUnusedInFormals"}) // a key has one type of record
+  private static <M extends MessageLite> @Nullable M value(Optional<MessageLite> changed) {
+    return (M) changed.orElse(null);
+  }
+
+  @Override
+  public <M extends MessageLite> Iterable<Keyed<M>> scan(
+      ByteString from, ByteString to, int step, Parser<M> parser) {
+    return () -> new Merged<>(stored.scan(from, to, step, parser).iterator(), from, to);
+  }
+
+  @Override
+  public void put(ByteString key, MessageLite value) {
+    changes.put(key, Optional.of(value));
+  }
+
+  @Override
+  public void delete(ByteString key) {
+    changes.put(key, Optional.empty());
+  }
+
+  void addTo(RowStore.Batch batch) {
+    changes.forEach(
+        (key, value) -> {
+          byte[] diskKey = stored.keys().history(stored.keyspace(), key).toBytes();
+          if (value.isPresent()) {
+            batch.put(diskKey, RecordCodec.encode(diskKey, value.get()));
+          } else {
+            batch.delete(diskKey);
+          }
+        });
+  }
+
+  /** Stored records and changed ones in one order. Records may be changed meanwhile. */
+  private final class Merged<M extends MessageLite> implements Iterator<Keyed<M>> {
+    private final Iterator<Keyed<M>> fromStore;
+    private final ByteString to;
+    private ByteString from;
+    private @Nullable Keyed<M> nextStored;
+    private @Nullable Keyed<M> next;
+
+    Merged(Iterator<Keyed<M>> fromStore, ByteString from, ByteString to) {
+      this.fromStore = fromStore;
+      this.from = from;
+      this.to = to;
+    }
+
+    @Override
+    public boolean hasNext() {
+      while (next == null) {
+        if (nextStored == null && fromStore.hasNext()) {
+          nextStored = fromStore.next();
+        }
+        Map.Entry<ByteString, Optional<MessageLite>> changed = changes.ceilingEntry(from);
+        if (changed != null && comesFirst(changed.getKey())) {
+          takeChanged(changed.getKey(), changed.getValue());
+        } else if (nextStored == null) {
+          return false;
+        } else {
+          next = nextStored;
+          from = KeyRanges.successor(nextStored.key());
+          nextStored = null;
+        }
+      }
+      return true;
+    }
+
+    private boolean comesFirst(ByteString changed) {
+      return nextStored == null
+          ? KeyRanges.ORDER.compare(changed, to) < 0
+          : KeyRanges.ORDER.compare(changed, nextStored.key()) <= 0;
+    }
+
+    private void takeChanged(ByteString key, Optional<MessageLite> changed) {
+      if (nextStored != null && nextStored.key().equals(key)) {
+        nextStored = null;
+      }
+      M value = PendingRecords.<M>value(changed);
+      next = value == null ? null : new Keyed<>(key, value);
+      from = KeyRanges.successor(key);
+    }
+
+    @Override
+    public Keyed<M> next() {
+      Keyed<M> found = hasNext() ? next : null;
+      if (found == null) {
+        throw new NoSuchElementException();
+      }
+      next = null;
+      return found;
+    }
+  }
+}

@@ -1,0 +1,55 @@
+package io.capstan.server.replication.rows;
+
+import com.google.protobuf.ByteString;
+import com.google.protobuf.MessageLite;
+import com.google.protobuf.Parser;
+import io.capstan.server.core.history.Records;
+import io.capstan.server.storage.RecordCodec;
+import io.capstan.server.storage.RowKey;
+import io.capstan.server.storage.RowStore;
+import io.capstan.server.storage.RowStore.Entry;
+import io.capstan.server.storage.RowStore.PageLimit;
+import io.capstan.server.storage.ShardKeys;
+import java.util.Arrays;
+import java.util.Iterator;
+import java.util.List;
+import org.jspecify.annotations.Nullable;
+
+/** The history of a keyspace in one shard, as a view of the store has it. */
+record StoredRecords(RowStore.View view, ShardKeys keys, int keyspace) implements Records {
+  private static final long STEP_BYTES = 1 << 20;
+
+  @Override
+  public <M extends MessageLite> @Nullable M get(ByteString key, Parser<M> parser) {
+    byte[] diskKey = keys.history(keyspace, key).toBytes();
+    byte[] value = view.get(diskKey);
+    return value == null ? null : RecordCodec.decode(diskKey, value, parser);
+  }
+
+  @Override
+  public <M extends MessageLite> Iterable<Keyed<M>> scan(
+      ByteString from, ByteString to, int step, Parser<M> parser) {
+    byte[] first = keys.history(keyspace, from).toBytes();
+    byte[] end = keys.history(keyspace, to).toBytes();
+    if (Arrays.compareUnsigned(first, end) >= 0) {
+      return List.of();
+    }
+    return () -> {
+      Iterator<Entry> entries = view.entries(first, end, new PageLimit(step, STEP_BYTES)).iterator();
+      return new Iterator<>() {
+        @Override
+        public boolean hasNext() {
+          return entries.hasNext();
+        }
+
+        @Override
+        public Keyed<M> next() {
+          Entry entry = entries.next();
+          return new Keyed<>(
+              RowKey.parse(entry.key()).rest(),
+              RecordCodec.decode(entry.key(), entry.value(), parser));
+        }
+      };
+    };
+  }
+}

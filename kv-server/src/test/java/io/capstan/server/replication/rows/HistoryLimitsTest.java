@@ -1,0 +1,165 @@
+package io.capstan.server.replication.rows;
+
+import static com.google.protobuf.ByteString.copyFromUtf8;
+import static io.capstan.server.replication.rows.Replica.KEYSPACE;
+import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertFalse;
+import static org.junit.jupiter.api.Assertions.assertThrows;
+import static org.junit.jupiter.api.Assertions.assertTrue;
+
+import com.google.protobuf.ByteString;
+import io.capstan.error.CapstanException;
+import io.capstan.error.Failure;
+import io.capstan.log.v1.Command;
+import io.capstan.log.v1.HistoryCommand;
+import io.capstan.log.v1.WriteOutcome;
+import io.capstan.ring.KeyRanges;
+import io.capstan.server.core.Commands;
+import io.capstan.server.storage.RowStore;
+import io.capstan.v1.HistoryWrite;
+import io.capstan.v1.Lease;
+import io.capstan.v1.Retention;
+import java.time.Duration;
+import java.util.List;
+import java.util.concurrent.CompletableFuture;
+import org.junit.jupiter.api.Test;
+
+/** What a history does with much, and with what is old. */
+class HistoryLimitsTest {
+  private static final long LEASE = 7;
+
+  private final HistoryReplica history = new HistoryReplica(Retention.newBuilder().setMillis(60_000).build());
+
+  @Test
+  void oldRevisionsAreRefusedAndLeaveNothingInTheStore() {
+    put("k", 1, 0);
+    put("k", 1, 0);
+    int ofTwo = records();
+    for (int i = 0; i < 1_500; i++) {
+      put("k", 1, 0);
+    }
+    history.nowMillis += 59_999;
+    history.apply();
+    assertEquals(0, history.head().getCompacted());
+
+    history.nowMillis += 1_000;
+    while (history.replica.applier.expiryDue(history.nowMillis)) {
+      history.apply();
+    }
+
+    assertEquals(1_503, history.head().getCompacted());
+    assertEquals(ofTwo - 2, records()); // the last change, without the one before it
+    CapstanException refusal = assertThrows(CapstanException.class, () -> history.changes(KeyRanges.ALL, 1_502));
+    assertEquals(Failure.REVISION_COMPACTED, refusal.failure());
+    assertEquals(1, history.changes(KeyRanges.ALL, 1_503).size());
+  }
+
+  @Test
+  void aLeaseWithMoreRowsThanAnEntryTakesEndsInSteps() {
+    history.write(HistoryWrite.newBuilder().setGrant(Lease.newBuilder().setId(LEASE).setTtlMillis(5_000)));
+    put("k", 12_000, LEASE);
+
+    history.write(HistoryWrite.newBuilder().setRevoke(LEASE));
+
+    assertEquals(2_000, history.rows(KeyRanges.ALL, 3, 0).size());
+    assertTrue(history.replica.applier.expiryDue(history.nowMillis));
+    assertEquals(Failure.LEASE_UNKNOWN.proto(), history.write(HistoryWrite.newBuilder().setKeepAlive(LEASE)).getError());
+    assertEquals(List.of(), history.rows(KeyRanges.ALL, 4, 0));
+  }
+
+  @Test
+  void aTransactionOfTooManyRowsIsRefusedWhole() {
+    put("k", 10_001, 0);
+
+    assertEquals(Failure.LIMIT_EXCEEDED.proto(), history.write(delete("k")).getError());
+    assertEquals(2, history.head().getRevision());
+  }
+
+  @Test
+  void whatDoesNotFitIntoAnEntryIsDoneWhenItIsSentAgain() {
+    List.of("a", "b", "c").forEach(prefix -> put(prefix, 9_000, 0));
+    long session = history.replica.openSession();
+    Command third = Commands.by(session, 1, 1, history.command(delete("c")));
+
+    List<WriteOutcome> outcomes = history.apply(history.command(delete("a")), history.command(delete("b")), third);
+
+    assertEquals(Failure.OVERLOADED.proto(), outcomes.get(2).getError());
+    assertEquals(List.of(9_000), history.apply(third).get(0).getHistory().getChangesList());
+    assertEquals(List.of(9_000), history.apply(third).get(0).getHistory().getChangesList());
+  }
+
+  @Test
+  void aPageEndsWithinARevisionOnlyWhenThatIsTooLarge() {
+    put("a", 600, 0);
+    put("b", 600, 0);
+    put("c", 1_200, 0);
+
+    assertEquals(
+        List.of(600, 600, 1_000, 200),
+        history.pages(KeyRanges.ALL, 2).stream().map(page -> page.getChangesCount()).toList());
+  }
+
+  @Test
+  void anIncrementKeepsTheLeaseAndAPutEndsIt() {
+    history.write(HistoryWrite.newBuilder().setGrant(Lease.newBuilder().setId(LEASE).setTtlMillis(5_000)));
+    put("k", 2, LEASE);
+
+    history.apply(
+        history.command(
+            HistoryCommand.newBuilder().setBatch(Commands.batch(Commands.increment("k0", 5), Commands.put("k1", "x")))));
+
+    assertEquals(
+        List.of("6 7 3", "x 0 3"),
+        history.rows(KeyRanges.ALL, 3, 0).stream()
+            .map(row -> row.getValue().toStringUtf8() + " " + row.getLease() + " " + row.getModified())
+            .toList());
+  }
+
+  @Test
+  void aWaiterIsWokenByItsKeysAloneAndSkipsTheOthers() {
+    put("a", 1, 0);
+    ChangeWaiters waiters = history.replica.applier.waiters();
+    long hour = Duration.ofHours(1).toNanos();
+    CompletableFuture<Long> ofKey = waiters.await(KEYSPACE, KeyRanges.one(copyFromUtf8("c0")), 3, hour).toCompletableFuture();
+    CompletableFuture<Long> ofPrefix = waiters.await(KEYSPACE, KeyRanges.prefix(copyFromUtf8("c")), 3, hour).toCompletableFuture();
+
+    put("b", 1, 0);
+    put("d", 1, 0);
+    assertFalse(ofKey.isDone() || ofPrefix.isDone());
+    put("c", 1, 0);
+
+    assertEquals(List.of(5L, 5L), List.of(ofKey.getNow(0L), ofPrefix.getNow(0L)));
+    assertEquals(4, waiters.await(KEYSPACE, KeyRanges.ALL, 4, hour).toCompletableFuture().getNow(0L));
+  }
+
+  @Test
+  void aDroppedKeyspaceLeavesNoHistory() {
+    put("k", 3, 0);
+
+    history.apply(history.command(delete("k1")), Commands.drop(KEYSPACE));
+
+    assertEquals(0, records());
+    assertFalse(history.replica.applier.expiryDue(Long.MAX_VALUE - 1));
+  }
+
+  private void put(String prefix, int rows, long lease) {
+    HistoryWrite.Builder write = HistoryWrite.newBuilder();
+    for (int i = 0; i < rows; i++) {
+      write.getTransactionBuilder().addThenBuilder().getPutBuilder().setKey(copyFromUtf8(prefix + i)).setValue(copyFromUtf8("1")).setLease(lease);
+    }
+    assertEquals("", history.write(write).getMessage());
+  }
+
+  private static HistoryWrite.Builder delete(String prefix) {
+    HistoryWrite.Builder write = HistoryWrite.newBuilder();
+    write.getTransactionBuilder().addThenBuilder().getDeleteBuilder().setKeys(KeyRanges.prefix(copyFromUtf8(prefix)));
+    return write;
+  }
+
+  private int records() {
+    try (RowStore.View view = history.store.snapshot()) {
+      var all = Replica.KEYS.history(KEYSPACE, ByteString.EMPTY);
+      return view.scan(all.toBytes(), all.toBytesBehindPrefix(), new RowStore.PageLimit(100_000, 1 << 30)).size();
+    }
+  }
+}
