@@ -223,7 +223,11 @@ final class RestoreCommand implements Callable<Integer> {
       return;
     }
     if (keyspace.hasHistory()) {
-      var made = client.admin().createHistoryKeyspace(name, keyspace.getHistory(), keyspace.getHashTags(), unlimited);
+      var made =
+          client
+              .admin()
+              .createHistoryKeyspace(
+                  name, keyspace.getHistory(), keyspace.getHashTags(), unlimited);
       var unused = made.toCompletableFuture().join();
       return;
     }

@@ -1,6 +1,5 @@
 package io.capstan.client;
 
-import io.capstan.v1.Retention;
 import io.capstan.client.routing.ClusterView;
 import io.capstan.client.routing.ClusterViews;
 import io.capstan.client.transport.AdminCalls;
@@ -20,6 +19,7 @@ import io.capstan.v1.Keyspace;
 import io.capstan.v1.KeyspaceOptions;
 import io.capstan.v1.Mode;
 import io.capstan.v1.Node;
+import io.capstan.v1.Retention;
 import io.capstan.v1.SetUserRequest;
 import io.capstan.v1.SetUserResponse;
 import io.capstan.v1.Store;

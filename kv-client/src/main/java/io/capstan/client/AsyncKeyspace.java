@@ -1,6 +1,5 @@
 package io.capstan.client;
 
-import java.util.stream.IntStream;
 import com.google.protobuf.ByteString;
 import io.capstan.client.retry.Completion;
 import io.capstan.client.retry.Request;
@@ -20,6 +19,7 @@ import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 import java.util.function.Function;
+import java.util.stream.IntStream;
 
 /**
  * One keyspace, asynchronously.
@@ -288,7 +288,10 @@ public final class AsyncKeyspace {
     ByteString bytes = ByteString.copyFrom(key);
     return requests
         .viewWith(name, deadlineNanos)
-        .thenApply(view -> new ShardHistory(this, view.isEventual(name) ? 0 : view.targetOf(name, bytes).number()));
+        .thenApply(
+            view ->
+                new ShardHistory(
+                    this, view.isEventual(name) ? 0 : view.targetOf(name, bytes).number()));
   }
 
   /** The histories of all shards, in their order. */

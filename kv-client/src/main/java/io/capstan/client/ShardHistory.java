@@ -1,7 +1,5 @@
 package io.capstan.client;
 
-import java.util.Map;
-import java.util.concurrent.ConcurrentHashMap;
 import io.capstan.client.routing.Target;
 import io.capstan.error.CapstanException;
 import io.capstan.error.Failure;
@@ -17,8 +15,10 @@ import io.capstan.v1.Range;
 import io.capstan.v1.ReadChanges;
 import io.capstan.v1.Transaction;
 import java.time.Duration;
+import java.util.Map;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
+import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.Executor;
 import java.util.concurrent.Flow;
 import java.util.function.Function;
@@ -34,7 +34,8 @@ import java.util.function.Function;
 public final class ShardHistory {
   private final AsyncKeyspace keyspace;
   private final int shard;
-  private final Map<ReadChanges, CompletableFuture<ChangesResult>> underWay = new ConcurrentHashMap<>();
+  private final Map<ReadChanges, CompletableFuture<ChangesResult>> underWay =
+      new ConcurrentHashMap<>();
 
   ShardHistory(AsyncKeyspace keyspace, int shard) {
     this.keyspace = keyspace;
@@ -61,7 +62,8 @@ public final class ShardHistory {
    */
   public CompletionStage<HistoryResult> grant(long id, Duration ttl) {
     return write(
-        HistoryWrite.newBuilder().setGrant(Lease.newBuilder().setId(id).setTtlMillis(ttl.toMillis())));
+        HistoryWrite.newBuilder()
+            .setGrant(Lease.newBuilder().setId(id).setTtlMillis(ttl.toMillis())));
   }
 
   /** Has the time of a lease begin again; LEASE_UNKNOWN when it has ended. */
@@ -95,13 +97,15 @@ public final class ShardHistory {
 
   /** One page of the leases, from an id on. */
   public CompletionStage<HistoryResult> leases(long start) {
-    return read(HistoryRead.newBuilder().setLeases(HistoryRead.Leases.newBuilder().setStart(start)));
+    return read(
+        HistoryRead.newBuilder().setLeases(HistoryRead.Leases.newBuilder().setStart(start)));
   }
 
   /** One page of changes. */
   public CompletionStage<ChangesResult> changes(ReadChanges request) {
     return submit(
-        Operation.newBuilder().setReadChanges(request.toBuilder().setShard(shard)), Outcome::getChanges);
+        Operation.newBuilder().setReadChanges(request.toBuilder().setShard(shard)),
+        Outcome::getChanges);
   }
 
   /**
@@ -144,7 +148,8 @@ public final class ShardHistory {
   }
 
   private CompletionStage<HistoryResult> write(HistoryWrite.Builder write) {
-    return submit(Operation.newBuilder().setHistoryWrite(write.setShard(shard)), Outcome::getHistory);
+    return submit(
+        Operation.newBuilder().setHistoryWrite(write.setShard(shard)), Outcome::getHistory);
   }
 
   private CompletionStage<HistoryResult> read(HistoryRead.Builder read) {

@@ -13,8 +13,8 @@ import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
 
 /**
- * One subscriber's watch of one shard: a series of reads, each from where the last one has ended. No
- * node keeps anything for it, so that any replica can answer the next one.
+ * One subscriber's watch of one shard: a series of reads, each from where the last one has ended.
+ * No node keeps anything for it, so that any replica can answer the next one.
  *
  * <p>Thread safety: safe for use by several threads. One step runs at a time.
  */

@@ -1,18 +1,17 @@
 package io.capstan.etcd;
 
-import java.util.concurrent.CompletableFuture;
-import io.capstan.client.retry.UnknownWrite;
 import io.capstan.error.CapstanException;
 import io.capstan.error.Failure;
 import io.etcd.jetcd.api.AuthGrpc;
 import io.grpc.BindableService;
+import io.grpc.Metadata;
 import io.grpc.MethodDescriptor;
 import io.grpc.ServerCall;
 import io.grpc.ServerServiceDefinition;
-import io.grpc.Metadata;
 import io.grpc.Status;
 import io.grpc.stub.ServerCallStreamObserver;
 import io.grpc.stub.StreamObserver;
+import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 import org.jspecify.annotations.Nullable;
 
@@ -74,7 +73,8 @@ final class Calls {
         method,
         (call, headers) -> {
           call.close(
-              refusal("users and roles (" + method.getBareMethodName() + ")", "connect without a user"),
+              refusal(
+                  "users and roles (" + method.getBareMethodName() + ")", "connect without a user"),
               new Metadata());
           return new ServerCall.Listener<>() {};
         });

@@ -46,7 +46,10 @@ final class ClusterService extends ClusterGrpc.ClusterImplBase {
                             .build()));
   }
 
-  /** The metadata do not have the etcd ports: each is taken to lie as far from its node's port as here. */
+  /**
+   * The metadata do not have the etcd ports: each is taken to lie as far from its node's port as
+   * here.
+   */
   private Member member(Node node) {
     String address = node.getAddress();
     int port = port(address) + settings.port() - port(settings.address());
@@ -68,17 +71,20 @@ final class ClusterService extends ClusterGrpc.ClusterImplBase {
   }
 
   @Override
-  public void memberRemove(MemberRemoveRequest request, StreamObserver<MemberRemoveResponse> answer) {
+  public void memberRemove(
+      MemberRemoveRequest request, StreamObserver<MemberRemoveResponse> answer) {
     Calls.refuse(answer, "MemberRemove", INSTEAD);
   }
 
   @Override
-  public void memberUpdate(MemberUpdateRequest request, StreamObserver<MemberUpdateResponse> answer) {
+  public void memberUpdate(
+      MemberUpdateRequest request, StreamObserver<MemberUpdateResponse> answer) {
     Calls.refuse(answer, "MemberUpdate", INSTEAD);
   }
 
   @Override
-  public void memberPromote(MemberPromoteRequest request, StreamObserver<MemberPromoteResponse> answer) {
+  public void memberPromote(
+      MemberPromoteRequest request, StreamObserver<MemberPromoteResponse> answer) {
     Calls.refuse(answer, "MemberPromote", INSTEAD);
   }
 }

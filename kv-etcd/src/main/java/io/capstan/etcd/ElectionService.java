@@ -1,5 +1,6 @@
 package io.capstan.etcd;
 
+import com.google.protobuf.ByteString;
 import io.capstan.client.recipes.WaitQueue;
 import io.capstan.ring.KeyRanges;
 import io.capstan.v1.Change;
@@ -19,14 +20,13 @@ import io.etcd.jetcd.api.ProclaimRequest;
 import io.etcd.jetcd.api.ProclaimResponse;
 import io.etcd.jetcd.api.ResignRequest;
 import io.etcd.jetcd.api.ResignResponse;
+import io.grpc.stub.ServerCallStreamObserver;
 import io.grpc.stub.StreamObserver;
 import java.util.Comparator;
 import java.util.HashMap;
 import java.util.Map;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
-import com.google.protobuf.ByteString;
-import io.grpc.stub.ServerCallStreamObserver;
 import org.jspecify.annotations.Nullable;
 
 /** etcd's Election service. */
@@ -77,7 +77,9 @@ final class ElectionService extends ElectionGrpc.ElectionImplBase {
                     if (!done.getTransaction().getSucceeded()) {
                       throw EtcdError.NOT_ELECTED.exception();
                     }
-                    return ProclaimResponse.newBuilder().setHeader(store.header(done.getRevision())).build();
+                    return ProclaimResponse.newBuilder()
+                        .setHeader(store.header(done.getRevision()))
+                        .build();
                   });
         });
   }
@@ -89,7 +91,10 @@ final class ElectionService extends ElectionGrpc.ElectionImplBase {
         store ->
             asLeader(store, request.getLeader(), WaitQueue.leaving(key(store, request.getLeader())))
                 .thenApply(
-                    done -> ResignResponse.newBuilder().setHeader(store.header(done.getRevision())).build()));
+                    done ->
+                        ResignResponse.newBuilder()
+                            .setHeader(store.header(done.getRevision()))
+                            .build()));
   }
 
   private static ByteString key(Store store, LeaderKey leader) {
@@ -113,7 +118,10 @@ final class ElectionService extends ElectionGrpc.ElectionImplBase {
                 .members()
                 .thenApply(
                     members ->
-                        told(store, members.first().orElseThrow(EtcdError.NOBODY_ELECTED::exception), members.revision())));
+                        told(
+                            store,
+                            members.first().orElseThrow(EtcdError.NOBODY_ELECTED::exception),
+                            members.revision())));
   }
 
   private static LeaderResponse told(Store store, RowRevision leader, long revision) {
@@ -132,7 +140,8 @@ final class ElectionService extends ElectionGrpc.ElectionImplBase {
                 store -> {
                   WaitQueue queue = Turns.queue(store, request.getName());
                   var observer =
-                      new Observer(store, queue, (ServerCallStreamObserver<LeaderResponse>) answers, gone);
+                      new Observer(
+                          store, queue, (ServerCallStreamObserver<LeaderResponse>) answers, gone);
                   return queue.members().thenCompose(observer::begin);
                 })
             .exceptionally(
@@ -198,7 +207,8 @@ final class ElectionService extends ElectionGrpc.ElectionImplBase {
         } else {
           members.remove(change.getKey());
         }
-        if (i + 1 < page.getChangesCount() && page.getChanges(i + 1).getRevision() > change.getRevision()) {
+        if (i + 1 < page.getChangesCount()
+            && page.getChanges(i + 1).getRevision() > change.getRevision()) {
           tell(change.getRevision());
         }
       }

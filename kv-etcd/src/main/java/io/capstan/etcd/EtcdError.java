@@ -41,7 +41,9 @@ enum EtcdError {
   /** What an etcd client is told of a failure. */
   static Status of(Throwable thrown) {
     Throwable cause =
-        thrown instanceof CompletionException && thrown.getCause() != null ? thrown.getCause() : thrown;
+        thrown instanceof CompletionException && thrown.getCause() != null
+            ? thrown.getCause()
+            : thrown;
     if (cause instanceof StatusRuntimeException known) {
       return known.getStatus();
     }
@@ -59,7 +61,8 @@ enum EtcdError {
       case OUTCOME_UNKNOWN, DEADLINE_EXCEEDED -> TIMED_OUT.status;
       case INVALID_ARGUMENT, LIMIT_EXCEEDED -> Status.INVALID_ARGUMENT.withDescription(own);
       default ->
-          (failure.failure().retryable() ? Status.UNAVAILABLE : Status.UNKNOWN).withDescription(own);
+          (failure.failure().retryable() ? Status.UNAVAILABLE : Status.UNKNOWN)
+              .withDescription(own);
     };
   }
 }

@@ -44,7 +44,8 @@ final class KvService extends KVGrpc.KVImplBase {
                   first ->
                       new RangeCall(request, store.keys(), history)
                           .from(first.getRange())
-                          .thenApply(rows -> rows.setHeader(store.header(first.getRevision())).build()));
+                          .thenApply(
+                              rows -> rows.setHeader(store.header(first.getRevision())).build()));
         });
   }
 
@@ -53,7 +54,8 @@ final class KvService extends KVGrpc.KVImplBase {
     stores.answer(
         answer,
         store ->
-            one(store, RequestOp.newBuilder().setRequestPut(request)).thenApply(ResponseOp::getResponsePut));
+            one(store, RequestOp.newBuilder().setRequestPut(request))
+                .thenApply(ResponseOp::getResponsePut));
   }
 
   @Override
@@ -82,7 +84,10 @@ final class KvService extends KVGrpc.KVImplBase {
               .history()
               .compact(request.getRevision())
               .thenApply(
-                  done -> CompactionResponse.newBuilder().setHeader(store.header(done.getRevision())).build());
+                  done ->
+                      CompactionResponse.newBuilder()
+                          .setHeader(store.header(done.getRevision()))
+                          .build());
         });
   }
 
@@ -99,8 +104,10 @@ final class KvService extends KVGrpc.KVImplBase {
             done -> {
               String missing = done.getTransaction().getRowsMissing();
               return missing.isEmpty()
-                  ? response(store, store.header(done.getRevision()), request, done.getTransaction())
-                      .exceptionallyCompose(failure -> happened(EtcdError.of(failure).getDescription()))
+                  ? response(
+                          store, store.header(done.getRevision()), request, done.getTransaction())
+                      .exceptionallyCompose(
+                          failure -> happened(EtcdError.of(failure).getDescription()))
                   : happened(missing);
             });
   }
@@ -109,19 +116,23 @@ final class KvService extends KVGrpc.KVImplBase {
   private static CompletionStage<TxnResponse> happened(Object reason) {
     return CompletableFuture.failedFuture(
         Status.UNKNOWN
-            .withDescription("capstan: the request was applied, but its rows cannot be read: " + reason)
+            .withDescription(
+                "capstan: the request was applied, but its rows cannot be read: " + reason)
             .asRuntimeException());
   }
 
   private static CompletionStage<TxnResponse> response(
       Store store, ResponseHeader header, TxnRequest request, TransactionResult result) {
-    List<RequestOp> ops = result.getSucceeded() ? request.getSuccessList() : request.getFailureList();
+    List<RequestOp> ops =
+        result.getSucceeded() ? request.getSuccessList() : request.getFailureList();
     CompletionStage<TxnResponse.Builder> response =
-        completedFuture(TxnResponse.newBuilder().setHeader(header).setSucceeded(result.getSucceeded()));
+        completedFuture(
+            TxnResponse.newBuilder().setHeader(header).setSucceeded(result.getSucceeded()));
     for (int i = 0; i < ops.size(); i++) {
       RequestOp op = ops.get(i);
       TransactionResult.Step step = result.getSteps(i);
-      response = response.thenCompose(so -> response(store, header, op, step).thenApply(so::addResponses));
+      response =
+          response.thenCompose(so -> response(store, header, op, step).thenApply(so::addResponses));
     }
     return response.thenApply(TxnResponse.Builder::build);
   }

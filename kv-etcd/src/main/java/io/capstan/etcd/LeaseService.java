@@ -69,13 +69,17 @@ final class LeaseService extends LeaseGrpc.LeaseImplBase {
                 .history()
                 .revoke(request.getID())
                 .thenApply(
-                    done -> LeaseRevokeResponse.newBuilder().setHeader(store.header(done.getRevision())).build()));
+                    done ->
+                        LeaseRevokeResponse.newBuilder()
+                            .setHeader(store.header(done.getRevision()))
+                            .build()));
   }
 
   @Override
   public void leaseTimeToLive(
       LeaseTimeToLiveRequest request, StreamObserver<LeaseTimeToLiveResponse> answer) {
-    LeaseTimeToLiveResponse.Builder response = LeaseTimeToLiveResponse.newBuilder().setID(request.getID());
+    LeaseTimeToLiveResponse.Builder response =
+        LeaseTimeToLiveResponse.newBuilder().setID(request.getID());
     stores.answer(
         answer,
         store ->
@@ -85,12 +89,21 @@ final class LeaseService extends LeaseGrpc.LeaseImplBase {
                         orEnded(store, failure)
                             .thenApply(
                                 now ->
-                                    response.clearKeys().clearGrantedTTL().setTTL(-1).setHeader(store.header(now.getRevision())).build())));
+                                    response
+                                        .clearKeys()
+                                        .clearGrantedTTL()
+                                        .setTTL(-1)
+                                        .setHeader(store.header(now.getRevision()))
+                                        .build())));
   }
 
   private static CompletionStage<LeaseTimeToLiveResponse> timeToLive(
-      Store store, LeaseTimeToLiveRequest request, ByteString start, LeaseTimeToLiveResponse.Builder response) {
-    var asked = HistoryRead.OneLease.newBuilder().setId(request.getID()).setWantKeys(request.getKeys());
+      Store store,
+      LeaseTimeToLiveRequest request,
+      ByteString start,
+      LeaseTimeToLiveResponse.Builder response) {
+    var asked =
+        HistoryRead.OneLease.newBuilder().setId(request.getID()).setWantKeys(request.getKeys());
     return store
         .history()
         .lease(asked.setStart(start).build())
@@ -113,7 +126,9 @@ final class LeaseService extends LeaseGrpc.LeaseImplBase {
 
   /** For etcd a lease that has ended is no failure here: the result then has only the revision. */
   private static CompletionStage<HistoryResult> orEnded(Store store, Throwable failure) {
-    return Calls.is(failure, Failure.LEASE_UNKNOWN) ? store.local().revisions() : failedFuture(failure);
+    return Calls.is(failure, Failure.LEASE_UNKNOWN)
+        ? store.local().revisions()
+        : failedFuture(failure);
   }
 
   @Override
@@ -159,7 +174,8 @@ final class LeaseService extends LeaseGrpc.LeaseImplBase {
       var unused = stores.with(store -> renew(store, request.getID())).whenComplete(this::renewed);
     }
 
-    private synchronized void renewed(LeaseKeepAliveResponse response, @Nullable Throwable failure) {
+    private synchronized void renewed(
+        LeaseKeepAliveResponse response, @Nullable Throwable failure) {
       underWay--;
       notRequested++;
       if (ended) {

@@ -46,6 +46,9 @@ final class LockService extends LockGrpc.LockImplBase {
                         .addThen(WaitQueue.leaving(store.keys().stored(request.getKey())))
                         .build())
                 .thenApply(
-                    done -> UnlockResponse.newBuilder().setHeader(store.header(done.getRevision())).build()));
+                    done ->
+                        UnlockResponse.newBuilder()
+                            .setHeader(store.header(done.getRevision()))
+                            .build()));
   }
 }

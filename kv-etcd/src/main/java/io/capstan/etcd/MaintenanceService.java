@@ -53,10 +53,13 @@ final class MaintenanceService extends MaintenanceGrpc.MaintenanceImplBase {
   @Override
   public void status(StatusRequest request, StreamObserver<StatusResponse> answer) {
     stores.answer(
-        answer, store -> store.localHeader().thenCombine(node(), (header, node) -> status(store, header, node)));
+        answer,
+        store ->
+            store.localHeader().thenCombine(node(), (header, node) -> status(store, header, node)));
   }
 
-  private static StatusResponse status(Store store, ResponseHeader header, GetNodeStatusResponse node) {
+  private static StatusResponse status(
+      Store store, ResponseHeader header, GetNodeStatusResponse node) {
     ShardStatus shard =
         node.getShardsList().stream()
             .filter(each -> each.getShard() == store.history().shard())
@@ -92,7 +95,9 @@ final class MaintenanceService extends MaintenanceGrpc.MaintenanceImplBase {
                       AlarmResponse.Builder alarms = AlarmResponse.newBuilder().setHeader(header);
                       if (node.getWritesRefusedForDisk()) {
                         alarms.addAlarms(
-                            AlarmMember.newBuilder().setMemberID(store.memberId()).setAlarm(AlarmType.NOSPACE));
+                            AlarmMember.newBuilder()
+                                .setMemberID(store.memberId())
+                                .setAlarm(AlarmType.NOSPACE));
                       }
                       return alarms.build();
                     }));
@@ -103,7 +108,10 @@ final class MaintenanceService extends MaintenanceGrpc.MaintenanceImplBase {
   public void defragment(DefragmentRequest request, StreamObserver<DefragmentResponse> answer) {
     stores.answer(
         answer,
-        store -> store.localHeader().thenApply(header -> DefragmentResponse.newBuilder().setHeader(header).build()));
+        store ->
+            store
+                .localHeader()
+                .thenApply(header -> DefragmentResponse.newBuilder().setHeader(header).build()));
   }
 
   @Override
@@ -113,7 +121,11 @@ final class MaintenanceService extends MaintenanceGrpc.MaintenanceImplBase {
         store ->
             hash(store, 0)
                 .thenApply(
-                    hash -> HashResponse.newBuilder().setHeader(hash.getHeader()).setHash(hash.getHash()).build()));
+                    hash ->
+                        HashResponse.newBuilder()
+                            .setHeader(hash.getHeader())
+                            .setHash(hash.getHash())
+                            .build()));
   }
 
   @Override
@@ -136,7 +148,10 @@ final class MaintenanceService extends MaintenanceGrpc.MaintenanceImplBase {
   private static CompletionStage<Integer> hash(Store store, RangeResult page, CRC32C hash) {
     page.getRowsList().forEach(row -> hash.update(row.toByteArray()));
     return page.hasNext()
-        ? store.local().range(page.getNext()).thenCompose(next -> hash(store, next.getRange(), hash))
+        ? store
+            .local()
+            .range(page.getNext())
+            .thenCompose(next -> hash(store, next.getRange(), hash))
         : completedFuture((int) hash.getValue());
   }
 

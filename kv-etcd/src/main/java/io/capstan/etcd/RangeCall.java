@@ -96,7 +96,8 @@ final class RangeCall {
 
   private boolean passes(RowRevision row) {
     return isWithin(row.getModified(), request.getMinModRevision(), request.getMaxModRevision())
-        && isWithin(row.getCreated(), request.getMinCreateRevision(), request.getMaxCreateRevision());
+        && isWithin(
+            row.getCreated(), request.getMinCreateRevision(), request.getMaxCreateRevision());
   }
 
   private static boolean isWithin(long revision, long min, long max) {
@@ -116,7 +117,8 @@ final class RangeCall {
     boolean more = request.getLimit() > 0 && rows.size() > request.getLimit();
     RangeResponse.Builder response = RangeResponse.newBuilder().setCount(count).setMore(more);
     for (RowRevision row : more ? rows.subList(0, (int) request.getLimit()) : rows) {
-      response.addKvs(keys.told(request.getKeysOnly() ? row.toBuilder().clearValue().build() : row));
+      response.addKvs(
+          keys.told(request.getKeysOnly() ? row.toBuilder().clearValue().build() : row));
     }
     return response;
   }

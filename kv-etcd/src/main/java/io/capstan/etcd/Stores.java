@@ -2,11 +2,11 @@ package io.capstan.etcd;
 
 import static java.util.concurrent.CompletableFuture.completedFuture;
 
-import io.capstan.client.retry.UnknownWrite;
 import com.google.protobuf.ByteString;
 import io.capstan.client.AsyncKeyspace;
 import io.capstan.client.CapstanClient;
 import io.capstan.client.Level;
+import io.capstan.client.retry.UnknownWrite;
 import io.capstan.client.routing.ClusterView;
 import io.capstan.error.CapstanException;
 import io.capstan.error.Failure;
@@ -49,10 +49,11 @@ final class Stores {
         .thenCompose(call)
         .whenComplete(
             (result, failure) -> {
- if (failure != null) { // etcd's clients cannot retry a write under its id
- UnknownWrite.of(failure).ifPresent(UnknownWrite::forget);
- }
-              if (Calls.is(failure, Failure.KEYSPACE_UNKNOWN) || Calls.is(failure, Failure.KEYSPACE_GONE)) {
+              if (failure != null) { // etcd's clients cannot retry a write under its id
+                UnknownWrite.of(failure).ifPresent(UnknownWrite::forget);
+              }
+              if (Calls.is(failure, Failure.KEYSPACE_UNKNOWN)
+                  || Calls.is(failure, Failure.KEYSPACE_GONE)) {
                 found = null;
               }
             });
@@ -91,11 +92,16 @@ final class Stores {
         .exceptionallyCompose(
             failure ->
                 Calls.is(failure, Failure.KEYSPACE_EXISTS) // another node was first
-                    ? client.admin().latestCluster().thenApply(now -> now.keyspace(name).orElseThrow())
+                    ? client
+                        .admin()
+                        .latestCluster()
+                        .thenApply(now -> now.keyspace(name).orElseThrow())
                     : CompletableFuture.failedFuture(
-                        Status.UNAVAILABLE.withDescription(
-                            "capstan: keyspace '%s' cannot be made now: %s"
-                                .formatted(name, CapstanException.from(failure).getMessage())).asRuntimeException()));
+                        Status.UNAVAILABLE
+                            .withDescription(
+                                "capstan: keyspace '%s' cannot be made now: %s"
+                                    .formatted(name, CapstanException.from(failure).getMessage()))
+                            .asRuntimeException()));
   }
 
   private CompletionStage<Store> open(ClusterView view, Keyspace keyspace) {

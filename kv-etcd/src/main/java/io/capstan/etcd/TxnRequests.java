@@ -34,7 +34,8 @@ record TxnRequests(Keys keys) {
   private Transaction of(TxnRequest request, int opsMax) {
     int ops =
         Math.max(
-            request.getCompareCount(), Math.max(request.getSuccessCount(), request.getFailureCount()));
+            request.getCompareCount(),
+            Math.max(request.getSuccessCount(), request.getFailureCount()));
     if (ops > opsMax) {
       throw EtcdError.TOO_MANY_OPS.exception();
     }
@@ -82,7 +83,9 @@ record TxnRequests(Keys keys) {
       case REQUEST_DELETE_RANGE ->
           step.getDeleteBuilder()
               .setKeys(
-                  keys.range(op.getRequestDeleteRange().getKey(), op.getRequestDeleteRange().getRangeEnd()))
+                  keys.range(
+                      op.getRequestDeleteRange().getKey(),
+                      op.getRequestDeleteRange().getRangeEnd()))
               .setWantBefore(op.getRequestDeleteRange().getPrevKv());
       case REQUEST_TXN -> step.setNested(of(op.getRequestTxn(), opsMax));
       case REQUEST_NOT_SET -> throw EtcdError.KEY_NOT_FOUND.exception();
@@ -109,10 +112,14 @@ record TxnRequests(Keys keys) {
   }
 
   private static RuntimeException unknown(String what) {
-    return Status.INVALID_ARGUMENT.withDescription("capstan: " + what + " is not known").asRuntimeException();
+    return Status.INVALID_ARGUMENT
+        .withDescription("capstan: " + what + " is not known")
+        .asRuntimeException();
   }
 
-  /** What steps may write. etcd refuses a key that may be written twice, whichever branch is taken. */
+  /**
+   * What steps may write. etcd refuses a key that may be written twice, whichever branch is taken.
+   */
   private record Writes(Set<ByteString> puts, List<KeyRange> deletes) {
     static Writes of(Transaction transaction) {
       Writes either = of(transaction.getThenList());

@@ -1,7 +1,5 @@
 package io.capstan.etcd;
 
-import static java.util.concurrent.CompletableFuture.completedFuture;
-
 import io.etcd.jetcd.api.WatchCreateRequest;
 import io.etcd.jetcd.api.WatchRequest;
 import io.etcd.jetcd.api.WatchResponse;
@@ -12,14 +10,13 @@ import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Queue;
-import java.util.concurrent.CompletionStage;
 import java.util.concurrent.Executor;
 import org.jspecify.annotations.Nullable;
 
 /**
  * One stream of etcd's Watch service, with all its watchers. Requests are carried out one after the
- * other, because clients match the answers by their order. While the client does not read, no watcher
- * asks for its next page.
+ * other, because clients match the answers by their order. While the client does not read, no
+ * watcher asks for its next page.
  *
  * <p>Thread safety: its state is confined to the one thread of all watches.
  */
@@ -56,7 +53,12 @@ final class WatchStream implements StreamObserver<WatchRequest> {
   public void onNext(WatchRequest request) {
     var unused =
         stores
-            .with(store -> store.history().revisions().thenAcceptAsync(now -> take(store, request, now.getRevision()), watching))
+            .with(
+                store ->
+                    store
+                        .history()
+                        .revisions()
+                        .thenAcceptAsync(now -> take(store, request, now.getRevision()), watching))
             .whenCompleteAsync(
                 (done, failure) -> {
                   if (failure == null) {
@@ -79,7 +81,8 @@ final class WatchStream implements StreamObserver<WatchRequest> {
       cancel(response.setWatchId(request.getCancelRequest().getWatchId()));
     } else if (request.hasProgressRequest()) {
       progress = response.setWatchId(NO_WATCHER).build();
-      behindProgress = watchers.values().stream().filter(each -> each.revision() < revision).count();
+      behindProgress =
+          watchers.values().stream().filter(each -> each.revision() < revision).count();
       tellProgress();
     }
   }
@@ -87,7 +90,10 @@ final class WatchStream implements StreamObserver<WatchRequest> {
   private void create(Store store, WatchCreateRequest request, WatchResponse.Builder response) {
     List<Long> chosen = request.getUnknownFields().getField(FIELD_WATCH_ID).getVarintList();
     long id = chosen.isEmpty() || chosen.get(0) == 0 ? freeId() : chosen.get(0);
-    String refusal = watchers.containsKey(id) ? "mvcc: duplicate watch ID provided on the WatchStream" : Watcher.refusal(store, request);
+    String refusal =
+        watchers.containsKey(id)
+            ? "mvcc: duplicate watch ID provided on the WatchStream"
+            : Watcher.refusal(store, request);
     response.setCreated(true);
     if (!refusal.isEmpty()) {
       send(response.setWatchId(NO_WATCHER).setCanceled(true).setCancelReason(refusal).build());

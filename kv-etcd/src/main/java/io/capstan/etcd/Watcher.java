@@ -59,7 +59,8 @@ final class Watcher implements Flow.Subscriber<ChangesResult> {
   }
 
   private static KeyRange keys(Store store, WatchCreateRequest request) {
-    ByteString key = request.getKey().isEmpty() ? ByteString.copyFrom(new byte[1]) : request.getKey();
+    ByteString key =
+        request.getKey().isEmpty() ? ByteString.copyFrom(new byte[1]) : request.getKey();
     return store.keys().range(key, request.getRangeEnd());
   }
 
@@ -101,7 +102,9 @@ final class Watcher implements Flow.Subscriber<ChangesResult> {
   @Override
   public void onNext(ChangesResult page) {
     for (Change change : page.getChangesList()) {
-      if (!request.getFiltersList().contains(change.hasAfter() ? FilterType.NOPUT : FilterType.NODELETE)) {
+      if (!request
+          .getFiltersList()
+          .contains(change.hasAfter() ? FilterType.NOPUT : FilterType.NODELETE)) {
         events.add(event(change));
         eventBytes += change.getSerializedSize();
       }
@@ -164,7 +167,8 @@ final class Watcher implements Flow.Subscriber<ChangesResult> {
             .whenCompleteAsync(
                 (now, failed) -> {
                   if (failed == null) {
-                    stream.cancel(response(now.getRevision()).setCompactRevision(now.getCompacted()));
+                    stream.cancel(
+                        response(now.getRevision()).setCompactRevision(now.getCompacted()));
                   } else {
                     stream.fail(failed);
                   }

@@ -1,4 +1,6 @@
-/** The etcd v3 API on one shard of a keyspace with history. It uses the client's operations alone. */
+/**
+ * The etcd v3 API on one shard of a keyspace with history. It uses the client's operations alone.
+ */
 @NullMarked
 package io.capstan.etcd;
 

@@ -72,7 +72,9 @@ class EtcdApiTest {
     try (CapstanClient client = CapstanClient.builder().seeds("127.0.0.1:" + port).build()) {
       client.connect(Duration.ofSeconds(30));
     }
-    channel = Grpc.newChannelBuilder("127.0.0.1:" + etcdPort, InsecureChannelCredentials.create()).build();
+    channel =
+        Grpc.newChannelBuilder("127.0.0.1:" + etcdPort, InsecureChannelCredentials.create())
+            .build();
     kv = KVGrpc.newBlockingStub(channel);
   }
 
@@ -93,7 +95,8 @@ class EtcdApiTest {
       long revision = kv.txn(puts.build()).getHeader().getRevision();
       first = first == 0 ? revision : first;
     }
-    RangeRequest.Builder all = RangeRequest.newBuilder().setKey(copyFromUtf8("many/")).setRangeEnd(copyFromUtf8("many0"));
+    RangeRequest.Builder all =
+        RangeRequest.newBuilder().setKey(copyFromUtf8("many/")).setRangeEnd(copyFromUtf8("many0"));
 
     assertEquals(1_100, kv.range(all.build()).getKvsCount());
     assertEquals("1100 more [many/0000, many/0001]", told(kv.range(all.setLimit(2).build())));
@@ -106,11 +109,15 @@ class EtcdApiTest {
   void aKeyThatABranchWritesTwiceIsRefusedEvenWhereItIsNotTaken() {
     TxnRequest.Builder twice = TxnRequest.newBuilder();
     twice.addFailureBuilder().setRequestPut(putOf("twice", "v"));
-    twice.addFailureBuilder().setRequestDeleteRange(DeleteRangeRequest.newBuilder().setKey(copyFromUtf8("twice")));
+    twice
+        .addFailureBuilder()
+        .setRequestDeleteRange(DeleteRangeRequest.newBuilder().setKey(copyFromUtf8("twice")));
 
-    StatusRuntimeException refusal = assertThrows(StatusRuntimeException.class, () -> kv.txn(twice.build()));
+    StatusRuntimeException refusal =
+        assertThrows(StatusRuntimeException.class, () -> kv.txn(twice.build()));
 
-    assertEquals("INVALID_ARGUMENT: etcdserver: duplicate key given in txn request", refusal.getMessage());
+    assertEquals(
+        "INVALID_ARGUMENT: etcdserver: duplicate key given in txn request", refusal.getMessage());
   }
 
   @Test
@@ -133,7 +140,8 @@ class EtcdApiTest {
 
     LockResponse second = locks.lock(lock.setLease(lease(60)).build());
 
-    RangeRequest.Builder row = RangeRequest.newBuilder().setRevision(second.getHeader().getRevision());
+    RangeRequest.Builder row =
+        RangeRequest.newBuilder().setRevision(second.getHeader().getRevision());
     assertEquals(0, kv.range(row.setKey(first.getKey()).build()).getCount());
     assertEquals(1, kv.range(row.setKey(second.getKey()).build()).getCount());
   }
@@ -153,15 +161,20 @@ class EtcdApiTest {
     watch.cancel("done", null);
   }
 
-  private BlockingClientCall<WatchRequest, WatchResponse> watch(String key, long from) throws Exception {
-    BlockingClientCall<WatchRequest, WatchResponse> watch = WatchGrpc.newBlockingV2Stub(channel).watch();
-    WatchCreateRequest.Builder create = WatchCreateRequest.newBuilder().setKey(copyFromUtf8(key)).setStartRevision(from);
+  private BlockingClientCall<WatchRequest, WatchResponse> watch(String key, long from)
+      throws Exception {
+    BlockingClientCall<WatchRequest, WatchResponse> watch =
+        WatchGrpc.newBlockingV2Stub(channel).watch();
+    WatchCreateRequest.Builder create =
+        WatchCreateRequest.newBuilder().setKey(copyFromUtf8(key)).setStartRevision(from);
     assertTrue(watch.write(WatchRequest.newBuilder().setCreateRequest(create).build()));
     return watch;
   }
 
   private long lease(long seconds) {
-    return LeaseGrpc.newBlockingStub(channel).leaseGrant(LeaseGrantRequest.newBuilder().setTTL(seconds).build()).getID();
+    return LeaseGrpc.newBlockingStub(channel)
+        .leaseGrant(LeaseGrantRequest.newBuilder().setTTL(seconds).build())
+        .getID();
   }
 
   private static PutRequest.Builder putOf(String key, String value) {

@@ -23,8 +23,11 @@ record EtcdListener(RunningServer server, EtcdProvider.Services services) implem
         ServiceLoader.load(EtcdProvider.class)
             .findFirst()
             .orElseThrow(
-                () -> new ConfigException("etcd-port is set, but kv-etcd is not on the class path."))
-            .open(new EtcdProvider.Settings(self.getId(), self.getAddress(), port, config.etcd().keyspace()));
+                () ->
+                    new ConfigException("etcd-port is set, but kv-etcd is not on the class path."))
+            .open(
+                new EtcdProvider.Settings(
+                    self.getId(), self.getAddress(), port, config.etcd().keyspace()));
     try {
       RunningServer server =
           NettyServers.plaintext(1, List.of())

@@ -111,7 +111,11 @@ final class ReplicaStates implements LogAppliers {
     ShardApplier applier = new ShardApplier(store, keys, marks);
     Parts before =
         parts.put(
-            shard, new Parts(applier, new ShardRows(store, keys, applier::hasDropped, applier.waiters()), marks));
+            shard,
+            new Parts(
+                applier,
+                new ShardRows(store, keys, applier::hasDropped, applier.waiters()),
+                marks));
     if (before != null) {
       entriesOfClosed.add(before.applier().entryCount());
     }

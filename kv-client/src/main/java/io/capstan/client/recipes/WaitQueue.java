@@ -2,10 +2,10 @@ package io.capstan.client.recipes;
 
 import static java.util.concurrent.CompletableFuture.completedFuture;
 
-import io.capstan.client.retry.UnknownWrite;
 import com.google.protobuf.ByteString;
 import io.capstan.client.Level;
 import io.capstan.client.ShardHistory;
+import io.capstan.client.retry.UnknownWrite;
 import io.capstan.error.CapstanException;
 import io.capstan.error.Failure;
 import io.capstan.ring.KeyRanges;
@@ -30,9 +30,9 @@ import org.jspecify.annotations.Nullable;
  * <em>ZooKeeper</em>, 2010, section 2.4). Each has a row with its lease under a common prefix, and
  * the oldest row holds. Each waits for the row before its own, so that a release wakes one.
  *
- * <p>A holder's lease can end at any moment without its knowledge. The revision that has created its
- * row is higher than that of every holder before: a resource that refuses lower numbers than it has
- * seen is safe from earlier holders.
+ * <p>A holder's lease can end at any moment without its knowledge. The revision that has created
+ * its row is higher than that of every holder before: a resource that refuses lower numbers than it
+ * has seen is safe from earlier holders.
  *
  * <p>Thread safety: immutable.
  */
@@ -72,15 +72,16 @@ public final class WaitQueue {
   /**
    * Joins, or goes on where this lease has joined before, and waits to be first.
    *
-   * @return the members from then on; fails with LEASE_UNKNOWN when the row is gone before. To cancel
-   *     it leaves the queue
+   * @return the members from then on; fails with LEASE_UNKNOWN when the row is gone before. To
+   *     cancel it leaves the queue
    */
   public CompletableFuture<Members> awaitTurn(long lease, ByteString value) {
     ByteString key = prefix.concat(ByteString.copyFromUtf8(Long.toHexString(lease)));
     Transaction.Builder join = Transaction.newBuilder();
     join.addThenBuilder().getPutBuilder().setKey(key).setValue(value).setLease(lease);
     Waiter waiter = new Waiter(key);
-    var unused = history.transact(join.build()).whenComplete((joined, failure) -> waiter.look(failure));
+    var unused =
+        history.transact(join.build()).whenComplete((joined, failure) -> waiter.look(failure));
     return waiter.turn;
   }
 
@@ -94,7 +95,9 @@ public final class WaitQueue {
   private CompletionStage<Members> rest(RangeResult page, List<RowRevision> rows, long revision) {
     rows.addAll(page.getRowsList());
     if (page.hasNext()) {
-      return history.range(page.getNext()).thenCompose(next -> rest(next.getRange(), rows, revision));
+      return history
+          .range(page.getNext())
+          .thenCompose(next -> rest(next.getRange(), rows, revision));
     }
     rows.sort(Comparator.comparingLong(RowRevision::getCreated));
     return completedFuture(new Members(List.copyOf(rows), revision));
@@ -105,7 +108,8 @@ public final class WaitQueue {
    *
    * @param created the revision that has created it
    */
-  public CompletionStage<HistoryResult> ifMember(ByteString key, long created, Transaction.Step step) {
+  public CompletionStage<HistoryResult> ifMember(
+      ByteString key, long created, Transaction.Step step) {
     return history.transact(
         Transaction.newBuilder()
             .addComparisons(
@@ -195,8 +199,10 @@ public final class WaitQueue {
 
     /** If this fails, the row goes with its lease. */
     private void leave() {
-      var unused = history.transact(Transaction.newBuilder().addThen(leaving(key)).build())
-.whenComplete((done, failure) -> forget(failure));
+      var unused =
+          history
+              .transact(Transaction.newBuilder().addThen(leaving(key)).build())
+              .whenComplete((done, failure) -> forget(failure));
     }
   }
 }

@@ -55,8 +55,25 @@ public record Request(
   /** Whether it changes rows, and so needs an id to be retried safely. */
   public boolean isWrite() {
     return switch (operation.getKindCase()) {
-      case GET, BATCH_GET, SCAN, REVERSE_SCAN, HISTORY_READ, READ_CHANGES, OPEN_SESSION, FIND_OUTCOME, KIND_NOT_SET -> false;
-      case PUT, DELETE, COMPARE_AND_SET, INCREMENT, TOUCH, GET_AND_SET, BATCH_WRITE, DELETE_RANGE, HISTORY_WRITE ->
+      case GET,
+          BATCH_GET,
+          SCAN,
+          REVERSE_SCAN,
+          HISTORY_READ,
+          READ_CHANGES,
+          OPEN_SESSION,
+          FIND_OUTCOME,
+          KIND_NOT_SET ->
+          false;
+      case PUT,
+          DELETE,
+          COMPARE_AND_SET,
+          INCREMENT,
+          TOUCH,
+          GET_AND_SET,
+          BATCH_WRITE,
+          DELETE_RANGE,
+          HISTORY_WRITE ->
           true;
     };
   }

@@ -1,6 +1,5 @@
 package io.capstan.client.shell;
 
-import io.capstan.client.shell.data.WatchCommand;
 import io.capstan.client.shell.admin.AdminCommand;
 import io.capstan.client.shell.admin.ConflictsCommand;
 import io.capstan.client.shell.admin.KeyspaceCommand;
@@ -19,6 +18,7 @@ import io.capstan.client.shell.data.OutcomeCommand;
 import io.capstan.client.shell.data.PutCommand;
 import io.capstan.client.shell.data.ScanCommand;
 import io.capstan.client.shell.data.TouchCommand;
+import io.capstan.client.shell.data.WatchCommand;
 import io.capstan.client.shell.interactive.ShellCommand;
 import io.capstan.client.shell.local.DoctorCommand;
 import io.capstan.client.shell.local.DownCommand;

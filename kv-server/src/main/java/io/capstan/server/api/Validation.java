@@ -166,7 +166,16 @@ final class Validation {
     Operation write = question.getWrite();
     boolean known =
         switch (write.getKindCase()) {
-          case GET, BATCH_GET, SCAN, REVERSE_SCAN, HISTORY_READ, READ_CHANGES, OPEN_SESSION, FIND_OUTCOME, KIND_NOT_SET -> false;
+          case GET,
+              BATCH_GET,
+              SCAN,
+              REVERSE_SCAN,
+              HISTORY_READ,
+              READ_CHANGES,
+              OPEN_SESSION,
+              FIND_OUTCOME,
+              KIND_NOT_SET ->
+              false;
           case HISTORY_WRITE -> !write.getHistoryWrite().hasTransaction();
           case BATCH_WRITE ->
               write.getBatchWrite().getWritesList().stream()

@@ -23,7 +23,8 @@ public final class Settings {
           Limits.SECTION,
           Timeouts.SECTION,
           LogConfig.SECTION,
-          TraceConfig.SECTION, EtcdConfig.SECTION);
+          TraceConfig.SECTION,
+          EtcdConfig.SECTION);
 
   private static final Map<String, Setting<?>> BY_KEY =
       all().collect(toUnmodifiableMap(Setting::key, Function.identity()));

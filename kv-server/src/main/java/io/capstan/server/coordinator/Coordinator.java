@@ -1,8 +1,8 @@
 package io.capstan.server.coordinator;
 
-import io.capstan.log.v1.Command;
 import io.capstan.error.CapstanException;
 import io.capstan.error.Failure;
+import io.capstan.log.v1.Command;
 import io.capstan.runtime.Ticker;
 import io.capstan.server.files.DiskGuard;
 import io.capstan.server.membership.ClusterState;
@@ -213,7 +213,12 @@ public final class Coordinator {
             written -> {
               Response response = receipts.written(operation, written);
               return response.outcome().getHistory().hasTransaction()
-                  ? reads.history(replica, keyspaceIncarnation).withRows(operation.getHistoryWrite().getTransaction(), written.outcome().getHistory(), response)
+                  ? reads
+                      .history(replica, keyspaceIncarnation)
+                      .withRows(
+                          operation.getHistoryWrite().getTransaction(),
+                          written.outcome().getHistory(),
+                          response)
                   : reads.withPresent(replica, keyspaceIncarnation, operation, receipts, response);
             });
   }

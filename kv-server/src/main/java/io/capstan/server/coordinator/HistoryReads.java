@@ -53,7 +53,10 @@ record HistoryReads(HistoryReader history, int keyspace, Executor readers) {
             TimeUnit.MILLISECONDS.toNanos(Integer.toUnsignedLong(request.getWaitMillis())),
             (deadlineNanos - ticker.nanos()) / 2);
     long next = page.getNext().getRevision();
-    if (page.getChangesCount() > 0 || next <= page.getRevision() || !request.hasFrom() || nanos <= 0) {
+    if (page.getChangesCount() > 0
+        || next <= page.getRevision()
+        || !request.hasFrom()
+        || nanos <= 0) {
       return CompletableFuture.completedFuture(page);
     }
     return history

@@ -49,7 +49,8 @@ final class HistoryWrites {
       case HISTORY -> {}
       default -> throw new AssertionError(plain.getKindCase());
     }
-    List<Write> writes = plain.hasWrite() ? List.of(plain.getWrite()) : plain.getBatch().getWritesList();
+    List<Write> writes =
+        plain.hasWrite() ? List.of(plain.getWrite()) : plain.getBatch().getWritesList();
     if (writes.stream().anyMatch(write -> write.getTtlMillis() != 0)) {
       throw CapstanException.of(
           Failure.OPERATION_UNSUPPORTED,
@@ -79,7 +80,9 @@ final class HistoryWrites {
 
   /** The puts in all branches. */
   static Stream<Transaction.Put> puts(HistoryWrite write) {
-    return steps(write.getTransaction()).filter(Transaction.Step::hasPut).map(Transaction.Step::getPut);
+    return steps(write.getTransaction())
+        .filter(Transaction.Step::hasPut)
+        .map(Transaction.Step::getPut);
   }
 
   /** The keys that a request names one by one, which have to lie in its shard. */
@@ -107,7 +110,8 @@ final class HistoryWrites {
   }
 
   private static Stream<Transaction.Step> steps(Transaction transaction) {
-    return Stream.concat(transaction.getThenList().stream(), transaction.getOtherwiseList().stream())
+    return Stream.concat(
+            transaction.getThenList().stream(), transaction.getOtherwiseList().stream())
         .flatMap(
             step ->
                 step.hasNested()

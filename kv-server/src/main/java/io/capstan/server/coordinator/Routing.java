@@ -126,7 +126,8 @@ final class Routing {
       case BATCH_WRITE -> shardOfAll(state, keyspace, StrongWrites.keys(operation.getBatchWrite()));
       case SCAN, REVERSE_SCAN -> state.shard(Scans.of(operation).getShard());
       case DELETE_RANGE -> state.shard(operation.getDeleteRange().getShard());
-      case HISTORY_WRITE -> named(state, keyspace, operation, operation.getHistoryWrite().getShard());
+      case HISTORY_WRITE ->
+          named(state, keyspace, operation, operation.getHistoryWrite().getShard());
       case HISTORY_READ -> named(state, keyspace, operation, operation.getHistoryRead().getShard());
       case READ_CHANGES -> named(state, keyspace, operation, operation.getReadChanges().getShard());
       case OPEN_SESSION, FIND_OUTCOME, KIND_NOT_SET ->
@@ -143,7 +144,8 @@ final class Routing {
   private static Shard named(ClusterState state, Keyspace keyspace, Operation operation, int id) {
     Shard shard = state.shard(id);
     if (state.shards().size() > 1
-        && HistoryWrites.keys(operation).anyMatch(key -> shardOf(state, keyspace, key).getId() != id)) {
+        && HistoryWrites.keys(operation)
+            .anyMatch(key -> shardOf(state, keyspace, key).getId() != id)) {
       throw CapstanException.of(
           Failure.CROSS_SHARD,
           "the request is for shard %d, and has a key of another one; give its keys the same {tag}, in a keyspace with hash tags"

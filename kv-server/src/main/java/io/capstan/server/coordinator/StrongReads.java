@@ -1,10 +1,9 @@
 package io.capstan.server.coordinator;
 
-import io.capstan.runtime.Ticker;
-import java.util.function.Function;
 import com.google.protobuf.ByteString;
 import com.google.protobuf.UnsafeByteOperations;
 import io.capstan.limits.Limits;
+import io.capstan.runtime.Ticker;
 import io.capstan.server.core.Row;
 import io.capstan.server.membership.ClusterState;
 import io.capstan.server.replication.log.ReadPoint;
@@ -28,6 +27,7 @@ import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 import java.util.concurrent.Executor;
+import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -171,7 +171,8 @@ public final class StrongReads {
     CompletionStage<Response> changes(ReadPoint point, Ticker ticker) {
       return history(replica, incarnation)
           .changes(request.operation().getReadChanges(), request.deadlineNanos(), ticker)
-          .thenApply(page -> answer(point, ByteString.EMPTY, Outcome.newBuilder().setChanges(page)));
+          .thenApply(
+              page -> answer(point, ByteString.EMPTY, Outcome.newBuilder().setChanges(page)));
     }
 
     private Response read(ReadPoint point) {
@@ -190,7 +191,9 @@ public final class StrongReads {
         case REVERSE_SCAN ->
             outcome.setReverseScan(scan(request.operation().getReverseScan(), ScanOrder.REVERSE));
         case HISTORY_READ ->
-            outcome.setHistory(history(replica, incarnation).read(request.operation().getHistoryRead(), clock.millis()));
+            outcome.setHistory(
+                history(replica, incarnation)
+                    .read(request.operation().getHistoryRead(), clock.millis()));
         default -> throw new AssertionError(request.operation().getKindCase());
       }
       return answer(point, version, outcome);

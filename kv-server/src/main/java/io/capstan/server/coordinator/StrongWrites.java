@@ -179,7 +179,7 @@ final class StrongWrites {
               DeleteRangeResult.newBuilder().setDeleted(done.getNumber()).setNext(done.getNext()));
       case BATCH_WRITE -> outcome.setBatchWrite(batched(operation.getBatchWrite(), done));
       case HISTORY_WRITE ->
- outcome.setHistory(HistoryWrites.result(operation.getHistoryWrite(), done.getHistory()));
+          outcome.setHistory(HistoryWrites.result(operation.getHistoryWrite(), done.getHistory()));
       default -> throw new AssertionError(operation.getKindCase());
     }
     return outcome.build();
@@ -254,7 +254,9 @@ final class StrongWrites {
       case GET_AND_SET -> !operation.getGetAndSet().hasDelete();
       case BATCH_WRITE ->
           !operation.getBatchWrite().getWritesList().stream().allMatch(BatchWrite.Write::hasDelete);
-      case HISTORY_WRITE -> operation.getHistoryWrite().hasGrant() || HistoryWrites.puts(operation.getHistoryWrite()).findAny().isPresent();
+      case HISTORY_WRITE ->
+          operation.getHistoryWrite().hasGrant()
+              || HistoryWrites.puts(operation.getHistoryWrite()).findAny().isPresent();
       case OPEN_SESSION, FIND_OUTCOME -> false;
       default -> true;
     };
@@ -275,7 +277,11 @@ final class StrongWrites {
                           write.getCompareAndSet().getValue().size()))
               .max()
               .orElse(0);
-      case HISTORY_WRITE -> HistoryWrites.puts(operation.getHistoryWrite()).mapToInt(put -> put.getValue().size()).max().orElse(0);
+      case HISTORY_WRITE ->
+          HistoryWrites.puts(operation.getHistoryWrite())
+              .mapToInt(put -> put.getValue().size())
+              .max()
+              .orElse(0);
       default -> 0;
     };
   }

@@ -21,8 +21,8 @@ import java.util.TreeMap;
 import java.util.stream.Collectors;
 
 /**
- * The keyspaces with history in one shard, and their commands. Each change goes into the history and
- * into the plain rows.
+ * The keyspaces with history in one shard, and their commands. Each change goes into the history
+ * and into the plain rows.
  *
  * <p>Thread safety: confined to the apply thread.
  */

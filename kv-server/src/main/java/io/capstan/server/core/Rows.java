@@ -1,8 +1,8 @@
 package io.capstan.server.core;
 
-import io.capstan.server.core.history.Records;
 import com.google.protobuf.ByteString;
 import io.capstan.log.v1.DeleteRange;
+import io.capstan.server.core.history.Records;
 import org.jspecify.annotations.Nullable;
 
 /**

@@ -1,19 +1,19 @@
 package io.capstan.server.core;
 
-import io.capstan.log.v1.HistoryHead;
-import io.capstan.server.core.history.History;
-import java.util.Map;
 import io.capstan.error.Failure;
 import io.capstan.log.v1.AppliedRecord;
 import io.capstan.log.v1.Command;
 import io.capstan.log.v1.DeleteRange;
+import io.capstan.log.v1.HistoryHead;
 import io.capstan.log.v1.SessionRecord;
 import io.capstan.log.v1.ShardEntry;
 import io.capstan.log.v1.Write;
 import io.capstan.log.v1.WriteOutcome;
+import io.capstan.server.core.history.History;
 import io.capstan.version.LogVersion;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
 import java.util.SortedMap;
@@ -138,7 +138,10 @@ public final class ShardState {
   }
 
   private static int rangeRowsMax(ShardEntry entry) {
-    long ranges = entry.getCommandsList().stream().filter(command -> command.hasDeleteRange() || command.getHistory().hasDeleteRange()).count();
+    long ranges =
+        entry.getCommandsList().stream()
+            .filter(command -> command.hasDeleteRange() || command.getHistory().hasDeleteRange())
+            .count();
     return (int) Math.max(1, RANGE_ROWS_MAX / Math.max(1, ranges));
   }
 

@@ -87,7 +87,8 @@ public final class NettyServers implements ServerFactory {
     for (int i = interceptors.size() - 1; i >= 0; i--) {
       builder.intercept(interceptors.get(i));
     }
-    return new RunningServer(start(builder.build(), address, eventLoops, listener), health, eventLoops);
+    return new RunningServer(
+        start(builder.build(), address, eventLoops, listener), health, eventLoops);
   }
 
   private NettyServerBuilder builder(HostPort address, EventLoopGroup eventLoops) {
@@ -104,7 +105,8 @@ public final class NettyServers implements ServerFactory {
         .permitKeepAliveWithoutCalls(true);
   }
 
-  private static Server start(Server server, HostPort address, EventLoopGroup eventLoops, Listener listener) {
+  private static Server start(
+      Server server, HostPort address, EventLoopGroup eventLoops, Listener listener) {
     try {
       return server.start();
     } catch (IOException e) {

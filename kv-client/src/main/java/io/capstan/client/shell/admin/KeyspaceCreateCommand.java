@@ -1,7 +1,5 @@
 package io.capstan.client.shell.admin;
 
-import io.capstan.v1.Retention;
-import org.jspecify.annotations.Nullable;
 import io.capstan.client.shell.CommandFailed;
 import io.capstan.client.shell.Exit;
 import io.capstan.client.shell.Terminal;
@@ -9,8 +7,10 @@ import io.capstan.v1.AlterKeyspaceRequest;
 import io.capstan.v1.Keyspace;
 import io.capstan.v1.KeyspaceOptions;
 import io.capstan.v1.Mode;
+import io.capstan.v1.Retention;
 import java.util.List;
 import java.util.concurrent.Callable;
+import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Option;
@@ -143,7 +143,8 @@ final class KeyspaceCreateCommand implements Callable<Integer> {
 
   private int createWithHistory(Retention kept, KeyspaceOptions chosen) {
     Keyspace made =
-        flags.ask(terminal, client -> client.admin().createHistoryKeyspace(name, kept, hashTags, chosen));
+        flags.ask(
+            terminal, client -> client.admin().createHistoryKeyspace(name, kept, hashTags, chosen));
     if (!made.hasHistory()) {
       throw CommandFailed.unavailable(
           "keyspace '" + name + "' was made without history: a node is of an earlier release",

@@ -32,7 +32,9 @@ final class KeyspaceText {
               + (keyspace.getHashTags() ? ", tags" : "")
               + (keyspace.getLinearizableRegister() ? ", registers" : "")
               + (keyspace.getSiblings() ? ", siblings" : "")
-              + (keyspace.hasHistory() ? ", history " + RetentionText.of(keyspace.getHistory()) : "")
+              + (keyspace.hasHistory()
+                  ? ", history " + RetentionText.of(keyspace.getHistory())
+                  : "")
               + journal(keyspace.getOptions().getConflictJournal()),
           level(keyspace.getOptions().getDefaultLevel()),
           maxValueBytes(keyspace),
@@ -87,8 +89,8 @@ final class KeyspaceText {
             json.writeBooleanField("hash_tags", keyspace.getHashTags());
           }
           if (keyspace.hasHistory()) {
- json.writeStringField("history", RetentionText.of(keyspace.getHistory()));
- }
+            json.writeStringField("history", RetentionText.of(keyspace.getHistory()));
+          }
           json.writeNumberField("incarnation", keyspace.getIncarnation());
         });
   }

@@ -47,7 +47,10 @@ public final class WatchCommand implements Callable<Integer> {
   @Option(names = "--prefix", description = "All keys that begin with KEY.")
   private boolean prefix;
 
-  @Option(names = "--from", paramLabel = "REVISION", description = "The first one wanted: the next.")
+  @Option(
+      names = "--from",
+      paramLabel = "REVISION",
+      description = "The first one wanted: the next.")
   private @Nullable Long from;
 
   @Option(names = "--limit", paramLabel = "N", description = "Ends after so many changes: never.")

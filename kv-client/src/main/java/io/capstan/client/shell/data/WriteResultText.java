@@ -49,8 +49,11 @@ final class WriteResultText {
           : "not applied, and never will be: the row was not as expected";
     }
     if (result instanceof WriteResult.History history) {
-      return (isApplied(result) ? "applied" : "a comparison did not hold, and the other branch was applied")
-          + ", at revision " + history.result().getRevision();
+      return (isApplied(result)
+              ? "applied"
+              : "a comparison did not hold, and the other branch was applied")
+          + ", at revision "
+          + history.result().getRevision();
     }
     return isApplied(result)
         ? "applied: batch, all of its writes"

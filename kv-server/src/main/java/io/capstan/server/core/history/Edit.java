@@ -16,7 +16,8 @@ record Edit(
     boolean deletes,
     @Nullable ByteString value,
     long lease) {
-  static Edit put(ByteString key, @Nullable RowState before, @Nullable ByteString value, long lease) {
+  static Edit put(
+      ByteString key, @Nullable RowState before, @Nullable ByteString value, long lease) {
     return new Edit(key, before, false, value, lease);
   }
 

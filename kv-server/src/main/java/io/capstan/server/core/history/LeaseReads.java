@@ -77,6 +77,10 @@ public final class LeaseReads {
 
   private static Lease told(long id, LeaseRecord lease, long nowMillis) {
     long left = Math.max(0, Math.min(lease.getTtlMillis(), lease.getEndMillis() - nowMillis));
-    return Lease.newBuilder().setId(id).setTtlMillis(lease.getTtlMillis()).setLeftMillis(left).build();
+    return Lease.newBuilder()
+        .setId(id)
+        .setTtlMillis(lease.getTtlMillis())
+        .setLeftMillis(left)
+        .build();
   }
 }

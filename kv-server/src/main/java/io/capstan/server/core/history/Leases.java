@@ -11,8 +11,8 @@ import io.capstan.v1.Lease;
 import java.util.List;
 
 /**
- * Grants leases, keeps them alive and ends them (Gray and Cheriton, <em>Leases</em>, 1989), by shard
- * time.
+ * Grants leases, keeps them alive and ends them (Gray and Cheriton, <em>Leases</em>, 1989), by
+ * shard time.
  *
  * <p>The rows of a lease go in one revision, unless they are more than an entry's {@link Budget}.
  * Then the next entries go on, and the lease cannot be used meanwhile.
@@ -101,7 +101,8 @@ final class Leases {
     }
     List<ByteString> keys = LeaseReads.keys(records, id, ByteString.EMPTY, max + 1);
     HistoryView view = revisions.view();
-    List<Edit> edits = keys.stream().limit(max).map(key -> Edit.delete(key, view.latest(key))).toList();
+    List<Edit> edits =
+        keys.stream().limit(max).map(key -> Edit.delete(key, view.latest(key))).toList();
     revisions.add(edits, latest);
     budget.taken(edits.size() + COST);
     if (keys.size() > max) {

@@ -73,7 +73,8 @@ public final class RangeReads {
       view.requireReached(range.getRevision());
     } else if (range.hasBefore()) {
       view.requireKept(range.getBefore().getRevision());
-      view.requireReached(range.getBefore().getRevision() - (range.getBefore().getChange() == 0 ? 1 : 0));
+      view.requireReached(
+          range.getBefore().getRevision() - (range.getBefore().getChange() == 0 ? 1 : 0));
     }
   }
 

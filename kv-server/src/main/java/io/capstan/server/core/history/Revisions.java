@@ -18,7 +18,9 @@ import java.util.List;
  * <p>Thread safety: confined to the apply thread.
  */
 final class Revisions {
-  /** Whatever the retention: a transaction's reads, and a watcher's next page, come a little late. */
+  /**
+   * Whatever the retention: a transaction's reads, and a watcher's next page, come a little late.
+   */
   static final long KEPT_MILLIS_MIN = 10_000;
 
   private static final long TRIM_EVERY_MILLIS = 1_000;
@@ -88,7 +90,8 @@ final class Revisions {
   private void put(Edit edit, RowState after, History.LatestValues latest) {
     records.put(HistoryKeys.row(edit.key()), after);
     if (after.getLease() != 0) {
-      records.put(HistoryKeys.leased(after.getLease(), edit.key()), EmptyRecord.getDefaultInstance());
+      records.put(
+          HistoryKeys.leased(after.getLease(), edit.key()), EmptyRecord.getDefaultInstance());
     }
     ByteString value = edit.value();
     if (value != null) {

@@ -71,7 +71,8 @@ final class TransactionPlan {
 
   private void put(Transaction.Put put) {
     ByteString key = put.getKey();
-    if (edits.containsKey(key) || deleted.stream().anyMatch(keys -> KeyRanges.contains(keys, key))) {
+    if (edits.containsKey(key)
+        || deleted.stream().anyMatch(keys -> KeyRanges.contains(keys, key))) {
       throw twice();
     }
     RowState before = view.latest(key);
@@ -102,13 +103,15 @@ final class TransactionPlan {
 
   private static CapstanException twice() {
     return CapstanException.of(
-        Failure.INVALID_ARGUMENT, "a key that a transaction puts may not be written by another step");
+        Failure.INVALID_ARGUMENT,
+        "a key that a transaction puts may not be written by another step");
   }
 
   private boolean holds(Comparison comparison) {
     List<Keyed<RowState>> rows = rows(comparison.getKeys());
     return rows.isEmpty()
-        ? !comparison.hasValue() && holds(comparison, ByteString.EMPTY, RowState.getDefaultInstance())
+        ? !comparison.hasValue()
+            && holds(comparison, ByteString.EMPTY, RowState.getDefaultInstance())
         : rows.stream().allMatch(row -> holds(comparison, row.key(), row.value()));
   }
 

@@ -14,8 +14,8 @@ import java.util.Iterator;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Makes the result of a transaction from its outcome. Its reads are done here, at their positions in
- * the history: so only the replica that answers does them, and request memory holds no rows.
+ * Makes the result of a transaction from its outcome. Its reads are done here, at their positions
+ * in the history: so only the replica that answers does them, and request memory holds no rows.
  */
 public final class TransactionResults {
   private final @Nullable HistoryView view;
@@ -91,7 +91,8 @@ public final class TransactionResults {
 
   private TransactionResult.Written written(boolean wantBefore) {
     int rows = changes.next();
-    TransactionResult.Written.Builder written = TransactionResult.Written.newBuilder().setRows(rows);
+    TransactionResult.Written.Builder written =
+        TransactionResult.Written.newBuilder().setRows(rows);
     wantsRows |= wantBefore && rows > 0;
     if (view != null && wantBefore && rows > 0) {
       view.requireKept(revision);

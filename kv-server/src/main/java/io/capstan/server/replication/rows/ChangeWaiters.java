@@ -16,8 +16,8 @@ import java.util.concurrent.CompletionStage;
 import java.util.concurrent.TimeUnit;
 
 /**
- * Requests that wait for a change in one replica of a shard. No change is kept here: whoever is woken
- * reads the history, so a slow watcher costs no memory.
+ * Requests that wait for a change in one replica of a shard. No change is kept here: whoever is
+ * woken reads the history, so a slow watcher costs no memory.
  *
  * <p>An entry costs one look-up for each key that it changes, and one for each range that is waited
  * for, however many wait for it.

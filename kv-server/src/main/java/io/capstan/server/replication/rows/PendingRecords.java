@@ -15,8 +15,8 @@ import java.util.TreeMap;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The history of a keyspace in the middle of an entry: that of the store, and over it what the entry
- * has changed so far.
+ * The history of a keyspace in the middle of an entry: that of the store, and over it what the
+ * entry has changed so far.
  *
  * <p>Thread safety: confined to the apply thread.
  */

@@ -1,11 +1,11 @@
 package io.capstan.server.replication.rows;
 
-import io.capstan.server.core.history.Records;
 import com.google.protobuf.ByteString;
 import io.capstan.log.v1.DeleteRange;
 import io.capstan.server.core.Effect;
 import io.capstan.server.core.Row;
 import io.capstan.server.core.Rows;
+import io.capstan.server.core.history.Records;
 import io.capstan.server.replication.rows.RowReader.ScanRange;
 import io.capstan.server.storage.RowCodec;
 import io.capstan.server.storage.RowKey;

@@ -1,7 +1,5 @@
 package io.capstan.server.replication.rows;
 
-import io.capstan.server.core.history.HistoryView;
-import io.capstan.server.storage.RowKey;
 import io.capstan.log.v1.AppliedRecord;
 import io.capstan.log.v1.Command;
 import io.capstan.log.v1.SessionRecord;
@@ -9,9 +7,11 @@ import io.capstan.log.v1.ShardEntry;
 import io.capstan.log.v1.WriteOutcome;
 import io.capstan.server.core.EntryCodec;
 import io.capstan.server.core.ShardState;
+import io.capstan.server.core.history.HistoryView;
 import io.capstan.server.replication.LogApplier;
 import io.capstan.server.replication.LogPosition;
 import io.capstan.server.storage.RecordCodec;
+import io.capstan.server.storage.RowKey;
 import io.capstan.server.storage.RowStore;
 import io.capstan.server.storage.RowStore.Entry;
 import io.capstan.server.storage.RowStore.PageLimit;
@@ -196,8 +196,8 @@ public final class ShardApplier implements LogApplier {
   }
 
   /**
-   * Whether a row, a lease or an old change may have expired, by a clock or by shard time, and nothing but the next entry
-   * makes it go.
+   * Whether a row, a lease or an old change may have expired, by a clock or by shard time, and
+   * nothing but the next entry makes it go.
    */
   public boolean expiryDue(long clockMillis) {
     return expiryMillis <= Math.max(clockMillis, timeMillis);
@@ -262,7 +262,8 @@ public final class ShardApplier implements LogApplier {
 
   private void restoreHistories(RowStore.View view) {
     for (int keyspace : StoredKeyspaces.of(view, RowKey.Kind.HISTORY)) {
-      state.restoreHistory(keyspace, HistoryView.of(new StoredRecords(view, keys, keyspace)).head());
+      state.restoreHistory(
+          keyspace, HistoryView.of(new StoredRecords(view, keys, keyspace)).head());
     }
   }
 

@@ -15,8 +15,8 @@ import java.util.function.BooleanSupplier;
 
 /**
  * SHA-256 over all that one shard holds in a view of its store: rows of every keyspace, notes of
- * when they expire, histories, session memories, applied record, each in key order; each key and each value
- * behind its length (4 bytes, big endian).
+ * when they expire, histories, session memories, applied record, each in key order; each key and
+ * each value behind its length (4 bytes, big endian).
  *
  * <p>Thread safety: confined to one thread.
  */

@@ -1,13 +1,12 @@
 package io.capstan.server.replication.rows;
 
-import io.capstan.server.core.history.HistoryView;
-import java.util.function.Function;
 import com.google.protobuf.ByteString;
 import io.capstan.error.CapstanException;
 import io.capstan.error.Failure;
 import io.capstan.limits.Limits;
 import io.capstan.log.v1.AppliedRecord;
 import io.capstan.server.core.Row;
+import io.capstan.server.core.history.HistoryView;
 import io.capstan.server.replication.LogPosition;
 import io.capstan.server.storage.RowCodec;
 import io.capstan.server.storage.RowKey;
@@ -19,6 +18,7 @@ import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.List;
 import java.util.Optional;
+import java.util.function.Function;
 import java.util.function.IntPredicate;
 import org.jspecify.annotations.Nullable;
 

@@ -35,7 +35,8 @@ record StoredRecords(RowStore.View view, ShardKeys keys, int keyspace) implement
       return List.of();
     }
     return () -> {
-      Iterator<Entry> entries = view.entries(first, end, new PageLimit(step, STEP_BYTES)).iterator();
+      Iterator<Entry> entries =
+          view.entries(first, end, new PageLimit(step, STEP_BYTES)).iterator();
       return new Iterator<>() {
         @Override
         public boolean hasNext() {

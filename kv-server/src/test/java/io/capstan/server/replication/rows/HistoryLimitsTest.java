@@ -28,7 +28,8 @@ import org.junit.jupiter.api.Test;
 class HistoryLimitsTest {
   private static final long LEASE = 7;
 
-  private final HistoryReplica history = new HistoryReplica(Retention.newBuilder().setMillis(60_000).build());
+  private final HistoryReplica history =
+      new HistoryReplica(Retention.newBuilder().setMillis(60_000).build());
 
   @Test
   void oldRevisionsAreRefusedAndLeaveNothingInTheStore() {
@@ -49,21 +50,25 @@ class HistoryLimitsTest {
 
     assertEquals(1_503, history.head().getCompacted());
     assertEquals(ofTwo - 2, records()); // the last change, without the one before it
-    CapstanException refusal = assertThrows(CapstanException.class, () -> history.changes(KeyRanges.ALL, 1_502));
+    CapstanException refusal =
+        assertThrows(CapstanException.class, () -> history.changes(KeyRanges.ALL, 1_502));
     assertEquals(Failure.REVISION_COMPACTED, refusal.failure());
     assertEquals(1, history.changes(KeyRanges.ALL, 1_503).size());
   }
 
   @Test
   void aLeaseWithMoreRowsThanAnEntryTakesEndsInSteps() {
-    history.write(HistoryWrite.newBuilder().setGrant(Lease.newBuilder().setId(LEASE).setTtlMillis(5_000)));
+    history.write(
+        HistoryWrite.newBuilder().setGrant(Lease.newBuilder().setId(LEASE).setTtlMillis(5_000)));
     put("k", 12_000, LEASE);
 
     history.write(HistoryWrite.newBuilder().setRevoke(LEASE));
 
     assertEquals(2_000, history.rows(KeyRanges.ALL, 3, 0).size());
     assertTrue(history.replica.applier.expiryDue(history.nowMillis));
-    assertEquals(Failure.LEASE_UNKNOWN.proto(), history.write(HistoryWrite.newBuilder().setKeepAlive(LEASE)).getError());
+    assertEquals(
+        Failure.LEASE_UNKNOWN.proto(),
+        history.write(HistoryWrite.newBuilder().setKeepAlive(LEASE)).getError());
     assertEquals(List.of(), history.rows(KeyRanges.ALL, 4, 0));
   }
 
@@ -81,7 +86,8 @@ class HistoryLimitsTest {
     long session = history.replica.openSession();
     Command third = Commands.by(session, 1, 1, history.command(delete("c")));
 
-    List<WriteOutcome> outcomes = history.apply(history.command(delete("a")), history.command(delete("b")), third);
+    List<WriteOutcome> outcomes =
+        history.apply(history.command(delete("a")), history.command(delete("b")), third);
 
     assertEquals(Failure.OVERLOADED.proto(), outcomes.get(2).getError());
     assertEquals(List.of(9_000), history.apply(third).get(0).getHistory().getChangesList());
@@ -101,17 +107,21 @@ class HistoryLimitsTest {
 
   @Test
   void anIncrementKeepsTheLeaseAndAPutEndsIt() {
-    history.write(HistoryWrite.newBuilder().setGrant(Lease.newBuilder().setId(LEASE).setTtlMillis(5_000)));
+    history.write(
+        HistoryWrite.newBuilder().setGrant(Lease.newBuilder().setId(LEASE).setTtlMillis(5_000)));
     put("k", 2, LEASE);
 
     history.apply(
         history.command(
-            HistoryCommand.newBuilder().setBatch(Commands.batch(Commands.increment("k0", 5), Commands.put("k1", "x")))));
+            HistoryCommand.newBuilder()
+                .setBatch(Commands.batch(Commands.increment("k0", 5), Commands.put("k1", "x")))));
 
     assertEquals(
         List.of("6 7 3", "x 0 3"),
         history.rows(KeyRanges.ALL, 3, 0).stream()
-            .map(row -> row.getValue().toStringUtf8() + " " + row.getLease() + " " + row.getModified())
+            .map(
+                row ->
+                    row.getValue().toStringUtf8() + " " + row.getLease() + " " + row.getModified())
             .toList());
   }
 
@@ -120,8 +130,10 @@ class HistoryLimitsTest {
     put("a", 1, 0);
     ChangeWaiters waiters = history.replica.applier.waiters();
     long hour = Duration.ofHours(1).toNanos();
-    CompletableFuture<Long> ofKey = waiters.await(KEYSPACE, KeyRanges.one(copyFromUtf8("c0")), 3, hour).toCompletableFuture();
-    CompletableFuture<Long> ofPrefix = waiters.await(KEYSPACE, KeyRanges.prefix(copyFromUtf8("c")), 3, hour).toCompletableFuture();
+    CompletableFuture<Long> ofKey =
+        waiters.await(KEYSPACE, KeyRanges.one(copyFromUtf8("c0")), 3, hour).toCompletableFuture();
+    CompletableFuture<Long> ofPrefix =
+        waiters.await(KEYSPACE, KeyRanges.prefix(copyFromUtf8("c")), 3, hour).toCompletableFuture();
 
     put("b", 1, 0);
     put("d", 1, 0);
@@ -129,7 +141,8 @@ class HistoryLimitsTest {
     put("c", 1, 0);
 
     assertEquals(List.of(5L, 5L), List.of(ofKey.getNow(0L), ofPrefix.getNow(0L)));
-    assertEquals(4, waiters.await(KEYSPACE, KeyRanges.ALL, 4, hour).toCompletableFuture().getNow(0L));
+    assertEquals(
+        4, waiters.await(KEYSPACE, KeyRanges.ALL, 4, hour).toCompletableFuture().getNow(0L));
   }
 
   @Test
@@ -145,21 +158,33 @@ class HistoryLimitsTest {
   private void put(String prefix, int rows, long lease) {
     HistoryWrite.Builder write = HistoryWrite.newBuilder();
     for (int i = 0; i < rows; i++) {
-      write.getTransactionBuilder().addThenBuilder().getPutBuilder().setKey(copyFromUtf8(prefix + i)).setValue(copyFromUtf8("1")).setLease(lease);
+      write
+          .getTransactionBuilder()
+          .addThenBuilder()
+          .getPutBuilder()
+          .setKey(copyFromUtf8(prefix + i))
+          .setValue(copyFromUtf8("1"))
+          .setLease(lease);
     }
     assertEquals("", history.write(write).getMessage());
   }
 
   private static HistoryWrite.Builder delete(String prefix) {
     HistoryWrite.Builder write = HistoryWrite.newBuilder();
-    write.getTransactionBuilder().addThenBuilder().getDeleteBuilder().setKeys(KeyRanges.prefix(copyFromUtf8(prefix)));
+    write
+        .getTransactionBuilder()
+        .addThenBuilder()
+        .getDeleteBuilder()
+        .setKeys(KeyRanges.prefix(copyFromUtf8(prefix)));
     return write;
   }
 
   private int records() {
     try (RowStore.View view = history.store.snapshot()) {
       var all = Replica.KEYS.history(KEYSPACE, ByteString.EMPTY);
-      return view.scan(all.toBytes(), all.toBytesBehindPrefix(), new RowStore.PageLimit(100_000, 1 << 30)).size();
+      return view.scan(
+              all.toBytes(), all.toBytesBehindPrefix(), new RowStore.PageLimit(100_000, 1 << 30))
+          .size();
     }
   }
 }

@@ -64,7 +64,9 @@ final class HistoryModel {
     Transaction.Builder deletes = Transaction.newBuilder();
     rows(KeyRanges.ALL, revision()).stream()
         .filter(row -> row.getLease() == id)
-        .forEach(row -> deletes.addThenBuilder().getDeleteBuilder().setKeys(KeyRanges.one(row.getKey())));
+        .forEach(
+            row ->
+                deletes.addThenBuilder().getDeleteBuilder().setKeys(KeyRanges.one(row.getKey())));
     var unused = transact(deletes.build());
   }
 
@@ -85,14 +87,16 @@ final class HistoryModel {
   }
 
   private final class Run {
-    private final TreeMap<ByteString, RowRevision> rows = new TreeMap<>(revisions.get(revisions.size() - 1));
+    private final TreeMap<ByteString, RowRevision> rows =
+        new TreeMap<>(revisions.get(revisions.size() - 1));
     private final List<Change> made = new ArrayList<>();
     private final List<KeyRange> written = new ArrayList<>();
 
     TransactionResult of(Transaction transaction) {
       boolean holds = transaction.getComparisonsList().stream().allMatch(this::holds);
       TransactionResult.Builder result = TransactionResult.newBuilder().setSucceeded(holds);
-      for (Transaction.Step step : holds ? transaction.getThenList() : transaction.getOtherwiseList()) {
+      for (Transaction.Step step :
+          holds ? transaction.getThenList() : transaction.getOtherwiseList()) {
         TransactionResult.Step.Builder told = result.addStepsBuilder();
         if (step.hasRange()) {
           List<RowRevision> found = rows(step.getRange().getKeys(), rows);
@@ -110,16 +114,21 @@ final class HistoryModel {
 
     private void put(Transaction.Put put, TransactionResult.Written.Builder told) {
       ByteString key = put.getKey();
-      require(written.stream().noneMatch(keys -> KeyRanges.contains(keys, key)), Failure.INVALID_ARGUMENT);
+      require(
+          written.stream().noneMatch(keys -> KeyRanges.contains(keys, key)),
+          Failure.INVALID_ARGUMENT);
       RowRevision before = rows.get(key);
       require(before != null || !(put.getKeepValue() || put.getKeepLease()), Failure.ROW_ABSENT);
       require(put.getLease() == 0 || leaseEnds.containsKey(put.getLease()), Failure.LEASE_UNKNOWN);
       RowRevision.Builder after =
-          before == null ? RowRevision.newBuilder().setKey(key).setCreated(revision() + 1) : before.toBuilder();
+          before == null
+              ? RowRevision.newBuilder().setKey(key).setCreated(revision() + 1)
+              : before.toBuilder();
       after.setModified(revision() + 1).setWrites(after.getWrites() + 1);
       after.setValue(put.getKeepValue() ? after.getValue() : put.getValue());
       after.setLease(put.getKeepLease() ? after.getLease() : put.getLease());
-      Change.Builder change = Change.newBuilder().setRevision(revision() + 1).setKey(key).setAfter(after);
+      Change.Builder change =
+          Change.newBuilder().setRevision(revision() + 1).setKey(key).setAfter(after);
       if (before != null) {
         change.setBefore(before);
         told.addBefore(before);
@@ -132,12 +141,18 @@ final class HistoryModel {
 
     private void delete(KeyRange keys, TransactionResult.Written.Builder told) {
       require(
-          made.stream().noneMatch(change -> change.hasAfter() && KeyRanges.contains(keys, change.getKey())),
+          made.stream()
+              .noneMatch(change -> change.hasAfter() && KeyRanges.contains(keys, change.getKey())),
           Failure.INVALID_ARGUMENT);
       written.add(keys);
       for (RowRevision row : rows(keys, rows)) {
         rows.remove(row.getKey());
-        made.add(Change.newBuilder().setRevision(revision() + 1).setKey(row.getKey()).setBefore(row).build());
+        made.add(
+            Change.newBuilder()
+                .setRevision(revision() + 1)
+                .setKey(row.getKey())
+                .setBefore(row)
+                .build());
         told.setRows(told.getRows() + 1).addBefore(row);
       }
     }
@@ -165,15 +180,15 @@ final class HistoryModel {
           };
       return (found.isEmpty() ? List.of(RowRevision.getDefaultInstance()) : found)
           .stream()
-          .map(row -> order.compare(row, given))
-          .allMatch(
-              sign ->
-                  switch (comparison.getRelation()) {
-                    case RELATION_EQUAL -> sign == 0;
-                    case RELATION_NOT_EQUAL -> sign != 0;
-                    case RELATION_LESS -> sign < 0;
-                    default -> sign > 0;
-                  });
+              .map(row -> order.compare(row, given))
+              .allMatch(
+                  sign ->
+                      switch (comparison.getRelation()) {
+                        case RELATION_EQUAL -> sign == 0;
+                        case RELATION_NOT_EQUAL -> sign != 0;
+                        case RELATION_LESS -> sign < 0;
+                        default -> sign > 0;
+                      });
     }
   }
 }

@@ -45,7 +45,8 @@ class HistoryModelTest {
     private final String name;
     private final RandomGenerator random;
     private final HistoryModel model = new HistoryModel();
-    private final HistoryReplica real = new HistoryReplica(Retention.newBuilder().setRevisions(20).build());
+    private final HistoryReplica real =
+        new HistoryReplica(Retention.newBuilder().setRevisions(20).build());
 
     Run(long seed) {
       name = "seed " + seed;
@@ -58,8 +59,10 @@ class HistoryModelTest {
       }
       real.nowMillis += random.nextInt(2_000);
       model.tick(real.nowMillis);
-      List<HistoryWrite.Builder> writes = Stream.generate(this::write).limit(random.nextInt(5)).toList();
-      List<WriteOutcome> outcomes = real.apply(writes.stream().map(real::command).toArray(Command[]::new));
+      List<HistoryWrite.Builder> writes =
+          Stream.generate(this::write).limit(random.nextInt(5)).toList();
+      List<WriteOutcome> outcomes =
+          real.apply(writes.stream().map(real::command).toArray(Command[]::new));
       for (int i = 0; i < writes.size(); i++) {
         compare(writes.get(i).build(), outcomes.get(i));
       }
@@ -76,7 +79,10 @@ class HistoryModelTest {
             assertEquals("", outcome.getMessage(), name);
             assertEquals(
                 expected,
-                real.read(view -> TransactionResults.withRows(write.getTransaction(), outcome.getHistory(), view)),
+                real.read(
+                    view ->
+                        TransactionResults.withRows(
+                            write.getTransaction(), outcome.getHistory(), view)),
                 name);
           }
         }
@@ -88,12 +94,15 @@ class HistoryModelTest {
 
     void check() {
       assertEquals(model.revision(), real.head().getRevision(), name);
-      long revision = random.nextLong(Math.max(1, real.head().getCompacted()), model.revision() + 1);
+      long revision =
+          random.nextLong(Math.max(1, real.head().getCompacted()), model.revision() + 1);
       KeyRange keys = keys();
       assertEquals(model.rows(keys, revision), real.rows(keys, revision, random.nextInt(3)), name);
       assertEquals(
           model.changes.stream()
-              .filter(change -> change.getRevision() >= revision && KeyRanges.contains(keys, change.getKey()))
+              .filter(
+                  change ->
+                      change.getRevision() >= revision && KeyRanges.contains(keys, change.getKey()))
               .toList(),
           real.changes(keys, revision),
           name);
@@ -126,7 +135,8 @@ class HistoryModelTest {
     }
 
     private Comparison comparison() {
-      Comparison.Builder comparison = Comparison.newBuilder().setKeys(keys()).setRelationValue(random.nextInt(1, 5));
+      Comparison.Builder comparison =
+          Comparison.newBuilder().setKeys(keys()).setRelationValue(random.nextInt(1, 5));
       long revision = random.nextLong(model.revision() + 1);
       return (switch (random.nextInt(5)) {
             case 0 -> comparison.setValue(value());
@@ -144,8 +154,18 @@ class HistoryModelTest {
         case 0, 1 -> step.getRangeBuilder().setKeys(keys());
         case 2 -> step.getDeleteBuilder().setKeys(keys()).setWantBefore(true);
         case 3 -> step.getPutBuilder().setKey(key()).setKeepValue(true).setWantBefore(true);
-        case 4 -> step.getPutBuilder().setKey(key()).setValue(value()).setKeepLease(true).setWantBefore(true);
-        case 5, 6 -> step.getPutBuilder().setKey(key()).setValue(value()).setLease(lease()).setWantBefore(true);
+        case 4 ->
+            step.getPutBuilder()
+                .setKey(key())
+                .setValue(value())
+                .setKeepLease(true)
+                .setWantBefore(true);
+        case 5, 6 ->
+            step.getPutBuilder()
+                .setKey(key())
+                .setValue(value())
+                .setLease(lease())
+                .setWantBefore(true);
         case 7, 8 -> step.getPutBuilder().setKey(key()).setValue(value()).setWantBefore(true);
         default -> step.setNested(transaction(depth - 1));
       }

@@ -41,7 +41,10 @@ final class HistoryReplica {
   }
 
   Command command(HistoryCommand.Builder command) {
-    return Command.newBuilder().setKeyspaceIncarnation(KEYSPACE).setHistory(command.setRetention(retention)).build();
+    return Command.newBuilder()
+        .setKeyspaceIncarnation(KEYSPACE)
+        .setHistory(command.setRetention(retention))
+        .build();
   }
 
   Command command(HistoryWrite.Builder write) {
