@@ -9,6 +9,7 @@ import io.capstan.client.routing.ClusterView;
 import io.capstan.client.routing.Target;
 import io.capstan.client.session.HeldToken;
 import io.capstan.error.CapstanException;
+import io.capstan.error.Failure;
 import io.capstan.ring.Token;
 import io.capstan.v1.Operation;
 import io.capstan.v1.OperationHeader;
@@ -291,7 +292,9 @@ public final class AsyncKeyspace {
         .thenApply(
             view ->
                 new ShardHistory(
-                    this, view.isEventual(name) ? 0 : view.targetOf(name, bytes).number()));
+                    this,
+                    incarnation(view),
+                    view.isEventual(name) ? 0 : view.targetOf(name, bytes).number()));
   }
 
   /** The histories of all shards, in their order. */
@@ -301,8 +304,26 @@ public final class AsyncKeyspace {
         .thenApply(
             view ->
                 IntStream.range(0, view.shards().size())
-                    .mapToObj(shard -> new ShardHistory(this, shard))
+                    .mapToObj(shard -> new ShardHistory(this, incarnation(view), shard))
                     .toList());
+  }
+
+  private int incarnation(ClusterView view) {
+    return view.keyspace(name)
+        .orElseThrow(
+            () ->
+                CapstanException.of(
+                    Failure.KEYSPACE_UNKNOWN, "there is no keyspace '" + name + "'"))
+        .getIncarnation();
+  }
+
+  /** Sends an operation to this life of the keyspace, and to no later one of its name. */
+  CompletionStage<Outcome> submitTo(
+      int incarnation, Operation operation, Function<ClusterView, Target> target) {
+    OperationHeader named = header.toBuilder().setKeyspaceIncarnation(incarnation).build();
+    return requests
+        .submit(new Request(operation, named, target, deadlineNanos, session))
+        .thenApply(Completion::outcome);
   }
 
   CompletionStage<List<Target>> targets() {
@@ -349,7 +370,7 @@ public final class AsyncKeyspace {
     }
   }
 
-  <T> CompletionStage<Answer<T>> submit(
+  private <T> CompletionStage<Answer<T>> submit(
       Operation operation, Function<ClusterView, Target> target, Function<Outcome, T> result) {
     return requests
         .submit(new Request(operation, header, target, deadlineNanos, session))

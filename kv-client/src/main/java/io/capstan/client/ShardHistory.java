@@ -25,7 +25,8 @@ import java.util.function.Function;
 
 /**
  * One shard of a keyspace with history: transactions, leases, earlier revisions, and watches.
- * Revisions and leases mean nothing in other shards.
+ * Revisions and leases mean nothing in other shards, nor in a later keyspace of the same name: once
+ * this one is dropped, all requests fail.
  *
  * <p>Stages end as those of {@link AsyncKeyspace} do, and reads have its level.
  *
@@ -33,11 +34,13 @@ import java.util.function.Function;
  */
 public final class ShardHistory {
   private final AsyncKeyspace keyspace;
+  private final int incarnation;
   private final int shard;
   private final Map<ReadChanges, CompletableFuture<ChangesResult>> underWay =
       new ConcurrentHashMap<>();
 
-  ShardHistory(AsyncKeyspace keyspace, int shard) {
+  ShardHistory(AsyncKeyspace keyspace, int incarnation, int shard) {
+    this.incarnation = incarnation;
     this.keyspace = keyspace;
     this.shard = shard;
   }
@@ -48,7 +51,7 @@ public final class ShardHistory {
 
   /** The same for reads at another level. */
   public ShardHistory at(Level level) {
-    return new ShardHistory(keyspace.with(keyspace.options().withLevel(level)), shard);
+    return new ShardHistory(keyspace.with(keyspace.options().withLevel(level)), incarnation, shard);
   }
 
   public CompletionStage<HistoryResult> transact(Transaction transaction) {
@@ -164,7 +167,8 @@ public final class ShardHistory {
       return CompletableFuture.failedFuture(e);
     }
     return keyspace
-        .submit(
+        .submitTo(
+            incarnation,
             operation,
             view -> {
               if (view.isEventual(keyspace.name())) {
@@ -173,8 +177,7 @@ public final class ShardHistory {
                     "keyspace '%s' is EVENTUAL, and has no history".formatted(keyspace.name()));
               }
               return Target.shard(shard);
-            },
-            result)
-        .thenApply(Answer::value);
+            })
+        .thenApply(result);
   }
 }

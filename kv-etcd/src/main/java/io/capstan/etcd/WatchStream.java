@@ -11,7 +11,6 @@ import java.util.List;
 import java.util.Map;
 import java.util.Queue;
 import java.util.concurrent.Executor;
-import org.jspecify.annotations.Nullable;
 
 /**
  * One stream of etcd's Watch service, with all its watchers. Requests are carried out one after the
@@ -33,11 +32,6 @@ final class WatchStream implements StreamObserver<WatchRequest> {
   private final Queue<Runnable> untilReady = new ArrayDeque<>();
   private long nextId;
   private boolean ended;
-
-  /** The answer to a request for progress, while some watchers are not there yet. */
-  private @Nullable WatchResponse progress;
-
-  private long behindProgress;
 
   WatchStream(Stores stores, ServerCallStreamObserver<WatchResponse> answers, Executor watching) {
     this.stores = stores;
@@ -80,10 +74,10 @@ final class WatchStream implements StreamObserver<WatchRequest> {
     } else if (request.hasCancelRequest()) {
       cancel(response.setWatchId(request.getCancelRequest().getWatchId()));
     } else if (request.hasProgressRequest()) {
-      progress = response.setWatchId(NO_WATCHER).build();
-      behindProgress =
-          watchers.values().stream().filter(each -> each.revision() < revision).count();
-      tellProgress();
+      watchers.values().forEach(watcher -> watcher.tellWhenAt(revision));
+      if (watchers.isEmpty()) {
+        send(response.setWatchId(NO_WATCHER).build());
+      }
     }
   }
 
@@ -101,9 +95,6 @@ final class WatchStream implements StreamObserver<WatchRequest> {
     }
     Watcher watcher = new Watcher(this, store, id, request, response.getHeader().getRevision());
     watchers.put(id, watcher);
-    if (progress != null && watcher.revision() < progress.getHeader().getRevision()) {
-      behindProgress++;
-    }
     send(response.setWatchId(id).build());
     watcher.start(watching);
   }
@@ -121,23 +112,6 @@ final class WatchStream implements StreamObserver<WatchRequest> {
     if (watcher != null) {
       watcher.stop();
       send(response.setCanceled(true).build());
-      advanced(watcher.revision(), Long.MAX_VALUE);
-    }
-  }
-
-  /** Notes that a watcher has told all up to a later revision. */
-  void advanced(long from, long to) {
-    if (progress != null) {
-      long wanted = progress.getHeader().getRevision();
-      behindProgress -= from < wanted && wanted <= to ? 1 : 0;
-      tellProgress();
-    }
-  }
-
-  private void tellProgress() {
-    if (progress != null && behindProgress == 0) {
-      send(progress);
-      progress = null;
     }
   }
 

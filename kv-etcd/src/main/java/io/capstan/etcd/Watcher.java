@@ -34,6 +34,7 @@ final class Watcher implements Flow.Subscriber<ChangesResult> {
   private final List<Event> events = new ArrayList<>();
   private long eventBytes;
   private long revision;
+  private long progressAt = Long.MAX_VALUE;
   private Flow.@Nullable Subscription subscription;
   private Executor watching = Runnable::run;
 
@@ -64,9 +65,9 @@ final class Watcher implements Flow.Subscriber<ChangesResult> {
     return store.keys().range(key, request.getRangeEnd());
   }
 
-  /** Up to which all is told. */
-  long revision() {
-    return revision;
+  /** Tells the client how far it is, as soon as it has reached a revision. */
+  void tellWhenAt(long wanted) {
+    progressAt = Math.min(progressAt, wanted);
   }
 
   void start(Executor thread) {
@@ -119,14 +120,17 @@ final class Watcher implements Flow.Subscriber<ChangesResult> {
   }
 
   private void tell(long through, long latest) {
-    if (!events.isEmpty() || (request.getProgressNotify() && through <= latest)) {
+    if (!events.isEmpty()) {
       stream.send(response(through).addAllEvents(events).build());
+    }
+    boolean due = through >= progressAt || (request.getProgressNotify() && events.isEmpty());
+    if (due && through <= latest) {
+      stream.send(response(through).build());
+      progressAt = Long.MAX_VALUE;
     }
     events.clear();
     eventBytes = 0;
-    long before = revision;
     revision = through;
-    stream.advanced(before, through);
   }
 
   private Event event(Change change) {

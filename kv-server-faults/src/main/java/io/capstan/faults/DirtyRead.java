@@ -8,6 +8,7 @@ import io.capstan.server.coordinator.ShardReplica;
 import io.capstan.server.core.Row;
 import io.capstan.server.replication.log.ShardLog;
 import io.capstan.server.replication.log.Written;
+import io.capstan.server.replication.rows.HistoryReader;
 import io.capstan.server.replication.rows.RowReader;
 import io.capstan.version.LogVersion;
 import java.util.ArrayList;
@@ -77,6 +78,11 @@ public final class DirtyRead implements BrokenMode {
 
   /** Shows it. */
   private record Rows(RowReader own, Map<Place, Row> undecided) implements RowReader {
+    @Override
+    public HistoryReader history() {
+      return own.history();
+    }
+
     @Override
     public @Nullable Row get(int keyspaceIncarnation, ByteString key) {
       Row row = undecided.get(new Place(keyspaceIncarnation, key));

@@ -80,8 +80,7 @@ public final class WaitQueue {
     Transaction.Builder join = Transaction.newBuilder();
     join.addThenBuilder().getPutBuilder().setKey(key).setValue(value).setLease(lease);
     Waiter waiter = new Waiter(key);
-    var unused =
-        history.transact(join.build()).whenComplete((joined, failure) -> waiter.look(failure));
+    var unused = history.transact(join.build()).whenComplete(waiter::joined);
     return waiter.turn;
   }
 
@@ -139,11 +138,19 @@ public final class WaitQueue {
     private final ByteString key;
     private final CompletableFuture<Members> turn = new CompletableFuture<>();
 
+    /** The revision of its put; 0: not known. */
+    private volatile long joinedAt;
+
     Waiter(ByteString key) {
       this.key = key;
     }
 
-    void look(@Nullable Throwable failure) {
+    void joined(HistoryResult result, @Nullable Throwable failure) {
+      joinedAt = failure == null ? result.getRevision() : 0;
+      look(failure);
+    }
+
+    private void look(@Nullable Throwable failure) {
       if (goesOn(failure)) {
         var unused = members().whenComplete(this::found);
       }
@@ -197,11 +204,20 @@ public final class WaitQueue {
       return !ended;
     }
 
-    /** If this fails, the row goes with its lease. */
+    /**
+     * Not if the same lease has joined again: that one may hold by now. If this fails, the row goes
+     * with its lease.
+     */
     private void leave() {
+      Comparison.Builder unchanged =
+          Comparison.newBuilder()
+              .setKeys(KeyRanges.one(key))
+              .setRelation(Comparison.Relation.RELATION_EQUAL)
+              .setModified(joinedAt);
       var unused =
           history
-              .transact(Transaction.newBuilder().addThen(leaving(key)).build())
+              .transact(
+                  Transaction.newBuilder().addComparisons(unchanged).addThen(leaving(key)).build())
               .whenComplete((done, failure) -> forget(failure));
     }
   }

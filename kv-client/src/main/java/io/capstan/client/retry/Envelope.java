@@ -98,6 +98,7 @@ final class Envelope {
       long limitNanos) {
     OperationHeader.Builder header = request.header().toBuilder();
     view.keyspace(header.getKeyspace())
+        .filter(keyspace -> header.getKeyspaceIncarnation() == 0) // or the request names one
         .ifPresent(keyspace -> header.setKeyspaceIncarnation(keyspace.getIncarnation()));
     header.setDeadlineMillis((int) Math.max(1, TimeUnit.NANOSECONDS.toMillis(limitNanos)));
     if (!target.eventual()) {

@@ -13,7 +13,16 @@ final class FinalFailures {
    */
   static boolean isOutcomeOfTheId(Failure failure) {
     return switch (failure) {
-      case NOT_A_NUMBER, NUMBER_OVERFLOW, OLD_VALUE_TOO_LARGE, FENCED -> true;
+      case NOT_A_NUMBER,
+          NUMBER_OVERFLOW,
+          OLD_VALUE_TOO_LARGE,
+          REVISION_COMPACTED,
+          REVISION_AHEAD,
+          LEASE_UNKNOWN,
+          LEASE_EXISTS,
+          ROW_ABSENT,
+          FENCED ->
+          true;
       default -> false;
     };
   }

@@ -177,7 +177,11 @@ final class PipelineStream implements StreamObserver<RequestFrame> {
   }
 
   private static boolean isRead(Operation operation) {
-    return operation.hasGet() || operation.hasBatchGet() || Scans.isScan(operation);
+    return operation.hasGet()
+        || operation.hasBatchGet()
+        || Scans.isScan(operation)
+        || operation.hasHistoryRead()
+        || operation.hasReadChanges();
   }
 
   private Request request(RequestContext context, RequestFrame.Item item, long arrived) {

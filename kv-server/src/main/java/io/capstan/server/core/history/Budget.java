@@ -1,5 +1,6 @@
 package io.capstan.server.core.history;
 
+import com.google.protobuf.ByteString;
 import io.capstan.error.CapstanException;
 import io.capstan.error.Failure;
 import io.capstan.limits.Limits;
@@ -11,11 +12,18 @@ import io.capstan.limits.Limits;
  * <p>Thread safety: confined to the apply thread.
  */
 public final class Budget {
+  /** So many bytes of a key count as one more row: each change has several copies of it. */
+  private static final int KEY_BYTES = 128;
+
   private int left = 2 * Limits.TRANSACTION_ROWS_MAX;
   private int ofCommand;
 
   /** For a new entry. */
   public Budget() {}
+
+  static int rowsOf(ByteString key) {
+    return 1 + key.size() / KEY_BYTES;
+  }
 
   void beginCommand() {
     ofCommand = 0;
@@ -29,20 +37,20 @@ public final class Budget {
   void spend(int rows) {
     ofCommand += rows;
     Limits.checkTransactionRows(ofCommand);
-    if (rows > left) {
-      throw CapstanException.of(
-          Failure.OVERLOADED, "other requests compare or delete many rows at this moment");
+    if (!take(rows)) {
+      throw usedUp();
     }
-    left -= rows;
   }
 
-  /** How many rows a step may take of work that can go on later. */
-  int offer() {
-    return Math.min(left, Limits.TRANSACTION_ROWS_MAX);
+  /** Counts rows of work that can be done later; false: they do not fit, and are not counted. */
+  boolean take(int rows) {
+    boolean fits = rows <= left;
+    left -= fits ? rows : 0;
+    return fits;
   }
 
-  /** Counts rows of such a step. */
-  void taken(int rows) {
-    left = Math.max(0, left - rows);
+  static CapstanException usedUp() {
+    return CapstanException.of(
+        Failure.OVERLOADED, "other requests compare or delete many rows at this moment");
   }
 }

@@ -70,11 +70,8 @@ public final class History {
     return millis == 0 ? Long.MAX_VALUE : millis;
   }
 
-  /** Ends leases and removes old changes, as far as that is due. Comes before the commands. */
+  /** Ends leases, as far as that is due. Comes before the commands. */
   public void tend(LatestValues latest) {
-    if (orNever(head.getTrimDueMillis()) <= timeMillis) {
-      revisions.trim();
-    }
     if (orNever(head.getLeasesDueMillis()) <= timeMillis) {
       leases.expire(budget, latest);
     }
@@ -135,8 +132,11 @@ public final class History {
     return found;
   }
 
-  /** Stores the head, after the entry's last command. */
+  /** Removes old changes and stores the head, after the entry's last command. */
   public HistoryHead finish() {
+    if (orNever(head.getTrimDueMillis()) <= timeMillis) {
+      revisions.trim();
+    }
     HistoryHead finished = head.build();
     records.put(HistoryKeys.HEAD, finished);
     return finished;

@@ -3,18 +3,20 @@ package io.capstan.server.core.history;
 import com.google.protobuf.ByteString;
 import io.capstan.error.CapstanException;
 import io.capstan.error.Failure;
+import io.capstan.limits.Limits;
 import io.capstan.log.v1.EmptyRecord;
 import io.capstan.log.v1.HistoryHead;
 import io.capstan.log.v1.LeaseRecord;
 import io.capstan.server.core.history.Records.Keyed;
 import io.capstan.v1.Lease;
+import java.util.ArrayList;
 import java.util.List;
 
 /**
  * Grants leases, keeps them alive and ends them (Gray and Cheriton, <em>Leases</em>, 1989), by
  * shard time.
  *
- * <p>The rows of a lease go in one revision, unless they are more than an entry's {@link Budget}.
+ * <p>The rows of a lease go in one revision, unless they are more than a transaction may delete.
  * Then the next entries go on, and the lease cannot be used meanwhile.
  *
  * <p>Thread safety: confined to the apply thread.
@@ -60,7 +62,11 @@ final class Leases {
 
   void revoke(long id, Budget budget, History.LatestValues latest) {
     LeaseRecord lease = requireLive(id);
-    if (!remove(id, lease, budget, latest)) {
+    Removed removed = remove(id, lease, budget, latest);
+    if (removed == Removed.NOTHING) {
+      throw Budget.usedUp();
+    }
+    if (removed == Removed.SOME) {
       records.delete(HistoryKeys.leaseEnd(lease.getEndMillis(), id));
       var unused = store(id, lease.getTtlMillis(), timeMillis);
     }
@@ -86,31 +92,43 @@ final class Leases {
       if (lease == null) {
         throw new IllegalStateException("lease " + id + " has an end and no record");
       }
-      if (lease.getEndMillis() > timeMillis || !remove(id, lease, budget, latest)) {
+      if (lease.getEndMillis() > timeMillis || remove(id, lease, budget, latest) != Removed.ALL) {
         head.setLeasesDueMillis(lease.getEndMillis());
         return;
       }
     }
   }
 
-  /** Removes the rows of a lease, and the lease; false: some rows are left for later. */
-  private boolean remove(long id, LeaseRecord lease, Budget budget, History.LatestValues latest) {
-    int max = budget.offer();
-    if (max == 0) {
-      return false;
-    }
-    List<ByteString> keys = LeaseReads.keys(records, id, ByteString.EMPTY, max + 1);
+  private enum Removed {
+    NOTHING,
+    SOME,
+    ALL
+  }
+
+  /** Removes the rows of a lease, and the lease. */
+  private Removed remove(long id, LeaseRecord lease, Budget budget, History.LatestValues latest) {
+    List<ByteString> keys =
+        LeaseReads.keys(records, id, ByteString.EMPTY, Limits.TRANSACTION_ROWS_MAX + 1);
     HistoryView view = revisions.view();
-    List<Edit> edits =
-        keys.stream().limit(max).map(key -> Edit.delete(key, view.latest(key))).toList();
+    List<Edit> edits = new ArrayList<>();
+    int rows = 0;
+    for (ByteString key : keys) {
+      if (rows >= Limits.TRANSACTION_ROWS_MAX) {
+        break;
+      }
+      rows += Budget.rowsOf(key);
+      edits.add(Edit.delete(key, view.latest(key)));
+    }
+    if (!budget.take(rows + COST)) {
+      return Removed.NOTHING;
+    }
     revisions.add(edits, latest);
-    budget.taken(edits.size() + COST);
-    if (keys.size() > max) {
-      return false;
+    if (edits.size() < keys.size()) {
+      return Removed.SOME;
     }
     records.delete(HistoryKeys.lease(id));
     records.delete(HistoryKeys.leaseEnd(lease.getEndMillis(), id));
-    return true;
+    return Removed.ALL;
   }
 
   private Lease store(long id, long ttlMillis, long endMillis) {

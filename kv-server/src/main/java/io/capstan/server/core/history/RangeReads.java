@@ -30,6 +30,9 @@ public final class RangeReads {
   private long bytes;
   private int keys;
 
+  /** The next key that has a row now, in a read of earlier ones. */
+  private @Nullable ByteString present;
+
   private RangeReads(HistoryView view, Range range, Position at, long bytesMax) {
     this.view = view;
     this.range = range;
@@ -136,9 +139,12 @@ public final class RangeReads {
   private @Nullable ByteString firstKey(ByteString from) {
     Records records = view.records();
     KeyRange wanted = range.getKeys();
-    Keyed<RowState> row =
-        records.first(HistoryKeys.row(from), HistoryKeys.rowsEnd(wanted), RowState.parser());
-    ByteString present = row == null ? null : HistoryKeys.keyOfRow(row.key());
+    // Only when it was passed: to look for it may skip many rows that were deleted.
+    if (keys == 0 || (present != null && KeyRanges.ORDER.compare(present, from) < 0)) {
+      Keyed<RowState> row =
+          records.first(HistoryKeys.row(from), HistoryKeys.rowsEnd(wanted), RowState.parser());
+      present = row == null ? null : HistoryKeys.keyOfRow(row.key());
+    }
     ByteString to =
         present == null ? HistoryKeys.changesByKeyEnd(wanted) : HistoryKeys.changesOf(present);
     Keyed<ChangeRecord> change =

@@ -114,6 +114,7 @@ final class Revisions {
 
   /** Removes the first changes that are not to be kept, and notes when there may be more. */
   void trim() {
+    int max = TRIMMED_AT_ONCE + 2 * changedKeys.size(); // so that none pile up
     int removed = 0;
     long due = 0;
     for (Keyed<ChangeRecord> stored :
@@ -124,7 +125,7 @@ final class Revisions {
         due = keptUntil == Long.MAX_VALUE ? 0 : Math.max(keptUntil, timeMillis + TRIM_EVERY_MILLIS);
         break;
       }
-      if (removed++ == TRIMMED_AT_ONCE) {
+      if (removed++ == max) {
         due = Math.max(1, timeMillis);
         break;
       }

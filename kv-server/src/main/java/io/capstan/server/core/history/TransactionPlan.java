@@ -152,7 +152,7 @@ final class TransactionPlan {
     for (Keyed<RowState> row :
         view.records()
             .scan(from, HistoryKeys.rowsEnd(keys), Limits.SCAN_ROWS_MAX, RowState.parser())) {
-      budget.spend(1);
+      budget.spend(Budget.rowsOf(row.key()));
       rows.add(new Keyed<>(HistoryKeys.keyOfRow(row.key()), row.value()));
     }
     return rows;

@@ -55,7 +55,10 @@ public final class TransactionResults {
    */
   public static TransactionResult withRows(
       Transaction transaction, HistoryOutcome outcome, HistoryView view) {
-    return new TransactionResults(outcome, view).of(transaction);
+    TransactionResult result = new TransactionResults(outcome, view).of(transaction);
+    Limits.checkAnswer(
+        result.getSerializedSize() + (long) Limits.SCAN_BYTES_MAX); // with room for the rest
+    return result;
   }
 
   private TransactionResult of(Transaction transaction) {
