@@ -151,6 +151,18 @@
         <artifactId>kv-etcd</artifactId>
         <version>${project.version}</version>
       </dependency>
+      <!-- Only its messages and services, not the Vert.x stubs. -->
+      <dependency>
+        <groupId>io.etcd</groupId>
+        <artifactId>jetcd-grpc</artifactId>
+        <version>0.8.6</version>
+        <exclusions>
+          <exclusion>
+            <groupId>*</groupId>
+            <artifactId>*</artifactId>
+          </exclusion>
+        </exclusions>
+      </dependency>
       <dependency>
         <groupId>io.capstan</groupId>
         <artifactId>jepsen-lite</artifactId>

@@ -41,6 +41,18 @@
       <artifactId>kv-server</artifactId>
       <scope>runtime</scope>
     </dependency>
+    <!-- Both for runs through the etcd API, of which an application's tests make none. -->
+    <dependency>
+      <groupId>io.etcd</groupId>
+      <artifactId>jetcd-grpc</artifactId>
+      <optional>true</optional>
+    </dependency>
+    <dependency>
+      <groupId>io.capstan</groupId>
+      <artifactId>kv-etcd</artifactId>
+      <scope>runtime</scope>
+      <optional>true</optional>
+    </dependency>
     <!-- The server's, named here to prevail over an older one of what an application tests with. -->
     <dependency>
       <groupId>org.slf4j</groupId>

@@ -24,17 +24,9 @@
       <groupId>io.capstan</groupId>
       <artifactId>kv-server</artifactId>
     </dependency>
-    <!-- Only its messages and services, not the Vert.x stubs. -->
     <dependency>
       <groupId>io.etcd</groupId>
       <artifactId>jetcd-grpc</artifactId>
-      <version>0.8.6</version>
-      <exclusions>
-        <exclusion>
-          <groupId>*</groupId>
-          <artifactId>*</artifactId>
-        </exclusion>
-      </exclusions>
     </dependency>
   </dependencies>
 </project>

@@ -1,5 +1,6 @@
 package io.capstan;
 
+import com.google.protobuf.ByteString;
 import io.capstan.client.Answer;
 import io.capstan.client.CasOutcome;
 import io.capstan.client.Expected;
@@ -7,6 +8,7 @@ import io.capstan.client.Row;
 import io.capstan.client.ScanRange;
 import io.capstan.client.Value;
 import io.capstan.client.WriteResult;
+import io.capstan.ring.KeyRanges;
 import java.time.Duration;
 import java.util.Collection;
 import java.util.Map;
@@ -430,13 +432,44 @@ public final class AsyncKeyspace<K, V> {
   }
 
   private Entry<K, V> entry(Row row) {
-    K key = decoded(keys, row.key(), "a key");
+    K key = decodedKey(row.key());
     V value = decoded(values, row.value(), "the value of " + Failures.printed(key));
     return new Entry<>(key, value, new Version(row.version()), row.expiresAt());
   }
 
   private CompletionStage<Optional<Value>> row(K key) {
     return caller.keyspace().get(key(key)).thenApply(caller::answered);
+  }
+
+  /** The changes of all keys. */
+  public Watch<K, V> watch() {
+    return Watch.fromNow(this, KeyRanges.ALL);
+  }
+
+  /** The changes of one key. */
+  public Watch<K, V> watch(K key) {
+    return Watch.fromNow(this, KeyRanges.one(ByteString.copyFrom(key(key))));
+  }
+
+  /** The changes of the keys that begin with this one's bytes. */
+  public Watch<K, V> watchPrefix(K prefix) {
+    return Watch.fromNow(this, KeyRanges.prefix(ByteString.copyFrom(key(prefix))));
+  }
+
+  Caller caller() {
+    return caller;
+  }
+
+  Duration deadline() {
+    return deadline;
+  }
+
+  K decodedKey(byte[] bytes) {
+    return decoded(keys, bytes, "a key");
+  }
+
+  V decodedValue(Object key, byte[] bytes) {
+    return decoded(values, bytes, "the value of " + Failures.printed(key));
   }
 
   Siblings<K, V> siblings(Resolver<V> resolver) {
@@ -464,7 +497,7 @@ public final class AsyncKeyspace<K, V> {
   }
 
   V value(K key, byte[] bytes) {
-    return decoded(values, bytes, "the value of " + Failures.printed(key));
+    return decodedValue(key, bytes);
   }
 
   <T> T decoded(Codec<T> codec, byte[] bytes, String what) {

@@ -1,5 +1,6 @@
 package io.capstan;
 
+import io.capstan.runtime.Clocks;
 import java.time.Duration;
 import java.util.Collection;
 import java.util.Iterator;
@@ -99,6 +100,56 @@ public final class Keyspace<K, V> {
   /** Maps with these values, for a keyspace that keeps siblings. */
   public <F> Maps<K, F, V> maps(Codec<F> fields) {
     return async.maps(fields);
+  }
+
+  /** The changes of all keys, in a keyspace with history or an EVENTUAL one. */
+  public Watch<K, V> watch() {
+    return async.watch();
+  }
+
+  /** The changes of one key. */
+  public Watch<K, V> watch(K key) {
+    return async.watch(key);
+  }
+
+  /** The changes of the keys that begin with this one's bytes. */
+  public Watch<K, V> watchPrefix(K prefix) {
+    return async.watchPrefix(prefix);
+  }
+
+  /** Revisions, transactions and leases, for a keyspace with history. */
+  public History<K, V> history() {
+    return new History<>(async);
+  }
+
+  /**
+   * A lock, in a keyspace with history.
+   *
+   * @param ttl how long a holder that has stopped, or is cut off, keeps it
+   */
+  public FencedLock lock(String name, Duration ttl) {
+    return new FencedLock(async.caller(), name, ttl);
+  }
+
+  /**
+   * An election whose candidates have these values, in a keyspace with history.
+   *
+   * @param ttl how long a leader that has stopped, or is cut off, stays in office
+   */
+  public Election<V> election(String name, Duration ttl) {
+    return new Election<>(async, name, ttl);
+  }
+
+  /** A queue of these values, in a keyspace with history. */
+  public WorkQueue<V> queue(String name) {
+    return new WorkQueue<>(async, name);
+  }
+
+  /**
+   * A limit of so many permits in a period, all of which may be taken at once; STRONG keyspaces.
+   */
+  public RateLimiter rateLimiter(String name, int permits, Duration period) {
+    return new RateLimiter(async, name, permits, period, Clocks.system());
   }
 
   public Optional<V> get(K key) {

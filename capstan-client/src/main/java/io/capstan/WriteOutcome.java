@@ -52,6 +52,12 @@ public record WriteOutcome(
     if (answer instanceof WriteResult.Batch batch) {
       return conditional(batch.outcome().applied(), Batch.version(batch.outcome()));
     }
+    if (answer instanceof WriteResult.History history && history.result().hasTransaction()) {
+      return branch(history.result().getTransaction().getSucceeded());
+    }
+    if (answer instanceof Transaction.Result<?, ?> transaction) {
+      return branch(transaction.succeeded());
+    }
     if (answer instanceof Conditional<?> conditional) {
       return conditional(conditional.applied(), conditional.version());
     }
@@ -93,6 +99,12 @@ public record WriteOutcome(
         Optional.empty(),
         OptionalLong.empty(),
         applied ? "" : "its condition did not hold");
+  }
+
+  private static WriteOutcome branch(boolean succeeded) {
+    return succeeded
+        ? of(State.APPLIED, "")
+        : of(State.NOT_APPLIED, "a comparison did not hold, and the other branch was taken");
   }
 
   private static WriteOutcome of(State state, String reason) {

@@ -6,6 +6,7 @@ import io.capstan.server.Seams;
 import io.capstan.server.config.ServerConfig;
 import io.capstan.transport.UnusedPorts;
 import io.capstan.v1.KeyspaceOptions;
+import io.capstan.v1.Retention;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.time.Duration;
@@ -53,6 +54,26 @@ final class OneNode implements AutoCloseable {
           .createTaggedKeyspace(keyspace, KeyspaceOptions.getDefaultInstance())
           .toCompletableFuture()
           .join();
+    }
+  }
+
+  /** Makes a keyspace that keeps all its history, at any cluster. */
+  static void createWithHistory(String address, String keyspace, boolean hashTags) {
+    try (CapstanClient operator = CapstanClient.builder().seeds(address).build()) {
+      Retention all = Retention.getDefaultInstance();
+      Await.until(
+          "all members know of histories",
+          () ->
+              operator
+                  .admin()
+                  .createHistoryKeyspace(
+                      keyspace, all, hashTags, KeyspaceOptions.getDefaultInstance())
+                  .handle(
+                      (made, failure) ->
+                          made != null
+                              || Failures.isFor(io.capstan.error.Failure.KEYSPACE_EXISTS, failure))
+                  .toCompletableFuture()
+                  .join());
     }
   }
 

@@ -21,6 +21,7 @@ final class ThreeNodes implements AutoCloseable {
   private static final List<String> IDS = List.of("n1", "n2", "n3");
 
   private final List<Node> nodes = new ArrayList<>();
+  private final List<Node> stopped = new ArrayList<>();
   private final HttpClient http = HttpClient.newHttpClient();
   final List<String> addresses = IDS.stream().map(id -> "127.0.0.1:" + UnusedPorts.one()).toList();
 
@@ -78,8 +79,14 @@ final class ThreeNodes implements AutoCloseable {
     }
   }
 
+  /** Stops a node, by its place in {@link #addresses}. */
+  void stop(int place) {
+    nodes.get(place).close();
+    stopped.add(nodes.get(place));
+  }
+
   @Override
   public void close() {
-    nodes.forEach(Node::close);
+    nodes.stream().filter(node -> !stopped.contains(node)).forEach(Node::close);
   }
 }

@@ -3,13 +3,16 @@ package io.capstan.backup;
 import com.google.protobuf.ByteString;
 import io.capstan.client.Row;
 import io.capstan.client.shell.bulk.RowLoad;
+import io.capstan.server.core.history.HistoryView;
 import io.capstan.server.core.quorum.LastWriteWins;
+import io.capstan.server.replication.rows.StoredRecords;
 import io.capstan.server.storage.RowCodec;
 import io.capstan.server.storage.RowKey;
 import io.capstan.server.storage.RowStore;
 import io.capstan.server.storage.RowStore.Entry;
 import io.capstan.server.storage.RowStore.PageLimit;
 import io.capstan.server.storage.ShardKeys;
+import io.capstan.v1.Keyspace;
 import java.time.Instant;
 import java.time.InstantSource;
 import java.util.Arrays;
@@ -23,7 +26,7 @@ import org.jspecify.annotations.Nullable;
 /**
  * The rows of one keyspace in a backup, each once, as a reader of the cluster would have found
  * them: of replicas that differ, the later write holds, and what is deleted or has expired is left
- * out.
+ * out. A row with a lease counts as expired: nobody keeps that lease alive in another cluster.
  *
  * <p>Not for use by several threads.
  */
@@ -31,6 +34,7 @@ final class KeyspaceRows implements RowLoad.Rows {
   private static final PageLimit STEP = new PageLimit(1000, 1 << 20);
 
   private final int incarnation;
+  private final boolean hasLeases;
   private final InstantSource clock;
   private final PriorityQueue<Cursor> cursors = new PriorityQueue<>();
   private long expired;
@@ -42,8 +46,9 @@ final class KeyspaceRows implements RowLoad.Rows {
    */
   record Source(RowStore.View view, List<Integer> parts) {}
 
-  KeyspaceRows(int incarnation, List<Source> sources, InstantSource clock) {
-    this.incarnation = incarnation;
+  KeyspaceRows(Keyspace keyspace, List<Source> sources, InstantSource clock) {
+    this.incarnation = keyspace.getIncarnation();
+    this.hasLeases = keyspace.hasHistory();
     this.clock = clock;
     sources.forEach(source -> advance(new Cursor(source)));
   }
@@ -71,7 +76,7 @@ final class KeyspaceRows implements RowLoad.Rows {
         advance(cursors.remove());
         same = cursors.peek();
       }
-      if (row.isLiveAt(clock.millis())) {
+      if (row.isLiveAt(clock.millis()) && !first.isLeased(key)) {
         return told(key, row);
       }
       expired += row.isDeleted() ? 0 : 1;
@@ -111,6 +116,15 @@ final class KeyspaceRows implements RowLoad.Rows {
       }
       at = rows.hasNext() ? rows.next() : null;
       return at != null;
+    }
+
+    boolean isLeased(byte[] diskKey) {
+      if (!hasLeases) {
+        return false;
+      }
+      RowKey key = RowKey.parse(diskKey);
+      var history = new StoredRecords(view, new ShardKeys(key.shard()), incarnation);
+      return HistoryView.isLeased(history, key.rest());
     }
 
     Entry entry() {

@@ -70,7 +70,7 @@ final class OpenBackup implements AutoCloseable {
                     new KeyspaceRows.Source(
                         open.view(), open.checkpoint().getShardsList().stream().sorted().toList()))
             .toList();
-    return new KeyspaceRows(keyspace.getIncarnation(), sources, clock);
+    return new KeyspaceRows(keyspace, sources, clock);
   }
 
   @Override

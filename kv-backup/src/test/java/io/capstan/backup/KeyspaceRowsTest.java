@@ -11,6 +11,7 @@ import io.capstan.server.storage.MemoryRowStore;
 import io.capstan.server.storage.RowCodec;
 import io.capstan.server.storage.RowStore.Batch;
 import io.capstan.server.storage.ShardKeys;
+import io.capstan.v1.Keyspace;
 import io.capstan.version.HybridTime;
 import io.capstan.version.LogVersion;
 import io.capstan.version.Stamp;
@@ -72,7 +73,8 @@ class KeyspaceRowsTest {
   }
 
   private static KeyspaceRows rows(Source... sources) {
-    return new KeyspaceRows(KEYSPACE, List.of(sources), CLOCK);
+    return new KeyspaceRows(
+        Keyspace.newBuilder().setIncarnation(KEYSPACE).build(), List.of(sources), CLOCK);
   }
 
   private static Source source(MemoryRowStore store, Integer... parts) {

@@ -20,7 +20,6 @@ import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 import java.util.function.Function;
-import java.util.stream.IntStream;
 
 /**
  * One keyspace, asynchronously.
@@ -38,6 +37,7 @@ import java.util.stream.IntStream;
  */
 public final class AsyncKeyspace {
   private final Requests requests;
+  private final WatchCalls watchCalls;
   private final String name;
   private final RequestOptions options;
   private final OperationHeader header;
@@ -46,11 +46,13 @@ public final class AsyncKeyspace {
 
   AsyncKeyspace(
       Requests requests,
+      WatchCalls watchCalls,
       String name,
       RequestOptions options,
       Duration deadline,
       Optional<HeldToken> session) {
     this.requests = requests;
+    this.watchCalls = watchCalls;
     this.session = session;
     this.name = name;
     this.options = options;
@@ -68,13 +70,19 @@ public final class AsyncKeyspace {
 
   /** The same keyspace with other options. */
   public AsyncKeyspace with(RequestOptions options) {
-    return new AsyncKeyspace(requests, name, options, Duration.ofNanos(deadlineNanos), session);
+    return new AsyncKeyspace(
+        requests, watchCalls, name, options, Duration.ofNanos(deadlineNanos), session);
   }
 
   /** The same keyspace for requests of another session than the client's own. */
   public AsyncKeyspace in(Session session) {
     return new AsyncKeyspace(
-        requests, name, options, Duration.ofNanos(deadlineNanos), Optional.of(session.held()));
+        requests,
+        watchCalls,
+        name,
+        options,
+        Duration.ofNanos(deadlineNanos),
+        Optional.of(session.held()));
   }
 
   public CompletionStage<Answer<Optional<Value>>> get(byte[] key) {
@@ -287,28 +295,50 @@ public final class AsyncKeyspace {
   /** The history of the shard that a key lies in, in a keyspace that keeps one. */
   public CompletionStage<ShardHistory> historyOf(byte[] key) {
     ByteString bytes = ByteString.copyFrom(key);
-    return requests
-        .viewWith(name, deadlineNanos)
-        .thenApply(
-            view ->
-                new ShardHistory(
-                    this,
-                    incarnation(view),
-                    view.isEventual(name) ? 0 : view.targetOf(name, bytes).number()));
+    return view().thenApply(view -> history(view, bytes));
   }
 
-  /** The histories of all shards, in their order. */
-  public CompletionStage<List<ShardHistory>> histories() {
-    return requests
-        .viewWith(name, deadlineNanos)
+  /** The same for all keys with a prefix; fails with CROSS_SHARD unless they lie in one shard. */
+  public CompletionStage<ShardHistory> historyOfAll(byte[] prefix) {
+    ByteString bytes = ByteString.copyFrom(prefix);
+    return view()
         .thenApply(
-            view ->
-                IntStream.range(0, view.shards().size())
-                    .mapToObj(shard -> new ShardHistory(this, incarnation(view), shard))
-                    .toList());
+            view -> {
+              ShardHistory history = history(view, bytes);
+              if (view.shards().size() > 1
+                  && !view.isEventual(name)
+                  && view.hashedPart(name, bytes).length == prefix.length) {
+                throw CapstanException.of(
+                    Failure.CROSS_SHARD,
+                    "the keys lie in several shards; they need the same {tag}, in a keyspace made with --history and --hash-tags");
+              }
+              return history;
+            });
   }
 
-  private int incarnation(ClusterView view) {
+  /** Watches of this keyspace. */
+  public Watches watches() {
+    return new Watches(this);
+  }
+
+  private ShardHistory history(ClusterView view, ByteString key) {
+    int shard = view.isEventual(name) ? 0 : view.targetOf(name, key).number();
+    return new ShardHistory(this, incarnation(view), shard);
+  }
+
+  CompletionStage<ClusterView> view() {
+    return requests.viewWith(name, deadlineNanos);
+  }
+
+  Duration deadline() {
+    return Duration.ofNanos(deadlineNanos);
+  }
+
+  WatchCalls watchCalls() {
+    return watchCalls;
+  }
+
+  int incarnation(ClusterView view) {
     return view.keyspace(name)
         .orElseThrow(
             () ->
@@ -317,12 +347,15 @@ public final class AsyncKeyspace {
         .getIncarnation();
   }
 
+  OperationHeader header(int incarnation) {
+    return header.toBuilder().setKeyspaceIncarnation(incarnation).build();
+  }
+
   /** Sends an operation to this life of the keyspace, and to no later one of its name. */
   CompletionStage<Outcome> submitTo(
       int incarnation, Operation operation, Function<ClusterView, Target> target) {
-    OperationHeader named = header.toBuilder().setKeyspaceIncarnation(incarnation).build();
     return requests
-        .submit(new Request(operation, named, target, deadlineNanos, session))
+        .submit(new Request(operation, header(incarnation), target, deadlineNanos, session))
         .thenApply(Completion::outcome);
   }
 

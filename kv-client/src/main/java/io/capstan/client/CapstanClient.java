@@ -47,12 +47,14 @@ public final class CapstanClient implements AutoCloseable {
   private final Session session;
   private final FreshViews fresh;
   private final Admin admin;
+  private final WatchCalls watchCalls;
 
   private CapstanClient(Wiring wiring, Duration deadline) {
     this.wiring = wiring;
     this.deadline = deadline;
     this.session = new Session(wiring.token());
     this.fresh = new FreshViews(wiring.views(), wiring.later(), wiring.ticker());
+    this.watchCalls = new WatchCalls(wiring.adminCalls(), fresh);
     this.admin =
         new Admin(
             wiring.adminCalls(),
@@ -70,7 +72,8 @@ public final class CapstanClient implements AutoCloseable {
 
   /** A keyspace by its name; nothing is sent, so an unknown name fails at the first request. */
   public AsyncKeyspace keyspaceAsync(String name) {
-    return new AsyncKeyspace(requests(), name, RequestOptions.DEFAULT, deadline, Optional.empty());
+    return new AsyncKeyspace(
+        requests(), watchCalls, name, RequestOptions.DEFAULT, deadline, Optional.empty());
   }
 
   /** The same, blocking. */

@@ -12,13 +12,15 @@ import io.capstan.v1.Lease;
 import io.capstan.v1.Operation;
 import io.capstan.v1.Outcome;
 import io.capstan.v1.Range;
+import io.capstan.v1.RangeResult;
 import io.capstan.v1.ReadChanges;
+import io.capstan.v1.RowRevision;
 import io.capstan.v1.Transaction;
 import java.time.Duration;
-import java.util.Map;
+import java.util.ArrayList;
+import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
-import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.Executor;
 import java.util.concurrent.Flow;
 import java.util.function.Function;
@@ -36,8 +38,6 @@ public final class ShardHistory {
   private final AsyncKeyspace keyspace;
   private final int incarnation;
   private final int shard;
-  private final Map<ReadChanges, CompletableFuture<ChangesResult>> underWay =
-      new ConcurrentHashMap<>();
 
   ShardHistory(AsyncKeyspace keyspace, int incarnation, int shard) {
     this.incarnation = incarnation;
@@ -47,6 +47,11 @@ public final class ShardHistory {
 
   public int shard() {
     return shard;
+  }
+
+  /** Whether the two are the same shard of the same keyspace. */
+  public boolean isSameAs(ShardHistory other) {
+    return incarnation == other.incarnation && shard == other.shard;
   }
 
   /** The same for reads at another level. */
@@ -89,6 +94,18 @@ public final class ShardHistory {
     return read(HistoryRead.newBuilder());
   }
 
+  /** The rows of a page, and of all that follow it. */
+  public CompletionStage<List<RowRevision>> allRows(RangeResult first) {
+    return allRows(first, new ArrayList<>());
+  }
+
+  private CompletionStage<List<RowRevision>> allRows(RangeResult page, List<RowRevision> rows) {
+    rows.addAll(page.getRowsList());
+    return page.hasNext()
+        ? range(page.getNext()).thenCompose(next -> allRows(next.getRange(), rows))
+        : CompletableFuture.completedFuture(rows);
+  }
+
   /** One page of rows, as they are or were. */
   public CompletionStage<HistoryResult> range(Range range) {
     return read(HistoryRead.newBuilder().setRange(range));
@@ -104,11 +121,14 @@ public final class ShardHistory {
         HistoryRead.newBuilder().setLeases(HistoryRead.Leases.newBuilder().setStart(start)));
   }
 
-  /** One page of changes. */
+  /** One page of changes. Equal requests of one client that wait share one request. */
   public CompletionStage<ChangesResult> changes(ReadChanges request) {
-    return submit(
-        Operation.newBuilder().setReadChanges(request.toBuilder().setShard(shard)),
-        Outcome::getChanges);
+    return keyspace
+        .watchCalls()
+        .changes(
+            keyspace.header(incarnation),
+            request.toBuilder().setShard(shard).build(),
+            sent -> submit(Operation.newBuilder().setReadChanges(sent), Outcome::getChanges));
   }
 
   /**
@@ -123,31 +143,21 @@ public final class ShardHistory {
    * @param signals calls the subscribers
    */
   public Flow.Publisher<ChangesResult> watch(ReadChanges first, Executor signals) {
-    return subscriber -> new Watch(this::sharedChanges, first, subscriber, signals).start();
+    return Watch.publisher(() -> source(first, page -> page), signals);
   }
 
-  /** Watches of the same keys that are equally far share one request. */
-  private CompletionStage<ChangesResult> sharedChanges(ReadChanges request) {
-    if (!request.hasFrom()) {
-      return changes(request); // where "now" is depends on when it is asked
-    }
-    CompletableFuture<ChangesResult> page = new CompletableFuture<>();
-    CompletableFuture<ChangesResult> earlier = underWay.putIfAbsent(request, page);
-    if (earlier != null) {
-      return earlier;
-    }
-    var unused =
-        changes(request)
-            .whenComplete(
-                (found, failure) -> {
-                  underWay.remove(request);
-                  if (failure == null) {
-                    page.complete(found);
-                  } else {
-                    page.completeExceptionally(failure);
-                  }
-                });
-    return page;
+  /** The pages from a request on, as a watch delivers them. */
+  <T> Watch.Source<T> source(ReadChanges request, Function<ChangesResult, T> told) {
+    ReadChanges waiting = request.toBuilder().setWaitMillis(Watch.WAIT_MILLIS).build();
+    return () ->
+        changes(waiting)
+            .thenApply(
+                page ->
+                    next -> {
+                      next.accept(
+                          source(waiting.toBuilder().setFrom(page.getNext()).build(), told));
+                      return told.apply(page);
+                    });
   }
 
   private CompletionStage<HistoryResult> write(HistoryWrite.Builder write) {

@@ -20,8 +20,8 @@ public final class EtcdApi implements EtcdProvider {
     List<BindableService> services =
         List.of(
             new KvService(stores),
-            new WatchService(stores, watching),
-            new LeaseService(stores),
+            new WatchService(stores, watching).withHeaders(),
+            LeaseList.addedTo(new LeaseService(stores), stores),
             new LockService(stores),
             new ElectionService(stores),
             new MaintenanceService(stores, client, settings),

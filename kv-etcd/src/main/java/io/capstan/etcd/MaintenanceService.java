@@ -27,6 +27,7 @@ import io.etcd.jetcd.api.SnapshotRequest;
 import io.etcd.jetcd.api.SnapshotResponse;
 import io.etcd.jetcd.api.StatusRequest;
 import io.etcd.jetcd.api.StatusResponse;
+import io.grpc.stub.ServerCallStreamObserver;
 import io.grpc.stub.StreamObserver;
 import java.util.concurrent.CompletionStage;
 import java.util.zip.CRC32C;
@@ -165,7 +166,9 @@ final class MaintenanceService extends MaintenanceGrpc.MaintenanceImplBase {
 
   @Override
   public void snapshot(SnapshotRequest request, StreamObserver<SnapshotResponse> answer) {
-    Calls.refuse(answer, "Snapshot, which is a file of etcd's own storage", "use kv backup create");
+    var answers = (ServerCallStreamObserver<SnapshotResponse>) answer;
+    var readiness = new SnapshotCall.Readiness(answers);
+    stores.answer(answer, store -> new SnapshotCall(store, answers, readiness).run());
   }
 
   @Override

@@ -3,12 +3,25 @@ package io.capstan.etcd;
 import io.etcd.jetcd.api.WatchGrpc;
 import io.etcd.jetcd.api.WatchRequest;
 import io.etcd.jetcd.api.WatchResponse;
+import io.grpc.BindableService;
+import io.grpc.Context;
+import io.grpc.Contexts;
+import io.grpc.Metadata;
+import io.grpc.ServerCall;
+import io.grpc.ServerCallHandler;
+import io.grpc.ServerInterceptor;
+import io.grpc.ServerInterceptors;
 import io.grpc.stub.ServerCallStreamObserver;
 import io.grpc.stub.StreamObserver;
 import java.util.concurrent.Executor;
 
 /** etcd's Watch service. */
 final class WatchService extends WatchGrpc.WatchImplBase {
+  private static final Metadata.Key<String> HAS_LEADER =
+      Metadata.Key.of("hasleader", Metadata.ASCII_STRING_MARSHALLER);
+  private static final Context.Key<Boolean> NEEDS_LEADER =
+      Context.keyWithDefault("hasleader", false);
+
   private final Stores stores;
   private final Executor watching;
 
@@ -24,6 +37,26 @@ final class WatchService extends WatchGrpc.WatchImplBase {
 
   @Override
   public StreamObserver<WatchRequest> watch(StreamObserver<WatchResponse> answers) {
-    return new WatchStream(stores, (ServerCallStreamObserver<WatchResponse>) answers, watching);
+    var stream =
+        new WatchStream(stores, (ServerCallStreamObserver<WatchResponse>) answers, watching);
+    if (NEEDS_LEADER.get()) {
+      watching.execute(stream::endWithoutLeader);
+    }
+    return stream;
+  }
+
+  /** The same, knowing of each stream whether its client requires a leader. */
+  BindableService withHeaders() {
+    ServerInterceptor headerReader =
+        new ServerInterceptor() {
+          @Override
+          public <Q, A> ServerCall.Listener<Q> interceptCall(
+              ServerCall<Q, A> call, Metadata headers, ServerCallHandler<Q, A> next) {
+            boolean needed = "true".equals(headers.get(HAS_LEADER));
+            return Contexts.interceptCall(
+                Context.current().withValue(NEEDS_LEADER, needed), call, headers, next);
+          }
+        };
+    return () -> ServerInterceptors.intercept(this, headerReader);
   }
 }

@@ -3,6 +3,7 @@ package io.capstan.etcd;
 import io.etcd.jetcd.api.WatchCreateRequest;
 import io.etcd.jetcd.api.WatchRequest;
 import io.etcd.jetcd.api.WatchResponse;
+import io.grpc.Status;
 import io.grpc.stub.ServerCallStreamObserver;
 import io.grpc.stub.StreamObserver;
 import java.util.ArrayDeque;
@@ -10,7 +11,9 @@ import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Queue;
+import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.Executor;
+import java.util.concurrent.TimeUnit;
 
 /**
  * One stream of etcd's Watch service, with all its watchers. Requests are carried out one after the
@@ -24,6 +27,8 @@ final class WatchStream implements StreamObserver<WatchRequest> {
 
   /** jetcd's messages lack the id that a client may choose, which etcd has had since 3.4. */
   private static final int FIELD_WATCH_ID = 7;
+
+  private static final long PAUSE_MILLIS = 1_000;
 
   private final Stores stores;
   private final ServerCallStreamObserver<WatchResponse> answers;
@@ -57,11 +62,39 @@ final class WatchStream implements StreamObserver<WatchRequest> {
                 (done, failure) -> {
                   if (failure == null) {
                     whenReady(() -> answers.request(1));
+                  } else if (!ended && isUnavailable(failure)) {
+                    later(() -> onNext(request)); // jetcd never watches again after "no leader"
                   } else {
                     fail(failure);
                   }
                 },
                 watching);
+  }
+
+  /** Ends the stream as soon as this node reaches no leader. */
+  void endWithoutLeader() {
+    if (ended) {
+      return;
+    }
+    var unused =
+        stores
+            .with(store -> store.history().revisions())
+            .whenCompleteAsync(
+                (now, failure) -> {
+                  if (failure != null && isUnavailable(failure)) {
+                    fail(EtcdError.NO_LEADER.exception());
+                  }
+                  later(this::endWithoutLeader);
+                },
+                watching);
+  }
+
+  private static boolean isUnavailable(Throwable failure) {
+    return EtcdError.of(failure).getCode() == Status.Code.UNAVAILABLE;
+  }
+
+  private void later(Runnable task) {
+    CompletableFuture.delayedExecutor(PAUSE_MILLIS, TimeUnit.MILLISECONDS, watching).execute(task);
   }
 
   private void take(Store store, WatchRequest request, long revision) {

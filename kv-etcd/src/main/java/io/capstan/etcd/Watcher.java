@@ -27,6 +27,9 @@ import org.jspecify.annotations.Nullable;
 final class Watcher implements Flow.Subscriber<ChangesResult> {
   private static final long REVISION_BYTES_MAX = 64 << 20;
 
+  /** Pages without events, of which one comes every second, between two notes of progress. */
+  private static final int QUIET_PAGES = 5;
+
   private final WatchStream stream;
   private final Store store;
   private final long id;
@@ -34,6 +37,7 @@ final class Watcher implements Flow.Subscriber<ChangesResult> {
   private final List<Event> events = new ArrayList<>();
   private long eventBytes;
   private long revision;
+  private int quietPages;
   private long progressAt = Long.MAX_VALUE;
   private Flow.@Nullable Subscription subscription;
   private Executor watching = Runnable::run;
@@ -123,10 +127,13 @@ final class Watcher implements Flow.Subscriber<ChangesResult> {
     if (!events.isEmpty()) {
       stream.send(response(through).addAllEvents(events).build());
     }
-    boolean due = through >= progressAt || (request.getProgressNotify() && events.isEmpty());
+    quietPages = events.isEmpty() ? quietPages + 1 : 0;
+    boolean due =
+        through >= progressAt || (request.getProgressNotify() && quietPages >= QUIET_PAGES);
     if (due && through <= latest) {
       stream.send(response(through).build());
       progressAt = Long.MAX_VALUE;
+      quietPages = 0;
     }
     events.clear();
     eventBytes = 0;

@@ -17,12 +17,15 @@ import io.etcd.jetcd.api.Event;
 import io.etcd.jetcd.api.KVGrpc;
 import io.etcd.jetcd.api.LeaseGrantRequest;
 import io.etcd.jetcd.api.LeaseGrpc;
+import io.etcd.jetcd.api.MaintenanceGrpc;
 import io.etcd.jetcd.api.PutRequest;
 import io.etcd.jetcd.api.RangeRequest;
 import io.etcd.jetcd.api.RangeResponse;
+import io.etcd.jetcd.api.SnapshotRequest;
 import io.etcd.jetcd.api.TxnRequest;
 import io.etcd.jetcd.api.WatchCreateRequest;
 import io.etcd.jetcd.api.WatchGrpc;
+import io.etcd.jetcd.api.WatchProgressRequest;
 import io.etcd.jetcd.api.WatchRequest;
 import io.etcd.jetcd.api.WatchResponse;
 import io.etcd.jetcd.api.lock.LockGrpc;
@@ -159,6 +162,40 @@ class EtcdApiTest {
     assertTrue(end.getCanceled());
     assertEquals(revision, end.getCompactRevision());
     watch.cancel("done", null);
+  }
+
+  @Test
+  void aRequestForProgressIsAnsweredWithTheLatestRevision() throws Exception {
+    BlockingClientCall<WatchRequest, WatchResponse> watch = watch("quiet", 0);
+    assertTrue(watch.read().getCreated());
+    long revision = kv.put(putOf("busy", "v").build()).getHeader().getRevision();
+
+    assertTrue(
+        watch.write(
+            WatchRequest.newBuilder()
+                .setProgressRequest(WatchProgressRequest.getDefaultInstance())
+                .build()));
+
+    WatchResponse progress = watch.read();
+    assertEquals(0, progress.getEventsCount());
+    assertTrue(progress.getHeader().getRevision() >= revision);
+    watch.cancel("done", null);
+  }
+
+  @Test
+  void aSnapshotHasTheRowsWithoutALeaseAndASizeThatEtcdctlTakes() {
+    kv.put(putOf("snap", "kept").build());
+    kv.put(putOf("snap-leased", "left").setLease(lease(60)).build());
+    StringBuilder file = new StringBuilder();
+
+    MaintenanceGrpc.newBlockingStub(channel)
+        .snapshot(SnapshotRequest.getDefaultInstance())
+        .forEachRemaining(part -> file.append(part.getBlob().toStringUtf8()));
+
+    assertTrue(
+        file.indexOf("{\"key_base64\":\"e2V0Y2R9c25hcA==\",\"value_base64\":\"a2VwdA==\"}\n") >= 0);
+    assertEquals(-1, file.indexOf("bGVmdA=="));
+    assertEquals(32, file.length() % 512);
   }
 
   private BlockingClientCall<WatchRequest, WatchResponse> watch(String key, long from)

@@ -29,6 +29,7 @@ import io.capstan.server.replication.quorum.HintStore;
 import io.capstan.server.replication.quorum.LocalReplica;
 import io.capstan.server.replication.quorum.MendingReplica;
 import io.capstan.server.replication.quorum.MendingReplica.Part;
+import io.capstan.server.replication.quorum.MergeFeeds;
 import io.capstan.server.replication.quorum.Patience;
 import io.capstan.server.replication.quorum.PeerClocks;
 import io.capstan.server.replication.quorum.Purge;
@@ -360,6 +361,10 @@ final class EventualShards implements AutoCloseable {
     } catch (StoreException notOpen) {
       return 0;
     }
+  }
+
+  MergeFeeds feeds() {
+    return writer.feeds();
   }
 
   /** This node's journal of conflicts. */

@@ -14,6 +14,8 @@ import io.capstan.v1.GetNodeStatusResponse;
 import io.capstan.v1.ListConflictsRequest;
 import io.capstan.v1.ListConflictsResponse;
 import io.capstan.v1.Node;
+import io.capstan.v1.ReadMergesRequest;
+import io.capstan.v1.ReadMergesResponse;
 import io.capstan.v1.ShardDigest;
 import io.capstan.v1.ShardStatus;
 import io.capstan.v1.SliceDigest;
@@ -202,6 +204,11 @@ final class NodeStatus implements AdminService.LocalNode {
   @Override
   public ListConflictsResponse conflicts(int incarnation, ListConflictsRequest request) {
     return eventual.conflicts().page(incarnation, request);
+  }
+
+  @Override
+  public CompletionStage<ReadMergesResponse> merges(int incarnation, ReadMergesRequest request) {
+    return eventual.feeds().read(incarnation, request);
   }
 
   @Override

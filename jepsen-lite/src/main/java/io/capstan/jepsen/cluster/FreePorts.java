@@ -21,7 +21,10 @@ public final class FreePorts {
    * @throws IllegalStateException when none are found
    */
   public NodePlan.Ports three() {
-    return new NodePlan.Ports(
-        UnusedPorts.one(random), UnusedPorts.one(random), UnusedPorts.one(random));
+    return new NodePlan.Ports(one(), one(), one());
+  }
+
+  int one() {
+    return UnusedPorts.one(random);
   }
 }

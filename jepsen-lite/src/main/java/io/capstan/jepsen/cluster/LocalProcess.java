@@ -170,6 +170,11 @@ public final class LocalProcess implements ServerProcess {
     }
   }
 
+  /** Of the process that runs. */
+  public ProcessHandle handle() {
+    return running().toHandle();
+  }
+
   private Process running() {
     Process current = process;
     if (current == null) {

@@ -29,6 +29,9 @@ public record NodePlan(
   /** Where a node listens that has no place of its own. */
   public static final String HOST = "127.0.0.1";
 
+  /** The setting of the etcd API's port; of a whole cluster it gives each node a free one. */
+  public static final String ETCD_PORT = "etcd-port";
+
   private static final String LISTEN = "listen";
   private static final String ADVERTISE = "advertise";
   private static final String INSECURE = "insecure";

@@ -95,6 +95,9 @@ public final class ProcessCluster implements AutoCloseable {
   public NodePlan plan(String id) {
     NodePlan plan =
         new NodePlan(id, ports.three(), directory.resolve(id), settings, Optional.empty());
+    if (settings.containsKey(NodePlan.ETCD_PORT)) {
+      plan = plan.with(NodePlan.ETCD_PORT, Integer.toString(ports.one()));
+    }
     return network.attach(plan.with("cluster-id", clusterId));
   }
 

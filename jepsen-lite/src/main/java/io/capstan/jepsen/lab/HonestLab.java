@@ -40,7 +40,7 @@ final class HonestLab extends JudgedLab {
   private static final String MANY_KEYS = "session-keys";
 
   private static final List<String> WORKLOADS =
-      Workloads.NAMES.stream().filter(name -> !name.equals(MANY_KEYS)).toList();
+      Workloads.OF_ROWS.stream().filter(name -> !name.equals(MANY_KEYS)).toList();
 
   /**
    * Workloads that every lane can be used by: at once they would be too much for two processors.

@@ -29,6 +29,10 @@ final class Glossary {
           "What was acknowledged is still there at the end, unless something newer is.";
       case NO_RESURRECTION -> "What was deleted does not come back by itself.";
       case NO_INVENTION -> "Nothing is ever read that nobody wrote.";
+      case MUTUAL_EXCLUSION ->
+          "Each holder of a lock has a higher fencing token than those before it; without tokens,"
+              + " no two hold at once.";
+      case LEASE_TIME -> "A lease lasts for its time after it was last renewed, and then ends.";
     };
   }
 }

@@ -73,6 +73,9 @@ public final class FactsFile {
     if (lane.merges()) {
       json.writeBooleanField("merges", true);
     }
+    if (lane.coordinates()) {
+      json.writeBooleanField("coordinates", true);
+    }
     json.writeEndObject();
   }
 
@@ -169,7 +172,8 @@ public final class FactsFile {
         json.flag("sessions_per_key"),
         json.flag("local_reads"),
         new HashSet<>(json.texts("levels")),
-        json.optionalFlag("merges"));
+        json.optionalFlag("merges"),
+        json.optionalFlag("coordinates"));
   }
 
   private static Nemesis.Outcome outcome(JsonObject json) {

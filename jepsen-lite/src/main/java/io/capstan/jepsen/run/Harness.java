@@ -123,10 +123,18 @@ public record Harness(
             "%s has no lane \"%s\"; it has %s".formatted(target.name(), name, names));
       }
     }
+    boolean wrongClocks =
+        plan.steps().stream()
+            .anyMatch(step -> Faults.isOfClocks(step.fault()) || Faults.isOfTime(step.fault()));
+    boolean suitsUsual = target.lanes().stream().filter(target::isUsual).anyMatch(workload::suits);
     for (Lane lane : target.lanes()) {
-      boolean chosen = plan.lanes().isEmpty() || plan.lanes().contains(lane.name());
+      boolean chosen =
+          plan.lanes().isEmpty()
+              ? target.isUsual(lane) || !suitsUsual
+              : plan.lanes().contains(lane.name());
       if (chosen && workload.suits(lane)) {
         Lane kept = oneForgets ? target.whenOneForgets(lane) : lane;
+        kept = wrongClocks ? kept.without(Guarantee.LEASE_TIME) : kept;
         lanes.add(promised.map(lane::promising).orElse(kept));
       } else if (chosen && !plan.lanes().isEmpty()) {
         throw new IllegalArgumentException(

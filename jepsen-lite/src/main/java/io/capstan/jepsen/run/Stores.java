@@ -2,6 +2,7 @@ package io.capstan.jepsen.run;
 
 import static io.capstan.jepsen.run.RefusedPlanException.preparing;
 
+import io.capstan.jepsen.cluster.NodePlan;
 import io.capstan.jepsen.cluster.ProcessCluster;
 import io.capstan.jepsen.cluster.ServerJvm;
 import io.capstan.jepsen.nemesis.Faults;
@@ -162,6 +163,9 @@ public record Stores(ServerJvm jvm, Map<String, String> settings, Duration timeo
   private Target capstan(Plan plan, FaultyNetwork network, Path directory) {
     Map<String, String> all = new TreeMap<>(settings);
     all.putIfAbsent("replication", Integer.toString(plan.nodes()));
+    if (CapstanTarget.usesEtcdApi(plan.workload(), plan.lanes())) {
+      all.put(NodePlan.ETCD_PORT, "");
+    }
     ProcessCluster cluster =
         new ProcessCluster(directory, "jepsen", plan.nodes(), jvm, all, network);
     boolean spare = plan.steps().stream().anyMatch(step -> Faults.wantsSpare(step.fault()));

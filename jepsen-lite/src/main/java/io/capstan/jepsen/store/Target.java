@@ -36,6 +36,11 @@ public interface Target extends AutoCloseable {
   /** The ways to use it, from the strongest to the weakest. */
   List<Lane> lanes();
 
+  /** Whether a run that names no lanes has this one, when its workload can be run on others too. */
+  default boolean isUsual(Lane lane) {
+    return true;
+  }
+
   /**
    * Makes the client of one process. The caller closes it.
    *

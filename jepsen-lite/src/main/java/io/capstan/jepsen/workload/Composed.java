@@ -3,6 +3,7 @@ package io.capstan.jepsen.workload;
 import io.capstan.jepsen.checker.linear.Bounds;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.function.Function;
 import java.util.function.Predicate;
 import java.util.random.RandomGenerator;
 
@@ -80,9 +81,15 @@ record Composed(Parts parts, Shape shape) implements Workload {
 
   @Override
   public List<Request> lastReads(List<Request> asked, List<String> nodes) {
-    Ask.Words last = parts.last();
+    return ofEachKey(asked, nodes, key -> parts.last());
+  }
+
+  /** One request for each key that was asked about, at each node. */
+  static List<Request> ofEachKey(
+      List<Request> asked, List<String> nodes, Function<String, Ask.Words> read) {
     List<Request> reads = new ArrayList<>();
     for (String key : asked.stream().map(Request::key).distinct().sorted().toList()) {
+      Ask.Words last = read.apply(key);
       for (String node : nodes) {
         reads.add(new Request(last.operation(), key, last.value(), node));
       }

@@ -26,7 +26,11 @@ public enum Guarantee {
   /** What was deleted does not come back. */
   NO_RESURRECTION("no resurrection"),
   /** Nothing is read that nobody wrote. */
-  NO_INVENTION("no invention");
+  NO_INVENTION("no invention"),
+  /** Of those who believe that they hold a lock, what it protects lets one at a time write. */
+  MUTUAL_EXCLUSION("mutual exclusion"),
+  /** A lease lasts for its time after it was last renewed, and then ends. */
+  LEASE_TIME("lease time");
 
   private final String label;
 

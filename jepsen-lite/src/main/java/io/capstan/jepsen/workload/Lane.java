@@ -4,6 +4,7 @@ import java.time.Duration;
 import java.util.List;
 import java.util.Optional;
 import java.util.Set;
+import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -22,6 +23,7 @@ import org.jspecify.annotations.Nullable;
  * @param levels those of {@link #LEVELS} that a read can name instead of the lane's own way; none:
  *     it must not name any
  * @param merges whether a key has no single value, but a set or a counter that merges
+ * @param coordinates whether it has watches, leases and locks
  */
 public record Lane(
     String name,
@@ -33,7 +35,8 @@ public record Lane(
     boolean sessionsPerKey,
     boolean localReads,
     Set<String> levels,
-    boolean merges) {
+    boolean merges,
+    boolean coordinates) {
   /** The level of reads that are linearizable with all writes. */
   public static final String STRONG = "strong";
 
@@ -49,6 +52,32 @@ public record Lane(
   public Lane {
     promised = Set.copyOf(promised);
     levels = Set.copyOf(levels);
+  }
+
+  /** One without watches, leases and locks. */
+  public Lane(
+      String name,
+      String mode,
+      String reads,
+      Set<Guarantee> promised,
+      Optional<Duration> stalenessMax,
+      boolean conditional,
+      boolean sessionsPerKey,
+      boolean localReads,
+      Set<String> levels,
+      boolean merges) {
+    this(
+        name,
+        mode,
+        reads,
+        promised,
+        stalenessMax,
+        conditional,
+        sessionsPerKey,
+        localReads,
+        levels,
+        merges,
+        false);
   }
 
   /** One whose keys have values. */
@@ -139,6 +168,12 @@ public record Lane(
         sessionsPerKey,
         localReads,
         levels,
-        merges);
+        merges,
+        coordinates);
+  }
+
+  /** The same without one promise. */
+  public Lane without(Guarantee guarantee) {
+    return promising(promised.stream().filter(one -> one != guarantee).collect(Collectors.toSet()));
   }
 }

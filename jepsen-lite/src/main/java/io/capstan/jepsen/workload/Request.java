@@ -17,6 +17,7 @@ import org.jspecify.annotations.Nullable;
  *       one shard, in one atomic batch; {@code read-all} key reads them in one batch. Its answer's
  *       value is the rows' where all have the same, null when there are none, and where they differ
  *       all of them as {@code [a b]}, which nobody wrote
+ *   <li>those of {@link Coordination}
  * </ul>
  *
  * What was never added to may be read as null as well as {@code []}, or {@code 0} of a counter.

@@ -3,6 +3,7 @@ package io.capstan.jepsen.workload;
 import io.capstan.jepsen.workload.Composed.Parts;
 import java.util.List;
 import java.util.Map;
+import java.util.stream.Stream;
 
 /** The workloads by name. */
 public final class Workloads {
@@ -93,8 +94,13 @@ public final class Workloads {
   /** The shapes of those that are not in the usual one. */
   private static final Map<String, Shape> SHAPES = Map.of("session-keys", new Shape(150, 20, 0.5));
 
+  /** Those that only read and write rows. */
+  public static final List<String> OF_ROWS = ALL.stream().map(Parts::name).toList();
+
   /** What {@link #named} knows. */
-  public static final List<String> NAMES = ALL.stream().map(Parts::name).toList();
+  public static final List<String> NAMES =
+      Stream.concat(OF_ROWS.stream(), Coordination.all(Shape.USUAL).stream().map(Workload::name))
+          .toList();
 
   private Workloads() {}
 
@@ -112,6 +118,11 @@ public final class Workloads {
     for (Parts parts : ALL) {
       if (parts.name().equals(name)) {
         return new Composed(parts, shape);
+      }
+    }
+    for (Workload workload : Coordination.all(shape)) {
+      if (workload.name().equals(name)) {
+        return workload;
       }
     }
     throw new IllegalArgumentException(

@@ -6,13 +6,19 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
+import com.google.protobuf.ByteString;
 import io.capstan.client.CapstanClient;
 import io.capstan.client.Row;
+import io.capstan.client.ShardHistory;
 import io.capstan.error.Failure;
 import io.capstan.jepsen.analyze.Shell;
+import io.capstan.jepsen.cluster.Keyspaces;
 import io.capstan.jepsen.cluster.ProcessCluster;
 import io.capstan.jepsen.history.Event;
 import io.capstan.runtime.Threads;
+import io.capstan.v1.KeyspaceOptions;
+import io.capstan.v1.Retention;
+import io.capstan.v1.Transaction;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -57,6 +63,7 @@ class BackupIT {
       var gone = get(client.keyspaceAsync(name).delete(DELETED));
       assertTrue(gone.value().existed());
     }
+    writeRowsWithHistory(client);
     List<Writes> writes =
         KEYSPACES.stream().map(name -> lab.writes(client.keyspaceAsync(name), 16)).toList();
     AtomicBoolean goOn = new AtomicBoolean(true);
@@ -94,6 +101,13 @@ class BackupIT {
       assertTrue(left.compareTo(Duration.ofMinutes(121)) < 0, left::toString);
       assertTrue(left.compareTo(Duration.ofMinutes(100)) > 0, left::toString);
     }
+    assertTrue(get(reader.cluster()).keyspace("history").orElseThrow().hasHistory());
+    assertEquals(
+        List.of("kept"),
+        Rows.pages(reader.keyspaceAsync("history")).stream()
+            .flatMap(page -> page.rows().stream())
+            .map(row -> new String(row.key(), UTF_8))
+            .toList());
     CapstanClient late =
         lab.client(
             CapstanClient.builder().seeds(heir.addresses()).session(client.session().token()));
@@ -103,6 +117,26 @@ class BackupIT {
         "backup: %d and %d rows acknowledged before it, all restored to five nodes",
         before.get(0).size(), before.get(1).size());
     refusesADamagedOne(backups, heir);
+  }
+
+  private static void writeRowsWithHistory(CapstanClient client) {
+    Keyspaces.ensure(
+        client,
+        "history",
+        () ->
+            client
+                .admin()
+                .createHistoryKeyspace(
+                    "history",
+                    Retention.getDefaultInstance(),
+                    false,
+                    KeyspaceOptions.getDefaultInstance()));
+    ShardHistory shard = get(client.keyspaceAsync("history").historyOf(DELETED));
+    long lease = get(shard.grant(0, Duration.ofHours(1))).getLease().getLease().getId();
+    Transaction.Builder puts = Transaction.newBuilder();
+    puts.addThenBuilder().getPutBuilder().setKey(ByteString.copyFromUtf8("kept"));
+    puts.addThenBuilder().getPutBuilder().setKey(ByteString.copyFromUtf8("leased")).setLease(lease);
+    assertTrue(get(shard.transact(puts.build())).getTransaction().getSucceeded());
   }
 
   private void refusesADamagedOne(Path backups, ProcessCluster heir) throws IOException {

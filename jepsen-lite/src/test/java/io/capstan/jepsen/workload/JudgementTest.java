@@ -35,7 +35,7 @@ class JudgementTest {
   private static final int SEEDS = 3;
 
   static List<String> names() {
-    return Workloads.NAMES;
+    return Workloads.OF_ROWS;
   }
 
   private static Judgement judged(String name, Flaw flaw, long seed) {
@@ -206,7 +206,7 @@ class JudgementTest {
 
   @Test
   void withoutLastReadsTheEndIsUnknown() {
-    for (String name : Workloads.NAMES) {
+    for (String name : Workloads.OF_ROWS) {
       Workload workload = Workloads.named(name, SHAPE);
       LaneHistory whole = WorkloadStore.run(LANE, workload, Flaw.NONE, 1, OPERATIONS);
       History history = History.recorded(whole.history().events().subList(0, whole.quietFrom()));

@@ -23,7 +23,7 @@ class RequestsTest {
   private static final int EACH = 500;
 
   static List<String> names() {
-    return Workloads.NAMES;
+    return Workloads.OF_ROWS;
   }
 
   private static List<Request> requests(Workload workload, int client, long seed) {
@@ -129,7 +129,7 @@ class RequestsTest {
         assertThrows(IllegalArgumentException.class, () -> Workloads.named("registre"));
     assertEquals(
         "workload \"registre\" is none of register, cas, set, counter, append, session,"
-            + " session-keys, delete, batch, mixed",
+            + " session-keys, delete, batch, mixed, watch, lock, lock-unfenced, lease, coordination",
         refusal.getMessage());
   }
 
@@ -143,11 +143,11 @@ class RequestsTest {
     assertEquals(List.of("register", "set", "session", "session-keys", "delete"), suiting(plain));
     Lane ofSingleRows = plain.promising(Set.of(Guarantee.LINEARIZABLE));
     assertEquals(List.of("register", "session", "session-keys", "delete"), suiting(ofSingleRows));
-    assertEquals(Workloads.NAMES.subList(0, 9), suiting(conditional));
-    assertEquals(Workloads.NAMES, suiting(levels));
+    assertEquals(Workloads.OF_ROWS.subList(0, 9), suiting(conditional));
+    assertEquals(Workloads.OF_ROWS, suiting(levels));
   }
 
   private static List<String> suiting(Lane lane) {
-    return Workloads.NAMES.stream().filter(name -> Workloads.named(name).suits(lane)).toList();
+    return Workloads.OF_ROWS.stream().filter(name -> Workloads.named(name).suits(lane)).toList();
   }
 }

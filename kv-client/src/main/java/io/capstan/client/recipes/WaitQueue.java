@@ -1,7 +1,5 @@
 package io.capstan.client.recipes;
 
-import static java.util.concurrent.CompletableFuture.completedFuture;
-
 import com.google.protobuf.ByteString;
 import io.capstan.client.Level;
 import io.capstan.client.ShardHistory;
@@ -13,11 +11,9 @@ import io.capstan.v1.Comparison;
 import io.capstan.v1.HistoryResult;
 import io.capstan.v1.Position;
 import io.capstan.v1.Range;
-import io.capstan.v1.RangeResult;
 import io.capstan.v1.ReadChanges;
 import io.capstan.v1.RowRevision;
 import io.capstan.v1.Transaction;
-import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.List;
 import java.util.Optional;
@@ -76,10 +72,19 @@ public final class WaitQueue {
    *     cancel it leaves the queue
    */
   public CompletableFuture<Members> awaitTurn(long lease, ByteString value) {
+    return awaitTurn(lease, value, () -> {});
+  }
+
+  /**
+   * The same.
+   *
+   * @param behind is run whenever it finds that others are before it
+   */
+  public CompletableFuture<Members> awaitTurn(long lease, ByteString value, Runnable behind) {
     ByteString key = prefix.concat(ByteString.copyFromUtf8(Long.toHexString(lease)));
     Transaction.Builder join = Transaction.newBuilder();
     join.addThenBuilder().getPutBuilder().setKey(key).setValue(value).setLease(lease);
-    Waiter waiter = new Waiter(key);
+    Waiter waiter = new Waiter(key, behind);
     var unused = history.transact(join.build()).whenComplete(waiter::joined);
     return waiter.turn;
   }
@@ -88,18 +93,17 @@ public final class WaitQueue {
   public CompletionStage<Members> members() {
     return history
         .range(Range.newBuilder().setKeys(KeyRanges.prefix(prefix)).build())
-        .thenCompose(first -> rest(first.getRange(), new ArrayList<>(), first.getRevision()));
-  }
-
-  private CompletionStage<Members> rest(RangeResult page, List<RowRevision> rows, long revision) {
-    rows.addAll(page.getRowsList());
-    if (page.hasNext()) {
-      return history
-          .range(page.getNext())
-          .thenCompose(next -> rest(next.getRange(), rows, revision));
-    }
-    rows.sort(Comparator.comparingLong(RowRevision::getCreated));
-    return completedFuture(new Members(List.copyOf(rows), revision));
+        .thenCompose(
+            first ->
+                history
+                    .allRows(first.getRange())
+                    .thenApply(
+                        rows ->
+                            new Members(
+                                rows.stream()
+                                    .sorted(Comparator.comparingLong(RowRevision::getCreated))
+                                    .toList(),
+                                first.getRevision())));
   }
 
   /**
@@ -136,12 +140,14 @@ public final class WaitQueue {
   /** One who waits; one of its steps runs at a time. */
   private final class Waiter {
     private final ByteString key;
+    private final Runnable behind;
     private final CompletableFuture<Members> turn = new CompletableFuture<>();
 
     /** The revision of its put; 0: not known. */
     private volatile long joinedAt;
 
-    Waiter(ByteString key) {
+    Waiter(ByteString key, Runnable behind) {
+      this.behind = behind;
       this.key = key;
     }
 
@@ -165,6 +171,7 @@ public final class WaitQueue {
         turn.completeExceptionally(
             CapstanException.of(Failure.LEASE_UNKNOWN, "the lease has ended while it waited"));
       } else if (place > 0) {
+        behind.run();
         Position from = Position.newBuilder().setRevision(members.revision() + 1).build();
         await(members.rows().get(place - 1).getKey(), from);
       } else if (!turn.complete(members)) {

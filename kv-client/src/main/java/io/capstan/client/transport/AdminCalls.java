@@ -24,6 +24,8 @@ import io.capstan.v1.ListUsersRequest;
 import io.capstan.v1.ListUsersResponse;
 import io.capstan.v1.MarkRequest;
 import io.capstan.v1.MarkResponse;
+import io.capstan.v1.ReadMergesRequest;
+import io.capstan.v1.ReadMergesResponse;
 import io.capstan.v1.RebuildShardRequest;
 import io.capstan.v1.RebuildShardResponse;
 import io.capstan.v1.RemoveNodeRequest;
@@ -156,6 +158,12 @@ public final class AdminCalls {
   public CompletableFuture<ListConflictsResponse> conflicts(
       String address, ListConflictsRequest request, Duration limit) {
     return ask(address, limit, (stub, to) -> stub.listConflicts(request, to));
+  }
+
+  /** A page of the changes that the node has merged. */
+  public CompletableFuture<ReadMergesResponse> merges(
+      String address, ReadMergesRequest request, Duration limit) {
+    return ask(address, limit, (stub, to) -> stub.readMerges(request, to));
   }
 
   /** Names one digest over all nodes. */

@@ -41,6 +41,8 @@ import io.capstan.v1.MarkRequest;
 import io.capstan.v1.MarkResponse;
 import io.capstan.v1.Mode;
 import io.capstan.v1.Node;
+import io.capstan.v1.ReadMergesRequest;
+import io.capstan.v1.ReadMergesResponse;
 import io.capstan.v1.RebuildShardRequest;
 import io.capstan.v1.RebuildShardResponse;
 import io.capstan.v1.RemoveNodeRequest;
@@ -102,6 +104,9 @@ public final class AdminService extends AdminGrpc.AdminImplBase {
 
     /** A page of this node's journal of conflicts in an EVENTUAL keyspace. */
     ListConflictsResponse conflicts(int keyspaceIncarnation, ListConflictsRequest request);
+
+    /** A page of the changes that this node has merged in an EVENTUAL keyspace. */
+    CompletionStage<ReadMergesResponse> merges(int keyspaceIncarnation, ReadMergesRequest request);
   }
 
   private final String self;
@@ -340,6 +345,19 @@ public final class AdminService extends AdminGrpc.AdminImplBase {
           requireJournal(keyspace);
           return CompletableFuture.completedFuture(
               local.conflicts(keyspace.getIncarnation(), request));
+        },
+        answer);
+  }
+
+  @Override
+  public void readMerges(ReadMergesRequest request, StreamObserver<ReadMergesResponse> answer) {
+    onWorker(
+        Need.of(Role.ROLE_READ, request.getKeyspace()),
+        () -> {
+          Keyspace keyspace =
+              cluster.get().keyspace(request.getKeyspace(), request.getKeyspaceIncarnation());
+          HistoryValidation.check(request, keyspace);
+          return local.merges(keyspace.getIncarnation(), request);
         },
         answer);
   }

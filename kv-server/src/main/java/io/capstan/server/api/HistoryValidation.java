@@ -9,9 +9,12 @@ import io.capstan.v1.Comparison;
 import io.capstan.v1.HistoryRead;
 import io.capstan.v1.HistoryWrite;
 import io.capstan.v1.KeyRange;
+import io.capstan.v1.Keyspace;
+import io.capstan.v1.Mode;
 import io.capstan.v1.Position;
 import io.capstan.v1.Range;
 import io.capstan.v1.ReadChanges;
+import io.capstan.v1.ReadMergesRequest;
 import io.capstan.v1.Retention;
 import io.capstan.v1.Transaction;
 
@@ -55,6 +58,20 @@ final class HistoryValidation {
     keys(read.getKeys());
     if (read.hasFrom()) {
       position(read.getFrom());
+    }
+  }
+
+  static void check(ReadMergesRequest read, Keyspace keyspace) {
+    keys(read.getKeys());
+    if (keyspace.getMode() != Mode.MODE_EVENTUAL || keyspace.getSiblings()) {
+      throw CapstanException.of(
+          Failure.OPERATION_UNSUPPORTED,
+          "keyspace '%s' %s"
+              .formatted(
+                  keyspace.getName(),
+                  keyspace.getSiblings()
+                      ? "keeps siblings, which cannot be watched; read its rows"
+                      : "is STRONG, and merges nothing; read its changes"));
     }
   }
 

@@ -152,12 +152,16 @@ final class PipelineStream implements StreamObserver<RequestFrame> {
     var unused =
         coordinator
             .execute(request(frame.getContext(), item, arrived))
-            .thenAccept(done -> answer(sendable(answered(item.getId(), done))));
+            .thenAccept(
+                done -> answer(sendable(item.getOperation(), answered(item.getId(), done))));
   }
 
   /** An outcome that no frame can carry is refused by itself; it would end the whole stream. */
-  private static ResponseFrame.Item sendable(ResponseFrame.Item item) {
+  private ResponseFrame.Item sendable(Operation operation, ResponseFrame.Item item) {
     try {
+      if (operation.hasReadChanges()) { // one write may wake all that had room when they began
+        checkRoom(operation);
+      }
       Limits.checkAnswer(item.getSerializedSize());
       return item;
     } catch (CapstanException refusal) {

@@ -24,6 +24,8 @@ public record EtcdConfig(int port, String keyspace) {
           "the keyspace with history that has etcd's keys; the first request makes it",
           "all nodes must name the same one");
 
+  static final EtcdConfig NONE = new EtcdConfig(0, "etcd");
+
   static final Section SECTION = new Section("The etcd API", List.of(PORT, KEYSPACE), List.of());
 
   static EtcdConfig of(Values values, SecurityConfig security) {

@@ -23,6 +23,36 @@ public record ServerConfig(
     TraceConfig trace,
     EtcdConfig etcd) {
 
+  /** Of a node that does not serve the etcd API. */
+  public ServerConfig(
+      NodeConfig node,
+      ClusterConfig cluster,
+      ListenConfig listen,
+      ConsoleConfig console,
+      SecurityConfig security,
+      RaftConfig raft,
+      StorageConfig storage,
+      EventualConfig eventual,
+      Limits limits,
+      Timeouts timeouts,
+      LogConfig log,
+      TraceConfig trace) {
+    this(
+        node,
+        cluster,
+        listen,
+        console,
+        security,
+        raft,
+        storage,
+        eventual,
+        limits,
+        timeouts,
+        log,
+        trace,
+        EtcdConfig.NONE);
+  }
+
   /**
    * Reads the flags, the environment and the file, in this order of precedence.
    *

@@ -24,6 +24,8 @@ import io.capstan.v1.GetNodeStatusResponse;
 import io.capstan.v1.ListConflictsRequest;
 import io.capstan.v1.ListConflictsResponse;
 import io.capstan.v1.Node;
+import io.capstan.v1.ReadMergesRequest;
+import io.capstan.v1.ReadMergesResponse;
 import io.capstan.v1.ShardDigest;
 import io.capstan.v1.SliceDigest;
 import io.grpc.Context;
@@ -111,6 +113,11 @@ class AdminServiceTest {
     @Override
     public ListConflictsResponse conflicts(int incarnation, ListConflictsRequest request) {
       return ListConflictsResponse.getDefaultInstance();
+    }
+
+    @Override
+    public CompletionStage<ReadMergesResponse> merges(int incarnation, ReadMergesRequest request) {
+      return CompletableFuture.completedFuture(ReadMergesResponse.getDefaultInstance());
     }
 
     @Override

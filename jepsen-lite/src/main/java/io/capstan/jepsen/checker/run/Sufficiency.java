@@ -69,6 +69,7 @@ public record Sufficiency(int acknowledgedMin, int underFaultMin, int finalReads
   }
 
   private static boolean isRead(Operation operation) {
-    return List.of("read", "get", "r", "read-all").contains(operation.invoke().operation());
+    String verb = operation.invoke().operation();
+    return verb.startsWith("read") || verb.equals("get") || verb.equals("r");
   }
 }

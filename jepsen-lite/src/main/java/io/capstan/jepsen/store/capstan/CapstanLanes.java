@@ -14,6 +14,7 @@ import static io.capstan.jepsen.workload.Guarantee.WRITES_FOLLOW_READS;
 
 import io.capstan.client.Level;
 import io.capstan.client.Quorum;
+import io.capstan.jepsen.store.etcd.EtcdLanes;
 import io.capstan.jepsen.workload.Guarantee;
 import io.capstan.jepsen.workload.Lane;
 import java.time.Duration;
@@ -21,6 +22,7 @@ import java.util.EnumSet;
 import java.util.List;
 import java.util.Optional;
 import java.util.Set;
+import java.util.stream.Stream;
 
 /**
  * The ways to use Capstan and what docs/guarantees.md promises of each. What is promised whatever
@@ -35,6 +37,12 @@ final class CapstanLanes {
 
   /** The EVENTUAL keyspace that keeps siblings; the target makes it. */
   static final String SIBLINGS = "siblings";
+
+  /** The STRONG keyspace with history; the target makes it. */
+  static final String HISTORY = "history";
+
+  /** Those through the etcd API. */
+  static final List<Lane> OF_ETCD_API = EtcdLanes.named("etcd-", "etcd API");
 
   private static final Duration BOUND = Duration.ofSeconds(1);
   private static final Set<Guarantee> ALWAYS =
@@ -54,7 +62,8 @@ final class CapstanLanes {
           eventual("eventual-session", Level.SESSION, Quorum.MAJORITY, SESSION),
           eventual("eventual-one", Level.EVENTUAL, Quorum.ONE, Set.of()),
           merging("eventual-siblings", "siblings"),
-          merging("eventual-merging", "sets and counters that merge"));
+          merging("eventual-merging", "sets and counters that merge"),
+          history());
 
   /**
    * How a lane is used.
@@ -68,7 +77,11 @@ final class CapstanLanes {
   private CapstanLanes() {}
 
   static List<Lane> lanes() {
-    return ROWS.stream().map(Row::lane).toList();
+    return Stream.concat(ROWS.stream().map(Row::lane), OF_ETCD_API.stream()).toList();
+  }
+
+  static boolean isOfEtcdApi(String lane) {
+    return OF_ETCD_API.stream().anyMatch(each -> each.name().equals(lane));
   }
 
   static Row of(Lane lane) {
@@ -80,7 +93,7 @@ final class CapstanLanes {
 
   /** What was written to one replica, and is lost there, is lost. */
   static Lane whenOneForgets(Lane lane) {
-    if (!of(lane).quorum().equals(Quorum.ONE)) {
+    if (isOfEtcdApi(lane.name()) || !of(lane).quorum().equals(Quorum.ONE)) {
       return lane;
     }
     Set<Guarantee> left = EnumSet.copyOf(lane.promised());
@@ -117,6 +130,23 @@ final class CapstanLanes {
         promised.contains(BOUNDED_STALENESS) ? Optional.of(Duration.ZERO) : Optional.empty();
     Lane lane = new Lane(name, EVENTUAL_MODE, reads, all, bound, false, true, local);
     return new Row(lane, "eventual", level, quorum);
+  }
+
+  private static Row history() {
+    Lane lane =
+        new Lane(
+            "strong-history",
+            STRONG_MODE,
+            "STRONG, with history",
+            EnumSet.allOf(Guarantee.class),
+            Optional.of(Duration.ZERO),
+            true,
+            false,
+            false,
+            Set.copyOf(Lane.LEVELS),
+            false,
+            true);
+    return new Row(lane, HISTORY, Level.STRONG, Quorum.KEYSPACE_DEFAULT);
   }
 
   /** All that a STRONG keyspace promises of rows that are written one by one. */

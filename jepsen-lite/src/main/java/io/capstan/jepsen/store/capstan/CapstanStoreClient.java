@@ -13,10 +13,12 @@ import io.capstan.client.RequestOptions;
 import io.capstan.client.ScanPage;
 import io.capstan.client.ScanRange;
 import io.capstan.client.Scanner;
+import io.capstan.client.ShardHistory;
 import io.capstan.client.Value;
 import io.capstan.client.WriteOp;
 import io.capstan.client.WriteResult;
 import io.capstan.error.CapstanException;
+import io.capstan.jepsen.store.CoordinationRequests;
 import io.capstan.jepsen.store.StoreClient;
 import io.capstan.jepsen.workload.Lane;
 import io.capstan.jepsen.workload.Reply;
@@ -30,7 +32,6 @@ import java.util.List;
 import java.util.Map;
 import java.util.Objects;
 import java.util.Optional;
-import java.util.concurrent.CompletionException;
 import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
 
@@ -55,6 +56,7 @@ final class CapstanStoreClient implements StoreClient {
   private final Map<String, CapstanClient> byNode = new HashMap<>();
   private final MergingRequests merging = new MergingRequests();
   private @Nullable CapstanClient last;
+  private @Nullable CoordinationRequests coordination;
   private long endNanos;
 
   /** Makes clients beside nodes. */
@@ -81,17 +83,29 @@ final class CapstanStoreClient implements StoreClient {
       return perform(keyspace, request);
     } catch (CapstanException e) {
       String error = e.failure() + ": " + e.getMessage();
-      return isRead(request) || e.failure().definite() ? Reply.fail(error) : Reply.info(error);
+      return CoordinationRequests.failsForCertain(request) || e.failure().definite()
+          ? Reply.fail(error)
+          : Reply.info(error);
     }
   }
 
-  private static boolean isRead(Request request) {
-    return request.operation().startsWith("read");
+  /** Of a process that stays beside its node. */
+  private CoordinationRequests coordination(Keyspace keyspace) {
+    if (coordination == null) {
+      ShardHistory shard =
+          CapstanCoordinator.await(
+              keyspace.async().with(options().withDeadline(timeout)).historyOf(new byte[1]));
+      coordination = new CoordinationRequests(new CapstanCoordinator(shard, timeout), timeout);
+    }
+    return coordination;
   }
 
   private Reply perform(Keyspace keyspace, Request request) {
     if (row.lane().merges()) {
       return merging.perform(keyspace.async(), row.lane().name(), request);
+    }
+    if (CoordinationRequests.has(request)) {
+      return coordination(keyspace).call(request);
     }
     byte[] key = bytes(request.key());
     return switch (request.operation()) {
@@ -167,19 +181,11 @@ final class CapstanStoreClient implements StoreClient {
             .scan(ScanRange.prefix(prefix).keysOnly(true).pageRows(Limits.SCAN_ROWS_MAX));
     ScanPage page;
     do {
-      page = next(scanner);
+      page = CapstanCoordinator.await(scanner.nextPage());
       page.rows().forEach(row -> elements.add(text(row.key()).substring(prefix.length)));
       receipts.addAll(page.receipts());
     } while (!page.last());
     return shown(receipts, elements.isEmpty() ? null : listed(elements));
-  }
-
-  private static ScanPage next(Scanner scanner) {
-    try {
-      return scanner.nextPage().toCompletableFuture().join();
-    } catch (CompletionException e) {
-      throw e.getCause() instanceof CapstanException failure ? failure : e;
-    }
   }
 
   /** By compare-and-set, again and again while others come first and there is time. */
@@ -297,6 +303,7 @@ final class CapstanStoreClient implements StoreClient {
 
   @Override
   public void close() {
+    Optional.ofNullable(coordination).ifPresent(CoordinationRequests::close);
     byNode.values().forEach(CapstanClient::close);
   }
 }

@@ -17,12 +17,15 @@ import io.capstan.jepsen.nemesis.NodeLogs;
 import io.capstan.jepsen.nemesis.NodeTime;
 import io.capstan.jepsen.store.StoreClient;
 import io.capstan.jepsen.store.Target;
+import io.capstan.jepsen.store.etcd.EtcdNodes;
 import io.capstan.jepsen.workload.Lane;
+import io.capstan.jepsen.workload.Workloads;
 import io.capstan.runtime.Ticker;
 import io.capstan.transport.ChannelFactory;
 import io.capstan.v1.AdminGrpc;
 import io.capstan.v1.GetNodeStatusRequest;
 import io.capstan.v1.KeyspaceOptions;
+import io.capstan.v1.Retention;
 import io.capstan.v1.ShardStatus;
 import io.grpc.ManagedChannel;
 import io.grpc.StatusRuntimeException;
@@ -39,6 +42,7 @@ import java.util.concurrent.CompletionException;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.TimeUnit;
 import java.util.function.Supplier;
+import org.jspecify.annotations.Nullable;
 
 /**
  * A cluster of Capstan servers. Every node has a replica of everything, so that the side of a
@@ -82,6 +86,9 @@ public final class CapstanTarget implements Target {
 
   /** Guarded by this. */
   private final Set<String> made = new HashSet<>();
+
+  /** Guarded by this. */
+  private @Nullable EtcdNodes etcdApi;
 
   private final HttpClient http = HttpClient.newHttpClient();
   private final Map<String, ChannelFactory> channelsBeside = new ConcurrentHashMap<>();
@@ -169,7 +176,34 @@ public final class CapstanTarget implements Target {
   }
 
   @Override
+  public boolean isUsual(Lane lane) {
+    return !lane.coordinates() && !CapstanLanes.isOfEtcdApi(lane.name());
+  }
+
+  /** Whether a run uses the etcd API, which servers then need a port for. */
+  public static boolean usesEtcdApi(String workload, List<String> lanes) {
+    return lanes.isEmpty()
+        ? !Workloads.OF_ROWS.contains(workload)
+        : lanes.stream().anyMatch(CapstanLanes::isOfEtcdApi);
+  }
+
+  private synchronized EtcdNodes etcdApi() {
+    if (etcdApi == null) {
+      etcdApi =
+          new EtcdNodes(
+              node ->
+                  network.hostBeside(node, node)
+                      + ":"
+                      + cluster.node(node).plan().settings().get(NodePlan.ETCD_PORT));
+    }
+    return etcdApi;
+  }
+
+  @Override
   public StoreClient client(Lane lane) {
+    if (CapstanLanes.isOfEtcdApi(lane.name())) {
+      return etcdApi().client(lane, timeout, Ticker.system());
+    }
     CapstanLanes.Row row = CapstanLanes.of(lane);
     make(row.keyspace());
     return new CapstanStoreClient(row, timeout, Ticker.system(), this::beside);
@@ -184,6 +218,12 @@ public final class CapstanTarget implements Target {
     } else if (keyspace.equals(CapstanLanes.SIBLINGS) && made.add(keyspace)) {
       Keyspaces.ensure(
           everywhere, keyspace, () -> everywhere.admin().createSiblingsKeyspace(keyspace, usual));
+    } else if (keyspace.equals(CapstanLanes.HISTORY) && made.add(keyspace)) {
+      Retention all = Retention.getDefaultInstance();
+      Keyspaces.ensure(
+          everywhere,
+          keyspace,
+          () -> everywhere.admin().createHistoryKeyspace(keyspace, all, false, usual));
     }
   }
 
@@ -302,7 +342,10 @@ public final class CapstanTarget implements Target {
   }
 
   @Override
-  public void close() {
+  public synchronized void close() {
+    if (etcdApi != null) {
+      etcdApi.close();
+    }
     everywhere.close();
     channelsBeside.values().forEach(ChannelFactory::close);
     cluster.close();

@@ -1,15 +1,28 @@
 package io.capstan.jepsen.store.etcd;
 
+import com.google.protobuf.ByteString;
 import io.capstan.jepsen.history.foreign.Datum;
 import io.capstan.jepsen.history.foreign.EdnReader;
+import io.capstan.jepsen.store.CoordinationRequests;
 import io.capstan.jepsen.store.StoreClient;
-import io.capstan.jepsen.store.etcd.EtcdAnswer.Row;
 import io.capstan.jepsen.workload.Reply;
 import io.capstan.jepsen.workload.Request;
 import io.capstan.runtime.Ticker;
+import io.etcd.jetcd.api.Compare;
+import io.etcd.jetcd.api.DeleteRangeRequest;
+import io.etcd.jetcd.api.KVGrpc;
+import io.etcd.jetcd.api.KeyValue;
+import io.etcd.jetcd.api.PutRequest;
+import io.etcd.jetcd.api.RangeRequest;
+import io.etcd.jetcd.api.RangeResponse;
+import io.etcd.jetcd.api.RequestOp;
+import io.etcd.jetcd.api.ResponseHeader;
+import io.etcd.jetcd.api.TxnRequest;
+import io.etcd.jetcd.api.TxnResponse;
 import java.time.Duration;
+import java.util.List;
 import java.util.Optional;
-import java.util.function.UnaryOperator;
+import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -20,30 +33,22 @@ import org.jspecify.annotations.Nullable;
  * <p>Thread safety: for one thread.
  */
 final class EtcdClient implements StoreClient {
-  private static final String TRANSACTION = "/v3/kv/txn";
   private static final String MISSED = "false";
 
-  private final Gateway gateway;
-  private final UnaryOperator<String> addresses;
+  private final EtcdNodes nodes;
   private final boolean serializable;
   private final Duration limit;
   private final Ticker ticker;
+  private @Nullable CoordinationRequests coordination;
 
   /**
-   * A client of the gateway.
+   * Holds nothing yet.
    *
-   * @param addresses where it finds the node that it stands beside, {@code host:port} by id
    * @param serializable whether its reads ask the node's own state
    * @param limit how long a request may take
    */
-  EtcdClient(
-      Gateway gateway,
-      UnaryOperator<String> addresses,
-      boolean serializable,
-      Duration limit,
-      Ticker ticker) {
-    this.gateway = gateway;
-    this.addresses = addresses;
+  EtcdClient(EtcdNodes nodes, boolean serializable, Duration limit, Ticker ticker) {
+    this.nodes = nodes;
     this.serializable = serializable;
     this.limit = limit;
     this.ticker = ticker;
@@ -58,49 +63,87 @@ final class EtcdClient implements StoreClient {
   @Override
   public Reply call(Request request) {
     try {
-      return new Call(request).reply();
+      return CoordinationRequests.has(request)
+          ? coordination(request.node()).call(request)
+          : new Call(request).reply();
     } catch (EtcdException e) {
       String error = String.valueOf(e.getMessage());
-      return e.definite() ? Reply.fail(error) : Reply.info(error);
+      return e.definite() || CoordinationRequests.failsForCertain(request)
+          ? Reply.fail(error)
+          : Reply.info(error);
     }
   }
 
-  /** Nothing is held between requests. */
+  /** Of a process that stays beside its node. */
+  private CoordinationRequests coordination(String node) {
+    if (coordination == null) {
+      coordination = new CoordinationRequests(new EtcdCoordinator(nodes, node, limit), limit);
+    }
+    return coordination;
+  }
+
   @Override
-  public void close() {}
+  public void close() {
+    Optional.ofNullable(coordination).ifPresent(CoordinationRequests::close);
+  }
 
   /** One request. */
   private final class Call {
     private final String operation;
-    private final String key;
+    private final ByteString key;
     private final @Nullable String given;
     private final String node;
-    private final String address;
     private final long endNanos = ticker.nanos() + limit.toNanos();
 
     Call(Request request) {
       operation = request.operation();
-      key = request.key();
+      key = ByteString.copyFromUtf8(request.key());
       given = request.value();
       node = request.node();
-      address = addresses.apply(node);
     }
 
     Reply reply() {
       return switch (operation) {
         case "read" -> read();
-        case "write" -> ok(null, ask("/v3/kv/put", EtcdJson.put(key, value())));
-        case "delete" -> ok(null, ask("/v3/kv/deleterange", EtcdJson.delete(key)));
+        case "write" -> ok(null, ask(kv -> kv.put(put(key, value()))).getHeader());
+        case "delete" -> ok(null, ask(kv -> kv.deleteRange(delete())).getHeader());
         case "cas" -> compareAndSet();
         case "increment" -> update(held -> sum(held, value()), true);
         case "add", "append" -> update(held -> longer(held, value()), false);
+        case "write-all" -> writeAll();
+        case "read-all" -> readAll();
         default -> throw new IllegalArgumentException("etcd cannot " + operation);
       };
     }
 
     private Reply read() {
-      EtcdAnswer answer = range(serializable);
-      return ok(answer.row().map(Row::value).orElse(null), answer);
+      RangeResponse answer = range(serializable);
+      return ok(row(answer).map(EtcdClient::text).orElse(null), answer.getHeader());
+    }
+
+    private Reply writeAll() {
+      TxnRequest.Builder puts = TxnRequest.newBuilder();
+      puts.addSuccessBuilder().setRequestPut(put(part("#1"), value()));
+      puts.addSuccessBuilder().setRequestPut(put(part("#2"), value()));
+      return ok(null, ask(kv -> kv.txn(puts.build())).getHeader());
+    }
+
+    private Reply readAll() {
+      RangeRequest both =
+          RangeRequest.newBuilder()
+              .setKey(part("#1"))
+              .setRangeEnd(part("#3"))
+              .setSerializable(serializable)
+              .build();
+      RangeResponse answer = ask(kv -> kv.range(both));
+      List<String> values = answer.getKvsList().stream().map(EtcdClient::text).toList();
+      boolean same = values.size() == 2 && values.get(0).equals(values.get(1));
+      String told = same ? values.get(0) : "[" + String.join(" ", values) + "]";
+      return ok(values.isEmpty() ? null : told, answer.getHeader());
+    }
+
+    private ByteString part(String suffix) {
+      return key.concat(ByteString.copyFromUtf8(suffix));
     }
 
     private Reply compareAndSet() {
@@ -108,15 +151,14 @@ final class EtcdClient implements StoreClient {
         throw new IllegalArgumentException("a cas wants [from to], not " + given);
       }
       String from = pair.items().get(0).plain();
-      String to = pair.items().get(1).plain();
-      String comparison = from == null ? EtcdJson.writtenBy(key, 0) : EtcdJson.valueIs(key, from);
-      EtcdAnswer answer =
-          ask(
-              TRANSACTION,
-              to == null
-                  ? EtcdJson.deleteIf(comparison, key)
-                  : EtcdJson.putIf(comparison, key, to));
-      return ok(swapped(answer) ? null : MISSED, answer);
+      Compare.Builder comparison =
+          from == null
+              ? writtenBy(0)
+              : Compare.newBuilder()
+                  .setTarget(Compare.CompareTarget.VALUE)
+                  .setValue(ByteString.copyFromUtf8(from));
+      TxnResponse answer = writeIf(comparison, pair.items().get(1).plain());
+      return ok(answer.getSucceeded() ? null : MISSED, answer.getHeader());
     }
 
     /**
@@ -126,37 +168,58 @@ final class EtcdClient implements StoreClient {
      */
     private Reply update(Change change, boolean tells) {
       while (ticker.nanos() < endNanos) {
-        Optional<Row> row = range(false).row();
-        String held = row.map(Row::value).orElse(null);
+        Optional<KeyValue> row = row(range(false));
+        String held = row.map(EtcdClient::text).orElse(null);
         Optional<String> changed = change.of(held);
         if (changed.isEmpty()) {
           return Reply.fail("the row cannot be understood: " + held);
         }
-        String comparison = EtcdJson.writtenBy(key, row.map(Row::revision).orElse(0L));
-        EtcdAnswer answer = ask(TRANSACTION, EtcdJson.putIf(comparison, key, changed.get()));
-        if (swapped(answer)) {
-          return ok(tells ? changed.get() : null, answer);
+        TxnResponse answer =
+            writeIf(writtenBy(row.map(KeyValue::getModRevision).orElse(0L)), changed.get());
+        if (answer.getSucceeded()) {
+          return ok(tells ? changed.get() : null, answer.getHeader());
         }
       }
       return Reply.fail("others wrote between each read and its write");
     }
 
+    /** Null deletes. */
+    private TxnResponse writeIf(Compare.Builder comparison, @Nullable String value) {
+      RequestOp.Builder write =
+          value == null
+              ? RequestOp.newBuilder().setRequestDeleteRange(delete())
+              : RequestOp.newBuilder().setRequestPut(put(key, value));
+      return ask(
+          kv ->
+              kv.txn(
+                  TxnRequest.newBuilder()
+                      .addCompare(comparison.setKey(key))
+                      .addSuccess(write)
+                      .build()));
+    }
+
+    private DeleteRangeRequest delete() {
+      return DeleteRangeRequest.newBuilder().setKey(key).build();
+    }
+
     /** A read has no effect: whatever has become of it, it may count as not done. */
-    private EtcdAnswer range(boolean own) {
+    private RangeResponse range(boolean own) {
       try {
-        return ask("/v3/kv/range", EtcdJson.range(key, own));
+        return ask(
+            kv -> kv.range(RangeRequest.newBuilder().setKey(key).setSerializable(own).build()));
       } catch (EtcdException e) {
         throw e.withoutEffect();
       }
     }
 
-    private EtcdAnswer ask(String path, String json) {
+    private <T> T ask(Function<KVGrpc.KVBlockingStub, T> call) {
       Duration left = Duration.ofNanos(Math.max(1, endNanos - ticker.nanos()));
-      return gateway.call(address, path, json, left);
+      return nodes.call(node, left, channel -> call.apply(KVGrpc.newBlockingStub(channel)));
     }
 
-    private Reply ok(@Nullable String told, EtcdAnswer answer) {
-      return Reply.ok(told, node, answer.receipt());
+    private Reply ok(@Nullable String told, ResponseHeader header) {
+      return Reply.ok(
+          told, node, "revision %d term %d".formatted(header.getRevision(), header.getRaftTerm()));
     }
 
     private String value() {
@@ -167,8 +230,21 @@ final class EtcdClient implements StoreClient {
     }
   }
 
-  private static boolean swapped(EtcdAnswer answer) {
-    return answer.isTrue("succeeded");
+  /** That a key was last written by this revision; 0: that there is none. */
+  private static Compare.Builder writtenBy(long revision) {
+    return Compare.newBuilder().setTarget(Compare.CompareTarget.MOD).setModRevision(revision);
+  }
+
+  private static PutRequest put(ByteString key, String value) {
+    return PutRequest.newBuilder().setKey(key).setValue(ByteString.copyFromUtf8(value)).build();
+  }
+
+  private static Optional<KeyValue> row(RangeResponse answer) {
+    return answer.getKvsList().stream().findFirst();
+  }
+
+  private static String text(KeyValue row) {
+    return row.getValue().toStringUtf8();
   }
 
   private static Optional<String> sum(@Nullable String held, String by) {

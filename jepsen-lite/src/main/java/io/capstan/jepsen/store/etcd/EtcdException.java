@@ -1,13 +1,12 @@
 package io.capstan.jepsen.store.etcd;
 
+import io.grpc.Status;
+import java.util.Objects;
 import java.util.Set;
 
 /** A request to etcd that was not answered, or refused. */
 final class EtcdException extends RuntimeException {
   private static final long serialVersionUID = 1;
-
-  /** gRPC's INVALID_ARGUMENT: etcd checks a request before it proposes it. */
-  private static final int INVALID_ARGUMENT = 3;
 
   /**
    * Refusals of what was not handed to Raft: no leader is known, the version is not agreed on yet,
@@ -34,19 +33,15 @@ final class EtcdException extends RuntimeException {
     return new EtcdException("not sent: " + why, true);
   }
 
-  /** It may have been sent, and there is no answer. */
-  static EtcdException noAnswer(String why) {
-    return new EtcdException("no answer: " + why, false);
-  }
-
   /**
-   * etcd has refused it, or given up.
-   *
-   * @param code of gRPC, as etcd gives it
-   * @param message etcd's own
+   * etcd has refused it, or given up, or there is no answer. It checks a request before it proposes
+   * it.
    */
-  static EtcdException refused(int code, String message) {
-    return new EtcdException(message, code == INVALID_ARGUMENT || NOT_PROPOSED.contains(message));
+  static EtcdException of(Status status) {
+    String message = Objects.requireNonNullElse(status.getDescription(), status.getCode().name());
+    return new EtcdException(
+        message,
+        status.getCode() == Status.Code.INVALID_ARGUMENT || NOT_PROPOSED.contains(message));
   }
 
   /** The same of a request that has no effect, so that nothing is open. */

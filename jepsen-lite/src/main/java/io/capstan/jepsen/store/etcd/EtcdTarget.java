@@ -13,9 +13,18 @@ import io.capstan.jepsen.store.StoreClient;
 import io.capstan.jepsen.store.Target;
 import io.capstan.jepsen.workload.Lane;
 import io.capstan.runtime.Randoms;
+import io.capstan.runtime.Threads;
 import io.capstan.runtime.Ticker;
+import io.etcd.jetcd.api.HashKVRequest;
+import io.etcd.jetcd.api.MaintenanceGrpc;
+import io.etcd.jetcd.api.StatusRequest;
+import io.etcd.jetcd.api.StatusResponse;
 import java.io.IOException;
 import java.lang.ProcessBuilder.Redirect;
+import java.net.URI;
+import java.net.http.HttpClient;
+import java.net.http.HttpRequest;
+import java.net.http.HttpResponse;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -43,7 +52,6 @@ public final class EtcdTarget implements Target {
   public static final String NAME = "etcd";
 
   private static final String PROGRAM = "etcd";
-  private static final String HASH = "/v3/maintenance/hash";
   private static final Duration REQUEST_MAX = Duration.ofSeconds(2);
   private static final Duration QUESTION_MAX = Duration.ofSeconds(1);
   private static final long VERSION_SECONDS_MAX = 10;
@@ -55,7 +63,12 @@ public final class EtcdTarget implements Target {
 
   private final FaultyNetwork network;
   private final Ticker ticker;
-  private final Gateway gateway = new Gateway();
+  private final EtcdNodes api = new EtcdNodes(this::address);
+  private final HttpClient http =
+      HttpClient.newBuilder()
+          .version(HttpClient.Version.HTTP_1_1)
+          .connectTimeout(QUESTION_MAX)
+          .build();
   private final ProcessGroup members = new ProcessGroup();
 
   /**
@@ -178,25 +191,31 @@ public final class EtcdTarget implements Target {
 
   /** The term in which a node leads, by its own account. */
   private CompletableFuture<OptionalLong> termLed(ServerProcess node) {
-    return gateway
-        .send(address(node.id()), "/v3/maintenance/status", "{}", QUESTION_MAX)
+    return CompletableFuture.supplyAsync(
+            () ->
+                api.call(
+                    node.id(),
+                    QUESTION_MAX,
+                    channel ->
+                        MaintenanceGrpc.newBlockingStub(channel)
+                            .status(StatusRequest.getDefaultInstance())),
+            task -> Threads.start("jepsen-etcd-status", task))
         .thenApply(
-            status ->
-                status.text("leader").equals(status.object("header").text("member_id"))
-                    ? OptionalLong.of(status.number("raftTerm"))
+            (StatusResponse status) ->
+                status.getLeader() == status.getHeader().getMemberId()
+                    ? OptionalLong.of(status.getRaftTerm())
                     : OptionalLong.empty())
         .exceptionally(silent -> OptionalLong.empty());
   }
 
   @Override
   public List<Lane> lanes() {
-    return EtcdLanes.ALL;
+    return EtcdLanes.named("", "Raft");
   }
 
   @Override
   public StoreClient client(Lane lane) {
-    return new EtcdClient(
-        gateway, this::address, EtcdLanes.isSerializable(lane), REQUEST_MAX, ticker);
+    return api.client(lane, REQUEST_MAX, ticker);
   }
 
   /** Where a client beside a node finds it. */
@@ -235,13 +254,25 @@ public final class EtcdTarget implements Target {
 
   /** Whether it has read through its leader. */
   private boolean isHealthy(ServerProcess node) {
-    return gateway.health(address(node.id()), QUESTION_MAX).contains("\"true\"");
+    return health(address(node.id())).contains("\"true\"");
   }
 
   /** Whether its process has come so far that it looks for a leader. */
   private boolean isListening(ServerProcess node) {
     String place = place(node.id(), node.plan().ports().admin());
-    return !gateway.health(place, QUESTION_MAX).isEmpty();
+    return !health(place).isEmpty();
+  }
+
+  /** What {@code /health} at a place says; empty when there is no answer in time. */
+  private String health(String place) {
+    HttpRequest request =
+        HttpRequest.newBuilder(URI.create("http://" + place + "/health"))
+            .timeout(QUESTION_MAX)
+            .build();
+    return http.sendAsync(request, HttpResponse.BodyHandlers.ofString())
+        .thenApply(HttpResponse::body)
+        .exceptionally(silent -> "")
+        .join();
   }
 
   /** By the hashes that nodes make of all that they hold. */
@@ -249,8 +280,15 @@ public final class EtcdTarget implements Target {
   public boolean isSettled() {
     try {
       return members.all().stream()
-              .map(node -> gateway.call(address(node.id()), HASH, "{}", QUESTION_MAX))
-              .map(held -> held.object("header").text("revision") + " " + held.text("hash"))
+              .map(
+                  node ->
+                      api.call(
+                          node.id(),
+                          QUESTION_MAX,
+                          channel ->
+                              MaintenanceGrpc.newBlockingStub(channel)
+                                  .hashKV(HashKVRequest.getDefaultInstance())))
+              .map(held -> held.getHeader().getRevision() + " " + held.getHash())
               .distinct()
               .count()
           == 1;
@@ -261,6 +299,7 @@ public final class EtcdTarget implements Target {
 
   @Override
   public void close() {
+    api.close();
     members.close();
   }
 }

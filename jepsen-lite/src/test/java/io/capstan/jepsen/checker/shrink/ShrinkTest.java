@@ -102,7 +102,7 @@ class ShrinkTest {
   }
 
   static List<String> workloads() {
-    return Workloads.NAMES;
+    return Workloads.OF_ROWS;
   }
 
   /** Otherwise the smallest witness would be a read of what was taken away. */

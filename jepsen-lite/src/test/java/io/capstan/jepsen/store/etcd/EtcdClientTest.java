@@ -1,25 +1,42 @@
 package io.capstan.jepsen.store.etcd;
 
-import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
-import com.sun.net.httpserver.HttpExchange;
-import com.sun.net.httpserver.HttpServer;
+import com.google.protobuf.ByteString;
 import io.capstan.jepsen.history.Event;
 import io.capstan.jepsen.workload.Reply;
 import io.capstan.jepsen.workload.Request;
+import io.capstan.runtime.Poll;
 import io.capstan.runtime.Ticker;
+import io.capstan.transport.UnusedPorts;
+import io.etcd.jetcd.api.DeleteRangeRequest;
+import io.etcd.jetcd.api.DeleteRangeResponse;
+import io.etcd.jetcd.api.KVGrpc;
+import io.etcd.jetcd.api.KeyValue;
+import io.etcd.jetcd.api.PutRequest;
+import io.etcd.jetcd.api.PutResponse;
+import io.etcd.jetcd.api.RangeRequest;
+import io.etcd.jetcd.api.RangeResponse;
+import io.etcd.jetcd.api.ResponseHeader;
+import io.etcd.jetcd.api.TxnRequest;
+import io.etcd.jetcd.api.TxnResponse;
+import io.grpc.InsecureServerCredentials;
+import io.grpc.Server;
+import io.grpc.Status;
+import io.grpc.netty.shaded.io.grpc.netty.NettyServerBuilder;
+import io.grpc.stub.StreamObserver;
 import java.io.IOException;
 import java.net.InetAddress;
 import java.net.InetSocketAddress;
-import java.net.ServerSocket;
 import java.time.Duration;
-import java.util.ArrayList;
 import java.util.List;
+import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.concurrent.atomic.AtomicLong;
+import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
@@ -28,43 +45,66 @@ import org.junit.jupiter.params.provider.ValueSource;
 class EtcdClientTest {
   private static final Duration PATIENT = Duration.ofSeconds(30);
   private static final Duration BRIEF = Duration.ofMillis(300);
-  private static final String HEADER = "\"header\":{\"revision\":\"7\",\"raft_term\":\"2\"}";
+  private static final ResponseHeader HEADER =
+      ResponseHeader.newBuilder().setRevision(7).setRaftTerm(2).build();
 
   /** What the server was asked, in order. */
-  private final List<String> asked = new ArrayList<>();
+  private final List<Object> asked = new CopyOnWriteArrayList<>();
 
-  private final List<HttpServer> servers = new ArrayList<>();
+  private volatile RangeResponse rows = RangeResponse.newBuilder().setHeader(HEADER).build();
+
+  /** What the server does in the place of an answer. */
+  private volatile @Nullable Consumer<StreamObserver<?>> instead;
+
+  private Server server;
+  private EtcdNodes nodes;
+
+  @BeforeEach
+  void start() throws IOException {
+    server =
+        NettyServerBuilder.forAddress(
+                new InetSocketAddress(InetAddress.getLoopbackAddress(), 0),
+                InsecureServerCredentials.create())
+            .addService(new Kv())
+            .build()
+            .start();
+    int port = server.getPort();
+    nodes = new EtcdNodes(node -> "127.0.0.1:" + port);
+    Poll.system()
+        .until(PATIENT, () -> client(PATIENT).call(request("read", null)).type() == Event.Type.OK);
+    asked.clear();
+  }
 
   @AfterEach
   void stop() {
-    servers.forEach(server -> server.stop(0));
+    nodes.close();
+    server.shutdownNow();
   }
 
   @ParameterizedTest
   @CsvSource(
       delimiter = '|',
       value = {
-        "400 |  3 | etcdserver: key is not provided                                      | FAIL",
-        "400 |  3 | etcdserver: request is too large                                     | FAIL",
-        "503 | 14 | etcdserver: no leader                                                | FAIL",
-        "503 | 14 | etcdserver: not capable                                              | FAIL",
-        "429 |  8 | etcdserver: too many requests                                        | FAIL",
-        "500 |  2 | raft proposal dropped                                                | FAIL",
-        "503 | 14 | etcdserver: request timed out                                        | INFO",
-        "503 | 14 | etcdserver: request timed out, possibly due to previous leader failure| INFO",
-        "503 | 14 | etcdserver: leader changed                                           | INFO",
-        "503 | 14 | etcdserver: server stopped                                           | INFO",
-        "429 |  8 | etcdserver: mvcc: database space exceeded                            | INFO",
-        "503 | 14 | transport is closing                                                 | INFO",
-        "500 |  2 | context deadline exceeded                                            | INFO",
+        " 3 | etcdserver: key is not provided                                      | FAIL",
+        " 3 | etcdserver: request is too large                                     | FAIL",
+        "14 | etcdserver: no leader                                                | FAIL",
+        "14 | etcdserver: not capable                                              | FAIL",
+        " 8 | etcdserver: too many requests                                        | FAIL",
+        " 2 | raft proposal dropped                                                | FAIL",
+        "14 | etcdserver: request timed out                                        | INFO",
+        "14 | etcdserver: request timed out, possibly due to previous leader failure| INFO",
+        "14 | etcdserver: leader changed                                           | INFO",
+        "14 | etcdserver: server stopped                                           | INFO",
+        " 8 | etcdserver: mvcc: database space exceeded                            | INFO",
+        "14 | transport is closing                                                 | INFO",
+        " 2 | context deadline exceeded                                            | INFO",
       })
-  void aWriteFailsOnlyByARefusalThatIsCertain(int status, int code, String message, Event.Type type)
-      throws IOException {
-    String body =
-        "{\"error\":\"%s\",\"message\":\"%s\",\"code\":%d}".formatted(message, message, code);
-    EtcdClient client = client(answering(status, body), PATIENT);
+  void aWriteFailsOnlyByARefusalThatIsCertain(int code, String message, Event.Type type) {
+    instead =
+        answer -> answer.onError(Status.fromCodeValue(code).withDescription(message).asException());
+    EtcdClient client = client(PATIENT);
 
-    Reply write = client.call(write("v"));
+    Reply write = client.call(request("write", "v"));
     assertEquals(type, write.type());
     assertEquals(message, write.receipt());
     assertEquals(type, client.call(request("delete", null)).type());
@@ -75,68 +115,47 @@ class EtcdClientTest {
   }
 
   @Test
-  void whatIsNotJsonSaysNothing() throws IOException {
-    EtcdClient client = client(answering(502, "<html>bad gateway</html>"), PATIENT);
+  void aWriteThatWasNotSentHasFailed() {
+    int port = UnusedPorts.one();
+    try (EtcdNodes absent = new EtcdNodes(node -> "127.0.0.1:" + port)) {
+      EtcdClient client = new EtcdClient(absent, false, PATIENT, Ticker.system());
 
-    assertEquals(Event.Type.INFO, client.call(write("v")).type());
-    assertEquals(Event.Type.FAIL, client.call(request("read", null)).type());
-  }
-
-  @Test
-  void aWriteThatWasNotSentHasFailed() throws IOException {
-    int port;
-    try (ServerSocket closed = listening()) {
-      port = closed.getLocalPort();
-    }
-    EtcdClient client = client(port, PATIENT);
-
-    assertEquals(Event.Type.FAIL, client.call(write("v")).type());
-  }
-
-  @Test
-  void aWriteThatIsNotAnsweredInTimeMayHaveHappened() throws IOException {
-    try (ServerSocket silent = listening()) {
-      EtcdClient client = client(silent.getLocalPort(), BRIEF);
-
-      assertEquals(Event.Type.INFO, client.call(write("v")).type());
-      assertEquals(Event.Type.FAIL, client.call(request("read", null)).type());
+      assertEquals(Event.Type.FAIL, client.call(request("write", "v")).type());
     }
   }
 
   @Test
-  void aWriteWhoseConnectionBreaksMayHaveHappenedAndIsNotSentAgain() throws IOException {
-    // Answers once, so that the second request finds an open connection.
-    int port = serving(this::answerOnceThenBreak);
-    EtcdClient client = client(port, PATIENT);
+  void aWriteThatIsNotAnsweredInTimeMayHaveHappened() {
+    instead = answer -> {};
 
-    assertEquals(Event.Type.OK, client.call(write("first")).type());
-    assertEquals(Event.Type.INFO, client.call(write("second")).type());
-    assertEquals(2, asked.size(), asked::toString);
+    assertEquals(Event.Type.INFO, client(BRIEF).call(request("write", "v")).type());
+    assertEquals(Event.Type.FAIL, client(BRIEF).call(request("read", null)).type());
   }
 
   @Test
-  void aReadAsksTheNodesOwnStateOnlyWhenItIsToldTo() throws IOException {
-    int port = answering(200, "{" + HEADER + "}");
+  void aWriteWhoseConnectionBreaksMayHaveHappenedAndIsNotSentAgain() {
+    instead = answer -> server.shutdownNow();
 
-    Reply linearizable = client(port, PATIENT).call(request("read", null));
-    var unused =
-        new EtcdClient(new Gateway(), node -> address(port), true, PATIENT, Ticker.system())
-            .call(request("read", null));
+    assertEquals(Event.Type.INFO, client(PATIENT).call(request("write", "v")).type());
+    assertEquals(1, asked.size(), asked::toString);
+  }
+
+  @Test
+  void aReadAsksTheNodesOwnStateOnlyWhenItIsToldTo() {
+    Reply linearizable = client(PATIENT).call(request("read", null));
+    var unused = new EtcdClient(nodes, true, PATIENT, Ticker.system()).call(request("read", null));
 
     assertEquals(Reply.ok(null, "n1", "revision 7 term 2"), linearizable);
-    assertTrue(asked.get(0).endsWith("\"serializable\":false}"), asked::toString);
-    assertTrue(asked.get(1).endsWith("\"serializable\":true}"), asked::toString);
+    assertEquals(
+        List.of(false, true),
+        asked.stream().map(range -> ((RangeRequest) range).getSerializable()).toList());
   }
 
   @Test
-  void anUpdateThatMissesEveryTimeHasFailed() throws IOException {
-    // A transaction that compared and missed has no "succeeded".
-    int port = answering(200, "{" + HEADER + "}");
+  void anUpdateThatMissesEveryTimeHasFailed() {
     AtomicLong minutes = new AtomicLong();
     Ticker everLater = () -> Duration.ofMinutes(minutes.incrementAndGet()).toNanos();
-    EtcdClient client =
-        new EtcdClient(
-            new Gateway(), node -> address(port), false, Duration.ofMinutes(10), everLater);
+    EtcdClient client = new EtcdClient(nodes, false, Duration.ofMinutes(10), everLater);
 
     Reply reply = client.call(request("increment", "1"));
 
@@ -144,73 +163,60 @@ class EtcdClientTest {
     assertTrue(asked.size() > 2, asked::toString);
   }
 
-  @FunctionalInterface
-  private interface Handler {
-    void handle(HttpExchange exchange) throws IOException;
-  }
-
   @ParameterizedTest
   @ValueSource(strings = {"increment", "append"})
-  void aRowThatCannotBeUnderstoodIsLeftAsItIs(String operation) throws IOException {
-    String row = "{\"value\":\"YWJj\",\"mod_revision\":\"5\"}";
-    int port = answering(200, "{" + HEADER + ",\"kvs\":[" + row + "]}");
-    Reply reply = client(port, Duration.ofSeconds(10)).call(request(operation, "1"));
-    assertEquals(Event.Type.FAIL, reply.type());
-    assertEquals("the row cannot be understood: abc", reply.receipt());
+  void aRowThatCannotBeUnderstoodIsLeftAsItIs(String operation) {
+    rows =
+        rows.toBuilder()
+            .addKvs(KeyValue.newBuilder().setValue(ByteString.copyFromUtf8("abc")))
+            .build();
+
+    Reply reply = client(PATIENT).call(request(operation, "1"));
+
+    assertEquals(Reply.fail("the row cannot be understood: abc"), reply);
     assertEquals(1, asked.size());
   }
 
-  private int answering(int status, String body) throws IOException {
-    return serving(exchange -> answer(exchange, status, body));
-  }
-
-  private void answerOnceThenBreak(HttpExchange exchange) throws IOException {
-    if (asked.size() > 1) {
-      exchange.close();
-      throw new IOException("broken on purpose");
-    }
-    answer(exchange, 200, "{" + HEADER + "}");
-  }
-
-  private static void answer(HttpExchange exchange, int status, String body) throws IOException {
-    byte[] bytes = body.getBytes(UTF_8);
-    exchange.sendResponseHeaders(status, bytes.length);
-    exchange.getResponseBody().write(bytes);
-    exchange.close();
-  }
-
-  /** Requests are handled one at a time, on the server's thread. */
-  private int serving(Handler handler) throws IOException {
-    HttpServer server =
-        HttpServer.create(new InetSocketAddress(InetAddress.getLoopbackAddress(), 0), 0);
-    server.createContext(
-        "/",
-        exchange -> {
-          asked.add(new String(exchange.getRequestBody().readAllBytes(), UTF_8));
-          handler.handle(exchange);
-        });
-    server.start();
-    servers.add(server);
-    return server.getAddress().getPort();
-  }
-
-  private static ServerSocket listening() throws IOException {
-    return new ServerSocket(0, 0, InetAddress.getLoopbackAddress());
-  }
-
-  private static EtcdClient client(int port, Duration limit) {
-    return new EtcdClient(new Gateway(), node -> address(port), false, limit, Ticker.system());
-  }
-
-  private static String address(int port) {
-    return "127.0.0.1:" + port;
-  }
-
-  private static Request write(String value) {
-    return request("write", value);
+  private EtcdClient client(Duration limit) {
+    return new EtcdClient(nodes, false, limit, Ticker.system());
   }
 
   private static Request request(String operation, @Nullable String value) {
     return new Request(operation, "k", value, "n1");
+  }
+
+  /** No comparison holds here. */
+  private final class Kv extends KVGrpc.KVImplBase {
+    @Override
+    public void range(RangeRequest request, StreamObserver<RangeResponse> answer) {
+      answer(request, rows, answer);
+    }
+
+    @Override
+    public void put(PutRequest request, StreamObserver<PutResponse> answer) {
+      answer(request, PutResponse.getDefaultInstance(), answer);
+    }
+
+    @Override
+    public void deleteRange(
+        DeleteRangeRequest request, StreamObserver<DeleteRangeResponse> answer) {
+      answer(request, DeleteRangeResponse.getDefaultInstance(), answer);
+    }
+
+    @Override
+    public void txn(TxnRequest request, StreamObserver<TxnResponse> answer) {
+      answer(request, TxnResponse.getDefaultInstance(), answer);
+    }
+
+    private <T> void answer(Object request, T response, StreamObserver<T> answer) {
+      asked.add(request);
+      Consumer<StreamObserver<?>> other = instead;
+      if (other == null) {
+        answer.onNext(response);
+        answer.onCompleted();
+      } else {
+        other.accept(answer);
+      }
+    }
   }
 }

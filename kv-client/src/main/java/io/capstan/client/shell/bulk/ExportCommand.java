@@ -142,6 +142,11 @@ public final class ExportCommand implements Callable<Integer> {
         var pace = new Pace(terminal, ticker, Amount.NOTHING, 0)) {
       // A cluster that is not there at all is worth no patience.
       ClusterView cluster = client.cluster().toCompletableFuture().join();
+      if (!verify
+          && cluster.keyspace(keyspace.keyspace()).filter(each -> each.hasHistory()).isPresent()) {
+        terminal.warn(
+            "an export has no revisions or leases: once loaded, a row that had a lease stays");
+      }
       AsyncKeyspace rows =
           client
               .keyspaceAsync(keyspace.keyspace())

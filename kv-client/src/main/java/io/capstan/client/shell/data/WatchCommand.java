@@ -2,8 +2,7 @@ package io.capstan.client.shell.data;
 
 import com.google.protobuf.ByteString;
 import io.capstan.client.Keyspace;
-import io.capstan.client.Level;
-import io.capstan.client.ShardHistory;
+import io.capstan.client.Watches;
 import io.capstan.client.shell.CommandFailed;
 import io.capstan.client.shell.Exit;
 import io.capstan.client.shell.Terminal;
@@ -12,9 +11,8 @@ import io.capstan.client.shell.output.Json;
 import io.capstan.error.CapstanException;
 import io.capstan.ring.KeyRanges;
 import io.capstan.v1.Change;
-import io.capstan.v1.ChangesResult;
-import io.capstan.v1.ReadChanges;
-import java.util.List;
+import io.capstan.v1.KeyRange;
+import java.util.HexFormat;
 import java.util.concurrent.BlockingQueue;
 import java.util.concurrent.Callable;
 import java.util.concurrent.Flow;
@@ -28,14 +26,15 @@ import picocli.CommandLine.Parameters;
 /** {@code kv watch}: prints changes as they happen. */
 @Command(
     name = "watch",
-    description = "Prints changes as they happen, in a keyspace with history, until Ctrl-C.",
+    description = "Prints changes as they happen, until Ctrl-C.",
     footer = {
       "%nExamples:",
       "  kv watch -k config                   every change",
       "  kv watch -k config flags/ --prefix   those of keys that begin with flags/",
       "  kv watch -k config leader --from 1   all that is kept of one key",
-      "%nEach line is REVISION, put or delete, KEY and VALUE, with tabs between them. Changes of one",
-      "shard come in their order; each shard counts its own revisions."
+      "%nEach line is REVISION, put or delete, KEY and VALUE, with tabs between them. A STRONG",
+      "keyspace needs --history; each shard counts its own revisions, and keeps their order. An",
+      "EVENTUAL one tells changes as its replicas merge them, with the version for REVISION."
     })
 public final class WatchCommand implements Callable<Integer> {
   @Mixin private RequestFlags request;
@@ -50,7 +49,7 @@ public final class WatchCommand implements Callable<Integer> {
   @Option(
       names = "--from",
       paramLabel = "REVISION",
-      description = "The first one wanted: the next.")
+      description = "The first one wanted, in a keyspace with history: the next.")
   private @Nullable Long from;
 
   @Option(names = "--limit", paramLabel = "N", description = "Ends after so many changes: never.")
@@ -79,30 +78,14 @@ public final class WatchCommand implements Callable<Integer> {
   }
 
   private int watch(Keyspace rows) {
-    byte[] bytes = key == null ? new byte[0] : form.bytes(key);
-    boolean one = key != null && !prefix;
-    List<ShardHistory> shards =
-        one
-            ? List.of(rows.async().historyOf(bytes).toCompletableFuture().join())
-            : rows.async().histories().toCompletableFuture().join();
-    ByteString start = ByteString.copyFrom(bytes);
-    ReadChanges.Builder first =
-        ReadChanges.newBuilder().setKeys(one ? KeyRanges.one(start) : KeyRanges.prefix(start));
-    if (from != null) {
-      if (from > 1 && shards.size() > 1) {
-        throw CommandFailed.usage(
-            "each of the %d shards counts its own revisions".formatted(shards.size()),
-            "watch one key, or leave --from out, or give --from 1");
-      }
-      first.getFromBuilder().setRevision(from);
-    }
-    boolean usualLevel = rows.async().options().level().equals(Level.KEYSPACE_DEFAULT);
-    for (ShardHistory shard : shards) {
-      // At the leader: a replica that is cut off would tell of no changes, and not say why.
-      (usualLevel ? shard.at(Level.STRONG) : shard)
-          .watch(first.build(), tasks::add)
-          .subscribe(new Printer(shard.shard()));
-    }
+    ByteString start = key == null ? ByteString.EMPTY : ByteString.copyFrom(form.bytes(key));
+    KeyRange keys = key == null || prefix ? KeyRanges.prefix(start) : KeyRanges.one(start);
+    Watches watches = rows.async().watches();
+    Long first = from;
+    watches
+        .watch(
+            keys, () -> first == null ? watches.now(keys) : watches.before(keys, first), tasks::add)
+        .subscribe(new Printer());
     try {
       while (wantsMore() && !terminal.out().checkError()) {
         tasks.take().run();
@@ -126,13 +109,14 @@ public final class WatchCommand implements Callable<Integer> {
     String kind = change.hasAfter() ? "put" : "delete";
     byte[] changed = change.getKey().toByteArray();
     byte[] value = change.getAfter().getValue().toByteArray();
+    String version = HexFormat.of().formatHex(change.getVersion().toByteArray());
     if (!request.json()) {
       terminal
           .out()
           .print(
-              "%d\t%s\t%s%s\n"
+              "%s\t%s\t%s%s\n"
                   .formatted(
-                      change.getRevision(),
+                      version.isEmpty() ? Long.toString(change.getRevision()) : version,
                       kind,
                       Bytes.visible(changed),
                       change.hasAfter() ? "\t" + Bytes.visible(value) : ""));
@@ -141,8 +125,12 @@ public final class WatchCommand implements Callable<Integer> {
     Json.print(
         terminal.out(),
         json -> {
-          json.writeNumberField("shard", shard);
-          json.writeNumberField("revision", change.getRevision());
+          if (version.isEmpty()) {
+            json.writeNumberField("shard", shard);
+            json.writeNumberField("revision", change.getRevision());
+          } else {
+            json.writeStringField("version", version);
+          }
           json.writeStringField("change", kind);
           Json.bytesField(json, "key", changed);
           if (change.hasAfter()) {
@@ -151,26 +139,32 @@ public final class WatchCommand implements Callable<Integer> {
         });
   }
 
-  /** Prints the changes of one shard, on the command's thread. */
-  private final class Printer implements Flow.Subscriber<ChangesResult> {
-    private final int shard;
+  /** Prints on the command's thread. */
+  private final class Printer implements Flow.Subscriber<Watches.Page> {
+    private Flow.@Nullable Subscription subscription;
+    private boolean begun;
 
-    Printer(int shard) {
-      this.shard = shard;
+    @Override
+    public void onSubscribe(Flow.Subscription given) {
+      subscription = given;
+      given.request(Long.MAX_VALUE);
     }
 
     @Override
-    public void onSubscribe(Flow.Subscription subscription) {
-      subscription.request(Long.MAX_VALUE);
-    }
-
-    @Override
-    public void onNext(ChangesResult page) {
-      for (Change change : page.getChangesList()) {
+    public void onNext(Watches.Page page) {
+      if (!begun && page.next().getNodesCount() > 0) {
+        terminal.say(
+            "an EVENTUAL keyspace: changes come as replicas merge them, and one that is overwritten first may not come");
+      }
+      begun = true;
+      for (Change change : page.changes()) {
         if (wantsMore()) {
-          print(shard, change);
+          print(page.shard(), change);
           printed++;
         }
+      }
+      if ((terminal.out().checkError() || !wantsMore()) && subscription != null) {
+        subscription.cancel();
       }
     }
 

@@ -7,6 +7,7 @@ import java.util.Collections;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
 import java.util.TreeMap;
 
 /**
@@ -31,6 +32,7 @@ record LocalCluster(
 
   static final int NODES_MAX = 100;
   static final String HEAP = "768m";
+  static final String ETCD_PORT = "etcd-port";
   private static final int RAFT_PORTS = 100;
   private static final int ADMIN_PORTS = 200;
   private static final int BASE_PORT_MIN = 1024;
@@ -44,6 +46,13 @@ record LocalCluster(
   /** What the nodes call their cluster. */
   String clusterId() {
     return settings.getOrDefault("cluster-id", id);
+  }
+
+  /** Where a node serves the etcd API: the setting is the first node's port. */
+  Optional<Integer> etcdPort(LocalNode node) {
+    return Optional.ofNullable(settings.get(ETCD_PORT))
+        .filter(first -> first.matches("[1-9][0-9]{0,4}")) // the nodes refuse what is no port
+        .map(first -> Integer.parseInt(first) + nodes.indexOf(node));
   }
 
   /**

@@ -29,6 +29,10 @@ record LocalNode(String id, String host, int clientPort, int raftPort, int admin
     return hostInAddress() + ":" + adminPort;
   }
 
+  String at(int port) {
+    return hostInAddress() + ":" + port;
+  }
+
   List<Port> ports() {
     return List.of(
         new Port(clientPort, "client"), new Port(raftPort, "raft"), new Port(adminPort, "admin"));

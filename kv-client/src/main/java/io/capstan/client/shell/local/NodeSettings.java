@@ -44,6 +44,7 @@ final class NodeSettings {
     settings.put("playground", "true");
     settings.put("playground-nodes", members(cluster.nodes(), LocalNode::adminAddress));
     settings.putAll(cluster.settings());
+    cluster.etcdPort(node).ifPresent(port -> settings.put(LocalCluster.ETCD_PORT, port.toString()));
     return settings;
   }
 

@@ -32,6 +32,7 @@ import picocli.CommandLine.Parameters;
       "  kv up                                three nodes in .kv, on ports from 7400",
       "  kv up --nodes 1 --dir /tmp/one       one node elsewhere",
       "  kv up --secure                       with TLS and users",
+      "  kv up --etcd-port 2379               with the etcd API",
       "  kv up --nodes 4                      a fourth one joins those that there are",
       "  kv up n2                             one node",
       "  kv up --base-port 8400 --dir other   a second cluster beside the first",
@@ -77,6 +78,13 @@ public final class UpCommand implements Callable<Integer> {
               + " administrator's.")
   private boolean secure;
 
+  @Option(
+      names = "--etcd-port",
+      paramLabel = "PORT",
+      description =
+          "Serves the etcd API, from now on: n1 at PORT, n2 one above, and so on. 0 ends it.")
+  private @Nullable Integer etcdPort;
+
   @Option(names = "--heap", paramLabel = "SIZE", description = "Heap of each node: 768m.")
   private @Nullable String heap;
 
@@ -117,6 +125,9 @@ public final class UpCommand implements Callable<Integer> {
     String clusterId = terminal.environment().get(Launcher.variable(CLUSTER_ID));
     if (clusterId != null) {
       settings.putIfAbsent(CLUSTER_ID, clusterId);
+    }
+    if (etcdPort != null) {
+      settings.put(LocalCluster.ETCD_PORT, etcdPort.toString());
     }
     if (secure) {
       secure(directory);
@@ -192,6 +203,15 @@ public final class UpCommand implements Callable<Integer> {
     String scheme = cluster.settings().containsKey(ClusterDirectory.TLS_CA) ? "https" : "http";
     String console = scheme + "://" + running(directory, cluster).get(0).adminAddress();
     terminal.out().println("Look:  " + console + "   in a browser");
+    LocalNode first = running(directory, cluster).get(0);
+    cluster
+        .etcdPort(first)
+        .ifPresent(
+            port ->
+                terminal
+                    .out()
+                    .println(
+                        "etcd:  etcdctl --endpoints " + first.at(port) + " put greeting hello"));
     terminal.out().println("Stop:  kv down");
   }
 }

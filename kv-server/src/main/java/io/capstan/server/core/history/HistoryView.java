@@ -25,6 +25,12 @@ public record HistoryView(Records records, HistoryHead head) {
     return records.get(HistoryKeys.row(key), RowState.parser());
   }
 
+  /** Whether a row has a lease, in the records of a history or of a keyspace without one. */
+  public static boolean isLeased(Records records, ByteString key) {
+    RowState row = records.get(HistoryKeys.row(key), RowState.parser());
+    return row != null && row.getLease() != 0;
+  }
+
   ByteString value(ByteString key, RowState row) {
     ValueRecord found =
         records.get(HistoryKeys.value(row.getValueRevision(), key), ValueRecord.parser());

@@ -106,6 +106,7 @@ final class MergedBatch {
       HintTotals hints,
       ConflictJournal conflicts,
       SliceTrees trees,
+      MergeFeeds feeds,
       List<Task> tasks) {
     MergedBatch batch = new MergedBatch(store, isDropped, closed, hints, conflicts);
     boolean written = false;
@@ -116,6 +117,7 @@ final class MergedBatch {
       if (!batch.changes.changes().isEmpty()) {
         trees.write(batch.changes, batch.rows);
         trees.forget(batch.unreadable::contains); // nobody knows what their sums had of such a row
+        feeds.merged(batch.rows);
       }
       written = true;
     } finally {

@@ -54,6 +54,7 @@ public final class ReplicaWriter implements AutoCloseable {
   private final UnsyncedRows unsynced;
   private final ReadAhead readAhead;
   private final ConflictJournal conflicts;
+  private final MergeFeeds feeds;
   private final ScheduledExecutorService turns;
   private final WriterQueue queue;
   private final StampConflicts stampConflicts = new StampConflicts();
@@ -87,6 +88,7 @@ public final class ReplicaWriter implements AutoCloseable {
     this.unsynced = new UnsyncedRows(replies);
     this.readAhead = new ReadAhead(store, ticker, readers);
     this.conflicts = new ConflictJournal(store, conflictsMax);
+    this.feeds = new MergeFeeds(ticker, replies);
     this.turns = turns;
     this.queue = new WriterQueue(turns, this::turn, queuedBytesMax);
   }
@@ -269,6 +271,11 @@ public final class ReplicaWriter implements AutoCloseable {
     return conflicts;
   }
 
+  /** What watches read. */
+  public MergeFeeds feeds() {
+    return feeds;
+  }
+
   /** How often a row arrived whose stamp a different row had already. */
   public long stampConflicts() {
     return stampConflicts.count();
@@ -376,7 +383,7 @@ public final class ReplicaWriter implements AutoCloseable {
     unsynced.begin(batch);
     try {
       List<Stored> done =
-          MergedBatch.write(store, isDropped, closedStamps, hints, conflicts, trees, batch);
+          MergedBatch.write(store, isDropped, closedStamps, hints, conflicts, trees, feeds, batch);
       written = true;
       stampConflicts.note(done);
       return done;

@@ -16,7 +16,7 @@ import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /** The history of a keyspace in one shard, as a view of the store has it. */
-record StoredRecords(RowStore.View view, ShardKeys keys, int keyspace) implements Records {
+public record StoredRecords(RowStore.View view, ShardKeys keys, int keyspace) implements Records {
   private static final long STEP_BYTES = 1 << 20;
 
   @Override

@@ -76,6 +76,7 @@ class ConflictJournalTest {
             HintTotals.of(store),
             journal,
             new SliceTrees(store, Ticker.system()),
+            new MergeFeeds(() -> 0, Runnable::run),
             Arrays.asList(tasks));
   }
 

@@ -79,6 +79,7 @@ class ConflictsOfReplicasTest {
               HintTotals.of(store),
               journal,
               new SliceTrees(store, Ticker.system()),
+              new MergeFeeds(() -> 0, Runnable::run),
               writes.stream().map(Sent::task).toList());
     }
 

@@ -1,0 +1,12 @@
+package io.capstan;
+
+import java.util.Optional;
+
+/**
+ * One row that was written or deleted.
+ *
+ * @param value empty: the row was deleted
+ * @param revision of its shard, which the changes of one transaction share; 0 in an EVENTUAL
+ *     keyspace
+ */
+public record Change<K, V>(K key, Optional<V> value, long revision) {}

@@ -1,0 +1,92 @@
+package io.capstan;
+
+import io.capstan.client.Value;
+import java.time.Duration;
+import java.time.InstantSource;
+import java.util.Optional;
+import java.util.concurrent.TimeUnit;
+import java.util.concurrent.atomic.AtomicBoolean;
+import java.util.function.Function;
+
+/**
+ * Lets so many permits through in a period, for all processes together: a token bucket that is kept
+ * as one number, the time at which it is full again (the generic cell rate algorithm, ITU-T I.371).
+ * It needs a STRONG keyspace, with history or without.
+ *
+ * <p>The time is the callers'. When their clocks differ by some time, the permits of that time are
+ * given once too often, and those who are behind get fewer.
+ *
+ * <p>Thread safety: immutable.
+ */
+public final class RateLimiter {
+  private final AsyncKeyspace<?, ?> keyspace;
+  private final Recipe recipe;
+  private final InstantSource clock;
+  private final int permitsMax;
+  private final long permitNanos;
+
+  RateLimiter(
+      AsyncKeyspace<?, ?> keyspace,
+      String name,
+      int permits,
+      Duration period,
+      InstantSource clock) {
+    if (permits < 1 || period.toDays() > 366 || period.toNanos() < permits) {
+      throw new IllegalArgumentException(
+          "%d permits in %s: at least one, in a year at most".formatted(permits, period));
+    }
+    this.keyspace = keyspace;
+    this.recipe = new Recipe(keyspace.caller(), name, "rate");
+    this.clock = clock;
+    this.permitsMax = permits;
+    this.permitNanos = period.toNanos() / permits;
+  }
+
+  /** Takes one permit, if there is one. */
+  public boolean tryAcquire() {
+    return tryAcquire(1);
+  }
+
+  /**
+   * Takes so many permits, or none.
+   *
+   * @throws OutcomeUnknownException they may be used up then
+   */
+  public boolean tryAcquire(int permits) {
+    if (permits < 1 || permits > permitsMax) {
+      throw new IllegalArgumentException(permits + " permits are not from 1 to " + permitsMax);
+    }
+    Call.checkMayBlock();
+    AtomicBoolean given = new AtomicBoolean();
+    Function<Optional<Value>, Optional<Exchange.Change>> take =
+        row -> {
+          Optional<Exchange.Change> change = taking(permits, row);
+          given.set(change.isPresent());
+          return change;
+        };
+    byte[] key = recipe.key().toByteArray();
+    Call.await(
+        recipe
+            .caller()
+            .read(
+                "tryAcquire",
+                recipe.name(),
+                sender ->
+                    Lease.forgetting(
+                        new Exchange(sender, key, take, Runnable::run, keyspace.deadline())
+                            .run())));
+    return given.get();
+  }
+
+  private Optional<Exchange.Change> taking(int permits, Optional<Value> row) {
+    long now = TimeUnit.MILLISECONDS.toNanos(clock.millis());
+    long fullAt =
+        row.map(found -> keyspace.decoded(Codec.number(), found.bytes(), "a rate limiter"))
+            .orElse(now);
+    long after = Math.max(fullAt, now) + permits * permitNanos;
+    return after - now > permitsMax * permitNanos
+        ? Optional.empty()
+        : Optional.of(
+            new Exchange.Change(Optional.of(Codec.number().encode(after)), Duration.ZERO));
+  }
+}

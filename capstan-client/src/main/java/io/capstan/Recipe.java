@@ -1,0 +1,70 @@
+package io.capstan;
+
+import com.google.protobuf.ByteString;
+import io.capstan.client.ShardHistory;
+import io.capstan.ring.KeyRanges;
+import io.capstan.runtime.Ticker;
+import io.capstan.v1.ReadChanges;
+import java.time.Duration;
+import java.util.concurrent.CompletionStage;
+import java.util.concurrent.TimeUnit;
+import java.util.function.Function;
+
+/**
+ * Where the rows of a lock, an election or a queue are. Their keys begin with {@code {NAME}KIND},
+ * whatever the keyspace's codec of keys, and so lie in one shard.
+ */
+record Recipe(Caller caller, String name, String kind) {
+  Recipe {
+    if (name.isEmpty() || name.contains("}")) {
+      throw new IllegalArgumentException(
+          "the name of a %s is not empty, and has no }: '%s'"
+              .formatted(kind, Failures.printed(name)));
+    }
+  }
+
+  ByteString key() {
+    return ByteString.copyFromUtf8("{" + name + "}" + kind);
+  }
+
+  ByteString key(String suffix) {
+    return key().concat(ByteString.copyFromUtf8(suffix));
+  }
+
+  CompletionStage<ShardHistory> shard() {
+    return caller
+        .keyspace()
+        .historyOfAll(key().toByteArray())
+        .thenApply(shard -> shard.at(io.capstan.client.Level.STRONG));
+  }
+
+  /** Does one request, and waits for it. A write that fails is not followed up. */
+  <T> T await(String verb, Function<ShardHistory, CompletionStage<T>> request) {
+    Call.checkMayBlock();
+    return Call.await(
+        caller.read(verb, name, sender -> Lease.forgetting(shard().thenCompose(request))));
+  }
+
+  /** Waits up to a second for a change of its rows behind a revision. */
+  void awaitChange(long revision, long nanosMax) {
+    ReadChanges.Builder request =
+        ReadChanges.newBuilder()
+            .setKeys(KeyRanges.prefix(key("/")))
+            .setWaitMillis(
+                (int) Math.max(1, Math.min(1_000, TimeUnit.NANOSECONDS.toMillis(nanosMax))));
+    request.getFromBuilder().setRevision(revision + 1);
+    Call.await(
+        caller
+            .unheard()
+            .read(
+                "wait",
+                name,
+                sender -> shard().thenCompose(shard -> shard.changes(request.build()))));
+  }
+
+  /** When a wait that begins now is over, by the ticker. */
+  static long endOf(Duration wait) {
+    return Ticker.system().nanos()
+        + Math.min(TimeUnit.NANOSECONDS.convert(wait), Long.MAX_VALUE / 2);
+  }
+}

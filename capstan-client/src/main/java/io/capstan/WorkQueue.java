@@ -1,0 +1,193 @@
+package io.capstan;
+
+import com.google.protobuf.ByteString;
+import io.capstan.client.ShardHistory;
+import io.capstan.ring.KeyRanges;
+import io.capstan.runtime.Ticker;
+import io.capstan.v1.Comparison;
+import io.capstan.v1.HistoryResult;
+import io.capstan.v1.Range;
+import io.capstan.v1.RowRevision;
+import io.capstan.v1.TransactionResult;
+import java.time.Duration;
+import java.util.HexFormat;
+import java.util.Optional;
+
+/**
+ * A queue whose items are acknowledged: one that is taken is hidden from others for a time, and
+ * comes back at its place unless it is done by then. So each item is taken at least once, and done
+ * at most once.
+ *
+ * <p>An item is the row {@code {NAME}queue/NUMBER}. While it is taken, the same key with {@code
+ * /taken} has a row with a lease. {@code {NAME}queue} counts the items.
+ *
+ * <p>Thread safety: immutable.
+ */
+public final class WorkQueue<V> {
+  private static final ByteString TAKEN = ByteString.copyFromUtf8("/taken");
+  private static final int PAGE_ROWS = 64;
+
+  private final AsyncKeyspace<?, V> keyspace;
+  private final Recipe recipe;
+
+  WorkQueue(AsyncKeyspace<?, V> keyspace, String name) {
+    this.keyspace = keyspace;
+    this.recipe = new Recipe(keyspace.caller(), name, "queue");
+  }
+
+  /**
+   * Adds an item behind all whose addition has ended.
+   *
+   * @throws OutcomeUnknownException to add it again may add it twice; settle the write first
+   */
+  public void add(V item) {
+    byte[] value = keyspace.value(item);
+    long number =
+        recipe
+            .await(
+                "add", shard -> recipe.caller().keyspace().increment(recipe.key().toByteArray(), 1))
+            .value()
+            .value();
+    byte[] key = recipe.key("/" + HexFormat.of().toHexDigits(number)).toByteArray();
+    Call.await(
+        recipe.caller().write("add", recipe.name(), sender -> sender.keyspace().put(key, value)));
+  }
+
+  /**
+   * Takes the first item that nobody has taken.
+   *
+   * @param hidden after which it comes back
+   * @param wait for one; zero: only if one is there
+   * @return empty: there was none in that time
+   */
+  public Optional<Taken> take(Duration hidden, Duration wait) {
+    long endNanos = Recipe.endOf(wait);
+    while (true) {
+      Free free = firstFree();
+      long left = endNanos - Ticker.system().nanos();
+      if (free.key().isPresent()) {
+        Optional<Taken> taken = claim(free.key().get(), hidden);
+        if (taken.isPresent()) {
+          return taken;
+        }
+      } else if (left <= 0) {
+        return Optional.empty();
+      } else {
+        recipe.awaitChange(free.revision(), left);
+      }
+    }
+  }
+
+  /** The first item that was not taken at a revision. */
+  private record Free(Optional<ByteString> key, long revision) {}
+
+  private Free firstFree() {
+    Range first =
+        Range.newBuilder()
+            .setKeys(KeyRanges.prefix(recipe.key("/")))
+            .setKeysOnly(true)
+            .setLimit(PAGE_ROWS)
+            .build();
+    HistoryResult page = recipe.await("take", shard -> shard.range(first));
+    long revision = page.getRevision();
+    ByteString item = null;
+    while (true) {
+      for (RowRevision row : page.getRange().getRowsList()) {
+        boolean isMark = row.getKey().endsWith(TAKEN);
+        if (item != null && !row.getKey().equals(item.concat(TAKEN))) {
+          return new Free(Optional.of(item), revision);
+        }
+        item = isMark ? null : row.getKey();
+      }
+      if (!page.getRange().hasNext()) {
+        return new Free(Optional.ofNullable(item), revision);
+      }
+      Range next = page.getRange().getNext();
+      page = recipe.await("take", shard -> shard.range(next));
+    }
+  }
+
+  /** Empty: another one was first. */
+  private Optional<Taken> claim(ByteString key, Duration hidden) {
+    long lease =
+        recipe.await("take", shard -> shard.grant(0, hidden)).getLease().getLease().getId();
+    var claim = io.capstan.v1.Transaction.newBuilder();
+    claim.addComparisons(created(key, Comparison.Relation.RELATION_GREATER, 0));
+    claim.addComparisons(created(key.concat(TAKEN), Comparison.Relation.RELATION_EQUAL, 0));
+    claim.addThenBuilder().getPutBuilder().setKey(key.concat(TAKEN)).setLease(lease);
+    claim.addThenBuilder().getRangeBuilder().setKeys(KeyRanges.one(key));
+    HistoryResult done = recipe.await("take", shard -> shard.transact(claim.build()));
+    TransactionResult result = done.getTransaction();
+    if (!result.getSucceeded() || result.getSteps(1).getRange().getRowsCount() == 0) {
+      revoke(lease);
+      return Optional.empty();
+    }
+    byte[] value = result.getSteps(1).getRange().getRows(0).getValue().toByteArray();
+    return Optional.of(new Taken(key, value, lease, done.getRevision()));
+  }
+
+  private static Comparison created(ByteString key, Comparison.Relation relation, long revision) {
+    return Comparison.newBuilder()
+        .setKeys(KeyRanges.one(key))
+        .setRelation(relation)
+        .setCreated(revision)
+        .build();
+  }
+
+  /** If this fails, the lease ends after its time. */
+  private void revoke(long lease) {
+    boolean unused =
+        recipe.await(
+            "take",
+            (ShardHistory shard) ->
+                Lease.forgetting(shard.revoke(lease)).handle((done, failure) -> true));
+  }
+
+  /** An item that this process has taken. */
+  public final class Taken {
+    private final ByteString key;
+    private final byte[] value;
+    private final long lease;
+    private final long takenAt;
+
+    private Taken(ByteString key, byte[] value, long lease, long takenAt) {
+      this.key = key;
+      this.value = value;
+      this.lease = lease;
+      this.takenAt = takenAt;
+    }
+
+    /**
+     * The item.
+     *
+     * @throws CodecException for one that cannot be read; {@link #done} still removes it
+     */
+    public V value() {
+      return keyspace.decodedValue(recipe.name(), value);
+    }
+
+    /**
+     * Removes it from the queue.
+     *
+     * @return false: it had come back, and another one may do it
+     */
+    public boolean done() {
+      var remove = io.capstan.v1.Transaction.newBuilder();
+      remove.addComparisons(
+          created(key.concat(TAKEN), Comparison.Relation.RELATION_EQUAL, takenAt));
+      remove.addThenBuilder().getDeleteBuilder().setKeys(KeyRanges.prefix(key));
+      boolean removed =
+          recipe
+              .await("done", shard -> shard.transact(remove.build()))
+              .getTransaction()
+              .getSucceeded();
+      revoke(lease);
+      return removed;
+    }
+
+    /** Has it come back at once. */
+    public void giveBack() {
+      revoke(lease);
+    }
+  }
+}

@@ -1,0 +1,56 @@
+package io.capstan;
+
+import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertThrows;
+
+import io.capstan.client.CapstanClient;
+import java.io.IOException;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.util.List;
+import java.util.stream.IntStream;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.Timeout;
+import org.junit.jupiter.api.io.TempDir;
+
+/** Watches of both modes while the node that leads is lost. */
+@Timeout(120)
+class WatchFailoverTest {
+  @Test
+  void eachChangeComesOnceBeforeAndAfter(@TempDir Path directory) throws IOException {
+    try (ThreeNodes cluster = ThreeNodes.start(directory);
+        Capstan client =
+            Capstan.builder().seeds(cluster.addresses).deadline(Duration.ofSeconds(30)).build()) {
+      OneNode.createWithHistory(cluster.addresses.get(0), "history", false);
+      Keyspace<String, String> strong = client.keyspace("history");
+      Keyspace<String, String> eventual = client.keyspace("eventual");
+      try (Watcher ordered = new Watcher(strong.watch());
+          Watcher merged = new Watcher(eventual.watchPrefix("k"))) {
+        eventual.put("other", "v");
+        for (String value : List.of("1", "2", "3")) {
+          if (value.equals("2")) {
+            cluster.stop(leader(cluster));
+          }
+          strong.put("k", value);
+          eventual.put("k", value);
+          assertEquals(List.of("k=" + value), ordered.next(1));
+          assertEquals(List.of("k=" + value), merged.next(1));
+        }
+        eventual.delete("k");
+        assertEquals(List.of("-k"), merged.next(1));
+
+        String large = "x".repeat(1 << 20);
+        IntStream.range(0, 16).forEach(i -> eventual.put("k" + i, large));
+        RefusedException behind = assertThrows(RefusedException.class, () -> merged.next(16));
+        assertEquals(Failure.REVISION_COMPACTED, behind.failure());
+      }
+    }
+  }
+
+  private static int leader(ThreeNodes cluster) {
+    try (CapstanClient operator = CapstanClient.builder().seeds(cluster.addresses).build()) {
+      String id = operator.cluster().toCompletableFuture().join().shards().get(0).getLeader();
+      return Integer.parseInt(id.substring(1)) - 1;
+    }
+  }
+}

@@ -1,0 +1,103 @@
+package io.capstan.jepsen.checker.coordination;
+
+import io.capstan.jepsen.checker.Tally;
+import io.capstan.jepsen.checker.Verdict;
+import io.capstan.jepsen.history.Operation;
+import java.time.Duration;
+import java.util.Comparator;
+import java.util.List;
+import java.util.TreeMap;
+import java.util.stream.Collectors;
+
+/**
+ * Checks leases, each of which has one key and one row.
+ *
+ * @param keepTheirTime none is gone within its time after a renewal was asked for, unless it was
+ *     revoked; and at the last reads none is there that was left alone for long
+ * @param stayEnded none is seen after it was revoked, or seen to be gone
+ */
+public record LeaseChecker(Verdict keepTheirTime, Verdict stayEnded) {
+  /** Stores count in milliseconds, by a clock that may run a little faster than the history's. */
+  private static final Duration SLACK = Duration.ofMillis(20);
+
+  /** A store may give a lease new time when it gets another leader. */
+  private static final Duration LEFT_ALONE_MAX = Duration.ofSeconds(15);
+
+  /**
+   * Checks them.
+   *
+   * @param operations {@code grant}, {@code renew}, {@code revoke} and {@code read-leased}, in
+   *     order
+   * @param quietFrom the place of the first of the last reads
+   */
+  public static LeaseChecker of(List<Operation> operations, Duration time, int quietFrom) {
+    Tally lasting = new Tally("answers about leases");
+    Tally ending = new Tally("answers about leases that had ended");
+    operations.stream()
+        .collect(
+            Collectors.groupingBy(one -> one.invoke().key(), TreeMap::new, Collectors.toList()))
+        .values()
+        .stream()
+        .filter(lease -> is("grant", lease.get(0)) && lease.get(0).acknowledged())
+        .forEach(
+            lease -> {
+              checkTime(lease, time, quietFrom, lasting);
+              checkEnd(lease, ending);
+            });
+    return new LeaseChecker(lasting.verdict(), ending.verdict());
+  }
+
+  /** Up to when a lease lasts that an acknowledged request has granted or renewed. */
+  static long sureUntil(Operation request, Duration time) {
+    return request.invoke().nanos() + time.minus(SLACK).toNanos();
+  }
+
+  private static void checkTime(List<Operation> lease, Duration time, int quietFrom, Tally tally) {
+    long sure = Long.MIN_VALUE;
+    long revoked = Long.MAX_VALUE;
+    long touched = Long.MIN_VALUE;
+    for (Operation operation : lease) {
+      if (is("revoke", operation)) {
+        revoked = Math.min(revoked, operation.invoke().nanos());
+      } else if (!is("read-leased", operation)) {
+        touched = Math.max(touched, operation.end().nanos());
+        sure = showsIt(operation) ? Math.max(sure, sureUntil(operation, time)) : sure;
+      }
+    }
+    for (Operation answer : lease) {
+      if (answer.acknowledged() && !is("revoke", answer)) {
+        boolean early = !showsIt(answer) && answer.end().nanos() < Math.min(sure, revoked);
+        boolean late =
+            showsIt(answer)
+                && answer.start() >= quietFrom
+                && answer.invoke().nanos() - touched > LEFT_ALONE_MAX.toNanos();
+        tally.look(
+            early || late, answer + (early ? ": it has ended too early" : ": it does not end"));
+      }
+    }
+  }
+
+  private static void checkEnd(List<Operation> lease, Tally tally) {
+    lease.stream()
+        .filter(answer -> answer.acknowledged() && !showsIt(answer))
+        .min(Comparator.comparingInt(Operation::finish))
+        .ifPresent(
+            gone ->
+                lease.stream()
+                    .filter(later -> later.acknowledged() && later.start() > gone.finish())
+                    .forEach(later -> tally.look(showsIt(later), later + " after " + gone)));
+  }
+
+  /** Whether it was answered that the lease, or its row, is there. */
+  private static boolean showsIt(Operation operation) {
+    if (!operation.acknowledged() || is("revoke", operation)) {
+      return false;
+    }
+    String value = operation.end().value();
+    return is("read-leased", operation) ? value != null : !"false".equals(value);
+  }
+
+  private static boolean is(String verb, Operation operation) {
+    return operation.invoke().operation().equals(verb);
+  }
+}

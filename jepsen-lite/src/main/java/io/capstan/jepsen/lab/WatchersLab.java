@@ -1,0 +1,210 @@
+package io.capstan.jepsen.lab;
+
+import static java.nio.charset.StandardCharsets.UTF_8;
+
+import com.google.protobuf.ByteString;
+import io.capstan.client.AsyncKeyspace;
+import io.capstan.client.CapstanClient;
+import io.capstan.client.Watches;
+import io.capstan.jepsen.cluster.Keyspaces;
+import io.capstan.jepsen.cluster.LocalProcess;
+import io.capstan.jepsen.cluster.ServerJvm;
+import io.capstan.ring.KeyRanges;
+import io.capstan.runtime.Poll;
+import io.capstan.runtime.Threads;
+import io.capstan.runtime.Ticker;
+import io.capstan.v1.Change;
+import io.capstan.v1.KeyRange;
+import io.capstan.v1.KeyspaceOptions;
+import io.capstan.v1.Retention;
+import java.io.IOException;
+import java.io.UncheckedIOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Map;
+import java.util.TreeMap;
+import java.util.concurrent.ExecutorService;
+import java.util.concurrent.Flow;
+import java.util.concurrent.TimeUnit;
+
+/**
+ * Ten thousand watchers of one prefix, in twenty clients, while a thousand rows a second are
+ * written. Each must be told every revision once and in order. What does that cost?
+ */
+final class WatchersLab implements Lab {
+  private static final String KEYSPACE = "watched";
+  private static final int CLIENTS = 20;
+  private static final int WRITES_PER_SECOND = 1_000;
+  private static final int HEAP_MEBIBYTES = 512;
+  private static final Duration CATCH_UP_MAX = Duration.ofMinutes(1);
+  private static final KeyRange KEYS = KeyRanges.prefix(ByteString.copyFromUtf8("config/"));
+
+  private final Ticker ticker = Ticker.system();
+
+  @Override
+  public String name() {
+    return "watchers";
+  }
+
+  @Override
+  public String description() {
+    return "10,000 watchers of one prefix miss none of 1,000 writes a second";
+  }
+
+  @Override
+  public Duration typical() {
+    return Duration.ofMinutes(2);
+  }
+
+  @Override
+  public Seeds usual() {
+    return Seeds.parse("1..1");
+  }
+
+  @Override
+  public Outcome run(long seed, boolean brief, LabContext context) throws InterruptedException {
+    List<CapstanClient> clients = new ArrayList<>();
+    ExecutorService signals = Threads.fixed("lab-watchers", 1);
+    try (LabCluster cluster =
+        new LabCluster(
+            context.directory(),
+            name(),
+            ServerJvm.ofThisProcess().withHeap(HEAP_MEBIBYTES),
+            Map.of())) {
+      CapstanClient writer = cluster.client();
+      Keyspaces.ensure(
+          writer,
+          KEYSPACE,
+          () ->
+              writer
+                  .admin()
+                  .createHistoryKeyspace(
+                      KEYSPACE,
+                      Retention.newBuilder().setMillis(600_000).build(),
+                      false,
+                      KeyspaceOptions.getDefaultInstance()));
+      List<Watcher> watchers = new ArrayList<>();
+      for (int i = 0; i < CLIENTS; i++) {
+        clients.add(CapstanClient.builder().seeds(cluster.nodes().addresses()).build());
+        Watches watches = clients.get(i).keyspaceAsync(KEYSPACE).watches();
+        for (int each = 0; each < (brief ? 50 : 500); each++) {
+          Watcher watcher = new Watcher();
+          watchers.add(watcher);
+          watches.watch(KEYS, () -> watches.before(KEYS, 1), signals).subscribe(watcher);
+        }
+      }
+      return measure(cluster, watchers, Duration.ofSeconds(brief ? 4 : 40));
+    } finally {
+      clients.forEach(CapstanClient::close);
+      signals.shutdownNow();
+    }
+  }
+
+  private Outcome measure(LabCluster cluster, List<Watcher> watchers, Duration measured)
+      throws InterruptedException {
+    AsyncKeyspace rows = cluster.client().keyspaceAsync(KEYSPACE);
+    byte[] value = new byte[100];
+    Map<String, String> results = new TreeMap<>();
+    Poll pause = new Poll(ticker, measured);
+    List<ProcessHandle> nodes =
+        cluster.nodes().nodes().stream().map(node -> ((LocalProcess) node).handle()).toList();
+    List<ProcessHandle> own = List.of(ProcessHandle.current());
+    try (SteadyLoad load =
+        new SteadyLoad(
+            number -> rows.put(("config/" + number % 1_000).getBytes(UTF_8), value),
+            WRITES_PER_SECOND,
+            ticker)) {
+      boolean unused = pause.pause();
+      var unusedToo = load.take();
+      long nodesBefore = cpuNanos(nodes);
+      long ownBefore = cpuNanos(own);
+      unused = pause.pause();
+      results.put(
+          "nodes_cpu_percent",
+          Long.toString(100 * (cpuNanos(nodes) - nodesBefore) / measured.toNanos()));
+      results.put(
+          "clients_cpu_percent",
+          Long.toString(100 * (cpuNanos(own) - ownBefore) / measured.toNanos()));
+      var latencies = load.take();
+      results.put("writes_per_second", Long.toString(latencies.count() / measured.toSeconds()));
+      results.put(
+          "write_p99_ms",
+          Long.toString(TimeUnit.NANOSECONDS.toMillis(latencies.percentileNanos(99))));
+      results.put("failures", Long.toString(load.failures()));
+      results.put(
+          "largest_node_mib",
+          Long.toString(nodes.stream().mapToLong(WatchersLab::residentMebibytes).max().orElse(0)));
+      results.put("clients_mib", Long.toString(residentMebibytes(ProcessHandle.current())));
+    }
+    long stopped = ticker.nanos();
+    long last =
+        rows.historyOf(new byte[1])
+            .thenCompose(shard -> shard.revisions())
+            .toCompletableFuture()
+            .join()
+            .getRevision();
+    boolean unused =
+        Poll.system()
+            .until(
+                CATCH_UP_MAX,
+                () -> watchers.stream().allMatch(each -> each.wrong || each.revision >= last));
+    results.put(
+        "caught_up_ms", Long.toString(TimeUnit.NANOSECONDS.toMillis(ticker.nanos() - stopped)));
+    long missing = watchers.stream().filter(each -> each.wrong || each.revision < last).count();
+    results.put("watchers", Integer.toString(watchers.size()));
+    results.put("watchers_that_missed", Long.toString(missing));
+    long events = watchers.stream().mapToLong(each -> each.revision - 1).sum();
+    return new Outcome(events, missing == 0 ? "complete" : "incomplete", missing == 0, results);
+  }
+
+  private static long cpuNanos(List<ProcessHandle> processes) {
+    return processes.stream()
+        .mapToLong(each -> each.info().totalCpuDuration().orElseThrow().toNanos())
+        .sum();
+  }
+
+  /** As Linux says. */
+  private static long residentMebibytes(ProcessHandle process) {
+    try {
+      return Files.readAllLines(Path.of("/proc/" + process.pid() + "/status")).stream()
+          .filter(line -> line.startsWith("VmRSS:"))
+          .mapToLong(line -> Long.parseLong(line.replaceAll("\\D", "")) >> 10)
+          .sum();
+    } catch (IOException e) {
+      throw new UncheckedIOException(e);
+    }
+  }
+
+  /** Every write of the keyspace is one of its keys, so it must see each revision from 2 on. */
+  private static final class Watcher implements Flow.Subscriber<Watches.Page> {
+    private volatile long revision = 1;
+    private volatile boolean wrong;
+
+    @Override
+    public void onSubscribe(Flow.Subscription subscription) {
+      subscription.request(Long.MAX_VALUE);
+    }
+
+    @Override
+    public void onNext(Watches.Page page) {
+      long seen = revision;
+      for (Change change : page.changes()) {
+        if (change.getRevision() != ++seen) {
+          wrong = true;
+        }
+      }
+      revision = seen;
+    }
+
+    @Override
+    public void onError(Throwable failure) {
+      wrong = true;
+    }
+
+    @Override
+    public void onComplete() {}
+  }
+}

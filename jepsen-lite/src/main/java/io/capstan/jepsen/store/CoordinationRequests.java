@@ -1,0 +1,138 @@
+package io.capstan.jepsen.store;
+
+import static java.nio.charset.StandardCharsets.UTF_8;
+
+import com.google.common.hash.Hashing;
+import io.capstan.jepsen.workload.Coordination;
+import io.capstan.jepsen.workload.Reply;
+import io.capstan.jepsen.workload.Request;
+import io.capstan.runtime.Poll;
+import io.capstan.runtime.Ticker;
+import java.time.Duration;
+import java.util.Set;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * The requests of {@link Coordination}, for one process of any store.
+ *
+ * <p>Thread safety: for one thread.
+ */
+public final class CoordinationRequests implements AutoCloseable {
+  private static final Set<String> VERBS =
+      Set.of(
+          "publish",
+          "read-watched",
+          "lock",
+          "stall",
+          "unlock",
+          "read-holder",
+          "grant",
+          "renew",
+          "revoke",
+          "read-leased");
+
+  private static final Duration STALL = Coordination.LEASE.plusMillis(1_500);
+
+  private final Coordinator store;
+  private final Duration limit;
+  private @Nullable WatchedValues watched;
+
+  /** Of the lock that it holds; 0: none. */
+  private long lease;
+
+  /**
+   * Holds nothing yet.
+   *
+   * @param limit how long it waits for its watch
+   */
+  public CoordinationRequests(Coordinator store, Duration limit) {
+    this.store = store;
+    this.limit = limit;
+  }
+
+  public static boolean has(Request request) {
+    return VERBS.contains(request.operation());
+  }
+
+  /**
+   * Whether a request that was not answered counts as not done. Who asked for a lock does not hold
+   * it.
+   */
+  public static boolean failsForCertain(Request request) {
+    return request.operation().startsWith("read") || request.operation().equals("lock");
+  }
+
+  /** Throws what the store throws. */
+  public Reply call(Request request) {
+    String key = request.key();
+    String told = null;
+    switch (request.operation()) {
+      case "publish" -> store.put(key, String.valueOf(request.value()), 0);
+      case "read-watched" -> {
+        return readWatched(request);
+      }
+      case "lock" -> told = Long.toString(lock(key));
+      case "stall", "unlock" -> {
+        if (lease == 0) {
+          return Reply.fail("NOT_HELD: it has not got the lock");
+        } else if (request.operation().equals("stall")) {
+          boolean unused = new Poll(Ticker.system(), STALL).pause();
+        } else {
+          unlock();
+        }
+      }
+      case "read-holder" ->
+          told = store.holder(key).stream().mapToObj(Long::toString).findFirst().orElse(null);
+      case "grant" ->
+          store.put(
+              key, String.valueOf(request.value()), store.grant(leaseOf(key), Coordination.LEASE));
+      case "renew" -> told = store.renew(leaseOf(key)) ? null : "false";
+      case "revoke" -> store.revoke(leaseOf(key));
+      case "read-leased" -> told = store.get(key).map(Coordinator.Row::value).orElse(null);
+      default -> throw new IllegalArgumentException("no operation " + request.operation());
+    }
+    return Reply.ok(told, request.node(), "");
+  }
+
+  /** So that the next process of the client knows it too. */
+  private static long leaseOf(String key) {
+    return (Hashing.sha256().hashString(key, UTF_8).asLong() >>> 1) | 1;
+  }
+
+  /** Nobody renews the lease. After a failure it is left to end. */
+  private long lock(String name) {
+    long granted = store.grant(0, Coordination.LEASE);
+    long token = store.lock(name, granted);
+    lease = granted;
+    return token;
+  }
+
+  private void unlock() {
+    long held = lease;
+    lease = 0;
+    store.revoke(held);
+  }
+
+  private Reply readWatched(Request request) {
+    String key = request.key();
+    if (watched == null) {
+      int end = key.lastIndexOf(Coordination.WATCHED) + Coordination.WATCHED.length();
+      watched = new WatchedValues(store, key.substring(0, end));
+    }
+    WatchedValues values = watched;
+    long revision = store.get(key).map(Coordinator.Row::revision).orElse(0L);
+    return values
+        .of(key, revision, limit)
+        .map(
+            all ->
+                Reply.ok("[" + String.join(" ", all) + "]", request.node(), "revision " + revision))
+        .orElseGet(() -> Reply.fail("WATCH_BEHIND: it has not reached revision " + revision));
+  }
+
+  @Override
+  public void close() {
+    if (watched != null) {
+      watched.close();
+    }
+  }
+}

@@ -1,0 +1,83 @@
+package io.capstan.jepsen.store;
+
+import io.capstan.runtime.Poll;
+import io.capstan.runtime.Ticker;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * All that one process's watch has told, by key: whatever comes is kept, also twice or out of
+ * order. Now and then, and after a failure, the watch is begun anew behind the last revision that
+ * it told.
+ *
+ * <p>Thread safety: for one thread, beside those of the watch.
+ */
+final class WatchedValues implements AutoCloseable {
+  private static final int READS_PER_WATCH = 25;
+
+  private final Coordinator store;
+  private final String prefix;
+  private final Poll poll = new Poll(Ticker.system(), Duration.ofMillis(2));
+  private Coordinator.@Nullable Watching watching;
+  private int reads;
+
+  // Guarded by this.
+  private final Map<String, List<String>> values = new HashMap<>();
+  private long reached;
+  private int generation;
+
+  WatchedValues(Coordinator store, String prefix) {
+    this.store = store;
+    this.prefix = prefix;
+  }
+
+  /** The values of a key, once the watch has reached a revision; empty: not in time. */
+  Optional<List<String>> of(String key, long revision, Duration limit) {
+    if (watching == null || watching.hasFailed() || ++reads % READS_PER_WATCH == 0) {
+      resume();
+    }
+    return poll.until(limit, () -> reached() >= revision)
+        ? Optional.of(valuesOf(key))
+        : Optional.empty();
+  }
+
+  private void resume() {
+    close();
+    int own;
+    long from;
+    synchronized (this) {
+      own = ++generation;
+      from = reached + 1;
+    }
+    watching = store.watch(prefix, from, rows -> take(own, rows));
+  }
+
+  private synchronized void take(int from, List<Coordinator.Row> rows) {
+    if (from == generation) {
+      for (Coordinator.Row row : rows) {
+        values.computeIfAbsent(row.key(), key -> new ArrayList<>()).add(row.value());
+        reached = Math.max(reached, row.revision());
+      }
+    }
+  }
+
+  private synchronized long reached() {
+    return reached;
+  }
+
+  private synchronized List<String> valuesOf(String key) {
+    return List.copyOf(values.getOrDefault(key, List.of()));
+  }
+
+  @Override
+  public void close() {
+    if (watching != null) {
+      watching.cancel();
+    }
+  }
+}

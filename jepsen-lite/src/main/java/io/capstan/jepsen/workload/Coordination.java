@@ -1,0 +1,252 @@
+package io.capstan.jepsen.workload;
+
+import io.capstan.jepsen.checker.Verdict;
+import io.capstan.jepsen.checker.coordination.LeaseChecker;
+import io.capstan.jepsen.checker.coordination.LockChecker;
+import io.capstan.jepsen.checker.linear.Bounds;
+import io.capstan.jepsen.history.Event;
+import io.capstan.jepsen.history.History;
+import io.capstan.jepsen.history.Operation;
+import io.capstan.jepsen.history.Position;
+import java.time.Duration;
+import java.util.ArrayDeque;
+import java.util.ArrayList;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.Queue;
+import java.util.TreeMap;
+import java.util.function.BiConsumer;
+import java.util.random.RandomGenerator;
+
+/**
+ * The workloads of watches, locks and leases. Each client stays beside one node. Their requests:
+ *
+ * <ul>
+ *   <li>{@code publish} key value: a write. {@code read-watched} key: waits until the client's
+ *       watch has reached the key's latest write, and answers with all values that it was told, as
+ *       {@code [a b c]}. So a watch that is ordered, complete and unique shows a linearizable list.
+ *   <li>{@code lock} key: answers with the fencing token. {@code stall} key: does nothing for
+ *       longer than the lease, as a paused process does. {@code unlock} key. {@code read-holder}
+ *       key: answers with the token of the holder, or null.
+ *   <li>{@code grant} key value: makes a lease, and a row with it. {@code renew} key: {@code false}
+ *       when the lease has ended. {@code revoke} key. {@code read-leased} key: a read of the row.
+ * </ul>
+ */
+public final class Coordination implements Workload {
+  /** How long all leases last; etcd has no shorter ones. */
+  public static final Duration LEASE = Duration.ofSeconds(2);
+
+  /** What the keys that are watched have in common. */
+  public static final String WATCHED = Kind.WATCH.prefix;
+
+  private static final int LOCKS_PER_STALL = 60;
+  private static final int LEASES_AT_ONCE = 2;
+  private static final int REQUESTS_PER_LEASE = 8;
+
+  private final String name;
+  private final String description;
+  private final List<Kind> kinds;
+  private final boolean fenced;
+  private final Shape shape;
+
+  private enum Kind {
+    WATCH("watch-", "read-watched"),
+    LOCK("lock-", "read-holder"),
+    LEASE("lease-", "read-leased");
+
+    private final String prefix;
+    private final String read;
+
+    Kind(String prefix, String read) {
+      this.prefix = prefix;
+      this.read = read;
+    }
+
+    static Kind of(String key) {
+      return key.startsWith(WATCH.prefix) ? WATCH : key.startsWith(LOCK.prefix) ? LOCK : LEASE;
+    }
+  }
+
+  private Coordination(
+      String name, String description, boolean fenced, Shape shape, Kind... kinds) {
+    this.name = name;
+    this.description = description;
+    this.kinds = List.of(kinds);
+    this.fenced = fenced;
+    this.shape = shape;
+  }
+
+  static List<Workload> all(Shape shape) {
+    return List.of(
+        new Coordination("watch", "writes keys, and watches them", true, shape, Kind.WATCH),
+        new Coordination(
+            "lock",
+            "takes locks with fencing tokens, and stalls now and then",
+            true,
+            shape,
+            Kind.LOCK),
+        new Coordination(
+            "lock-unfenced",
+            "the same without the tokens, which no store makes safe",
+            false,
+            shape,
+            Kind.LOCK),
+        new Coordination(
+            "lease",
+            "grants, renews and revokes leases, and reads their rows",
+            true,
+            shape,
+            Kind.LEASE),
+        new Coordination(
+            "coordination", "watch, lock and lease in one run", true, shape, Kind.values()));
+  }
+
+  @Override
+  public String name() {
+    return name;
+  }
+
+  @Override
+  public String description() {
+    return description;
+  }
+
+  @Override
+  public boolean suits(Lane lane) {
+    return lane.coordinates();
+  }
+
+  @Override
+  public Requests requests(int client, List<String> nodes, RandomGenerator random) {
+    return new Drawn(client, nodes.get(client % nodes.size()), random);
+  }
+
+  /** Thread safety: for one thread. */
+  private final class Drawn implements Requests {
+    private final String node;
+    private final Client watcher;
+    private final Client locker;
+    private final Queue<Request> planned = new ArrayDeque<>();
+    private final Map<String, Integer> leases = new TreeMap<>();
+
+    Drawn(int number, String node, RandomGenerator random) {
+      this.node = node;
+      this.watcher = new Client(number, shape, random);
+      this.locker = new Client(number, shape, random);
+    }
+
+    @Override
+    public Request next() {
+      if (planned.isEmpty()) {
+        switch (watcher.anyOf(kinds)) {
+          case WATCH -> planWatch(Kind.WATCH.prefix + watcher.key());
+          case LOCK -> planLock(Kind.LOCK.prefix + locker.key());
+          case LEASE -> planLease();
+        }
+      }
+      return planned.remove();
+    }
+
+    private void planWatch(String key) {
+      planned.add(
+          watcher.reads()
+              ? new Request(Kind.WATCH.read, key, null, node)
+              : new Request("publish", key, watcher.value(), node));
+    }
+
+    private void planLock(String key) {
+      if (locker.reads()) {
+        plan(Kind.LOCK.read, key);
+        return;
+      }
+      plan("lock", key);
+      if (locker.onceIn(LOCKS_PER_STALL)) {
+        plan("stall", key);
+      }
+      plan("unlock", key);
+    }
+
+    /** Each lease has a key of its own; half of them are revoked, the others left to end. */
+    private void planLease() {
+      if (leases.size() < LEASES_AT_ONCE) {
+        String value = locker.value();
+        leases.put(Kind.LEASE.prefix + value, 0);
+        planned.add(new Request("grant", Kind.LEASE.prefix + value, value, node));
+        return;
+      }
+      String key = locker.anyOf(List.copyOf(leases.keySet()));
+      if (leases.merge(key, 1, Integer::sum) < REQUESTS_PER_LEASE) {
+        plan(locker.reads() ? Kind.LEASE.read : "renew", key);
+        return;
+      }
+      leases.remove(key);
+      if (locker.onceIn(2)) {
+        plan("revoke", key);
+      }
+      plan(Kind.LEASE.read, key);
+    }
+
+    private void plan(String verb, String key) {
+      planned.add(new Request(verb, key, null, node));
+    }
+  }
+
+  @Override
+  public List<Request> lastReads(List<Request> asked, List<String> nodes) {
+    return Composed.ofEachKey(asked, nodes, key -> Ask.read(Kind.of(key).read));
+  }
+
+  @Override
+  public Judgement judge(LaneHistory lane, Bounds bounds) {
+    Judgement watches =
+        kinds.contains(Kind.WATCH)
+            ? CollectionJudge.lists(lane.part(part(lane.history(), Kind.WATCH)), bounds)
+            : new Judgement(Map.of(), List.of(), Optional.empty());
+    Map<Guarantee, Verdict> verdicts = new HashMap<>(watches.verdicts());
+    BiConsumer<Guarantee, Verdict> add =
+        (guarantee, verdict) ->
+            verdicts.merge(guarantee, verdict, (one, other) -> Verdict.worst(List.of(one, other)));
+    if (kinds.contains(Kind.LOCK)) {
+      LockChecker locks = new LockChecker(part(lane.history(), Kind.LOCK).operations());
+      add.accept(Guarantee.MUTUAL_EXCLUSION, fenced ? locks.tokensRise() : locks.neverOverlap());
+      add.accept(Guarantee.LEASE_TIME, locks.neverOverlapWithin(LEASE));
+    }
+    if (kinds.contains(Kind.LEASE)) {
+      LaneHistory own = lane.part(part(lane.history(), Kind.LEASE));
+      List<Operation> operations = own.history().operations();
+      LeaseChecker leases = LeaseChecker.of(operations, LEASE, own.quietFrom());
+      add.accept(Guarantee.LEASE_TIME, leases.keepTheirTime());
+      add.accept(Guarantee.NO_RESURRECTION, leases.stayEnded());
+    }
+    return new Judgement(verdicts, watches.findings(), watches.staleness());
+  }
+
+  /** The events of one kind; those of watches with the verbs of lists. */
+  private static History part(History whole, Kind kind) {
+    List<Event> events = new ArrayList<>();
+    List<Position> positions = new ArrayList<>();
+    for (int i = 0; i < whole.events().size(); i++) {
+      Event event = whole.events().get(i);
+      if (Kind.of(event.key()) == kind) {
+        events.add(kind == Kind.WATCH ? ofList(event) : event);
+        positions.add(whole.positions().get(i));
+      }
+    }
+    return new History(events, positions, whole.clockSlackNanos());
+  }
+
+  private static Event ofList(Event event) {
+    return new Event(
+        event.type(),
+        event.process(),
+        event.nanos(),
+        event.node(),
+        event.level(),
+        event.operation().equals("publish") ? "append" : "read",
+        event.key(),
+        event.value(),
+        event.receipt());
+  }
+}

@@ -1,0 +1,220 @@
+package io.capstan.client;
+
+import com.google.protobuf.ByteString;
+import io.capstan.client.Watches.Page;
+import io.capstan.client.routing.ClusterView;
+import io.capstan.client.routing.Target;
+import io.capstan.error.CapstanException;
+import io.capstan.error.Failure;
+import io.capstan.error.GrpcErrors;
+import io.capstan.ring.KeyRanges;
+import io.capstan.v1.Change;
+import io.capstan.v1.FeedPosition;
+import io.capstan.v1.KeyRange;
+import io.capstan.v1.Node;
+import io.capstan.v1.ReadMergesRequest;
+import io.capstan.v1.ReadMergesResponse;
+import io.capstan.v1.WatchPosition;
+import java.util.ArrayList;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.Set;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CompletionStage;
+import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.atomic.AtomicReference;
+
+/**
+ * One subscriber's watch of an EVENTUAL keyspace (protocols.md Q13). It reads what every replica
+ * merges, and tells a change unless it has told the same or a later one of that key. No change is
+ * missed for good while each slice has a replica whose feed was read without a gap.
+ *
+ * <p>Thread safety: pages are made one at a time, and only they use its state, but for the silent
+ * nodes.
+ */
+final class MergeWatch {
+  /** Of the keys whose last versions are remembered, with what each costs beside its bytes. */
+  private static final int REMEMBERED_BYTES_MAX = 4 << 20;
+
+  private static final int OVERHEAD_BYTES = 150;
+
+  private final AsyncKeyspace keyspace;
+  private final KeyRange keys;
+  private final ReadMergesRequest request;
+  private final WatchPosition.Builder reached;
+  private final Map<ByteString, ByteString> told = new LinkedHashMap<>();
+  private final Set<String> silent = ConcurrentHashMap.newKeySet();
+  private Set<String> checkedSilent = Set.of();
+  private long toldBytes;
+  private long checkedEpoch = -1;
+
+  MergeWatch(AsyncKeyspace keyspace, KeyRange keys, WatchPosition from) {
+    this.keyspace = keyspace;
+    this.keys = keys;
+    this.request = request(keyspace, keys, from.getKeyspaceIncarnation());
+    this.reached = from.toBuilder();
+  }
+
+  private static ReadMergesRequest request(AsyncKeyspace keyspace, KeyRange keys, int incarnation) {
+    return ReadMergesRequest.newBuilder()
+        .setKeyspace(keyspace.name())
+        .setKeyspaceIncarnation(incarnation)
+        .setKeys(keys)
+        .build();
+  }
+
+  /** Asks every replica where its feed ends. Fails when none of a slice answers. */
+  static CompletionStage<WatchPosition> now(
+      AsyncKeyspace keyspace, ClusterView view, KeyRange keys, WatchPosition.Builder position) {
+    ReadMergesRequest request = request(keyspace, keys, position.getKeyspaceIncarnation());
+    Map<String, FeedPosition> ends = new ConcurrentHashMap<>();
+    AtomicReference<CapstanException> reason =
+        new AtomicReference<>(CapstanException.of(Failure.UNAVAILABLE, "no replica answers"));
+    List<CompletableFuture<Boolean>> asked = new ArrayList<>();
+    for (String id : replicas(keyspace, view, keys)) {
+      Node node = view.node(id).orElseThrow();
+      asked.add(
+          keyspace
+              .watchCalls()
+              .merges(node, request, keyspace.deadline())
+              .handle(
+                  (page, failure) -> {
+                    if (failure == null) {
+                      ends.put(id, page.getNext());
+                    } else {
+                      reason.set(GrpcErrors.fromStatus(failure));
+                    }
+                    return true;
+                  }));
+    }
+    return ShardedReads.allOf(asked)
+        .thenApply(
+            all -> {
+              if (!covers(ends.keySet(), keyspace, view, keys)) {
+                throw reason.get();
+              }
+              return position.putAllNodes(ends).build();
+            });
+  }
+
+  private static List<Target> targets(AsyncKeyspace keyspace, ClusterView view, KeyRange keys) {
+    return KeyRanges.isOne(keys)
+        ? List.of(view.targetOf(keyspace.name(), keys.getStart()))
+        : view.targetsOf(keyspace.name());
+  }
+
+  private static List<String> replicas(AsyncKeyspace keyspace, ClusterView view, KeyRange keys) {
+    return targets(keyspace, view, keys).stream()
+        .flatMap(target -> view.replicasOf(target).stream())
+        .distinct()
+        .toList();
+  }
+
+  private static boolean covers(
+      Set<String> nodes, AsyncKeyspace keyspace, ClusterView view, KeyRange keys) {
+    return targets(keyspace, view, keys).stream()
+        .allMatch(target -> view.replicasOf(target).stream().anyMatch(nodes::contains));
+  }
+
+  /** One for each replica. */
+  List<Watch.Source<Page>> sources(ClusterView view) {
+    requireCovered(view);
+    return replicas(keyspace, view, keys).stream()
+        .map(id -> source(id, reached.getNodesOrDefault(id, FeedPosition.getDefaultInstance())))
+        .toList();
+  }
+
+  private Watch.Source<Page> source(String node, FeedPosition from) {
+    ReadMergesRequest asked =
+        request.toBuilder().setFrom(from).setWaitMillis(Watch.WAIT_MILLIS).build();
+    return () -> keyspace.view().thenCompose(view -> read(view, node, asked));
+  }
+
+  private CompletionStage<Watch.Arrival<Page>> read(
+      ClusterView view, String id, ReadMergesRequest asked) {
+    Optional<Node> node = view.node(id);
+    if (node.isEmpty()) { // it has left the cluster
+      return CompletableFuture.completedFuture(next -> take(view, id, gap()));
+    }
+    return keyspace
+        .watchCalls()
+        .merges(node.get(), asked, keyspace.deadline())
+        .exceptionallyCompose(failure -> afterLookingFor(id, failure))
+        .thenApply(
+            page ->
+                next -> {
+                  silent.remove(id);
+                  next.accept(source(id, page.getNext()));
+                  return take(view, id, page);
+                });
+  }
+
+  /** A node that does not answer may have another address by now. */
+  private CompletionStage<ReadMergesResponse> afterLookingFor(String node, Throwable failure) {
+    silent.add(node);
+    CapstanException cause = GrpcErrors.fromStatus(failure);
+    if (!Watch.mayPass(cause)) {
+      return CompletableFuture.failedFuture(cause);
+    }
+    return keyspace
+        .watchCalls()
+        .freshView(keyspace.deadline())
+        .thenCompose(view -> CompletableFuture.failedFuture(cause));
+  }
+
+  private static ReadMergesResponse gap() {
+    return ReadMergesResponse.newBuilder().setGap(true).build();
+  }
+
+  private Page take(ClusterView view, String node, ReadMergesResponse page) {
+    if (page.getGap()) {
+      reached.removeNodes(node);
+    } else if (reached.containsNodes(node)) {
+      reached.putNodes(node, page.getNext());
+    }
+    if (page.getGap() || view.epoch() != checkedEpoch || !silent.equals(checkedSilent)) {
+      requireCovered(view);
+    }
+    List<Change> news = new ArrayList<>();
+    for (Change change : page.getChangesList()) {
+      if (remember(change)) {
+        news.add(change);
+      }
+    }
+    return new Page(-1, news, reached.build());
+  }
+
+  /** A replica that does not answer may never tell what another one has left out. */
+  private boolean mayHaveMissed(List<String> replicas) {
+    return !replicas.stream().allMatch(reached::containsNodes)
+        && replicas.stream().filter(reached::containsNodes).allMatch(checkedSilent::contains);
+  }
+
+  private void requireCovered(ClusterView view) {
+    checkedEpoch = view.epoch();
+    checkedSilent = Set.copyOf(silent);
+    if (targets(keyspace, view, keys).stream()
+        .map(view::replicasOf)
+        .anyMatch(this::mayHaveMissed)) {
+      throw CapstanException.of(
+          Failure.REVISION_COMPACTED,
+          "the watch may have missed changes: it fell behind, or all replicas of some keys were restarted or replaced; read the rows again, and watch from now on");
+    }
+  }
+
+  /** Says whether a change is later than the last one that was told of its key. */
+  private boolean remember(Change change) {
+    ByteString last = told.remove(change.getKey());
+    boolean later = last == null || KeyRanges.ORDER.compare(change.getVersion(), last) > 0;
+    told.put(change.getKey(), last == null || later ? change.getVersion() : last);
+    toldBytes += last == null ? OVERHEAD_BYTES + change.getKey().size() : 0;
+    while (toldBytes > REMEMBERED_BYTES_MAX) {
+      ByteString oldest = told.keySet().iterator().next();
+      told.remove(oldest);
+      toldBytes -= OVERHEAD_BYTES + oldest.size();
+    }
+    return later;
+  }
+}

@@ -1,0 +1,185 @@
+package io.capstan.client;
+
+import com.google.protobuf.ByteString;
+import io.capstan.client.routing.ClusterView;
+import io.capstan.error.CapstanException;
+import io.capstan.error.Failure;
+import io.capstan.ring.KeyRanges;
+import io.capstan.v1.Change;
+import io.capstan.v1.KeyRange;
+import io.capstan.v1.Position;
+import io.capstan.v1.ReadChanges;
+import io.capstan.v1.WatchPosition;
+import java.util.List;
+import java.util.concurrent.CompletionStage;
+import java.util.concurrent.Executor;
+import java.util.concurrent.Flow;
+import java.util.function.Supplier;
+import java.util.stream.IntStream;
+
+/**
+ * Watches of a keyspace, over all shards or nodes that have the keys.
+ *
+ * <p>With history, each change comes once, and those of a shard in their order. In an EVENTUAL
+ * keyspace, changes come as replicas merge them ({@link MergeWatch}). A watch outlasts the loss of
+ * nodes, and ends with REVISION_COMPACTED when it may have missed a change.
+ *
+ * <p>Thread safety: immutable.
+ */
+public final class Watches {
+  private final AsyncKeyspace keyspace;
+
+  /**
+   * What a watch tells at once. Without changes it only says how far the watch is.
+   *
+   * @param shard that has the changes; -1: none, or the keyspace is EVENTUAL
+   * @param next where a watch goes on behind this page
+   */
+  public record Page(int shard, List<Change> changes, WatchPosition next) {}
+
+  Watches(AsyncKeyspace keyspace) {
+    this.keyspace = keyspace;
+  }
+
+  /** The position behind all changes of some keys that have happened by now. */
+  public CompletionStage<WatchPosition> now(KeyRange keys) {
+    return keyspace
+        .view()
+        .thenCompose(
+            view ->
+                view.isEventual(keyspace.name())
+                    ? MergeWatch.now(keyspace, view, keys, origin(view))
+                    : endsOfShards(view, keys));
+  }
+
+  private CompletionStage<WatchPosition> endsOfShards(ClusterView view, KeyRange keys) {
+    List<ShardHistory> shards = shards(view, keys);
+    return ShardedReads.allOf(
+            shards.stream().map(shard -> shard.revisions().toCompletableFuture()).toList())
+        .thenApply(
+            latest -> {
+              WatchPosition.Builder position = origin(view);
+              for (int i = 0; i < shards.size(); i++) {
+                position.putShards(shards.get(i).shard(), before(latest.get(i).getRevision() + 1));
+              }
+              return position.build();
+            });
+  }
+
+  /**
+   * The position before a revision. Each shard counts its own, so for keys of several shards it can
+   * only be 1.
+   */
+  public CompletionStage<WatchPosition> before(KeyRange keys, long revision) {
+    return keyspace
+        .view()
+        .thenApply(
+            view -> {
+              if (view.isEventual(keyspace.name())) {
+                throw invalid("the keyspace is EVENTUAL, and has no revisions; watch from now on");
+              }
+              List<ShardHistory> shards = shards(view, keys);
+              if (revision > 1 && shards.size() > 1) {
+                throw invalid(
+                    "each of the %d shards counts its own revisions; watch one key or one {tag}, or from revision 1"
+                        .formatted(shards.size()));
+              }
+              WatchPosition.Builder position = origin(view);
+              shards.forEach(shard -> position.putShards(shard.shard(), before(revision)));
+              return position.build();
+            });
+  }
+
+  private static Position before(long revision) {
+    return Position.newBuilder().setRevision(revision).build();
+  }
+
+  /**
+   * The changes of some keys. The first page has none, and says that the watch has begun; when the
+   * cluster cannot be reached for that, the watch fails.
+   *
+   * @param from gives the position, for each subscriber anew
+   * @param signals calls the subscribers
+   */
+  public Flow.Publisher<Page> watch(
+      KeyRange keys, Supplier<CompletionStage<WatchPosition>> from, Executor signals) {
+    Watch.Source<Page> start =
+        new Watch.Source<>() {
+          @Override
+          public CompletionStage<Watch.Arrival<Page>> read() {
+            return from.get()
+                .thenCombine(
+                    keyspace.view(),
+                    (position, view) ->
+                        next -> {
+                          sources(view, keys, position).forEach(next);
+                          return new Page(-1, List.of(), position);
+                        });
+          }
+
+          @Override
+          public boolean persists() {
+            return false;
+          }
+        };
+    return Watch.publisher(() -> start, signals);
+  }
+
+  private List<Watch.Source<Page>> sources(ClusterView view, KeyRange keys, WatchPosition from) {
+    if (!from.toBuilder().clearShards().clearNodes().build().equals(origin(view).build())) {
+      throw invalid(
+          "the position is of another keyspace or cluster; read the rows, and watch from now on");
+    }
+    if (view.isEventual(keyspace.name())) {
+      return new MergeWatch(keyspace, keys, from).sources(view);
+    }
+    WatchPosition.Builder reached = from.toBuilder();
+    return shards(view, keys).stream().map(shard -> source(shard, keys, reached)).toList();
+  }
+
+  private static Watch.Source<Page> source(
+      ShardHistory shard, KeyRange keys, WatchPosition.Builder reached) {
+    if (!reached.containsShards(shard.shard())) {
+      throw invalid("the position is of a watch of other keys");
+    }
+    return shard.source(
+        ReadChanges.newBuilder()
+            .setKeys(keys)
+            .setFrom(reached.getShardsOrThrow(shard.shard()))
+            .build(),
+        page ->
+            new Page(
+                shard.shard(),
+                page.getChangesList(),
+                reached.putShards(shard.shard(), page.getNext()).build()));
+  }
+
+  /**
+   * Unless told, they are read at the leader: a replica that is cut off would tell of no changes.
+   */
+  private List<ShardHistory> shards(ClusterView view, KeyRange keys) {
+    ByteString start = keys.getStart();
+    boolean oneTag =
+        keys.equals(KeyRanges.prefix(start))
+            && view.hashedPart(keyspace.name(), start).length < start.size();
+    IntStream shards =
+        KeyRanges.isOne(keys) || oneTag
+            ? IntStream.of(view.targetOf(keyspace.name(), start).number())
+            : IntStream.range(0, view.shards().size());
+    boolean told = !keyspace.options().level().equals(Level.KEYSPACE_DEFAULT);
+    return shards
+        .mapToObj(shard -> new ShardHistory(keyspace, keyspace.incarnation(view), shard))
+        .map(shard -> told ? shard : shard.at(Level.STRONG))
+        .toList();
+  }
+
+  private WatchPosition.Builder origin(ClusterView view) {
+    return WatchPosition.newBuilder()
+        .setClusterIncarnation(view.incarnation())
+        .setKeyspaceIncarnation(keyspace.incarnation(view));
+  }
+
+  private static CapstanException invalid(String message) {
+    return CapstanException.of(Failure.INVALID_ARGUMENT, message);
+  }
+}

@@ -1,0 +1,67 @@
+package io.capstan.etcd;
+
+import com.google.protobuf.UnknownFieldSet;
+import io.capstan.v1.Lease;
+import io.etcd.jetcd.api.LeaseGrpc;
+import io.etcd.jetcd.api.LeaseRevokeRequest;
+import io.etcd.jetcd.api.LeaseRevokeResponse;
+import io.grpc.BindableService;
+import io.grpc.MethodDescriptor;
+import io.grpc.ServerServiceDefinition;
+import io.grpc.stub.ServerCalls;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CompletionStage;
+
+/**
+ * The method LeaseLeases, which jetcd's messages lack. Its request is empty, and its response is
+ * that of LeaseRevoke with one more field: the leases, each a message with its id.
+ */
+final class LeaseList {
+  private static final int FIELD_LEASES = 2;
+
+  private static final MethodDescriptor<LeaseRevokeRequest, LeaseRevokeResponse> METHOD =
+      LeaseGrpc.getLeaseRevokeMethod().toBuilder()
+          .setFullMethodName(LeaseGrpc.SERVICE_NAME + "/LeaseLeases")
+          .setSchemaDescriptor(null)
+          .build();
+
+  private LeaseList() {}
+
+  /** The Lease service with this method too. */
+  static BindableService addedTo(LeaseService service, Stores stores) {
+    var all = ServerServiceDefinition.builder(LeaseGrpc.SERVICE_NAME);
+    service.bindService().getMethods().forEach(all::addMethod);
+    all.addMethod(
+        METHOD,
+        ServerCalls.asyncUnaryCall(
+            (request, answer) ->
+                stores.answer(
+                    answer, store -> from(0, store, UnknownFieldSet.Field.newBuilder()))));
+    return all::build;
+  }
+
+  private static CompletionStage<LeaseRevokeResponse> from(
+      long start, Store store, UnknownFieldSet.Field.Builder leases) {
+    return store
+        .history()
+        .leases(start)
+        .thenCompose(
+            page -> {
+              for (Lease lease : page.getLeases().getLeasesList()) {
+                leases.addLengthDelimited(
+                    LeaseRevokeRequest.newBuilder().setID(lease.getId()).build().toByteString());
+              }
+              long next = page.getLeases().getNext();
+              return next != 0
+                  ? from(next, store, leases)
+                  : CompletableFuture.completedFuture(
+                      LeaseRevokeResponse.newBuilder()
+                          .setHeader(store.header(page.getRevision()))
+                          .setUnknownFields(
+                              UnknownFieldSet.newBuilder()
+                                  .addField(FIELD_LEASES, leases.build())
+                                  .build())
+                          .build());
+            });
+  }
+}

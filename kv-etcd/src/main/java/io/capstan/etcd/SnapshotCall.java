@@ -1,0 +1,108 @@
+package io.capstan.etcd;
+
+import com.google.protobuf.ByteString;
+import io.capstan.v1.Range;
+import io.capstan.v1.RangeResult;
+import io.capstan.v1.RowRevision;
+import io.etcd.jetcd.api.SnapshotResponse;
+import io.grpc.stub.ServerCallStreamObserver;
+import java.util.Base64;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CompletionStage;
+
+/**
+ * One of etcd's Snapshot requests. Its file is not etcd's own, but the rows of one revision as JSON
+ * lines for {@code kv load}. Rows with a lease are left out, as in a restored backup.
+ *
+ * <p>Thread safety: one page is sent at a time.
+ */
+final class SnapshotCall {
+  // etcdctl takes a file for whole only if its size leaves this remainder.
+  private static final int BLOCK_BYTES = 512;
+  private static final int REMAINDER = 32;
+
+  private final Store store;
+  private final ServerCallStreamObserver<SnapshotResponse> answers;
+  private final Readiness client;
+  private long sent;
+
+  /** Says when a client has read most of what it was sent. */
+  static final class Readiness {
+    private final ServerCallStreamObserver<?> answers;
+    private volatile CompletableFuture<Boolean> awaited = new CompletableFuture<>();
+
+    /** To be made before the service method returns. */
+    Readiness(ServerCallStreamObserver<?> answers) {
+      this.answers = answers;
+      answers.setOnReadyHandler(() -> awaited.complete(true));
+      answers.setOnCancelHandler(() -> awaited.complete(false));
+    }
+
+    /** False: it has gone. */
+    CompletionStage<Boolean> await() {
+      CompletableFuture<Boolean> next = new CompletableFuture<>();
+      awaited = next;
+      if (answers.isCancelled() || answers.isReady()) {
+        next.complete(!answers.isCancelled());
+      }
+      return next;
+    }
+  }
+
+  SnapshotCall(Store store, ServerCallStreamObserver<SnapshotResponse> answers, Readiness client) {
+    this.store = store;
+    this.answers = answers;
+    this.client = client;
+  }
+
+  /** Sends all pages; the result is the last message. */
+  CompletionStage<SnapshotResponse> run() {
+    return from(Range.newBuilder().setKeys(store.keys().all()).build());
+  }
+
+  private CompletionStage<SnapshotResponse> from(Range range) {
+    return store
+        .history()
+        .range(range)
+        .thenCompose(
+            result -> {
+              RangeResult page = result.getRange();
+              ByteString lines = lines(page);
+              sent += lines.size();
+              SnapshotResponse.Builder response =
+                  SnapshotResponse.newBuilder().setHeader(store.header(result.getRevision()));
+              if (!page.hasNext()) {
+                return CompletableFuture.completedFuture(
+                    response.setBlob(lines.concat(padding())).build());
+              }
+              answers.onNext(response.setBlob(lines).setRemainingBytes(1).build());
+              return client
+                  .await()
+                  .thenCompose(
+                      there ->
+                          there
+                              ? from(page.getNext())
+                              : CompletableFuture.completedFuture(
+                                  SnapshotResponse.getDefaultInstance()));
+            });
+  }
+
+  private static ByteString lines(RangeResult page) {
+    StringBuilder lines = new StringBuilder();
+    for (RowRevision row : page.getRowsList()) {
+      if (row.getLease() == 0) {
+        lines.append("{\"key_base64\":\"").append(base64(row.getKey()));
+        lines.append("\",\"value_base64\":\"").append(base64(row.getValue())).append("\"}\n");
+      }
+    }
+    return ByteString.copyFromUtf8(lines.toString());
+  }
+
+  private static String base64(ByteString bytes) {
+    return Base64.getEncoder().encodeToString(bytes.toByteArray());
+  }
+
+  private ByteString padding() {
+    return ByteString.copyFromUtf8("\n".repeat(Math.floorMod(REMAINDER - sent, BLOCK_BYTES)));
+  }
+}
