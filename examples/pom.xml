@@ -6,7 +6,8 @@
 
   <!-- Applications with the client library as they stand in repositories of their own:
          ./mvnw install -DskipTests     the library into your local repository
-         ./kv up                        a cluster for them
+         ./kv up, with the etcd API     a cluster for them; see docs/etcd.md
+         a keyspace "coordination"      with history; see docs/coordination.md
          ./mvnw -f examples verify -->
   <groupId>shop</groupId>
   <artifactId>examples</artifactId>
@@ -17,6 +18,7 @@
     <module>applications</module>
     <module>fault-lab</module>
     <module>spring-boot</module>
+    <module>etcd-election</module>
     <module>beside-jetcd</module>
     <module>beside-lettuce</module>
     <module>beside-cassandra</module>

@@ -55,11 +55,12 @@ public final class Hold implements AutoCloseable {
     CompletableFuture<Boolean> looked = new CompletableFuture<>();
     CompletableFuture<WaitQueue.Members> turn =
         queue.awaitTurn(lease.id(), value, () -> looked.complete(true));
-    var unused = lease.ended().thenRun(() -> turn.completeExceptionally(leaseEnded()));
-    var unusedToo = // however short the wait, a lock that is free is taken
+    lease.onEnd(() -> turn.completeExceptionally(leaseEnded()));
+    var unused = // however short the wait, a lock that is free is taken
         looked.thenRun(
             () -> turn.orTimeout(endNanos - Ticker.system().nanos(), TimeUnit.NANOSECONDS));
-    return turn.thenApply(
+    return Recipe.repeatable(turn)
+        .thenApply(
             members -> Optional.of(new Hold(lease, members.first().orElseThrow().getCreated())))
         .exceptionallyCompose(
             failure ->

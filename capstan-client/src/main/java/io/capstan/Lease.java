@@ -45,9 +45,7 @@ public final class Lease implements AutoCloseable {
    */
   static Lease keptAlive(
       Caller caller, Object name, CompletionStage<ShardHistory> shard, Duration ttl) {
-    if (ttl.compareTo(TTL_MIN) < 0) {
-      throw new IllegalArgumentException("a lease lasts a second or longer, not " + ttl);
-    }
+    checkTtl(ttl);
     Lease lease =
         Call.await(caller.read("lease", name, sender -> shard.thenCompose(own -> grant(own, ttl))));
     lease.renewed(lease.endNanos - lease.ttlNanos);
@@ -55,9 +53,15 @@ public final class Lease implements AutoCloseable {
     return lease;
   }
 
+  static void checkTtl(Duration ttl) {
+    if (ttl.compareTo(TTL_MIN) < 0) {
+      throw new IllegalArgumentException("a lease lasts a second or longer, not " + ttl);
+    }
+  }
+
   private static CompletionStage<Lease> grant(ShardHistory shard, Duration ttl) {
     long sent = Ticker.system().nanos();
-    return forgetting(shard.grant(0, ttl))
+    return Recipe.repeatable(shard.grant(0, ttl))
         .thenApply(granted -> new Lease(shard, granted.getLease().getLease().getId(), ttl, sent));
   }
 
@@ -86,7 +90,12 @@ public final class Lease implements AutoCloseable {
 
   /** Completes when {@link #isAlive} turns false, on a thread that may block. */
   public CompletionStage<Void> ended() {
-    return ended.thenRunAsync(() -> {});
+    return ended.thenRunAsync(() -> {}, task -> Threads.start("capstan-lease-ended", task));
+  }
+
+  /** Runs a quick task when it ends. */
+  void onEnd(Runnable task) {
+    var unused = ended.thenRun(task);
   }
 
   ShardHistory shard() {

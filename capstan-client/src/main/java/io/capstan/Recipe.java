@@ -6,6 +6,8 @@ import io.capstan.ring.KeyRanges;
 import io.capstan.runtime.Ticker;
 import io.capstan.v1.ReadChanges;
 import java.time.Duration;
+import java.util.Optional;
+import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 import java.util.concurrent.TimeUnit;
 import java.util.function.Function;
@@ -38,11 +40,35 @@ record Recipe(Caller caller, String name, String kind) {
         .thenApply(shard -> shard.at(io.capstan.client.Level.STRONG));
   }
 
-  /** Does one request, and waits for it. A write that fails is not followed up. */
+  /** Does one request, and waits for it. It must be {@link #repeatable}. */
   <T> T await(String verb, Function<ShardHistory, CompletionStage<T>> request) {
     Call.checkMayBlock();
-    return Call.await(
-        caller.read(verb, name, sender -> Lease.forgetting(shard().thenCompose(request))));
+    return Call.await(caller.read(verb, name, sender -> repeatable(shard().thenCompose(request))));
+  }
+
+  /** For a write that does no harm if it has happened unnoticed: its caller may just ask again. */
+  static <T> CompletionStage<T> repeatable(CompletionStage<T> write) {
+    return Lease.forgetting(write)
+        .exceptionallyCompose(
+            failure ->
+                CompletableFuture.failedFuture(
+                    Failures.isFor(io.capstan.error.Failure.OUTCOME_UNKNOWN, failure)
+                        ? io.capstan.error.CapstanException.of(
+                            io.capstan.error.Failure.UNAVAILABLE,
+                            "the cluster has not answered in time; ask again")
+                        : failure));
+  }
+
+  /** Has a stage end with nothing where it would fail for one reason. */
+  static <T> CompletionStage<Optional<T>> unless(
+      io.capstan.error.Failure reason, CompletionStage<T> request) {
+    return request
+        .thenApply(Optional::of)
+        .exceptionallyCompose(
+            failure ->
+                Failures.isFor(reason, failure)
+                    ? CompletableFuture.completedFuture(Optional.empty())
+                    : CompletableFuture.failedFuture(failure));
   }
 
   /** Waits up to a second for a change of its rows behind a revision. */
@@ -59,7 +85,13 @@ record Recipe(Caller caller, String name, String kind) {
             .read(
                 "wait",
                 name,
-                sender -> shard().thenCompose(shard -> shard.changes(request.build()))));
+                sender ->
+                    shard()
+                        .thenCompose(
+                            shard ->
+                                unless(
+                                    io.capstan.error.Failure.REVISION_COMPACTED,
+                                    shard.changes(request.build())))));
   }
 
   /** When a wait that begins now is over, by the ticker. */

@@ -228,16 +228,14 @@ public final class Transaction<K, V> {
     for (TransactionResult.Step step : steps.getStepsList()) {
       read = read.thenCompose(before -> shard.allRows(step.getRange())).thenApply(rows::addAll);
     }
-    return read.handle(
-        (all, failure) -> {
-          if (failure != null) {
-            throw readsFailed(Failures.cause(failure).toString());
-          }
-          return new Result<>(
-              steps.getSucceeded(),
-              done.getRevision(),
-              rows.stream().map(row -> Revision.of(row, keyspace)).toList());
-        });
+    return read.thenApply(all -> rows.stream().map(row -> Revision.of(row, keyspace)).toList())
+        .handle(
+            (found, failure) -> {
+              if (failure != null) {
+                throw readsFailed(Failures.cause(failure).toString());
+              }
+              return new Result<>(steps.getSucceeded(), done.getRevision(), found);
+            });
   }
 
   private static RuntimeException readsFailed(String reason) {

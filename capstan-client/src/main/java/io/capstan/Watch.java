@@ -17,7 +17,9 @@ import java.util.function.Supplier;
  *
  * <p>In a keyspace with history each change comes once, and those of a shard in their order. In an
  * EVENTUAL keyspace changes come as replicas merge them: one that is overwritten first may not
- * come, and one may come again.
+ * come, and one may come again, or after a later one; {@link Change#version} tells.
+ *
+ * <p>A row that the codecs cannot read, such as one of a lock or a queue, ends the watch.
  *
  * <p>A watch outlasts the loss of nodes. When it may have missed a change, because its subscriber
  * was too slow or its start is no longer kept, it fails with {@link Failure#REVISION_COMPACTED}.
@@ -44,8 +46,10 @@ public final class Watch<K, V> implements Flow.Publisher<Changes<K, V>> {
   }
 
   /**
-   * Where a watch that began now would begin. To keep a copy of rows, take it, then read the rows
-   * at level STRONG, then watch {@link #from} it.
+   * Where a watch that began now would begin. To keep a copy of rows with history, take it, then
+   * read the rows at level STRONG, then watch {@link #from} it. In an EVENTUAL keyspace it lasts
+   * only for a minute and for 8 MiB of writes: there, subscribe first, and read the rows once the
+   * watch has begun.
    */
   public Bookmark bookmark() {
     Call.checkMayBlock();
@@ -104,6 +108,12 @@ public final class Watch<K, V> implements Flow.Publisher<Changes<K, V>> {
         change.hasAfter()
             ? Optional.of(keyspace.value(key, change.getAfter().getValue().toByteArray()))
             : Optional.empty();
-    return new Change<>(key, value, change.getRevision());
+    return new Change<>(
+        key,
+        value,
+        change.getRevision(),
+        Optional.of(change.getVersion())
+            .filter(bytes -> !bytes.isEmpty())
+            .map(bytes -> new Version(bytes.toByteArray())));
   }
 }

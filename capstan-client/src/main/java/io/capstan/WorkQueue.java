@@ -56,11 +56,13 @@ public final class WorkQueue<V> {
   /**
    * Takes the first item that nobody has taken.
    *
-   * @param hidden after which it comes back
+   * @param hidden after which it comes back; a second or longer
    * @param wait for one; zero: only if one is there
    * @return empty: there was none in that time
+   * @throws UnavailableException ask again; an item may stay hidden for its time
    */
   public Optional<Taken> take(Duration hidden, Duration wait) {
+    Lease.checkTtl(hidden);
     long endNanos = Recipe.endOf(wait);
     while (true) {
       Free free = firstFree();
@@ -116,7 +118,14 @@ public final class WorkQueue<V> {
     claim.addComparisons(created(key.concat(TAKEN), Comparison.Relation.RELATION_EQUAL, 0));
     claim.addThenBuilder().getPutBuilder().setKey(key.concat(TAKEN)).setLease(lease);
     claim.addThenBuilder().getRangeBuilder().setKeys(KeyRanges.one(key));
-    HistoryResult done = recipe.await("take", shard -> shard.transact(claim.build()));
+    HistoryResult done =
+        recipe
+            .await(
+                "take",
+                shard ->
+                    Recipe.unless(
+                        io.capstan.error.Failure.LEASE_UNKNOWN, shard.transact(claim.build())))
+            .orElse(HistoryResult.getDefaultInstance());
     TransactionResult result = done.getTransaction();
     if (!result.getSucceeded() || result.getSteps(1).getRange().getRowsCount() == 0) {
       revoke(lease);
@@ -169,16 +178,24 @@ public final class WorkQueue<V> {
     /**
      * Removes it from the queue.
      *
-     * @return false: it had come back, and another one may do it
+     * @return false: it had come back, and another one may do it, or it was done before
+     * @throws OutcomeUnknownException settle the write to learn which
      */
     public boolean done() {
       var remove = io.capstan.v1.Transaction.newBuilder();
       remove.addComparisons(
           created(key.concat(TAKEN), Comparison.Relation.RELATION_EQUAL, takenAt));
       remove.addThenBuilder().getDeleteBuilder().setKeys(KeyRanges.prefix(key));
+      Call.checkMayBlock();
       boolean removed =
-          recipe
-              .await("done", shard -> shard.transact(remove.build()))
+          Call.await(
+                  recipe
+                      .caller()
+                      .write(
+                          "done",
+                          recipe.name(),
+                          sender ->
+                              recipe.shard().thenCompose(shard -> shard.transact(remove.build()))))
               .getTransaction()
               .getSucceeded();
       revoke(lease);

@@ -1,6 +1,7 @@
 package io.capstan;
 
 import io.capstan.client.WriteResult;
+import io.capstan.v1.HistoryResult;
 import java.util.Optional;
 import java.util.OptionalLong;
 import org.jspecify.annotations.Nullable;
@@ -52,8 +53,11 @@ public record WriteOutcome(
     if (answer instanceof WriteResult.Batch batch) {
       return conditional(batch.outcome().applied(), Batch.version(batch.outcome()));
     }
-    if (answer instanceof WriteResult.History history && history.result().hasTransaction()) {
-      return branch(history.result().getTransaction().getSucceeded());
+    if (answer instanceof WriteResult.History history) {
+      return answered(history.result());
+    }
+    if (answer instanceof HistoryResult history && history.hasTransaction()) {
+      return branch(history.getTransaction().getSucceeded());
     }
     if (answer instanceof Transaction.Result<?, ?> transaction) {
       return branch(transaction.succeeded());

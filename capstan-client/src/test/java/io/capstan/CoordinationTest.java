@@ -106,6 +106,28 @@ class CoordinationTest {
   }
 
   @Test
+  void watchesOfBothModesEndWithTheirClient() {
+    for (String keyspace : List.of("tagged", "eventual")) {
+      Watcher watcher;
+      try (Capstan own = Capstan.open(node.address)) {
+        watcher = new Watcher(own.keyspace(keyspace).watch("never"));
+      }
+      assertEquals(Failure.CLIENT_CLOSED, failure(() -> watcher.next(1)), keyspace);
+    }
+  }
+
+  @Test
+  void aTransactionWhoseRowsCannotBeDecodedDoesNotLookUndone() {
+    rows.put("{codec}text", "no number");
+    var numbers = client.keyspace("tagged", Codec.utf8(), Codec.number()).history();
+
+    assertEquals(
+        Failure.OUTCOME_UNKNOWN,
+        failure(() -> numbers.transaction().put("{codec}n", 1L).get("{codec}text").commit()));
+    assertEquals(Optional.of("1"), rows.get("{codec}n"));
+  }
+
+  @Test
   void moreWatchesThanANodeTakesRequestsDoNotHoldUpAWrite() {
     List<Watcher> watchers = new ArrayList<>();
     Bookmark now = rows.watchPrefix("{many}").bookmark();

@@ -153,6 +153,7 @@ public final class CapstanClient implements AutoCloseable {
    */
   @Override
   public void close() {
+    watchCalls.close();
     wiring.close();
   }
 

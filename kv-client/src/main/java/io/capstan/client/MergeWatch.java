@@ -27,7 +27,7 @@ import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.atomic.AtomicReference;
 
 /**
- * One subscriber's watch of an EVENTUAL keyspace (protocols.md Q13). It reads what every replica
+ * One subscriber's watch of an EVENTUAL keyspace (protocols.md Q12). It reads what every replica
  * merges, and tells a change unless it has told the same or a later one of that key. No change is
  * missed for good while each slice has a replica whose feed was read without a gap.
  *
@@ -142,13 +142,23 @@ final class MergeWatch {
         .watchCalls()
         .merges(node.get(), asked, keyspace.deadline())
         .exceptionallyCompose(failure -> afterLookingFor(id, failure))
-        .thenApply(
+        .thenCompose(
             page ->
-                next -> {
-                  silent.remove(id);
-                  next.accept(source(id, page.getNext()));
-                  return take(view, id, page);
-                });
+                viewOf(page, view)
+                    .thenApply(
+                        latest ->
+                            next -> {
+                              silent.remove(id);
+                              next.accept(source(id, page.getNext()));
+                              return take(latest, id, page);
+                            }));
+  }
+
+  /** Slices may have moved, of which a client that only watches hears in no other way. */
+  private CompletionStage<ClusterView> viewOf(ReadMergesResponse page, ClusterView known) {
+    return page.getEpoch() > known.epoch()
+        ? keyspace.watchCalls().freshView(keyspace.deadline())
+        : CompletableFuture.completedFuture(known);
   }
 
   /** A node that does not answer may have another address by now. */

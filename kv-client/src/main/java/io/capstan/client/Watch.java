@@ -2,6 +2,7 @@ package io.capstan.client;
 
 import io.capstan.error.CapstanException;
 import io.capstan.error.Failure;
+import io.capstan.runtime.Threads;
 import java.util.ArrayDeque;
 import java.util.Queue;
 import java.util.concurrent.CompletableFuture;
@@ -9,6 +10,7 @@ import java.util.concurrent.CompletionStage;
 import java.util.concurrent.Executor;
 import java.util.concurrent.Flow;
 import java.util.concurrent.RejectedExecutionException;
+import java.util.concurrent.ScheduledExecutorService;
 import java.util.concurrent.TimeUnit;
 import java.util.function.Consumer;
 import java.util.function.Supplier;
@@ -26,6 +28,9 @@ final class Watch<T> implements Flow.Subscription {
   static final int WAIT_MILLIS = 1_000;
 
   private static final long PAUSE_MILLIS = 200;
+
+  /** Not a client's own timer: a watch must go on to learn that its client was closed. */
+  private static final ScheduledExecutorService PAUSES = Threads.scheduler("capstan-watch-time");
 
   private final Flow.Subscriber<? super T> subscriber;
   private final Executor signals;
@@ -73,7 +78,7 @@ final class Watch<T> implements Flow.Subscription {
       Watch<T> watch = new Watch<>(subscriber, signals);
       watch.add(first.get());
       subscriber.onSubscribe(watch);
-      watch.run();
+      watch.runOnSignals();
     };
   }
 
@@ -110,6 +115,10 @@ final class Watch<T> implements Flow.Subscription {
       }
       running = true;
     }
+    runOnSignals();
+  }
+
+  private void runOnSignals() {
     try {
       signals.execute(this::run);
     } catch (RejectedExecutionException shutDown) {
@@ -176,12 +185,20 @@ final class Watch<T> implements Flow.Subscription {
       fail(cause);
       return;
     }
-    CompletableFuture.delayedExecutor(PAUSE_MILLIS, TimeUnit.MILLISECONDS)
-        .execute(
-            () -> {
-              add(source);
-              goOn();
-            });
+    var unused =
+        pause(PAUSE_MILLIS)
+            .thenRun(
+                () -> {
+                  add(source);
+                  goOn();
+                });
+  }
+
+  /** Ends on a thread that refuses blocking calls, as those of a client do. */
+  static CompletableFuture<Boolean> pause(long millis) {
+    CompletableFuture<Boolean> over = new CompletableFuture<>();
+    var unused = PAUSES.schedule(() -> over.complete(true), millis, TimeUnit.MILLISECONDS);
+    return over;
   }
 
   static boolean mayPass(CapstanException cause) {

@@ -2,6 +2,8 @@ package io.capstan.client;
 
 import io.capstan.client.routing.ClusterView;
 import io.capstan.client.transport.AdminCalls;
+import io.capstan.error.CapstanException;
+import io.capstan.error.Failure;
 import io.capstan.v1.ChangesResult;
 import io.capstan.v1.Node;
 import io.capstan.v1.OperationHeader;
@@ -13,7 +15,6 @@ import java.util.Map;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 import java.util.concurrent.ConcurrentHashMap;
-import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.function.Function;
 
@@ -33,6 +34,8 @@ final class WatchCalls {
   private final AtomicInteger waiting = new AtomicInteger();
   private final Map<Asked, CompletableFuture<ChangesResult>> underWay = new ConcurrentHashMap<>();
 
+  private volatile boolean closed;
+
   private record Asked(OperationHeader header, ReadChanges request) {}
 
   WatchCalls(AdminCalls nodes, FreshViews fresh) {
@@ -43,7 +46,15 @@ final class WatchCalls {
   /** Reads a page of what a node has merged. */
   CompletableFuture<ReadMergesResponse> merges(
       Node node, ReadMergesRequest request, Duration limit) {
+    if (closed) {
+      return CompletableFuture.failedFuture(
+          CapstanException.of(Failure.CLIENT_CLOSED, "the client is closed"));
+    }
     return nodes.merges(node.getAddress(), request, limit.plusMillis(request.getWaitMillis()));
+  }
+
+  void close() {
+    closed = true;
   }
 
   CompletionStage<ClusterView> freshView(Duration limit) {
@@ -94,7 +105,6 @@ final class WatchCalls {
             page ->
                 page.getChangesCount() > 0 || page.getNext().getRevision() <= page.getRevision()
                     ? CompletableFuture.completedFuture(page)
-                    : new CompletableFuture<ChangesResult>()
-                        .completeOnTimeout(page, PAUSE_MILLIS, TimeUnit.MILLISECONDS));
+                    : Watch.pause(PAUSE_MILLIS).thenApply(over -> page));
   }
 }

@@ -357,7 +357,9 @@ public final class AdminService extends AdminGrpc.AdminImplBase {
           Keyspace keyspace =
               cluster.get().keyspace(request.getKeyspace(), request.getKeyspaceIncarnation());
           HistoryValidation.check(request, keyspace);
-          return local.merges(keyspace.getIncarnation(), request);
+          return local
+              .merges(keyspace.getIncarnation(), request)
+              .thenApply(page -> page.toBuilder().setEpoch(cluster.get().epoch()).build());
         },
         answer);
   }

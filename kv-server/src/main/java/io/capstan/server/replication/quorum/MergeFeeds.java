@@ -17,7 +17,7 @@ import java.util.concurrent.Executor;
 import java.util.concurrent.TimeUnit;
 
 /**
- * The feeds that watches of EVENTUAL keyspaces read (protocols.md Q13). A keyspace has one only
+ * The feeds that watches of EVENTUAL keyspaces read (protocols.md Q12). A keyspace has one only
  * while somebody reads it.
  *
  * <p>Thread safety: safe for use by several threads.
