@@ -128,7 +128,7 @@ public final class ShardHistory {
         .changes(
             keyspace.header(incarnation),
             request.toBuilder().setShard(shard).build(),
-            sent -> submit(Operation.newBuilder().setReadChanges(sent), Outcome::getChanges));
+            sent -> submit(Operation.newBuilder().setReadChanges(sent), Outcome::getReadChanges));
   }
 
   /**
@@ -162,11 +162,12 @@ public final class ShardHistory {
 
   private CompletionStage<HistoryResult> write(HistoryWrite.Builder write) {
     return submit(
-        Operation.newBuilder().setHistoryWrite(write.setShard(shard)), Outcome::getHistory);
+        Operation.newBuilder().setHistoryWrite(write.setShard(shard)), Outcome::getHistoryWrite);
   }
 
   private CompletionStage<HistoryResult> read(HistoryRead.Builder read) {
-    return submit(Operation.newBuilder().setHistoryRead(read.setShard(shard)), Outcome::getHistory);
+    return submit(
+        Operation.newBuilder().setHistoryRead(read.setShard(shard)), Outcome::getHistoryRead);
   }
 
   private <T> CompletionStage<T> submit(Operation.Builder request, Function<Outcome, T> result) {

@@ -11,11 +11,13 @@ import com.google.protobuf.Descriptors.FileDescriptor;
 import com.google.protobuf.Descriptors.MethodDescriptor;
 import com.google.protobuf.Descriptors.OneofDescriptor;
 import io.capstan.backup.v1.BackupManifest;
+import io.capstan.log.v1.HistoryHead;
 import io.capstan.log.v1.ShardEntry;
 import io.capstan.peer.v1.TermCheckRequest;
 import io.capstan.v1.BeginCheckpointRequest;
 import io.capstan.v1.Error;
 import io.capstan.v1.GetClusterRequest;
+import io.capstan.v1.HistoryWrite;
 import io.capstan.v1.RequestFrame;
 import java.io.IOException;
 import java.nio.file.Files;
@@ -45,7 +47,9 @@ final class SchemaTest {
           TermCheckRequest.getDescriptor().getFile(),
           ShardEntry.getDescriptor().getFile(),
           BeginCheckpointRequest.getDescriptor().getFile(),
-          BackupManifest.getDescriptor().getFile());
+          BackupManifest.getDescriptor().getFile(),
+          HistoryWrite.getDescriptor().getFile(),
+          HistoryHead.getDescriptor().getFile());
 
   private static final String INDENT = "  ";
 

@@ -6,7 +6,6 @@ import io.capstan.jepsen.checker.coordination.LockChecker;
 import io.capstan.jepsen.checker.linear.Bounds;
 import io.capstan.jepsen.history.Event;
 import io.capstan.jepsen.history.History;
-import io.capstan.jepsen.history.Operation;
 import io.capstan.jepsen.history.Position;
 import java.time.Duration;
 import java.util.ArrayDeque;
@@ -212,11 +211,10 @@ public final class Coordination implements Workload {
       LockChecker locks = new LockChecker(part(lane.history(), Kind.LOCK).operations());
       add.accept(Guarantee.MUTUAL_EXCLUSION, fenced ? locks.tokensRise() : locks.neverOverlap());
       add.accept(Guarantee.LEASE_TIME, locks.neverOverlapWithin(LEASE));
+      add.accept(Guarantee.LEASE_TIME, locks.heldInTheOrderOfTokens(LEASE));
     }
     if (kinds.contains(Kind.LEASE)) {
-      LaneHistory own = lane.part(part(lane.history(), Kind.LEASE));
-      List<Operation> operations = own.history().operations();
-      LeaseChecker leases = LeaseChecker.of(operations, LEASE, own.quietFrom());
+      LeaseChecker leases = LeaseChecker.of(part(lane.history(), Kind.LEASE).operations(), LEASE);
       add.accept(Guarantee.LEASE_TIME, leases.keepTheirTime());
       add.accept(Guarantee.NO_RESURRECTION, leases.stayEnded());
     }

@@ -223,6 +223,7 @@ class EtcdIT {
       assertEquals(Event.Type.FAIL, client.call(read).type());
       assertTrue(etcd.leader().isPresent());
       follower.kill();
+      assertEquals(Event.Type.FAIL, client.call(read).type()); // and finds the connection closed
       assertEquals(Event.Type.FAIL, client.call(write).type());
       follower.start();
       etcd.awaitServing(follower);

@@ -9,6 +9,9 @@ import java.time.Duration;
 import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.List;
+import java.util.stream.Collectors;
+import java.util.stream.IntStream;
+import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 
@@ -34,7 +37,8 @@ class CoordinationTest {
         "lease         | LEASE_TIME       | INVALID | 1 0 1 grant 7 >; 1 1000 1001 renew >; 1 2500 2501 read-leased >",
         "lease         | LEASE_TIME       | INVALID | 1 0 1 grant 7 >; 1 1000 1001 renew > false",
         "lease         | LEASE_TIME       | VALID   | 1 0 1 grant 7 >; 1 2 3 revoke >; 1 4 5 read-leased >",
-        "lease         | LEASE_TIME       | INVALID | 1 0 1 grant 7 >; 2 20000 20001 read-leased > 7",
+        "lease         | LEASE_TIME       | VALID   | 1 0 1 grant 7 >; 2 20000 20001 read-leased > 7",
+        "lock          | LEASE_TIME       | INVALID | 1 0 5 lock > 5; 2 1 2 lock > 7; 2 3 4 unlock >",
         "lease         | NO_RESURRECTION  | VALID   | 1 0 1 grant 7 >; 1 2 3 revoke >; 1 4 5 renew > false",
         "lease         | NO_RESURRECTION  | INVALID | 1 0 1 grant 7 >; 1 2 3 revoke >; 1 4 5 read-leased > 7",
         "lease         | NO_RESURRECTION  | INVALID | 1 0 1 grant 7 >; 1 2500 2501 read-leased >; 1 2600 2601 renew >",
@@ -64,8 +68,7 @@ class CoordinationTest {
       events.add(invoke.end(Event.Type.OK, nanos(words[2]), sides[1].isEmpty() ? null : sides[1]));
     }
     events.sort(Comparator.comparingLong(Event::nanos));
-    int quietFrom = (int) events.stream().filter(event -> event.nanos() < nanos("10000")).count();
-    LaneHistory lane = new LaneHistory(SimulatedLane.LANE, History.recorded(events), quietFrom);
+    LaneHistory lane = new LaneHistory(SimulatedLane.LANE, History.recorded(events), events.size());
 
     Verdict verdict =
         Workloads.named(workload)
@@ -74,6 +77,17 @@ class CoordinationTest {
             .orElseThrow();
 
     assertEquals(kind, verdict.kind(), verdict::reason);
+  }
+
+  @Test
+  void aLeaseThatStaysWhileTheStoreServesDoesNotKeepItsTime() {
+    String reads =
+        IntStream.rangeClosed(1, 11)
+            .mapToObj(i -> "; 1 %d000 %1$d001 read-leased > 7".formatted(i))
+            .collect(Collectors.joining());
+
+    historiesAreJudged(
+        "lease", Guarantee.LEASE_TIME, Verdict.Kind.INVALID, "1 0 1 grant 7 >" + reads);
   }
 
   private static long nanos(String millis) {

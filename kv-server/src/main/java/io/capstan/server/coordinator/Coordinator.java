@@ -212,7 +212,7 @@ public final class Coordinator {
         .thenCompose(
             written -> {
               Response response = receipts.written(operation, written);
-              return response.outcome().getHistory().hasTransaction()
+              return response.outcome().getHistoryWrite().hasTransaction()
                   ? reads
                       .history(replica, keyspaceIncarnation)
                       .withRows(
@@ -257,7 +257,7 @@ public final class Coordinator {
   }
 
   private Response measured(Request request, Response response, long began) {
-    if (response.outcome().hasChanges()) { // it was meant to wait, and is no measure of latency
+    if (response.outcome().hasReadChanges()) { // it was meant to wait, and is no measure of latency
       RequestSpans.end(request.span(), response);
       return response;
     }

@@ -93,10 +93,10 @@ record HistoryReads(HistoryReader history, int keyspace, Executor readers) {
             (whole, failure) -> {
               Outcome.Builder told = response.outcome().toBuilder();
               if (failure == null) {
-                told.getHistoryBuilder().setTransaction(whole);
+                told.getHistoryWriteBuilder().setTransaction(whole);
               } else {
                 String reason = CapstanException.from(failure).error().getMessage();
-                told.getHistoryBuilder().getTransactionBuilder().setRowsMissing(reason);
+                told.getHistoryWriteBuilder().getTransactionBuilder().setRowsMissing(reason);
               }
               return new Response(response.header(), told.build());
             });

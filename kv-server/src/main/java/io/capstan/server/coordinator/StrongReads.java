@@ -172,7 +172,7 @@ public final class StrongReads {
       return history(replica, incarnation)
           .changes(request.operation().getReadChanges(), request.deadlineNanos(), ticker)
           .thenApply(
-              page -> answer(point, ByteString.EMPTY, Outcome.newBuilder().setChanges(page)));
+              page -> answer(point, ByteString.EMPTY, Outcome.newBuilder().setReadChanges(page)));
     }
 
     private Response read(ReadPoint point) {
@@ -191,7 +191,7 @@ public final class StrongReads {
         case REVERSE_SCAN ->
             outcome.setReverseScan(scan(request.operation().getReverseScan(), ScanOrder.REVERSE));
         case HISTORY_READ ->
-            outcome.setHistory(
+            outcome.setHistoryRead(
                 history(replica, incarnation)
                     .read(request.operation().getHistoryRead(), clock.millis()));
         default -> throw new AssertionError(request.operation().getKindCase());

@@ -179,7 +179,8 @@ final class StrongWrites {
               DeleteRangeResult.newBuilder().setDeleted(done.getNumber()).setNext(done.getNext()));
       case BATCH_WRITE -> outcome.setBatchWrite(batched(operation.getBatchWrite(), done));
       case HISTORY_WRITE ->
-          outcome.setHistory(HistoryWrites.result(operation.getHistoryWrite(), done.getHistory()));
+          outcome.setHistoryWrite(
+              HistoryWrites.result(operation.getHistoryWrite(), done.getHistory()));
       default -> throw new AssertionError(operation.getKindCase());
     }
     return outcome.build();

@@ -6,31 +6,37 @@ import io.capstan.jepsen.history.Operation;
 import java.time.Duration;
 import java.util.Comparator;
 import java.util.List;
+import java.util.NavigableSet;
 import java.util.TreeMap;
+import java.util.TreeSet;
 import java.util.stream.Collectors;
 
 /**
  * Checks leases, each of which has one key and one row.
  *
  * @param keepTheirTime none is gone within its time after a renewal was asked for, unless it was
- *     revoked; and at the last reads none is there that was left alone for long
+ *     revoked; and none is there that was left alone for long
  * @param stayEnded none is seen after it was revoked, or seen to be gone
  */
 public record LeaseChecker(Verdict keepTheirTime, Verdict stayEnded) {
   /** Stores count in milliseconds, by a clock that may run a little faster than the history's. */
   private static final Duration SLACK = Duration.ofMillis(20);
 
-  /** A store may give a lease new time when it gets another leader. */
-  private static final Duration LEFT_ALONE_MAX = Duration.ofSeconds(15);
+  /** In which the store has answered: it may give a lease new time when it gets another leader. */
+  private static final int SECONDS_LEFT_ALONE_MAX = 10;
 
   /**
    * Checks them.
    *
    * @param operations {@code grant}, {@code renew}, {@code revoke} and {@code read-leased}, in
    *     order
-   * @param quietFrom the place of the first of the last reads
    */
-  public static LeaseChecker of(List<Operation> operations, Duration time, int quietFrom) {
+  public static LeaseChecker of(List<Operation> operations, Duration time) {
+    NavigableSet<Long> served =
+        operations.stream()
+            .filter(Operation::acknowledged)
+            .map(one -> second(one.end().nanos()))
+            .collect(Collectors.toCollection(TreeSet::new));
     Tally lasting = new Tally("answers about leases");
     Tally ending = new Tally("answers about leases that had ended");
     operations.stream()
@@ -41,7 +47,7 @@ public record LeaseChecker(Verdict keepTheirTime, Verdict stayEnded) {
         .filter(lease -> is("grant", lease.get(0)) && lease.get(0).acknowledged())
         .forEach(
             lease -> {
-              checkTime(lease, time, quietFrom, lasting);
+              checkTime(lease, time, served, lasting);
               checkEnd(lease, ending);
             });
     return new LeaseChecker(lasting.verdict(), ending.verdict());
@@ -52,7 +58,8 @@ public record LeaseChecker(Verdict keepTheirTime, Verdict stayEnded) {
     return request.invoke().nanos() + time.minus(SLACK).toNanos();
   }
 
-  private static void checkTime(List<Operation> lease, Duration time, int quietFrom, Tally tally) {
+  private static void checkTime(
+      List<Operation> lease, Duration time, NavigableSet<Long> served, Tally tally) {
     long sure = Long.MIN_VALUE;
     long revoked = Long.MAX_VALUE;
     long touched = Long.MIN_VALUE;
@@ -67,10 +74,12 @@ public record LeaseChecker(Verdict keepTheirTime, Verdict stayEnded) {
     for (Operation answer : lease) {
       if (answer.acknowledged() && !is("revoke", answer)) {
         boolean early = !showsIt(answer) && answer.end().nanos() < Math.min(sure, revoked);
+        long asked = second(answer.invoke().nanos());
         boolean late =
             showsIt(answer)
-                && answer.start() >= quietFrom
-                && answer.invoke().nanos() - touched > LEFT_ALONE_MAX.toNanos();
+                && asked > second(touched)
+                && served.subSet(second(touched), false, asked, false).size()
+                    >= SECONDS_LEFT_ALONE_MAX;
         tally.look(
             early || late, answer + (early ? ": it has ended too early" : ": it does not end"));
       }
@@ -95,6 +104,10 @@ public record LeaseChecker(Verdict keepTheirTime, Verdict stayEnded) {
     }
     String value = operation.end().value();
     return is("read-leased", operation) ? value != null : !"false".equals(value);
+  }
+
+  private static long second(long nanos) {
+    return Duration.ofNanos(nanos).toSeconds();
   }
 
   private static boolean is(String verb, Operation operation) {

@@ -105,6 +105,23 @@ public final class LockChecker {
         hold -> Math.min(hold.untilNanos(), LeaseChecker.sureUntil(hold.lock(), lease)));
   }
 
+  /**
+   * Who gets a lock while its lease is sure to last has a higher token than all who got it before.
+   */
+  public Verdict heldInTheOrderOfTokens(Duration lease) {
+    Tally all = new Tally("holds of locks");
+    for (List<Hold> holds : holdsByKey.values()) {
+      Operation highest = holds.get(0).lock();
+      for (Hold hold : holds) {
+        Operation lock = hold.lock();
+        boolean live = lock.end().nanos() < LeaseChecker.sureUntil(lock, lease);
+        all.look(live && token(lock) < token(highest), lock + " after " + highest);
+        highest = token(lock) > token(highest) ? lock : highest;
+      }
+    }
+    return all.verdict();
+  }
+
   private Verdict overlaps(ToLongFunction<Hold> until) {
     Tally all = new Tally("holds of locks");
     for (List<Hold> holds : holdsByKey.values()) {
