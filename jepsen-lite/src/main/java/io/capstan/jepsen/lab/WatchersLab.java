@@ -119,6 +119,7 @@ final class WatchersLab implements Lab {
             ticker)) {
       boolean unused = pause.pause();
       var unusedToo = load.take();
+      long failedBefore = load.failures();
       long nodesBefore = cpuNanos(nodes);
       long ownBefore = cpuNanos(own);
       unused = pause.pause();
@@ -133,7 +134,8 @@ final class WatchersLab implements Lab {
       results.put(
           "write_p99_ms",
           Long.toString(TimeUnit.NANOSECONDS.toMillis(latencies.percentileNanos(99))));
-      results.put("failures", Long.toString(load.failures()));
+      results.put("failures_while_warming_up", Long.toString(failedBefore));
+      results.put("failures", Long.toString(load.failures() - failedBefore));
       results.put(
           "largest_node_mib",
           Long.toString(nodes.stream().mapToLong(WatchersLab::residentMebibytes).max().orElse(0)));
