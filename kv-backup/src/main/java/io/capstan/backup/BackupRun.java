@@ -110,6 +110,8 @@ final class BackupRun {
   /** Makes the backup, and returns what it consists of. */
   BackupManifest run() throws IOException {
     Instant begun = clock.instant();
+    // On a busy machine, the first contact may take all the time that one request has.
+    var unusedView = ask(client.cluster());
     ClusterView cluster = ask(client.admin().latestCluster());
     requireMembers(cluster);
     Set<String> unfinished = know(directory.readable(), cluster);

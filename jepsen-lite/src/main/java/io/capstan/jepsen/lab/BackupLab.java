@@ -90,6 +90,8 @@ final class BackupLab implements Lab {
                       "backup",
                       "create",
                       backups,
+                      "--timeout",
+                      "30s",
                       "--server",
                       cluster.nodes().node("n1").address()));
           Noted during = note(backup, load, stalls, results, context);
