@@ -15,7 +15,6 @@ import java.util.Map;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 import java.util.concurrent.ConcurrentHashMap;
-import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.function.Function;
 
@@ -30,20 +29,12 @@ final class WatchCalls {
 
   private static final long PAUSE_MILLIS = 500;
 
-  /**
-   * How long a page stays that several have asked for. Otherwise those who ask a moment later get a
-   * page that ends elsewhere, and soon each watch makes requests of its own.
-   */
-  private static final long KEPT_MILLIS = 1_000;
-
   private final AdminCalls nodes;
   private final FreshViews fresh;
   private final AtomicInteger waiting = new AtomicInteger();
-  private final Map<Asked, Shared> underWay = new ConcurrentHashMap<>();
+  private final Map<Asked, CompletableFuture<ChangesResult>> underWay = new ConcurrentHashMap<>();
 
   private volatile boolean closed;
-
-  private record Shared(CompletableFuture<ChangesResult> page, AtomicBoolean bySeveral) {}
 
   private record Asked(OperationHeader header, ReadChanges request) {}
 
@@ -84,21 +75,15 @@ final class WatchCalls {
     }
     Asked asked = new Asked(header, request);
     CompletableFuture<ChangesResult> page = new CompletableFuture<>();
-    Shared shared = new Shared(page, new AtomicBoolean());
-    Shared earlier = underWay.putIfAbsent(asked, shared);
+    CompletableFuture<ChangesResult> earlier = underWay.putIfAbsent(asked, page);
     if (earlier != null) {
-      earlier.bySeveral().set(true);
-      return earlier.page().minimalCompletionStage();
+      return earlier.minimalCompletionStage();
     }
     var unused =
         waitFor(request, send)
             .whenComplete(
                 (found, failure) -> {
-                  if (failure == null && found.getChangesCount() > 0 && shared.bySeveral().get()) {
-                    var unusedToo = Watch.pause(KEPT_MILLIS).thenRun(() -> underWay.remove(asked));
-                  } else {
-                    underWay.remove(asked);
-                  }
+                  underWay.remove(asked);
                   if (failure == null) {
                     page.complete(found);
                   } else {
