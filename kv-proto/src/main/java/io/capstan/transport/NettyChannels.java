@@ -13,6 +13,7 @@ import io.grpc.netty.shaded.io.netty.channel.socket.nio.NioSocketChannel;
 import java.util.List;
 import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.Executor;
 import java.util.concurrent.TimeUnit;
 
 /**
@@ -79,6 +80,11 @@ public final class NettyChannels implements ChannelFactory {
       throw new IllegalStateException("the channel factory is closed");
     }
     return channel;
+  }
+
+  @Override
+  public Executor writer() {
+    return eventLoops;
   }
 
   @Override

@@ -2,6 +2,7 @@ package io.capstan.transport;
 
 import io.grpc.InsecureChannelCredentials;
 import io.grpc.ManagedChannel;
+import java.util.concurrent.Executor;
 
 /**
  * Channels without TLS: only for networks where everybody is trusted.
@@ -23,6 +24,11 @@ public final class PlaintextChannels implements ChannelFactory {
   @Override
   public ManagedChannel open(String hostPort) {
     return channels.open(hostPort);
+  }
+
+  @Override
+  public Executor writer() {
+    return channels.writer();
   }
 
   @Override

@@ -6,6 +6,7 @@ import io.grpc.Metadata;
 import io.grpc.TlsChannelCredentials;
 import io.grpc.stub.MetadataUtils;
 import java.util.Optional;
+import java.util.concurrent.Executor;
 import java.util.concurrent.ScheduledExecutorService;
 import java.util.concurrent.TimeUnit;
 
@@ -60,6 +61,11 @@ public final class TlsChannels implements ChannelFactory {
   @Override
   public ManagedChannel open(String hostPort) {
     return channels.open(hostPort);
+  }
+
+  @Override
+  public Executor writer() {
+    return channels.writer();
   }
 
   @Override

@@ -1,5 +1,6 @@
 package io.capstan.server;
 
+import io.capstan.runtime.Flushes;
 import io.capstan.runtime.Threads;
 import java.util.List;
 import java.util.concurrent.Executor;
@@ -22,7 +23,7 @@ import java.util.concurrent.TimeUnit;
  * @param copying fetches shards from other nodes
  * @param hashing compares replicas
  * @param backup reads checkpoints for backups
- * @param workers serve requests
+ * @param workerThreads serve requests; see {@link #workers}
  */
 record NodeThreads(
     ScheduledExecutorService timer,
@@ -32,7 +33,7 @@ record NodeThreads(
     ExecutorService copying,
     ExecutorService hashing,
     ExecutorService backup,
-    ExecutorService workers)
+    ExecutorService workerThreads)
     implements AutoCloseable {
 
   static NodeThreads start() {
@@ -58,6 +59,11 @@ record NodeThreads(
         new ThreadPoolExecutor.DiscardPolicy());
   }
 
+  /** Serves requests. What one task queues for streams and for other threads leaves together. */
+  Executor workers() {
+    return Flushes.afterEach(workerThreads);
+  }
+
   /** The timer hands the task to the executor, again and again. */
   void repeat(Executor executor, Runnable task, long everyMillis) {
     var unused =
@@ -68,7 +74,7 @@ record NodeThreads(
   @Override
   public void close() {
     timer.shutdownNow();
-    List.of(membership, purging, moving, copying, hashing, backup, workers)
+    List.of(membership, purging, moving, copying, hashing, backup, workerThreads)
         .forEach(ExecutorService::shutdownNow);
   }
 }

@@ -7,6 +7,9 @@ import io.capstan.v1.ResponseFrame;
 import io.grpc.ManagedChannel;
 import java.util.Queue;
 import java.util.concurrent.ConcurrentLinkedQueue;
+import java.util.concurrent.Executor;
+import java.util.concurrent.RejectedExecutionException;
+import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.concurrent.atomic.AtomicInteger;
 import org.jspecify.annotations.Nullable;
 
@@ -19,6 +22,9 @@ import org.jspecify.annotations.Nullable;
  * response frame is handed out its thread holds that office without draining, so that the requests
  * which the answers give rise to leave together in one frame.
  *
+ * <p>A sender leaves that to the channels' own thread, so that operations which are sent in quick
+ * succession share a frame too.
+ *
  * <p>A pipeline that breaks takes what was sent and what is queued with it; the next operation
  * opens another.
  *
@@ -27,7 +33,9 @@ import org.jspecify.annotations.Nullable;
  */
 public final class NodeStream {
   private final ManagedChannel channel;
+  private final Executor writer;
   private final StreamEvents events;
+  private final AtomicBoolean writerCalled = new AtomicBoolean();
 
   /** Taken from by the drainer only; what is cancelled stays in it until the drainer comes by. */
   private final Queue<Exchange> queue = new ConcurrentLinkedQueue<>();
@@ -40,7 +48,8 @@ public final class NodeStream {
 
   private volatile boolean closed;
 
-  NodeStream(ManagedChannel channel, StreamEvents events) {
+  NodeStream(ManagedChannel channel, Executor writer, StreamEvents events) {
+    this.writer = writer;
     this.channel = channel;
     this.events = events;
   }
@@ -48,6 +57,19 @@ public final class NodeStream {
   /** Queues an operation; its listener may be called before this returns. */
   public void send(Exchange exchange) {
     queue.add(exchange);
+    if (closed) {
+      drain();
+    } else if (!writerCalled.get() && writerCalled.compareAndSet(false, true)) {
+      try {
+        writer.execute(this::write);
+      } catch (RejectedExecutionException channelsClosed) {
+        write();
+      }
+    }
+  }
+
+  private void write() {
+    writerCalled.set(false);
     drain();
   }
 

@@ -71,6 +71,6 @@ public final class Nodes implements AutoCloseable {
 
   private Link open(String address) {
     ManagedChannel channel = channels.open(address);
-    return new Link(channel, new NodeStream(channel, events.apply(address)));
+    return new Link(channel, new NodeStream(channel, channels.writer(), events.apply(address)));
   }
 }

@@ -2,6 +2,7 @@ package io.capstan.server.api;
 
 import com.google.protobuf.MessageLite;
 import io.capstan.limits.Limits;
+import io.capstan.runtime.Flushes;
 import io.grpc.stub.ServerCallStreamObserver;
 import java.util.ArrayList;
 import java.util.List;
@@ -20,10 +21,20 @@ final class AnswerFrames<A extends MessageLite, F> {
   private static final int ANSWERS_PER_FRAME = 256;
   private static final int BYTES_PER_FRAME = 512 << 10;
 
+  /**
+   * So many bytes are sent without waiting for more, so that the other end has work meanwhile. Each
+   * answer counts for at least {@link #BYTES_PER_ANSWER}.
+   */
+  private static final int FLUSH_BYTES = 64 << 10;
+
+  private static final int BYTES_PER_ANSWER = FLUSH_BYTES / 128;
+
   private final ServerCallStreamObserver<F> out;
   private final Stream<A, F> stream;
   private final Queue<A> answered = new ConcurrentLinkedQueue<>();
   private final AtomicInteger work = new AtomicInteger();
+  private final AtomicInteger newBytes = new AtomicInteger();
+  private final Runnable flush = this::drain;
 
   /** Whose answers they are. Its methods are called by one thread at a time. */
   interface Stream<A, F> {
@@ -48,11 +59,17 @@ final class AnswerFrames<A extends MessageLite, F> {
 
   void add(A answer) {
     answered.add(answer);
-    drain();
+    int bytes = newBytes.addAndGet(answer.getSerializedSize() + BYTES_PER_ANSWER);
+    if (bytes >= FLUSH_BYTES) {
+      drain();
+    } else {
+      Flushes.soon(flush);
+    }
   }
 
   /** Sends what the other end will take, unless somebody is at it, who then does. */
   void drain() {
+    newBytes.set(0);
     if (work.getAndIncrement() != 0) {
       return;
     }

@@ -46,7 +46,7 @@ final class PipelineStream implements StreamObserver<RequestFrame> {
   private final Coordinator coordinator;
   private final String user;
   private final BiConsumer<RequestContext, RequestFrame.Item> allowed;
-  private final Executor workers;
+  private final ArrivedFrames arrived;
   private final Ticker ticker;
   private final long longestNanos;
   private final int operationsMax;
@@ -82,7 +82,7 @@ final class PipelineStream implements StreamObserver<RequestFrame> {
     this.coordinator = coordinator;
     this.user = user;
     this.allowed = allowed;
-    this.workers = workers;
+    this.arrived = new ArrivedFrames(workers);
     this.ticker = ticker;
     this.longestNanos = timeouts.requestDeadlineMax().toNanos();
     this.operationsMax = operationsMax;
@@ -119,7 +119,8 @@ final class PipelineStream implements StreamObserver<RequestFrame> {
     }
     unanswered.addAndGet(frame.getItemsCount());
     long now = ticker.nanos();
-    workers.execute(() -> frame.getItemsList().forEach(item -> start(frame, item, now)));
+    arrived.add(
+        frame.getItemsCount(), () -> frame.getItemsList().forEach(item -> start(frame, item, now)));
     wanted.incrementAndGet();
     askForMore();
   }
@@ -140,7 +141,7 @@ final class PipelineStream implements StreamObserver<RequestFrame> {
     gone.accept(this);
   }
 
-  private void start(RequestFrame frame, RequestFrame.Item item, long arrived) {
+  private void start(RequestFrame frame, RequestFrame.Item item, long arrivedNanos) {
     try {
       Validation.check(item.getHeader(), item.getOperation());
       allowed.accept(frame.getContext(), item);
@@ -151,7 +152,7 @@ final class PipelineStream implements StreamObserver<RequestFrame> {
     }
     var unused =
         coordinator
-            .execute(request(frame.getContext(), item, arrived))
+            .execute(request(frame.getContext(), item, arrivedNanos))
             .thenAccept(
                 done -> answer(sendable(item.getOperation(), answered(item.getId(), done))));
   }
@@ -188,10 +189,10 @@ final class PipelineStream implements StreamObserver<RequestFrame> {
         || operation.hasReadChanges();
   }
 
-  private Request request(RequestContext context, RequestFrame.Item item, long arrived) {
+  private Request request(RequestContext context, RequestFrame.Item item, long arrivedNanos) {
     long asked = item.getHeader().getDeadlineMillis() * 1_000_000L;
     long left = asked == 0 ? longestNanos : Math.min(asked, longestNanos);
-    return new Request(context, item.getHeader(), item.getOperation(), user, arrived + left);
+    return new Request(context, item.getHeader(), item.getOperation(), user, arrivedNanos + left);
   }
 
   private static ResponseFrame.Item refused(long id, Error error) {

@@ -33,7 +33,7 @@ final class ReplicaAnswerStream
 
   private final String clusterId;
   private final Function<ReplicaRequest, CompletionStage<ReplicaAnswer>> replicas;
-  private final Executor workers;
+  private final ArrivedFrames arrived;
   private final ServerCallStreamObserver<ReplicaAnswers> out;
   private final Consumer<ReplicaAnswerStream> gone;
   private final AnswerFrames<ReplicaAnswer, ReplicaAnswers> frames;
@@ -50,7 +50,7 @@ final class ReplicaAnswerStream
       Consumer<ReplicaAnswerStream> gone) {
     this.clusterId = clusterId;
     this.replicas = replicas;
-    this.workers = workers;
+    this.arrived = new ArrivedFrames(workers);
     this.out = out;
     this.gone = gone;
     this.frames = new AnswerFrames<>(out, this);
@@ -75,7 +75,7 @@ final class ReplicaAnswerStream
               "the frame is for cluster %s, this node belongs to %s"
                   .formatted(frame.getClusterId(), clusterId)));
     } else {
-      workers.execute(() -> carryOut(frame));
+      arrived.add(frame.getRequestsCount(), () -> carryOut(frame));
     }
   }
 

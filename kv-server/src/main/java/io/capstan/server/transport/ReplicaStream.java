@@ -7,6 +7,7 @@ import io.capstan.peer.v1.ReplicaAnswer;
 import io.capstan.peer.v1.ReplicaAnswers;
 import io.capstan.peer.v1.ReplicaFrame;
 import io.capstan.peer.v1.ReplicaRequest;
+import io.capstan.runtime.Flushes;
 import io.grpc.stub.ClientCallStreamObserver;
 import io.grpc.stub.ClientResponseObserver;
 import java.util.List;
@@ -44,6 +45,7 @@ final class ReplicaStream implements ClientResponseObserver<ReplicaFrame, Replic
   private final AtomicLong unansweredBytes = new AtomicLong();
   private final AtomicLong lastId = new AtomicLong();
   private final AtomicInteger work = new AtomicInteger();
+  private final Runnable flush = this::drain;
   private final AtomicLong answers = new AtomicLong();
   private final AtomicBoolean failed = new AtomicBoolean();
   private volatile @Nullable ClientCallStreamObserver<ReplicaFrame> requests;
@@ -76,7 +78,7 @@ final class ReplicaStream implements ClientResponseObserver<ReplicaFrame, Replic
     }
     unanswered.put(request.getId(), pending);
     queue.add(pending);
-    drain();
+    Flushes.soon(flush);
     if (broken != null) {
       failAll();
     }
@@ -119,16 +121,15 @@ final class ReplicaStream implements ClientResponseObserver<ReplicaFrame, Replic
   @Override
   public void onNext(ReplicaAnswers frame) {
     answers.addAndGet(Math.max(1, frame.getAnswersCount()));
-    for (ReplicaAnswer answer : frame.getAnswersList()) {
-      Pending pending = unanswered.remove(answer.getId());
-      if (pending != null) {
-        unansweredBytes.addAndGet(-pending.bytes());
-        settle(pending, answer);
-      }
-    }
+    Flushes.after(() -> frame.getAnswersList().forEach(this::settle));
   }
 
-  private static void settle(Pending pending, ReplicaAnswer answer) {
+  private void settle(ReplicaAnswer answer) {
+    Pending pending = unanswered.remove(answer.getId());
+    if (pending == null) {
+      return;
+    }
+    unansweredBytes.addAndGet(-pending.bytes());
     if (answer.hasError()) {
       pending.promise().completeExceptionally(CapstanException.from(answer.getError()));
     } else {

@@ -23,13 +23,14 @@ final class BatchQueue {
   // The rest is guarded by lock.
   private final ArrayDeque<Pending> queue = new ArrayDeque<>();
   private int queuedBytes;
+  private boolean carrying;
   private boolean closed;
 
   BatchQueue(ShardSettings settings) {
     this.settings = settings;
   }
 
-  /** Queues one, or says why it may not be. */
+  /** Queues one, or says why it may not be. {@link #wake} must follow. */
   @Nullable CapstanException offer(Pending pending) {
     lock.lock();
     try {
@@ -42,8 +43,27 @@ final class BatchQueue {
       }
       queue.addLast(pending);
       queuedBytes += pending.bytes();
-      some.signal();
       return null;
+    } finally {
+      lock.unlock();
+    }
+  }
+
+  /** Ends the wait of {@link #take}, if something is queued. */
+  void wake() {
+    lock.lock();
+    try {
+      some.signal();
+    } finally {
+      lock.unlock();
+    }
+  }
+
+  /** Whether nothing waits, and whoever takes has come back for more. */
+  boolean isIdle() {
+    lock.lock();
+    try {
+      return queue.isEmpty() && !carrying;
     } finally {
       lock.unlock();
     }
@@ -67,9 +87,11 @@ final class BatchQueue {
   List<Pending> take() {
     lock.lock();
     try {
+      carrying = false;
       while (queue.isEmpty() && !closed) {
         some.await();
       }
+      carrying = true;
       return poll();
     } catch (InterruptedException e) {
       Thread.currentThread().interrupt();

@@ -3,8 +3,10 @@ package io.capstan.server.replication.log;
 import io.capstan.peer.v1.FreshnessRequest;
 import io.capstan.peer.v1.FreshnessResponse;
 import io.capstan.peer.v1.FreshnessResponse.GroupIndex;
+import io.capstan.runtime.Flushes;
 import io.capstan.server.replication.ReplicaRuntime;
 import java.time.Duration;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
@@ -42,8 +44,8 @@ public final class FreshnessAnswerer {
       return CompletableFuture.completedFuture(
           FreshnessResponse.newBuilder().setNonce(request.getNonce()).build());
     }
-    List<CompletableFuture<GroupIndex>> indices =
-        request.getGroupsList().stream().map(this::index).toList();
+    List<CompletableFuture<GroupIndex>> indices = new ArrayList<>();
+    Flushes.after(() -> request.getGroupsList().forEach(group -> indices.add(index(group))));
     return CompletableFuture.allOf(indices.toArray(CompletableFuture[]::new))
         .thenApply(
             done ->

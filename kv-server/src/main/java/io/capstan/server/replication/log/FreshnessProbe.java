@@ -3,6 +3,7 @@ package io.capstan.server.replication.log;
 import io.capstan.peer.v1.FreshnessRequest;
 import io.capstan.peer.v1.FreshnessResponse;
 import io.capstan.peer.v1.FreshnessResponse.GroupIndex;
+import io.capstan.runtime.Flushes;
 import io.capstan.server.replication.ReplicaRuntime;
 import java.time.Duration;
 import java.util.Collection;
@@ -73,7 +74,7 @@ public final class FreshnessProbe implements AutoCloseable {
   /** A task that throws would never run again. */
   private void probeSafely() {
     try {
-      probe();
+      Flushes.after(this::probe);
     } catch (RuntimeException e) {
       LOG.error("A freshness probe failed", e);
     }

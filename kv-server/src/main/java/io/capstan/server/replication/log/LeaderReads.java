@@ -2,14 +2,17 @@ package io.capstan.server.replication.log;
 
 import io.capstan.error.CapstanException;
 import io.capstan.error.Failure;
+import io.capstan.runtime.Flushes;
 import io.capstan.server.replication.LogPosition;
 import io.capstan.server.replication.ReadMode;
 import io.capstan.server.replication.ReplicaRuntime;
 import io.capstan.server.replication.ShardSettings;
+import io.capstan.server.replication.ratis.Leadership;
 import io.capstan.server.replication.ratis.RaftGroup;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.OptionalLong;
+import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionException;
 import java.util.concurrent.CompletionStage;
@@ -26,9 +29,17 @@ import org.jspecify.annotations.Nullable;
  * this replica still believes to lead, its reads go through the log (R2), once, within their
  * deadlines.
  *
+ * <p>While one round follows another, each first asks only the majority that confirmed the last.
+ *
  * <p>Thread safety: safe for use by several threads; nothing blocks.
  */
 public final class LeaderReads {
+  /** So many reads of a round are served by one thread, and their answers leave together. */
+  private static final int READS_PER_TASK = 64;
+
+  /** After so many rounds in a row all voters are asked, to find the quickest ones anew. */
+  private static final int ROUNDS_PER_CHOICE = 32;
+
   private final RaftGroup group;
   private final WriteBatcher batcher;
   private final PeerTerms peers;
@@ -104,13 +115,14 @@ public final class LeaderReads {
       asking = true;
     }
     if (first) {
-      nextRound();
+      Flushes.soon(() -> nextRound(Set.of()));
     }
   }
 
-  private void nextRound() {
+  /** Asks these voters first; none: all at once. */
+  private void nextRound(Set<String> first) {
     for (List<Read> reads = takeWaiting(); !reads.isEmpty(); reads = takeWaiting()) {
-      TermRound round = begin(reads);
+      TermRound round = begin(reads, first);
       if (round != null) {
         List<Read> asked = reads;
         // On the executor: with one voter a round ends at once, and rounds would nest.
@@ -133,12 +145,13 @@ public final class LeaderReads {
   }
 
   /** Asks the voters; null when this replica does not even believe to lead. */
-  private @Nullable TermRound begin(List<Read> reads) {
+  private @Nullable TermRound begin(List<Read> reads, Set<String> first) {
     try {
       TermRound round =
           new TermRound(group.lineage(), group.leadership(), runtime.random().nextLong());
       rounds.increment();
-      round.ask(group.peerId(), clusterId, peers, runtime, settings.termCheckPatience().toNanos());
+      round.ask(
+          group.peerId(), clusterId, first, peers, runtime, settings.termCheckPatience().toNanos());
       return round;
     } catch (RuntimeException failure) {
       CapstanException refusal = CapstanException.from(failure);
@@ -153,35 +166,39 @@ public final class LeaderReads {
     } else {
       runtime.events().readsNotConfirmed(reads.size());
     }
-    nextRound();
-    release(round, reads, confirmed);
+    boolean askAll = !confirmed || rounds.sum() % ROUNDS_PER_CHOICE == 0;
+    nextRound(askAll ? Set.of() : round.majority());
+    Flushes.now(); // its messages travel while these reads are served
+    for (int from = READS_PER_TASK; from < reads.size(); from += READS_PER_TASK) {
+      List<Read> part = reads.subList(from, Math.min(reads.size(), from + READS_PER_TASK));
+      runtime.replies().execute(() -> release(round, part, confirmed));
+    }
+    release(round, reads.subList(0, Math.min(reads.size(), READS_PER_TASK)), confirmed);
   }
 
   private void release(TermRound round, List<Read> reads, boolean confirmed) {
     boolean leads = group.leads(round.leadership().term());
-    for (Read read : reads) {
-      if (!leads) {
-        read.fail(deposed());
-      } else if (confirmed) {
-        awaitApplied(round, read);
-      } else {
-        throughLog(read);
-      }
+    if (!leads) {
+      reads.forEach(read -> read.fail(deposed()));
+    } else if (confirmed) {
+      List<String> replicas = round.replicas();
+      reads.forEach(read -> awaitApplied(round.leadership(), replicas, read));
+    } else {
+      reads.forEach(this::throughLog);
     }
   }
 
-  private void awaitApplied(TermRound round, Read read) {
-    long committed = round.leadership().committed();
+  private void awaitApplied(Leadership leadership, List<String> replicas, Read read) {
     group
-        .awaitApplied(committed, read.deadlineNanos())
+        .awaitApplied(leadership.committed(), read.deadlineNanos())
         .whenComplete(
             (applied, failure) ->
                 read.settle(
                     () ->
                         point(
                             applied.index(),
-                            round.leadership().term(),
-                            round.replicas(),
+                            leadership.term(),
+                            replicas,
                             ReadPoint.Path.TERM_CHECK),
                     failure));
   }

@@ -24,6 +24,9 @@ import org.slf4j.LoggerFactory;
 final class TermRound {
   private static final Logger LOG = LoggerFactory.getLogger(TermRound.class);
 
+  /** When the voters that were asked first take longer, the others are asked too. */
+  private static final long FIRST_ALONE_NANOS = TimeUnit.MILLISECONDS.toNanos(20);
+
   private final Leadership leadership;
   private final TermVotes votes;
   private final CompletableFuture<Boolean> confirmed = new CompletableFuture<>();
@@ -31,6 +34,8 @@ final class TermRound {
   private final Object lock = new Object();
   // Guarded by lock.
   private final Set<String> counted = new HashSet<>();
+  private final Set<String> unasked = new HashSet<>();
+  private Set<String> majority = Set.of();
   private int outstanding;
 
   TermRound(long group, Leadership leadership, long nonce) {
@@ -55,10 +60,23 @@ final class TermRound {
     }
   }
 
-  /** Asks everybody but self, whose term the {@link Leadership} has just been read from. */
+  /** The peers that were counted when the round was confirmed. */
+  Set<String> majority() {
+    synchronized (lock) {
+      return majority;
+    }
+  }
+
+  /**
+   * Asks everybody but self, whose term the {@link Leadership} has just been read from.
+   *
+   * @param first if these are a majority, the others are asked only when one of them fails or is
+   *     slow
+   */
   void ask(
       String selfPeerId,
       String clusterId,
+      Set<String> first,
       PeerTerms peers,
       ReplicaRuntime runtime,
       long patienceNanos) {
@@ -66,12 +84,9 @@ final class TermRound {
     boolean voting = others.remove(selfPeerId);
     synchronized (lock) {
       outstanding = others.size() + 1;
+      unasked.addAll(others);
     }
-    Future<?> timer =
-        runtime
-            .timers()
-            .schedule(() -> confirmed.complete(false), patienceNanos, TimeUnit.NANOSECONDS);
-    confirmed().whenComplete((result, failure) -> timer.cancel(false));
+    unlessOver(runtime, patienceNanos, () -> confirmed.complete(false));
     TermCheckRequest request =
         TermCheckRequest.newBuilder()
             .setClusterId(clusterId)
@@ -79,26 +94,48 @@ final class TermRound {
             .setNonce(votes.nonce())
             .addGroups(votes.group())
             .build();
-    for (String peerId : others) {
-      ask(peers, peerId, request);
+    Runnable askTheRest =
+        () -> takeUnasked(others).forEach(peerId -> ask(peers, peerId, request, () -> {}));
+    if (votes.confirmedBy(first)) {
+      unlessOver(runtime, Math.min(FIRST_ALONE_NANOS, patienceNanos / 2), askTheRest);
+      takeUnasked(first).forEach(peerId -> ask(peers, peerId, request, askTheRest));
+    } else {
+      askTheRest.run();
     }
     settle(voting ? selfPeerId : null);
   }
 
-  /** A peer that cannot even be asked is one that does not confirm. */
-  private void ask(PeerTerms peers, String peerId, TermCheckRequest request) {
-    try {
-      peers
-          .termCheck(RaftPeerSpec.nodeIdOf(peerId), request)
-          .whenComplete((answer, failure) -> answered(peerId, answer));
-    } catch (RuntimeException e) {
-      LOG.warn("Cannot ask {} for its term", peerId, e);
-      settle(null);
+  private void unlessOver(ReplicaRuntime runtime, long nanos, Runnable task) {
+    Future<?> timer = runtime.timers().schedule(task, nanos, TimeUnit.NANOSECONDS);
+    confirmed().whenComplete((result, failure) -> timer.cancel(false));
+  }
+
+  private List<String> takeUnasked(Set<String> wanted) {
+    synchronized (lock) {
+      List<String> taken = wanted.stream().filter(unasked::contains).toList();
+      taken.forEach(unasked::remove);
+      return taken;
     }
   }
 
-  private void answered(String peerId, @Nullable TermCheckResponse answer) {
-    settle(answer != null && votes.counts(peerId, answer) ? peerId : null);
+  /** A peer that cannot even be asked is one that does not confirm. */
+  private void ask(PeerTerms peers, String peerId, TermCheckRequest request, Runnable otherwise) {
+    try {
+      peers
+          .termCheck(RaftPeerSpec.nodeIdOf(peerId), request)
+          .whenComplete((answer, failure) -> answered(peerId, answer, otherwise));
+    } catch (RuntimeException e) {
+      LOG.warn("Cannot ask {} for its term", peerId, e);
+      answered(peerId, null, otherwise);
+    }
+  }
+
+  private void answered(String peerId, @Nullable TermCheckResponse answer, Runnable otherwise) {
+    boolean agrees = answer != null && votes.counts(peerId, answer);
+    settle(agrees ? peerId : null);
+    if (!agrees) {
+      otherwise.run();
+    }
   }
 
   private void settle(@Nullable String agreeing) {
@@ -110,6 +147,9 @@ final class TermRound {
         counted.add(agreeing);
       }
       won = votes.confirmedBy(counted);
+      if (won && majority.isEmpty()) {
+        majority = Set.copyOf(counted);
+      }
       over = outstanding == 0;
     }
     if (won) {

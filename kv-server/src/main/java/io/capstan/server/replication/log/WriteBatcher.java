@@ -4,6 +4,7 @@ import io.capstan.error.CapstanException;
 import io.capstan.error.Failure;
 import io.capstan.log.v1.Command;
 import io.capstan.log.v1.ShardEntry;
+import io.capstan.runtime.Flushes;
 import io.capstan.runtime.Threads;
 import io.capstan.server.core.EntryCodec;
 import io.capstan.server.replication.EntryLog;
@@ -15,8 +16,9 @@ import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionException;
 import java.util.concurrent.CompletionStage;
-import java.util.concurrent.Future;
+import java.util.concurrent.RejectedExecutionException;
 import java.util.concurrent.TimeUnit;
+import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.concurrent.atomic.LongAdder;
 import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
@@ -43,12 +45,15 @@ public final class WriteBatcher implements AutoCloseable {
   private final EntryLog log;
   private final ReplicaRuntime runtime;
   private final BatchQueue queue;
+  private final Runnable wake;
   private final LongAdder entries = new LongAdder();
   private final LongAdder commands = new LongAdder();
 
   private final CompletableFuture<Object> closing = new CompletableFuture<>();
   private final Thread thread;
-  private final Future<?> expiry;
+
+  // Whether a look at the deadlines is on its way. An idle shard has none.
+  private final AtomicBoolean expiring = new AtomicBoolean();
   // Those whose entry is on its way.
   private volatile List<Pending> inFlight = List.of();
 
@@ -58,15 +63,8 @@ public final class WriteBatcher implements AutoCloseable {
     this.log = log;
     this.runtime = runtime;
     this.queue = new BatchQueue(settings);
+    this.wake = queue::wake;
     this.thread = Threads.daemon("batcher-" + name, this::run);
-    this.expiry =
-        runtime
-            .timers()
-            .scheduleWithFixedDelay(
-                this::expire,
-                EXPIRY_INTERVAL_MILLIS,
-                EXPIRY_INTERVAL_MILLIS,
-                TimeUnit.MILLISECONDS);
   }
 
   /** A batcher at work. */
@@ -114,7 +112,6 @@ public final class WriteBatcher implements AutoCloseable {
   /** Refuses what waits; what is on its way becomes unknown. */
   @Override
   public void close() {
-    expiry.cancel(false);
     fail(queue.close(), pending -> refused("the shard is closing"));
     closing.completeExceptionally(
         CapstanException.of(
@@ -128,7 +125,10 @@ public final class WriteBatcher implements AutoCloseable {
 
   private void enqueue(Pending pending) {
     CapstanException refusal = queue.offer(pending);
-    if (refusal != null) {
+    if (refusal == null) {
+      Flushes.soon(wake);
+      expireSoon();
+    } else {
       pending.fail(refusal);
     }
   }
@@ -192,6 +192,31 @@ public final class WriteBatcher implements AutoCloseable {
         barrier.promise().complete(applied.position());
       } else {
         throw new AssertionError(pending);
+      }
+    }
+  }
+
+  private void expireSoon() {
+    if (!expiring.get() && expiring.compareAndSet(false, true)) {
+      try {
+        var unused =
+            runtime
+                .timers()
+                .schedule(this::expireAgain, EXPIRY_INTERVAL_MILLIS, TimeUnit.MILLISECONDS);
+      } catch (RejectedExecutionException stopping) {
+        LOG.debug("The node stops, and {} is about to be closed", name, stopping);
+      }
+    }
+  }
+
+  private void expireAgain() {
+    try {
+      expire();
+    } finally {
+      // In this order: what is queued in between sets its own timer, or is seen here.
+      expiring.set(false);
+      if (!queue.isIdle() && !closing.isDone()) {
+        expireSoon();
       }
     }
   }

@@ -1,5 +1,6 @@
 package io.capstan.server.replication.quorum;
 
+import io.capstan.runtime.Flushes;
 import io.capstan.runtime.Ticker;
 import io.capstan.server.replication.quorum.QuorumOperations.Run;
 import java.util.Map;
@@ -70,7 +71,7 @@ final class RunsUnderWay implements AutoCloseable {
     }
     try {
       long now = ticker.nanos();
-      runs.values().forEach(run -> sweepOne(run, now));
+      Flushes.after(() -> runs.values().forEach(run -> sweepOne(run, now)));
     } finally {
       // In this order: a run that is added in between has its own sweep begin, or is seen here.
       sweeping.set(false);

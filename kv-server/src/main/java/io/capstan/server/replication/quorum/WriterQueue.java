@@ -2,6 +2,7 @@ package io.capstan.server.replication.quorum;
 
 import io.capstan.error.CapstanException;
 import io.capstan.error.Failure;
+import io.capstan.runtime.Flushes;
 import io.capstan.server.replication.quorum.MergedBatch.Task;
 import java.util.ArrayDeque;
 import java.util.ArrayList;
@@ -23,6 +24,7 @@ final class WriterQueue {
 
   private final Executor turns;
   private final Runnable turn;
+  private final Runnable beginTurn = this::beginTurn;
   private final long bytesMax;
 
   private final ReentrantLock lock = new ReentrantLock();
@@ -65,8 +67,19 @@ final class WriterQueue {
       }
       tasks.addLast(task);
       bytes += task.bytes();
-      takeTurn();
-      return null;
+    } finally {
+      lock.unlock();
+    }
+    Flushes.soon(beginTurn);
+    return null;
+  }
+
+  private void beginTurn() {
+    lock.lock();
+    try {
+      if (!tasks.isEmpty()) {
+        takeTurn();
+      }
     } finally {
       lock.unlock();
     }

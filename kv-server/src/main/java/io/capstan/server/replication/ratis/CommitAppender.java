@@ -1,6 +1,7 @@
 package io.capstan.server.replication.ratis;
 
 import java.util.List;
+import java.util.concurrent.TimeUnit;
 import java.util.concurrent.TimeoutException;
 import org.apache.ratis.grpc.server.GrpcLogAppender;
 import org.apache.ratis.grpc.server.GrpcServicesImpl;
@@ -22,8 +23,9 @@ import org.jspecify.annotations.Nullable;
  * <p>A follower applies an entry when a later message says that it is committed. Ratis 3.3.0 has
  * nothing to send when no entry follows, and the follower waits for the next heartbeat: half an
  * election timeout, during which its reads are old and those of a session wait. Here a heartbeat
- * goes at once, unless an entry follows within a millisecond and carries the news; and again when
- * the follower does not say that it has heard.
+ * goes unless an entry follows soon and carries the news; and again when the follower does not say
+ * that it has heard. Soon is twice the time that the last entry took, between 1 and 10 ms: writers
+ * that were just answered are back by then.
  *
  * <p>A leader sends entries until they are answered (Ongaro and Ousterhout 2014, section 5.3).
  * Ratis 3.3.0 forgets a request that was not answered in time, and takes its entries for sent: when
@@ -34,7 +36,8 @@ import org.jspecify.annotations.Nullable;
  * <p>Thread safety: as Ratis's; the fields belong to the appender's thread.
  */
 final class CommitAppender extends GrpcLogAppender {
-  private static final long PATIENCE_MILLIS = 1;
+  private static final long PATIENCE_MILLIS_MIN = 1;
+  private static final long PATIENCE_MILLIS_MAX = 10;
   private static final long PAUSE_MILLIS = 500;
   private static final int DOUBLINGS_MAX = 7;
   private static final TimeDuration READING_MAX = TimeDuration.ONE_SECOND;
@@ -42,6 +45,8 @@ final class CommitAppender extends GrpcLogAppender {
   private long told = -1;
   private Timestamp toldAt = Timestamp.currentTime();
   private long noticed = -1;
+  private Timestamp noticedAt = Timestamp.currentTime();
+  private long patienceMillis = PATIENCE_MILLIS_MIN;
 
   /** The last entry that was sent, and when. */
   private long sentTo = -1;
@@ -96,10 +101,14 @@ final class CommitAppender extends GrpcLogAppender {
     AppendEntriesRequestProto request = super.newAppendEntriesRequest(callId, heartbeat);
     if (request == null && isNewsDue()) {
       long committed = getRaftLog().getLastCommittedIndex();
-      if (noticed == committed) {
+      if (noticed != committed) {
+        noticed = committed;
+        noticedAt = Timestamp.currentTime();
+        long twice = sentAt.elapsedTime().multiply(2).toLong(TimeUnit.MILLISECONDS);
+        patienceMillis = Math.max(PATIENCE_MILLIS_MIN, Math.min(PATIENCE_MILLIS_MAX, twice));
+      } else if (noticedAt.elapsedTimeMs() >= patienceMillis) {
         request = super.newAppendEntriesRequest(callId, true);
       }
-      noticed = committed;
     }
     if (request != null && !hasPendingDataRequests()) {
       told = Math.max(told, request.getLeaderCommit());
@@ -172,7 +181,8 @@ final class CommitAppender extends GrpcLogAppender {
     if (!lacksNews()) {
       return wait;
     }
-    return Math.min(wait, isNewsDue() ? PATIENCE_MILLIS : PAUSE_MILLIS);
+    return Math.min(
+        wait, isNewsDue() ? Math.max(1, patienceMillis - noticedAt.elapsedTimeMs()) : PAUSE_MILLIS);
   }
 
   private boolean isNewsDue() {

@@ -31,6 +31,7 @@ class BatchQueueTest {
       }
       Pending late = write("late", 10);
       queue.offer(late);
+      queue.wake();
       if (queue.removeExpired(10).isEmpty()) {
         assertEquals(List.of(late), taken.get(10, TimeUnit.SECONDS));
         continue;
@@ -38,6 +39,7 @@ class BatchQueueTest {
       expiredInTime++;
       Pending next = write("next", 1000);
       queue.offer(next);
+      queue.wake();
       assertEquals(List.of(next), taken.get(10, TimeUnit.SECONDS));
     }
     assertTrue(expiredInTime > 0, "the taker was always first");

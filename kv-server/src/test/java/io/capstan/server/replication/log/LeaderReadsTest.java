@@ -22,6 +22,7 @@ import java.util.List;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
+import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.function.UnaryOperator;
 import org.junit.jupiter.api.AfterEach;
@@ -99,6 +100,28 @@ class LeaderReadsTest {
     release(answers, 4);
     asked.forEach(Await::result);
     assertEquals(2, reads.roundCount());
+  }
+
+  @Test
+  void theOthersAreAskedWhenTheVoterOfTheLastRoundFallsSilent() {
+    CompletableFuture<Boolean> queued = new CompletableFuture<>();
+    List<String> asked = new CopyOnWriteArrayList<>();
+    PeerTerms peers =
+        (node, request) -> {
+          asked.add(node);
+          // In the first round only the first node answers, and from then on only the other one.
+          boolean answers = asked.size() <= 2 ? asked.size() == 1 : !node.equals(asked.get(0));
+          return answers
+              ? queued.thenCompose(go -> cluster.peers().termCheck(node, request))
+              : new CompletableFuture<>();
+        };
+    LeaderReads reads = reads(leader, batcher(leader), peers, patient());
+    CompletionStage<ReadPoint> first = reads.confirm(cluster.inSeconds(20));
+    CompletionStage<ReadPoint> second = reads.confirm(cluster.inSeconds(20));
+    queued.complete(true);
+    assertTrue(Await.result(first).replicas().contains(asked.get(0)));
+    assertEquals(ReadPoint.Path.TERM_CHECK, Await.result(second).path());
+    assertTrue(Await.result(second).replicas().contains(asked.get(1)));
   }
 
   @Test

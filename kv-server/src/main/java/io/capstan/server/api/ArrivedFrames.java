@@ -1,0 +1,65 @@
+package io.capstan.server.api;
+
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Queue;
+import java.util.concurrent.ConcurrentLinkedQueue;
+import java.util.concurrent.Executor;
+import java.util.concurrent.atomic.AtomicBoolean;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * The frames of one stream on their way to a worker. Those that arrive while they wait for one are
+ * served by the same task, so that many small frames lead to few large ones further on.
+ *
+ * <p>Thread safety: safe for use by several threads.
+ */
+final class ArrivedFrames {
+  private static final Logger LOG = LoggerFactory.getLogger(ArrivedFrames.class);
+
+  /** Further frames are left to another task, which another worker may take. */
+  static final int OPERATIONS_PER_TASK = 256;
+
+  private final Executor workers;
+  private final Queue<Frame> waiting = new ConcurrentLinkedQueue<>();
+  private final AtomicBoolean workerCalled = new AtomicBoolean();
+
+  private record Frame(int operations, Runnable serve) {}
+
+  ArrivedFrames(Executor workers) {
+    this.workers = workers;
+  }
+
+  void add(int operations, Runnable serve) {
+    waiting.add(new Frame(operations, serve));
+    callWorker();
+  }
+
+  private void callWorker() {
+    if (workerCalled.compareAndSet(false, true)) {
+      workers.execute(this::serve);
+    }
+  }
+
+  private void serve() {
+    List<Frame> taken = new ArrayList<>();
+    for (int operations = 0; operations < OPERATIONS_PER_TASK && !waiting.isEmpty(); ) {
+      Frame frame = waiting.remove();
+      taken.add(frame);
+      operations += Math.max(1, frame.operations());
+    }
+    // In this order: a frame that arrives in between calls its own worker, or is seen here.
+    workerCalled.set(false);
+    if (!waiting.isEmpty()) {
+      callWorker();
+    }
+    for (Frame frame : taken) {
+      try {
+        frame.serve().run();
+      } catch (RuntimeException e) {
+        LOG.error("A frame was not served to its end", e);
+      }
+    }
+  }
+}

@@ -1,0 +1,87 @@
+package io.capstan.server.replication.log;
+
+import io.capstan.peer.v1.TermCheckRequest;
+import io.capstan.peer.v1.TermCheckResponse;
+import io.capstan.runtime.Flushes;
+import java.util.ArrayList;
+import java.util.HashMap;
+import java.util.LinkedHashSet;
+import java.util.List;
+import java.util.Map;
+import java.util.Set;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CompletionStage;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Sends the term checks of several groups to one node as one request, when one task has begun them.
+ * That request leaves after each of its rounds began, which is all that protocols.md R1 needs.
+ *
+ * <p>Thread safety: safe for use by several threads; nothing blocks.
+ */
+public final class SharedTermChecks implements PeerTerms {
+  private final PeerTerms peers;
+  private final Runnable flush = this::sendAll;
+
+  // Guarded by this. By node.
+  private Map<String, List<Check>> waiting = new HashMap<>();
+
+  private record Check(TermCheckRequest request, CompletableFuture<TermCheckResponse> answer) {}
+
+  public SharedTermChecks(PeerTerms peers) {
+    this.peers = peers;
+  }
+
+  @Override
+  public CompletionStage<TermCheckResponse> termCheck(String nodeId, TermCheckRequest request) {
+    Check check = new Check(request, new CompletableFuture<>());
+    synchronized (this) {
+      waiting.computeIfAbsent(nodeId, node -> new ArrayList<>()).add(check);
+    }
+    Flushes.soon(flush);
+    return check.answer();
+  }
+
+  private void sendAll() {
+    Map<String, List<Check>> taken;
+    synchronized (this) {
+      taken = waiting;
+      waiting = new HashMap<>();
+    }
+    taken.forEach(this::send);
+  }
+
+  private void send(String nodeId, List<Check> checks) {
+    Set<Long> groups = new LinkedHashSet<>();
+    checks.forEach(check -> groups.addAll(check.request().getGroupsList()));
+    TermCheckRequest all =
+        checks.get(0).request().toBuilder().clearGroups().addAllGroups(groups).build();
+    try {
+      var unused =
+          peers
+              .termCheck(nodeId, all)
+              .whenComplete(
+                  (answer, failure) -> checks.forEach(check -> end(check, all, answer, failure)));
+    } catch (RuntimeException e) {
+      checks.forEach(check -> check.answer().completeExceptionally(e));
+    }
+  }
+
+  /** Only the answer to the shared request gets the nonce that a round expects. */
+  private static void end(
+      Check check,
+      TermCheckRequest sent,
+      @Nullable TermCheckResponse answer,
+      @Nullable Throwable failure) {
+    if (answer != null && answer.getNonce() == sent.getNonce()) {
+      check.answer().complete(answer.toBuilder().setNonce(check.request().getNonce()).build());
+    } else {
+      check
+          .answer()
+          .completeExceptionally(
+              failure == null
+                  ? new IllegalStateException("the answer is to another request")
+                  : failure);
+    }
+  }
+}
