@@ -5,6 +5,7 @@ import io.capstan.error.Failure;
 import io.capstan.version.Stamp;
 import java.nio.BufferUnderflowException;
 import java.nio.ByteBuffer;
+import java.util.Arrays;
 import java.util.Map;
 import java.util.SortedMap;
 import java.util.TreeMap;
@@ -39,8 +40,8 @@ final class TokenCodec {
   /** The size of a token whose lists are full and whose varints are longest. */
   static final int BYTES_MAX =
       TokenCodec.HEADER_BYTES
-          + SessionToken.GROUPS_MAX * (Long.BYTES + TokenCodec.VARINT_BYTES_MAX)
-          + SessionToken.KEYS_MAX * (Integer.BYTES + Long.BYTES + Stamp.BYTES)
+          + SessionToken.GROUPS_MAX * TokenCodec.GROUP_BYTES_MAX
+          + SessionToken.KEYS_MAX * TokenCodec.KEY_BYTES
           + TokenCodec.VARINT_BYTES_MAX
           + Stamp.BYTES
           + Integer.BYTES;
@@ -55,12 +56,18 @@ final class TokenCodec {
   /** Of a number that is not negative. */
   private static final int VARINT_BYTES_MAX = 9;
 
+  private static final int GROUP_BYTES_MAX = Long.BYTES + VARINT_BYTES_MAX;
+  private static final int KEY_BYTES = Integer.BYTES + Long.BYTES + Stamp.BYTES;
   private static final int CHECKSUM_BYTES = Integer.BYTES;
 
   private TokenCodec() {}
 
   static byte[] encode(SessionToken token) {
-    ByteBuffer out = ByteBuffer.allocate(BYTES_MAX);
+    ByteBuffer out =
+        ByteBuffer.allocate(
+            BYTES_MAX
+                - (SessionToken.GROUPS_MAX - token.groups().size()) * GROUP_BYTES_MAX
+                - (SessionToken.KEYS_MAX - token.keys().size()) * KEY_BYTES);
     out.put((byte) FORMAT).put((byte) flags(token)).putLong(token.clusterFingerprint());
     putVarint(out, token.groups().size());
     putVarint(out, token.keys().size());
@@ -75,9 +82,7 @@ final class TokenCodec {
     token.groups().forgotten().ifPresent(index -> putVarint(out, index));
     token.keys().forgotten().ifPresent(stamp -> stamp.write(out));
     out.putInt(checksum(out.array(), out.position()));
-    byte[] bytes = new byte[out.position()];
-    out.flip().get(bytes);
-    return bytes;
+    return Arrays.copyOf(out.array(), out.position());
   }
 
   static SessionToken decode(byte[] bytes) {

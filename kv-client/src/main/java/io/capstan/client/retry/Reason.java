@@ -2,6 +2,7 @@ package io.capstan.client.retry;
 
 import io.capstan.error.CapstanException;
 import io.capstan.error.Failure;
+import org.jspecify.annotations.Nullable;
 
 /**
  * Why a call is not served, as its caller is told when the time is up: what a replica said in this
@@ -11,8 +12,7 @@ import io.capstan.error.Failure;
  * <p>Thread safety: none; confined to its call.
  */
 final class Reason {
-  private CapstanException known =
-      CapstanException.of(Failure.UNAVAILABLE, "no node was asked before the time was up");
+  private @Nullable CapstanException known;
 
   private int saidInRound = -2;
 
@@ -44,6 +44,8 @@ final class Reason {
   }
 
   CapstanException known() {
-    return known;
+    return known == null
+        ? CapstanException.of(Failure.UNAVAILABLE, "no node was asked before the time was up")
+        : known;
   }
 }

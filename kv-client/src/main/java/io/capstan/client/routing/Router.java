@@ -6,6 +6,7 @@ import java.util.Collection;
 import java.util.List;
 import java.util.Optional;
 import java.util.concurrent.atomic.AtomicLong;
+import java.util.function.Predicate;
 import java.util.function.ToIntFunction;
 import org.jspecify.annotations.Nullable;
 
@@ -33,7 +34,7 @@ public final class Router {
    */
   public record Preference(Optional<String> node, Optional<String> zone) {
     private List<Node> nodesOfZone(List<Node> nodes) {
-      return nodes.stream().filter(node -> zone.equals(Optional.of(node.getZone()))).toList();
+      return zone.isEmpty() ? List.of() : those(nodes, node -> node.getZone().equals(zone.get()));
     }
   }
 
@@ -58,7 +59,7 @@ public final class Router {
       ClusterView view, Target target, Affinity affinity, Collection<String> tried) {
     String leader = target.eventual() ? null : leaders.leader(view.shards().get(target.number()));
     List<Node> untried = untried(view, view.replicasOf(target), tried);
-    List<Node> healthy = untried.stream().filter(this::isHealthy).toList();
+    List<Node> healthy = those(untried, this::isHealthy);
     List<Node> candidates = healthy.isEmpty() ? untried : healthy;
     if (candidates.isEmpty()) {
       return Optional.empty();
@@ -76,7 +77,7 @@ public final class Router {
     }
     List<Node> near = preference.nodesOfZone(candidates);
     List<Node> nodes = near.isEmpty() ? candidates : near;
-    List<Node> others = nodes.stream().filter(node -> !node.getId().equals(last)).toList();
+    List<Node> others = those(nodes, node -> !node.getId().equals(last));
     return lessBusyOfTwo(others.isEmpty() ? nodes : others);
   }
 
@@ -105,7 +106,19 @@ public final class Router {
   }
 
   private static Optional<Node> named(List<Node> nodes, @Nullable String id) {
-    return nodes.stream().filter(node -> node.getId().equals(id)).findFirst();
+    for (Node node : nodes) {
+      if (node.getId().equals(id)) {
+        return Optional.of(node);
+      }
+    }
+    return Optional.empty();
+  }
+
+  /** No stream: this runs for every request. */
+  private static List<Node> those(List<Node> nodes, Predicate<Node> wanted) {
+    List<Node> found = new ArrayList<>(nodes);
+    found.removeIf(wanted.negate());
+    return found;
   }
 
   /** Spreads consecutive numbers over all bits (the finaliser of MurmurHash3). */

@@ -17,7 +17,6 @@ import io.capstan.v1.Receipt;
 import io.capstan.version.Stamp;
 import java.util.ArrayList;
 import java.util.Collection;
-import java.util.Comparator;
 import java.util.List;
 import java.util.Optional;
 import java.util.TreeSet;
@@ -56,7 +55,10 @@ record EventualContext(ClusterState state, String self, Keyspace keyspace, Reque
    * @throws CapstanException NOT_A_REPLICA when this node does not hold the slice
    */
   List<List<String>> replicaSets(int slice) {
-    return holders(slice).written().stream().map(this::nearestFirst).toList();
+    SliceHolders holders = holders(slice);
+    return holders.areChanging()
+        ? holders.written().stream().map(this::nearestFirst).toList()
+        : List.of(nearestFirst(holders.read()));
   }
 
   private SliceHolders holders(int slice) {
@@ -77,10 +79,18 @@ record EventualContext(ClusterState state, String self, Keyspace keyspace, Reque
   /** The node itself, then those in its zone, then the others; otherwise in the given order. */
   static List<String> nearestFirst(ClusterState state, String self, List<String> replicas) {
     Optional<String> zone = state.node(self).map(Node::getZone);
-    List<String> ordered = new ArrayList<>(replicas);
-    ordered.sort(
-        Comparator.comparing((String node) -> !node.equals(self))
-            .thenComparing(node -> !state.node(node).map(Node::getZone).equals(zone)));
+    List<String> ordered = new ArrayList<>(replicas.size());
+    int near = 0;
+    for (String node : replicas) {
+      if (node.equals(self)) {
+        ordered.add(0, node);
+        near++;
+      } else if (state.node(node).map(Node::getZone).equals(zone)) {
+        ordered.add(near++, node);
+      } else {
+        ordered.add(node);
+      }
+    }
     return ordered;
   }
 

@@ -1,7 +1,6 @@
 package io.capstan.server.coordinator;
 
 import com.google.protobuf.ByteString;
-import com.google.protobuf.UnsafeByteOperations;
 import io.capstan.server.membership.ClusterState;
 import io.capstan.server.replication.log.ReadPoint;
 import io.capstan.server.replication.log.Written;
@@ -100,7 +99,6 @@ final class Receipts {
     if (index <= 0) {
       return ByteString.EMPTY;
     }
-    return UnsafeByteOperations.unsafeWrap(
-        state.newSession().withStrong(replica.shard().getLineage(), index).toBytes());
+    return state.sessionAt(replica.shard().getLineage(), index);
   }
 }

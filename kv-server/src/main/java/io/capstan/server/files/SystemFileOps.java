@@ -10,6 +10,7 @@ import java.nio.ByteBuffer;
 import java.nio.channels.FileChannel;
 import java.nio.channels.FileLock;
 import java.nio.channels.OverlappingFileLockException;
+import java.nio.file.FileStore;
 import java.nio.file.Files;
 import java.nio.file.NoSuchFileException;
 import java.nio.file.Path;
@@ -19,8 +20,12 @@ import java.util.Optional;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
-/** The machine's own files. Thread safety: stateless. */
+/** The machine's own files. Thread safety: safe for use by several threads. */
 final class SystemFileOps implements FileOps {
+  private record Disk(Path path, FileStore store) {}
+
+  private volatile @Nullable Disk lastDisk;
+
   @Override
   public void createDirectories(Path directory) throws IOException {
     if (Files.isDirectory(directory)) {
@@ -72,12 +77,22 @@ final class SystemFileOps implements FileOps {
 
   @Override
   public long usableBytes(Path path) throws IOException {
-    return Files.getFileStore(path).getUsableSpace();
+    return store(path).getUsableSpace();
   }
 
   @Override
   public long totalBytes(Path path) throws IOException {
-    return Files.getFileStore(path).getTotalSpace();
+    return store(path).getTotalSpace();
+  }
+
+  /** To find it, Java reads the table of all mounts. The sizes are read anew each time. */
+  private FileStore store(Path path) throws IOException {
+    Disk known = lastDisk;
+    if (known == null || !known.path().equals(path)) {
+      known = new Disk(path, Files.getFileStore(path));
+      lastDisk = known;
+    }
+    return known.store();
   }
 
   @Override

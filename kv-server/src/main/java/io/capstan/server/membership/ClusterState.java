@@ -22,6 +22,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.stream.Stream;
+import org.jspecify.annotations.Nullable;
 
 /**
  * What a node knows of its cluster at one epoch: members, keyspaces, placement.
@@ -38,6 +39,9 @@ public final class ClusterState {
   private final Map<Integer, Keyspace> eventual = new HashMap<>();
   private final Map<String, UserRecord> users = new HashMap<>();
   private final Map<Integer, Purge> purges = new HashMap<>();
+
+  // A cache: all answers to one log entry have the same token.
+  private volatile @Nullable Seen lastSeen;
 
   public ClusterState(ClusterMetadata metadata) {
     this.metadata = metadata;
@@ -87,6 +91,20 @@ public final class ClusterState {
   public SessionToken newSession() {
     return newSession;
   }
+
+  /** The token of a session that has seen one log up to an index, as it travels. */
+  public ByteString sessionAt(long lineage, long index) {
+    Seen last = lastSeen;
+    if (last == null || last.lineage() != lineage || last.index() != index) {
+      last =
+          new Seen(
+              lineage, index, ByteString.copyFrom(newSession.withStrong(lineage, index).toBytes()));
+      lastSeen = last;
+    }
+    return last.token();
+  }
+
+  private record Seen(long lineage, long index, ByteString token) {}
 
   /**
    * The session that a request goes on with; without a token a new one.

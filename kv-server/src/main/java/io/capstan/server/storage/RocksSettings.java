@@ -15,6 +15,7 @@ import org.rocksdb.WALRecoveryMode;
 /** RocksDB's native options, and what they refer to, which must live as long as the database. */
 final class RocksSettings implements AutoCloseable {
   private static final double BLOOM_BITS_PER_KEY = 10;
+  private static final double MEMTABLE_SHARE_OF_FILTER = 0.01;
   // RocksDB's own log of what it does, in the database's directory.
   private static final long LOG_FILE_BYTES_MAX = 4 << 20;
   private static final long LOG_FILES_MAX = 4;
@@ -34,6 +35,9 @@ final class RocksSettings implements AutoCloseable {
             .setParanoidChecks(true)
             .setWriteBufferSize(wanted.memtableBytes())
             .setMaxWriteBufferNumber(wanted.memtables())
+            // Spares most reads the search of memtables that do not have their key.
+            .setMemtablePrefixBloomSizeRatio(MEMTABLE_SHARE_OF_FILTER)
+            .setMemtableWholeKeyFiltering(true)
             // Switched off, RocksDB does not hold up writers for the number of files either.
             .setDisableAutoCompactions(!mergesFiles)
             .setMaxLogFileSize(LOG_FILE_BYTES_MAX)

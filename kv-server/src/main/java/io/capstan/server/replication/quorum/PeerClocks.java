@@ -2,6 +2,7 @@ package io.capstan.server.replication.quorum;
 
 import io.capstan.runtime.Ticker;
 import java.time.InstantSource;
+import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.List;
 import java.util.Map;
@@ -13,8 +14,6 @@ import java.util.concurrent.ScheduledFuture;
 import java.util.concurrent.TimeUnit;
 import java.util.function.Function;
 import java.util.function.Supplier;
-import java.util.stream.LongStream;
-import java.util.stream.Stream;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -33,6 +32,7 @@ public final class PeerClocks implements AutoCloseable {
   private static final Logger LOG = LoggerFactory.getLogger(PeerClocks.class);
   private static final long INTERVAL_MILLIS = 500;
   private static final long FIRST_TRY_NANOS = TimeUnit.SECONDS.toNanos(3);
+  private static final Comparator<Long> NEAREST_FIRST = Comparator.comparingLong(Math::abs);
 
   private final Supplier<List<String>> others;
   private final Function<String, CompletionStage<Long>> ask;
@@ -133,15 +133,18 @@ public final class PeerClocks implements AutoCloseable {
   /** This node's clock now, compared. */
   public Compared compared() {
     Now now = new Now(ticker.nanos(), clock.millis(), ticker.nanos());
-    List<Reading> known =
-        others.get().stream().flatMap(node -> Stream.ofNullable(readings.get(node))).toList();
-    List<Long> nearestFirst =
-        LongStream.concat(
-                LongStream.of(0), known.stream().mapToLong(reading -> reading.aheadMillis(now)))
-            .boxed()
-            .sorted(Comparator.comparingLong(Math::abs))
-            .toList();
-    long readAgo = known.stream().mapToLong(reading -> reading.ageMillis(now)).min().orElse(0);
+    List<Long> nearestFirst = new ArrayList<>();
+    long readAgo = 0;
+    for (String node : others.get()) {
+      Reading reading = readings.get(node);
+      if (reading != null) {
+        long age = reading.ageMillis(now);
+        readAgo = nearestFirst.isEmpty() ? age : Math.min(readAgo, age);
+        nearestFirst.add(reading.aheadMillis(now));
+      }
+    }
+    nearestFirst.add(0L);
+    nearestFirst.sort(NEAREST_FIRST);
     return new Compared(now.millis, nearestFirst.get(nearestFirst.size() / 2), readAgo);
   }
 

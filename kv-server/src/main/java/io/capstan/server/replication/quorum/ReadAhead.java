@@ -22,8 +22,8 @@ final class ReadAhead {
   private static final int PROBES = 2;
   private static final int ROWS_MIN = 8;
 
-  /** From memory a row takes a few microseconds. */
-  private static final long COLD_NANOS = 20_000;
+  /** From memory a row takes a few microseconds, and some dozen on a busy machine. */
+  private static final long COLD_NANOS = 60_000;
 
   private final RowStore store;
   private final Ticker ticker;
