@@ -18,6 +18,13 @@
     <dependency>
       <groupId>io.capstan</groupId>
       <artifactId>kv-client</artifactId>
+      <exclusions>
+        <!-- Only io.capstan.client.bench needs it, which is left out. -->
+        <exclusion>
+          <groupId>org.hdrhistogram</groupId>
+          <artifactId>HdrHistogram</artifactId>
+        </exclusion>
+      </exclusions>
     </dependency>
     <!-- Each for who has it: Codec.json, and the listeners of io.capstan.observe. -->
     <dependency>
@@ -135,6 +142,10 @@
                 <relocation>
                   <pattern>io.capstan.error</pattern>
                   <shadedPattern>io.capstan.internal.error</shadedPattern>
+                </relocation>
+                <relocation>
+                  <pattern>io.capstan.history</pattern>
+                  <shadedPattern>io.capstan.internal.history</shadedPattern>
                 </relocation>
                 <relocation>
                   <pattern>io.capstan.limits</pattern>

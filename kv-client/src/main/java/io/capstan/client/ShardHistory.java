@@ -11,6 +11,7 @@ import io.capstan.v1.HistoryWrite;
 import io.capstan.v1.Lease;
 import io.capstan.v1.Operation;
 import io.capstan.v1.Outcome;
+import io.capstan.v1.Position;
 import io.capstan.v1.Range;
 import io.capstan.v1.RangeResult;
 import io.capstan.v1.ReadChanges;
@@ -126,8 +127,7 @@ public final class ShardHistory {
     return keyspace
         .watchCalls()
         .changes(
-            keyspace.header(incarnation),
-            request.toBuilder().setShard(shard).build(),
+            asked(request),
             sent -> submit(Operation.newBuilder().setReadChanges(sent), Outcome::getReadChanges));
   }
 
@@ -149,15 +149,34 @@ public final class ShardHistory {
   /** The pages from a request on, as a watch delivers them. */
   <T> Watch.Source<T> source(ReadChanges request, Function<ChangesResult, T> told) {
     ReadChanges waiting = request.toBuilder().setWaitMillis(Watch.WAIT_MILLIS).build();
-    return () ->
-        changes(waiting)
-            .thenApply(
-                page ->
-                    next -> {
-                      next.accept(
-                          source(waiting.toBuilder().setFrom(page.getNext()).build(), told));
-                      return told.apply(page);
-                    });
+    WatchCalls.Asked watch = asked(waiting).fromAnywhere();
+    keyspace.watchCalls().begins(watch);
+    // The first page comes from a node, which alone knows whether its start is compacted.
+    return () -> arrival(changes(waiting), watch, told);
+  }
+
+  private <T> CompletionStage<Watch.Arrival<T>> arrival(
+      CompletionStage<ChangesResult> read,
+      WatchCalls.Asked watch,
+      Function<ChangesResult, T> told) {
+    return read.thenApply(
+        page ->
+            next -> {
+              Position from = page.getNext();
+              next.accept(() -> arrival(nextPage(watch, from), watch, told));
+              return told.apply(page);
+            });
+  }
+
+  private CompletionStage<ChangesResult> nextPage(WatchCalls.Asked watch, Position from) {
+    return keyspace
+        .watchCalls()
+        .next(watch, from, () -> changes(watch.request().toBuilder().setFrom(from).build()));
+  }
+
+  private WatchCalls.Asked asked(ReadChanges request) {
+    return new WatchCalls.Asked(
+        keyspace.header(incarnation), request.toBuilder().setShard(shard).build());
   }
 
   private CompletionStage<HistoryResult> write(HistoryWrite.Builder write) {

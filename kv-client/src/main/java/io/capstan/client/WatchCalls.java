@@ -4,19 +4,29 @@ import io.capstan.client.routing.ClusterView;
 import io.capstan.client.transport.AdminCalls;
 import io.capstan.error.CapstanException;
 import io.capstan.error.Failure;
+import io.capstan.history.RecentChanges;
+import io.capstan.limits.Limits;
 import io.capstan.v1.ChangesResult;
 import io.capstan.v1.Node;
 import io.capstan.v1.OperationHeader;
+import io.capstan.v1.Position;
 import io.capstan.v1.ReadChanges;
 import io.capstan.v1.ReadMergesRequest;
 import io.capstan.v1.ReadMergesResponse;
 import java.time.Duration;
+import java.util.Comparator;
+import java.util.HashMap;
 import java.util.Map;
+import java.util.NavigableMap;
+import java.util.Optional;
+import java.util.TreeMap;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
-import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.function.Function;
+import java.util.function.Supplier;
+import org.jspecify.annotations.Nullable;
 
 /**
  * The requests that all watches of one client make.
@@ -28,15 +38,32 @@ final class WatchCalls {
   static final int WAITING_MAX = 2_048;
 
   private static final long PAUSE_MILLIS = 500;
+  private static final Comparator<Position> ORDER =
+      Comparator.comparingLong(Position::getRevision).thenComparingInt(Position::getChange);
 
   private final AdminCalls nodes;
   private final FreshViews fresh;
   private final AtomicInteger waiting = new AtomicInteger();
-  private final Map<Asked, CompletableFuture<ChangesResult>> underWay = new ConcurrentHashMap<>();
+  private final RecentChanges<Asked> recent = new RecentChanges<>();
 
   private volatile boolean closed;
 
-  private record Asked(OperationHeader header, ReadChanges request) {}
+  // Guarded by this. By the watch, and then by where they begin.
+  private final Map<Asked, NavigableMap<Position, Shared>> underWay = new HashMap<>();
+
+  /**
+   * A request for changes.
+   *
+   * @param header says which keyspace, and at which level
+   */
+  record Asked(OperationHeader header, ReadChanges request) {
+    /** What is the same in all requests of a watch. */
+    Asked fromAnywhere() {
+      return new Asked(header, request.toBuilder().clearFrom().build());
+    }
+  }
+
+  private record Shared(CompletableFuture<ChangesResult> page, AtomicBoolean joined) {}
 
   WatchCalls(AdminCalls nodes, FreshViews fresh) {
     this.nodes = nodes;
@@ -62,35 +89,94 @@ final class WatchCalls {
   }
 
   /**
-   * Reads a page of changes. Equal requests share one.
+   * The next page of a watch: what others have just got, or are about to get, or else a new one.
    *
-   * @param header says which keyspace, and at which level
+   * @param watch from {@link Asked#fromAnywhere}
    */
+  CompletionStage<ChangesResult> next(
+      Asked watch, Position from, Supplier<CompletionStage<ChangesResult>> read) {
+    ChangesResult known = recent.from(watch, from);
+    if (known != null) {
+      return CompletableFuture.completedFuture(known);
+    }
+    Map.Entry<Position, Shared> before = joinNearest(watch, from);
+    if (before == null) {
+      return read.get();
+    }
+    CompletionStage<ChangesResult> theirs = before.getValue().page().minimalCompletionStage();
+    // An earlier start may be compacted while this one is not, so its failure says nothing.
+    return before.getKey().equals(from)
+        ? theirs
+        : theirs
+            .handle((page, failure) -> Optional.ofNullable(recent.from(watch, from)))
+            .thenCompose(
+                page ->
+                    page.isPresent() ? CompletableFuture.completedFuture(page.get()) : read.get());
+  }
+
+  /** A watch begins. Unless others like it run, old pages may be from before a recovery. */
+  synchronized void begins(Asked watch) {
+    if (!underWay.containsKey(watch)) {
+      recent.forget(watch);
+    }
+  }
+
+  /** The request under way whose page is likely to reach beyond a position. */
+  private synchronized Map.@Nullable Entry<Position, Shared> joinNearest(
+      Asked watch, Position from) {
+    NavigableMap<Position, Shared> ofWatch = underWay.get(watch);
+    Map.Entry<Position, Shared> before = ofWatch == null ? null : ofWatch.floorEntry(from);
+    if (before == null
+        || from.getRevision() - before.getKey().getRevision() >= Limits.SCAN_ROWS_MAX) {
+      return null;
+    }
+    before.getValue().joined().set(true);
+    return before;
+  }
+
+  /** Reads a page of changes. Equal requests share one. */
   CompletionStage<ChangesResult> changes(
-      OperationHeader header,
-      ReadChanges request,
-      Function<ReadChanges, CompletionStage<ChangesResult>> send) {
+      Asked asked, Function<ReadChanges, CompletionStage<ChangesResult>> send) {
+    ReadChanges request = asked.request();
     if (!request.hasFrom() || request.getWaitMillis() == 0) {
       return send.apply(request); // its answer depends on when it is asked
     }
-    Asked asked = new Asked(header, request);
-    CompletableFuture<ChangesResult> page = new CompletableFuture<>();
-    CompletableFuture<ChangesResult> earlier = underWay.putIfAbsent(asked, page);
+    Asked watch = asked.fromAnywhere();
+    Shared own = new Shared(new CompletableFuture<>(), new AtomicBoolean());
+    Shared earlier = begin(watch, request.getFrom(), own);
     if (earlier != null) {
-      return earlier.minimalCompletionStage();
+      earlier.joined().set(true);
+      return earlier.page().minimalCompletionStage();
     }
     var unused =
         waitFor(request, send)
             .whenComplete(
                 (found, failure) -> {
-                  underWay.remove(asked);
+                  end(watch, request.getFrom(), own, found);
                   if (failure == null) {
-                    page.complete(found);
+                    own.page().complete(found);
                   } else {
-                    page.completeExceptionally(failure);
+                    own.page().completeExceptionally(failure);
                   }
                 });
-    return page.minimalCompletionStage();
+    return own.page().minimalCompletionStage();
+  }
+
+  private synchronized @Nullable Shared begin(Asked watch, Position from, Shared request) {
+    return underWay.computeIfAbsent(watch, any -> new TreeMap<>(ORDER)).putIfAbsent(from, request);
+  }
+
+  private synchronized void end(
+      Asked watch, Position from, Shared request, @Nullable ChangesResult page) {
+    if (page != null && (request.joined().get() || recent.has(watch))) {
+      recent.add(watch, from, page);
+    }
+    underWay.computeIfPresent(
+        watch,
+        (any, ofWatch) -> {
+          ofWatch.remove(from);
+          return ofWatch.isEmpty() ? null : ofWatch;
+        });
   }
 
   /** When too many wait at the nodes already, it waits here. */

@@ -14,6 +14,7 @@ import io.capstan.server.core.Row;
 import io.capstan.server.core.Rows;
 import io.capstan.server.core.SessionTable;
 import io.capstan.server.core.ShardState;
+import io.capstan.server.core.history.Records;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
@@ -48,6 +49,11 @@ class NoDedupeTest {
   }
 
   private static final class MapRows implements Rows {
+    @Override
+    public Records.Writable history(int keyspaceIncarnation) {
+      throw new AssertionError("no command of this test has history");
+    }
+
     private final Map<ByteString, Row> rows = new HashMap<>();
 
     @Override

@@ -17,18 +17,16 @@ import io.capstan.v1.Change;
 import io.capstan.v1.KeyRange;
 import io.capstan.v1.KeyspaceOptions;
 import io.capstan.v1.Retention;
-import java.io.IOException;
-import java.io.UncheckedIOException;
-import java.nio.file.Files;
-import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.TreeMap;
+import java.util.concurrent.Executor;
 import java.util.concurrent.ExecutorService;
 import java.util.concurrent.Flow;
 import java.util.concurrent.TimeUnit;
+import java.util.function.LongFunction;
 
 /**
  * Ten thousand watchers of one prefix, in twenty clients, while a thousand rows a second are
@@ -56,7 +54,7 @@ final class WatchersLab implements Lab {
 
   @Override
   public Duration typical() {
-    return Duration.ofMinutes(2);
+    return Duration.ofMinutes(3);
   }
 
   @Override
@@ -86,24 +84,47 @@ final class WatchersLab implements Lab {
                       Retention.newBuilder().setMillis(600_000).build(),
                       false,
                       KeyspaceOptions.getDefaultInstance()));
-      List<Watcher> watchers = new ArrayList<>();
       for (int i = 0; i < CLIENTS; i++) {
         clients.add(CapstanClient.builder().seeds(cluster.nodes().addresses()).build());
-        Watches watches = clients.get(i).keyspaceAsync(KEYSPACE).watches();
-        for (int each = 0; each < (brief ? 50 : 500); each++) {
-          Watcher watcher = new Watcher();
-          watchers.add(watcher);
-          watches.watch(KEYS, () -> watches.before(KEYS, 1), signals).subscribe(watcher);
-        }
       }
-      return measure(cluster, watchers, Duration.ofSeconds(brief ? 4 : 40));
+      return measure(
+          cluster,
+          from -> watch(clients, brief ? 50 : 500, from, signals),
+          Duration.ofSeconds(brief ? 4 : 40));
     } finally {
       clients.forEach(CapstanClient::close);
       signals.shutdownNow();
     }
   }
 
-  private Outcome measure(LabCluster cluster, List<Watcher> watchers, Duration measured)
+  private static List<Watcher> watch(
+      List<CapstanClient> clients, int each, long after, Executor signals) {
+    List<Watcher> watchers = new ArrayList<>();
+    for (CapstanClient client : clients) {
+      Watches watches = client.keyspaceAsync(KEYSPACE).watches();
+      for (int i = 0; i < each; i++) {
+        Watcher watcher = new Watcher(after);
+        watchers.add(watcher);
+        watches.watch(KEYS, () -> watches.before(KEYS, after + 1), signals).subscribe(watcher);
+      }
+    }
+    return watchers;
+  }
+
+  private static long revision(AsyncKeyspace rows) {
+    return rows.historyOf(new byte[1])
+        .thenCompose(shard -> shard.revisions())
+        .toCompletableFuture()
+        .join()
+        .getRevision();
+  }
+
+  /**
+   * Three equal times: the nodes warm up, the watchers begin, and the cost is measured.
+   *
+   * @param watch begins the watchers behind a revision
+   */
+  private Outcome measure(LabCluster cluster, LongFunction<List<Watcher>> watch, Duration measured)
       throws InterruptedException {
     AsyncKeyspace rows = cluster.client().keyspaceAsync(KEYSPACE);
     byte[] value = new byte[100];
@@ -112,14 +133,19 @@ final class WatchersLab implements Lab {
     List<ProcessHandle> nodes =
         cluster.nodes().nodes().stream().map(node -> ((LocalProcess) node).handle()).toList();
     List<ProcessHandle> own = List.of(ProcessHandle.current());
+    long first;
+    List<Watcher> watchers;
     try (SteadyLoad load =
         new SteadyLoad(
             number -> rows.put(("config/" + number % 1_000).getBytes(UTF_8), value),
             WRITES_PER_SECOND,
             ticker)) {
       boolean unused = pause.pause();
-      var unusedToo = load.take();
       long failedBefore = load.failures();
+      first = revision(rows);
+      watchers = watch.apply(first);
+      unused = pause.pause();
+      var unusedToo = load.take();
       long nodesBefore = cpuNanos(nodes);
       long ownBefore = cpuNanos(own);
       unused = pause.pause();
@@ -138,16 +164,16 @@ final class WatchersLab implements Lab {
       results.put("failures", Long.toString(load.failures() - failedBefore));
       results.put(
           "largest_node_mib",
-          Long.toString(nodes.stream().mapToLong(WatchersLab::residentMebibytes).max().orElse(0)));
-      results.put("clients_mib", Long.toString(residentMebibytes(ProcessHandle.current())));
+          Long.toString(
+              nodes.stream()
+                  .mapToLong(node -> Footprint.of(node).residentMebibytes())
+                  .max()
+                  .orElse(0)));
+      results.put(
+          "clients_mib", Long.toString(Footprint.of(ProcessHandle.current()).residentMebibytes()));
     }
     long stopped = ticker.nanos();
-    long last =
-        rows.historyOf(new byte[1])
-            .thenCompose(shard -> shard.revisions())
-            .toCompletableFuture()
-            .join()
-            .getRevision();
+    long last = revision(rows);
     boolean unused =
         Poll.system()
             .until(
@@ -156,9 +182,12 @@ final class WatchersLab implements Lab {
     results.put(
         "caught_up_ms", Long.toString(TimeUnit.NANOSECONDS.toMillis(ticker.nanos() - stopped)));
     long missing = watchers.stream().filter(each -> each.wrong || each.revision < last).count();
+    results.put(
+        "watchers_that_failed",
+        Long.toString(watchers.stream().filter(each -> each.wrong).count()));
     results.put("watchers", Integer.toString(watchers.size()));
     results.put("watchers_that_missed", Long.toString(missing));
-    long events = watchers.stream().mapToLong(each -> each.revision - 1).sum();
+    long events = watchers.stream().mapToLong(each -> each.revision - first).sum();
     return new Outcome(events, missing == 0 ? "complete" : "incomplete", missing == 0, results);
   }
 
@@ -168,22 +197,14 @@ final class WatchersLab implements Lab {
         .sum();
   }
 
-  /** As Linux says. */
-  private static long residentMebibytes(ProcessHandle process) {
-    try {
-      return Files.readAllLines(Path.of("/proc/" + process.pid() + "/status")).stream()
-          .filter(line -> line.startsWith("VmRSS:"))
-          .mapToLong(line -> Long.parseLong(line.replaceAll("\\D", "")) >> 10)
-          .sum();
-    } catch (IOException e) {
-      throw new UncheckedIOException(e);
-    }
-  }
-
-  /** Every write of the keyspace is one of its keys, so it must see each revision from 2 on. */
+  /** Every write of the keyspace is one of its keys, so it must see each revision. */
   private static final class Watcher implements Flow.Subscriber<Watches.Page> {
-    private volatile long revision = 1;
+    private volatile long revision;
     private volatile boolean wrong;
+
+    Watcher(long after) {
+      revision = after;
+    }
 
     @Override
     public void onSubscribe(Flow.Subscription subscription) {
@@ -193,8 +214,9 @@ final class WatchersLab implements Lab {
     @Override
     public void onNext(Watches.Page page) {
       long seen = revision;
-      for (Change change : page.changes()) {
-        if (change.getRevision() != ++seen) {
+      List<Change> changes = page.changes();
+      for (int i = 0; i < changes.size(); i++) {
+        if (changes.get(i).getRevision() != ++seen) {
           wrong = true;
         }
       }

@@ -1,7 +1,9 @@
 package io.capstan.server.coordinator;
 
 import io.capstan.error.CapstanException;
+import io.capstan.history.RecentChanges;
 import io.capstan.log.v1.HistoryOutcome;
+import io.capstan.ring.KeyRanges;
 import io.capstan.runtime.Ticker;
 import io.capstan.server.core.history.ChangeReads;
 import io.capstan.server.core.history.HistoryView;
@@ -12,6 +14,7 @@ import io.capstan.server.replication.rows.HistoryReader;
 import io.capstan.v1.ChangesResult;
 import io.capstan.v1.HistoryRead;
 import io.capstan.v1.HistoryResult;
+import io.capstan.v1.KeyRange;
 import io.capstan.v1.Outcome;
 import io.capstan.v1.Position;
 import io.capstan.v1.ReadChanges;
@@ -24,9 +27,19 @@ import java.util.concurrent.TimeUnit;
 /**
  * Reads the history of one keyspace in one replica, once the level allows it.
  *
+ * @param lineage of the shard
+ * @param recent of all shards of the node; a change never becomes another one
  * @param readers go on after a wait
  */
-record HistoryReads(HistoryReader history, int keyspace, Executor readers) {
+record HistoryReads(
+    HistoryReader history,
+    long lineage,
+    int keyspace,
+    RecentChanges<Watched> recent,
+    Executor readers) {
+  /** What is equal in requests that get the same changes. */
+  record Watched(long lineage, int keyspace, KeyRange keys, boolean wantBefore) {}
+
   HistoryResult read(HistoryRead request, long nowMillis) {
     return history.read(keyspace, view -> read(view, request, nowMillis));
   }
@@ -75,7 +88,28 @@ record HistoryReads(HistoryReader history, int keyspace, Executor readers) {
   }
 
   private ChangesResult page(ReadChanges request) {
-    return history.read(keyspace, view -> ChangeReads.page(view, request));
+    return history.read(keyspace, view -> page(view, request));
+  }
+
+  private ChangesResult page(HistoryView view, ReadChanges request) {
+    Position from = request.getFrom();
+    boolean mayBeShared =
+        request.hasFrom()
+            && !KeyRanges.isOne(request.getKeys())
+            && from.getRevision() >= view.head().getCompacted();
+    if (!mayBeShared) {
+      return ChangeReads.page(view, request);
+    }
+    Watched watched = new Watched(lineage, keyspace, request.getKeys(), request.getWantBefore());
+    ChangesResult known = recent.from(watched, from);
+    if (known != null) {
+      return known.toBuilder()
+          .setRevision(Math.max(known.getRevision(), view.head().getRevision()))
+          .build();
+    }
+    ChangesResult page = ChangeReads.page(view, request);
+    recent.add(watched, from, page);
+    return page;
   }
 
   /** Adds the rows that a transaction reads to its answer. Never fails: the write has happened. */

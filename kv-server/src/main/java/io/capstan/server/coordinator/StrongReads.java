@@ -2,7 +2,10 @@ package io.capstan.server.coordinator;
 
 import com.google.protobuf.ByteString;
 import com.google.protobuf.UnsafeByteOperations;
+import io.capstan.history.RecentChanges;
 import io.capstan.limits.Limits;
+import io.capstan.ring.KeyRanges;
+import io.capstan.runtime.Flushes;
 import io.capstan.runtime.Ticker;
 import io.capstan.server.core.Row;
 import io.capstan.server.membership.ClusterState;
@@ -46,6 +49,7 @@ public final class StrongReads {
   private final String self;
   private final Executor readers;
   private final InstantSource clock;
+  private final RecentChanges<HistoryReads.Watched> recent = new RecentChanges<>();
 
   /**
    * Makes the reads of one node.
@@ -85,11 +89,17 @@ public final class StrongReads {
         request.operation().hasReadChanges() ? at -> answer.changes(at, ticker) : answer::at;
     return point.toCompletableFuture().isDone()
         ? point.thenCompose(read)
-        : point.thenComposeAsync(read, readers);
+        : point.thenComposeAsync(
+            read, isOfOneRow(request.operation()) ? Flushes.hereOr(readers) : readers);
+  }
+
+  private static boolean isOfOneRow(Operation read) {
+    return read.hasGet() || KeyRanges.isOne(read.getHistoryRead().getRange().getKeys());
   }
 
   HistoryReads history(ShardReplica replica, int incarnation) {
-    return new HistoryReads(replica.rows().history(), incarnation, readers);
+    return new HistoryReads(
+        replica.rows().history(), replica.shard().getLineage(), incarnation, recent, readers);
   }
 
   /**

@@ -38,9 +38,7 @@ public interface Rows {
   record Removed(long rows, ByteString next) {}
 
   /** The history of a keyspace, which changes with the rows. */
-  default Records.Writable history(int keyspaceIncarnation) {
-    throw new UnsupportedOperationException("rows without history");
-  }
+  Records.Writable history(int keyspaceIncarnation);
 
   /** Takes away every row of that life of a keyspace, and its history. */
   void drop(int keyspaceIncarnation);

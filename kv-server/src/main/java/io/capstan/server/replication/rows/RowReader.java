@@ -86,7 +86,5 @@ public interface RowReader {
   At<Page> scan(ScanRange range, ScanLimit limit);
 
   /** The histories of the keyspaces that have one. */
-  default HistoryReader history() {
-    throw new UnsupportedOperationException("rows without history");
-  }
+  HistoryReader history();
 }

@@ -1,0 +1,138 @@
+package io.capstan.history;
+
+import io.capstan.limits.Limits;
+import io.capstan.v1.Change;
+import io.capstan.v1.ChangesResult;
+import io.capstan.v1.Position;
+import java.util.ArrayDeque;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.NavigableMap;
+import java.util.Queue;
+import java.util.TreeMap;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * The latest pages of changes that were read. A watch that is a little behind others gets all that
+ * it lacks from here, as one page. So a client asks for a change once, however many of its watches
+ * want it, and a node reads it once, however many clients do.
+ *
+ * <p>Thread safety: safe for use by several threads.
+ *
+ * @param <K> what is equal for watches that get the same changes
+ */
+public final class RecentChanges<K> {
+  static final int BYTES_MAX = 4 << 20;
+
+  /** What a page takes in memory besides its changes, about. */
+  private static final int PAGE_BYTES = 256;
+
+  // Guarded by this. The pages of each kind of watch by their first revision; all, oldest first.
+  private final Map<K, NavigableMap<Long, ChangesResult>> pages = new HashMap<>();
+  private final Queue<Kept<K>> kept = new ArrayDeque<>();
+  private long bytes;
+
+  // Guarded by this. The last page that was given out: many watches ask for the same in a row.
+  private @Nullable Joined last;
+
+  private record Joined(NavigableMap<Long, ChangesResult> of, Position from, ChangesResult page) {}
+
+  private record Kept<K>(K watch, long revision, int bytes) {}
+
+  public RecentChanges() {}
+
+  /** Whether pages of such watches are kept. */
+  public synchronized boolean has(K watch) {
+    return pages.containsKey(watch);
+  }
+
+  /** Gives none of the pages of such watches out any more. */
+  public synchronized void forget(K watch) {
+    if (pages.remove(watch) == null) {
+      return;
+    }
+    kept.removeIf(page -> page.watch().equals(watch));
+    bytes = kept.stream().mapToLong(Kept::bytes).sum();
+  }
+
+  /** Keeps a page, if it consists of whole revisions. */
+  public synchronized void add(K watch, Position from, ChangesResult page) {
+    boolean whole = from.getChange() == 0 && page.getNext().getChange() == 0;
+    if (!whole || page.getNext().getRevision() <= from.getRevision()) {
+      return;
+    }
+    if (pages.computeIfAbsent(watch, any -> new TreeMap<>()).putIfAbsent(from.getRevision(), page)
+        == null) {
+      int size = PAGE_BYTES + page.getSerializedSize();
+      kept.add(new Kept<>(watch, from.getRevision(), size));
+      bytes += size;
+      last = null;
+    }
+    while (bytes > BYTES_MAX) {
+      Kept<K> oldest = kept.remove();
+      bytes -= oldest.bytes();
+      pages.computeIfPresent(
+          oldest.watch(),
+          (any, ofWatch) -> {
+            ofWatch.remove(oldest.revision());
+            return ofWatch.isEmpty() ? null : ofWatch;
+          });
+    }
+  }
+
+  /** The changes from a position on, as far as they are here and fit a page; null: none are. */
+  @SuppressWarnings("ReferenceEquality") // the very same pages
+  public synchronized @Nullable ChangesResult from(K watch, Position from) {
+    NavigableMap<Long, ChangesResult> ofWatch = pages.get(watch);
+    if (ofWatch == null || from.getChange() != 0) {
+      return null;
+    }
+    Joined known = last;
+    if (known != null && known.of() == ofWatch && known.from().equals(from)) {
+      return known.page();
+    }
+    ChangesResult page = join(ofWatch, from);
+    if (page != null) {
+      last = new Joined(ofWatch, from, page);
+    }
+    return page;
+  }
+
+  private static @Nullable ChangesResult join(
+      NavigableMap<Long, ChangesResult> ofWatch, Position from) {
+    ChangesResult.Builder joined = ChangesResult.newBuilder().setNext(from);
+    int joinedBytes = 0;
+    for (ChangesResult page = covering(ofWatch, from);
+        page != null;
+        page = covering(ofWatch, page.getNext())) {
+      if (joinedBytes > 0
+          && (joinedBytes + page.getSerializedSize() > Limits.SCAN_BYTES_MAX
+              || joined.getChangesCount() + page.getChangesCount() > Limits.SCAN_ROWS_MAX)) {
+        break;
+      }
+      joinedBytes += page.getSerializedSize();
+      joined
+          .addAllChanges(since(page.getChangesList(), joined.getNext().getRevision()))
+          .setNext(page.getNext())
+          .setRevision(Math.max(joined.getRevision(), page.getRevision()));
+    }
+    return joinedBytes == 0 ? null : joined.build();
+  }
+
+  private static @Nullable ChangesResult covering(
+      NavigableMap<Long, ChangesResult> pages, Position at) {
+    Map.Entry<Long, ChangesResult> page = pages.floorEntry(at.getRevision());
+    return page != null && page.getValue().getNext().getRevision() > at.getRevision()
+        ? page.getValue()
+        : null;
+  }
+
+  private static List<Change> since(List<Change> changes, long revision) {
+    int first = 0;
+    while (first < changes.size() && changes.get(first).getRevision() < revision) {
+      first++;
+    }
+    return first == 0 ? changes : changes.subList(first, changes.size());
+  }
+}
