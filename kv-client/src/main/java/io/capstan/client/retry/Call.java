@@ -427,13 +427,17 @@ final class Call implements Exchange.Listener, IdWaiter {
     }
     end();
     write.letGo();
+    long elapsed = deadline.elapsedNanos();
     Completion completion =
         new Completion(
             answer.getOutcome(),
             answer.getHeader().getReceipt(),
             attempts,
             itinerary.address(),
-            deadline.elapsedNanos());
+            elapsed);
+    if (!request.operation().hasReadChanges()) { // which is meant to wait
+      context.limit.succeeded(elapsed, deadline.endNanos() - deadline.startNanos());
+    }
     tell(() -> future.complete(completion));
   }
 
@@ -450,6 +454,7 @@ final class Call implements Exchange.Listener, IdWaiter {
   }
 
   private void giveUp() {
+    context.limit.timedOut();
     fail(FinalFailures.timeIsUp(reason.known(), deadline.totalMillis(), attempts));
   }
 

@@ -32,6 +32,7 @@ final class CallContext {
   final Envelope envelope;
   final Settler settler;
   final Backoff backoff;
+  final CallLimit limit;
   final Hedges hedges = new Hedges();
   final Ticker ticker;
 
@@ -50,6 +51,7 @@ final class CallContext {
       WriteIds ids,
       Stamps stamps,
       Backoff backoff,
+      CallLimit limit,
       Ticker ticker) {
     this.views = cluster.views();
     this.leaders = cluster.leaders();
@@ -61,6 +63,7 @@ final class CallContext {
     this.stamps = stamps;
     this.envelope = new Envelope(token);
     this.backoff = backoff;
+    this.limit = limit;
     this.ticker = ticker;
     this.settler = new Settler(request -> Call.uncounted(this, request).start(), ticker);
   }

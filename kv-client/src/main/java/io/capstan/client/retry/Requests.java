@@ -19,6 +19,7 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ScheduledExecutorService;
 import java.util.concurrent.ScheduledFuture;
 import java.util.concurrent.TimeUnit;
+import java.util.concurrent.atomic.AtomicInteger;
 import java.util.random.RandomGenerator;
 
 /**
@@ -35,7 +36,7 @@ public final class Requests implements AutoCloseable {
   private static final long SWEEP_MILLIS = 10;
 
   private final CallContext context;
-  private final int callsMax;
+  private final AtomicInteger watching = new AtomicInteger();
   // Confined to the sweep.
   private long sweptNanos;
 
@@ -54,10 +55,15 @@ public final class Requests implements AutoCloseable {
       Ticker ticker,
       RandomGenerator random,
       int callsMax) {
-    this.callsMax = callsMax;
     this.context =
         new CallContext(
-            cluster, token, new WriteIds(this::openSession), stamps, new Backoff(random), ticker);
+            cluster,
+            token,
+            new WriteIds(this::openSession),
+            stamps,
+            new Backoff(random),
+            new CallLimit(callsMax, ticker.nanos()),
+            ticker);
   }
 
   /** Keeps time on a thread of the scheduler, until the scheduler ends. */
@@ -72,15 +78,22 @@ public final class Requests implements AutoCloseable {
    * calls are under way as may be.
    */
   public CompletableFuture<Completion> submit(Request request) {
-    int underWay = context.underWay.get();
-    if (underWay >= callsMax) {
-      return CompletableFuture.failedFuture(
-          CapstanException.of(
-              Failure.OVERLOADED,
-              "calls under way: %d, limit callsUnderWayMax = %d; wait for some to end"
-                  .formatted(underWay, callsMax)));
+    boolean watches = request.operation().hasReadChanges();
+    CapstanException refusal =
+        context.limit.refusal(context.underWay.get(), watches ? 0 : working());
+    if (refusal != null) {
+      return CompletableFuture.failedFuture(refusal);
     }
-    return new Call(context, request).start();
+    CompletableFuture<Completion> call = new Call(context, request).start();
+    if (watches) {
+      watching.incrementAndGet();
+      var unused = call.whenComplete((answer, failure) -> watching.decrementAndGet());
+    }
+    return call;
+  }
+
+  private int working() {
+    return context.underWay.get() - watching.get();
   }
 
   /**
@@ -208,6 +221,7 @@ public final class Requests implements AutoCloseable {
     // After a pause of this process, answers are there that nobody has read.
     boolean mayHedge = now - sweptNanos < TimeUnit.MILLISECONDS.toNanos(3 * SWEEP_MILLIS);
     sweptNanos = now;
+    context.limit.adjust(now, working());
     context.live.forEach(call -> call.tick(now, mayHedge));
   }
 
