@@ -15,6 +15,7 @@ import io.capstan.v1.ChangeNodesResponse;
 import io.capstan.v1.CreateKeyspaceRequest;
 import io.capstan.v1.DropKeyspaceRequest;
 import io.capstan.v1.GetNodeStatusResponse;
+import io.capstan.v1.HotKey;
 import io.capstan.v1.Keyspace;
 import io.capstan.v1.KeyspaceOptions;
 import io.capstan.v1.Mode;
@@ -187,6 +188,17 @@ public final class Admin {
         fresh
             .within(deadline)
             .thenCompose(view -> calls.nodeStatus(address(view, nodeId), deadline)));
+  }
+
+  /**
+   * The keys that one node has had the most requests for in the last seconds, the hottest first.
+   */
+  public CompletionStage<List<HotKey>> hotKeys(String nodeId) {
+    return asRead(
+            fresh
+                .within(deadline)
+                .thenCompose(view -> calls.hotKeys(address(view, nodeId), deadline)))
+        .thenApply(GetNodeStatusResponse::getHotKeysList);
   }
 
   /**

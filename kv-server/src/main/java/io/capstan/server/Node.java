@@ -14,6 +14,7 @@ import io.capstan.server.config.HostPort;
 import io.capstan.server.config.ServerConfig;
 import io.capstan.server.coordinator.Coordinator;
 import io.capstan.server.coordinator.InFlight;
+import io.capstan.server.coordinator.RequestRates;
 import io.capstan.server.coordinator.SlowRequests;
 import io.capstan.server.coordinator.StrongReads;
 import io.capstan.server.files.DiskGuard;
@@ -90,6 +91,7 @@ public final class Node implements AutoCloseable {
   private final ChannelFactory channels;
   private final DiskGuard disk;
   private final InFlight inFlight;
+  private final RequestRates rates;
   private final StrongRows rows;
   private final RowStore eventualRows;
   private final EventualShards eventual;
@@ -148,6 +150,9 @@ public final class Node implements AutoCloseable {
     self = Tuning.introduction(config, directory.identity().incarnation());
     tracing = Tracing.start(config.trace().endpoint(), id);
     inFlight = new InFlight(config.limits().inFlightBytes());
+    rates =
+        new RequestRates(
+            config.limits().keyRate(), config.limits().keyspaceRates(), seams.ticker());
     greeting = new Greeting(cluster, self, FormatRanges.OURS);
     peers =
         new GrpcPeerClient(
@@ -245,6 +250,7 @@ public final class Node implements AutoCloseable {
             shard -> ShardContents.diskBytes(rows.get(), new ShardKeys(shard)),
             disk,
             requests,
+            rates,
             metrics.staleness(),
             strong.check()::differences,
             upgrade,
@@ -266,6 +272,8 @@ public final class Node implements AutoCloseable {
 
   private void watch() {
     metrics.watch(Metric.REQUEST_IN_FLIGHT, inFlight::bytes);
+    metrics.watch(Metric.REQUEST_HOTTEST_KEY, rates::highestKeyRate);
+    metrics.count(Metric.REQUEST_OVER_RATE, rates::refused);
     metrics.watch(Metric.DISK_FREE, disk::usableBytes);
     metrics.watch(Metric.DISK_TOTAL, disk::totalBytes);
     metrics.watch(Metric.DISK_REFUSING, () -> disk.writesAllowed() ? 0 : 1);
@@ -364,6 +372,7 @@ public final class Node implements AutoCloseable {
             shards::replica,
             disk,
             inFlight,
+            rates,
             new StrongReads(self.getId(), threads.workers(), runtime.clock()),
             eventual.operations(),
             metrics,

@@ -2,6 +2,7 @@ package io.capstan.server;
 
 import io.capstan.runtime.Ticker;
 import io.capstan.server.api.AdminService;
+import io.capstan.server.coordinator.RequestRates;
 import io.capstan.server.files.DiskGuard;
 import io.capstan.server.membership.MembershipView;
 import io.capstan.server.metrics.RecentRequests;
@@ -47,6 +48,7 @@ final class NodeStatus implements AdminService.LocalNode {
   private final IntToLongFunction rowBytes;
   private final DiskGuard disk;
   private final RecentRequests requests;
+  private final RequestRates rates;
   private final StalenessMeters staleness;
   private final LongSupplier differences;
   private final Upgrade upgrade;
@@ -64,6 +66,7 @@ final class NodeStatus implements AdminService.LocalNode {
       IntToLongFunction rowBytes,
       DiskGuard disk,
       RecentRequests requests,
+      RequestRates rates,
       StalenessMeters staleness,
       LongSupplier differences,
       Upgrade upgrade,
@@ -78,6 +81,7 @@ final class NodeStatus implements AdminService.LocalNode {
     this.rowBytes = rowBytes;
     this.disk = disk;
     this.requests = requests;
+    this.rates = rates;
     this.staleness = staleness;
     this.differences = differences;
     this.upgrade = upgrade;
@@ -147,6 +151,7 @@ final class NodeStatus implements AdminService.LocalNode {
             .setCopiedBytes(copiedBytes())
             .setDifferingReplicas(differences.getAsLong())
             .setUpgradeFinished(upgrade.isFinished())
+            .addAllHotKeys(request.getHotKeys() ? rates.hottest() : List.of())
             .addAllStaleness(staleness.totals())
             .addAllRequests(request.getRecentRequests() ? requests.all() : List.of(requests.now()));
     Map<Integer, Long> copied = restore.progress();

@@ -184,6 +184,11 @@ final class ReplicaStates implements LogAppliers {
     return parts.values().stream().mapToInt(part -> part.applier().sessions()).sum();
   }
 
+  /** Requests of watches that wait for a change, over all shards. */
+  int waitingWatches() {
+    return parts.values().stream().mapToInt(part -> part.applier().waiters().count()).sum();
+  }
+
   /** Log entries applied since the node started, over all shards. */
   long entriesApplied() {
     return entriesOfClosed.sum()

@@ -9,6 +9,7 @@ import io.capstan.server.metrics.Metrics;
 import io.capstan.server.replication.RaftSettings;
 import io.capstan.server.replication.ReplicaRuntime;
 import io.capstan.server.replication.log.FreshnessProbe;
+import io.capstan.server.replication.log.SharedTermChecks;
 import io.capstan.server.replication.ratis.RaftHost;
 import io.capstan.server.replication.ratis.VoterAddresses;
 import io.capstan.server.replication.rows.ShardSnapshots;
@@ -94,7 +95,7 @@ record StrongShards(
             id,
             raft,
             states,
-            peers::termCheck,
+            new SharedTermChecks(peers::termCheck),
             settings.shard(),
             runtime,
             own -> seams.substitutes().strongReplica(upgrade.guard(own)));
@@ -128,6 +129,7 @@ record StrongShards(
   void watch(Metrics metrics) {
     metrics.watch(Metric.BATCH_QUEUED, local::queued);
     metrics.watch(Metric.SESSIONS, states::sessions);
+    metrics.watch(Metric.WATCHES_WAITING, states::waitingWatches);
     metrics.count(Metric.RAFT_ENTRIES, states::entriesApplied);
     metrics.watch(Metric.RAFT_LEADER, local::led);
     metrics.watch(Metric.RAFT_LAG, local::appliedLag);

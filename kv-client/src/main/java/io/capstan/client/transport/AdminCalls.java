@@ -83,6 +83,11 @@ public final class AdminCalls {
         (stub, to) -> stub.getNodeStatus(GetNodeStatusRequest.getDefaultInstance(), to));
   }
 
+  public CompletableFuture<GetNodeStatusResponse> hotKeys(String address, Duration limit) {
+    GetNodeStatusRequest request = GetNodeStatusRequest.newBuilder().setHotKeys(true).build();
+    return ask(address, limit, (stub, to) -> stub.getNodeStatus(request, to));
+  }
+
   public CompletableFuture<Keyspace> createKeyspace(
       String address, CreateKeyspaceRequest request, Duration limit) {
     CompletableFuture<CreateKeyspaceResponse> response =

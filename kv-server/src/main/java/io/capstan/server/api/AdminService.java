@@ -151,7 +151,10 @@ public final class AdminService extends AdminGrpc.AdminImplBase {
   @Override
   public void getNodeStatus(
       GetNodeStatusRequest request, StreamObserver<GetNodeStatusResponse> answer) {
-    onWorker(Need.KNOWN, () -> CompletableFuture.completedFuture(local.status(request)), answer);
+    onWorker(
+        request.getHotKeys() ? Need.admin("list hot keys") : Need.KNOWN,
+        () -> CompletableFuture.completedFuture(local.status(request)),
+        answer);
   }
 
   @Override

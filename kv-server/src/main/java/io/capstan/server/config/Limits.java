@@ -1,6 +1,8 @@
 package io.capstan.server.config;
 
 import java.util.List;
+import java.util.Map;
+import java.util.stream.Collectors;
 
 /**
  * The bounds of this node's queues. What does not fit is refused with OVERLOADED before anything
@@ -14,6 +16,8 @@ import java.util.List;
  * @param shardReads STRONG reads of one shard that wait for a round
  * @param shardWaiters SESSION and BOUNDED reads of one shard that wait for the log
  * @param adminRequests HTTP requests answered at once
+ * @param keyRate requests a second for one hot key; 0: any number
+ * @param keyspaceRates requests a second in the keyspaces that have a limit, by name
  */
 public record Limits(
     int streamOperations,
@@ -22,7 +26,11 @@ public record Limits(
     long shardQueueBytes,
     int shardReads,
     int shardWaiters,
-    int adminRequests) {
+    int adminRequests,
+    int keyRate,
+    Map<String, Integer> keyspaceRates) {
+  private static final int RATE_MAX = 10_000_000;
+
   static final Setting<Integer> STREAM_OPERATIONS =
       Setting.of(
           "limit-stream-operations",
@@ -80,6 +88,22 @@ public record Limits(
           "maximum number of concurrent HTTP requests for health, metrics and the console",
           "neither a slow scrape nor the connections of a browser block a health check");
 
+  static final Setting<Integer> KEY_RATE =
+      Setting.of(
+          "limit-key-rate",
+          ValueTypes.integer(0, RATE_MAX),
+          "0",
+          "maximum number of requests a second that this node serves for one hot key; 0: no limit",
+          "only the application knows whether a hot key is a mistake");
+
+  static final Setting<List<Map.Entry<String, Integer>>> KEYSPACE_RATES =
+      Setting.of(
+          "limit-keyspace-rates",
+          ValueTypes.listOf(ValueTypes.quota(RATE_MAX)),
+          "",
+          "maximum number of requests a second that this node serves in each of these keyspaces",
+          "keyspaces share a node freely unless one must be kept from crowding out the others");
+
   static final Section SECTION =
       new Section(
           "Limits",
@@ -90,7 +114,9 @@ public record Limits(
               SHARD_QUEUE_BYTES,
               SHARD_READS,
               SHARD_WAITERS,
-              ADMIN_REQUESTS),
+              ADMIN_REQUESTS,
+              KEY_RATE,
+              KEYSPACE_RATES),
           List.of(
               new Relation<>(
                   SHARD_QUEUE_BYTES,
@@ -105,6 +131,10 @@ public record Limits(
         values.get(SHARD_QUEUE_BYTES),
         values.get(SHARD_READS),
         values.get(SHARD_WAITERS),
-        values.get(ADMIN_REQUESTS));
+        values.get(ADMIN_REQUESTS),
+        values.get(KEY_RATE),
+        values.get(KEYSPACE_RATES).stream()
+            .collect(
+                Collectors.toUnmodifiableMap(Map.Entry::getKey, Map.Entry::getValue, Math::min)));
   }
 }

@@ -6,6 +6,7 @@ import java.time.Duration;
 import java.util.Arrays;
 import java.util.List;
 import java.util.Locale;
+import java.util.Map;
 import java.util.Optional;
 import java.util.regex.Pattern;
 import java.util.stream.Collectors;
@@ -122,6 +123,18 @@ final class ValueTypes {
 
   static ValueType<InitialNode> initialNode() {
     return new ValueType<>("node", "id=host:port", InitialNode::parse);
+  }
+
+  /** A keyspace and its number. */
+  static ValueType<Map.Entry<String, Integer>> quota(int max) {
+    return new ValueType<>(
+        "quota",
+        "keyspace=number, from 1 to " + max,
+        text -> {
+          String[] parts = text.split("=", -1);
+          require(parts.length == 2 && !parts[0].isBlank());
+          return Map.entry(parts[0].strip(), integer(1, max).parse(parts[1].strip()));
+        });
   }
 
   static ValueType<Fault> fault() {

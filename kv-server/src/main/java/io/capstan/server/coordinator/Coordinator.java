@@ -45,6 +45,7 @@ public final class Coordinator {
   private final IntFunction<@Nullable ShardReplica> replicas;
   private final DiskGuard disk;
   private final InFlight inFlight;
+  private final RequestRates rates;
   private final StrongReads reads;
   private final EventualOperations eventual;
   private final Metrics metrics;
@@ -64,6 +65,7 @@ public final class Coordinator {
       IntFunction<@Nullable ShardReplica> replicas,
       DiskGuard disk,
       InFlight inFlight,
+      RequestRates rates,
       StrongReads reads,
       EventualOperations eventual,
       Metrics metrics,
@@ -76,6 +78,7 @@ public final class Coordinator {
     this.replicas = replicas;
     this.disk = disk;
     this.inFlight = inFlight;
+    this.rates = rates;
     this.reads = reads;
     this.eventual = eventual;
     this.metrics = metrics;
@@ -176,6 +179,7 @@ public final class Coordinator {
     }
     OperationHeader header = request.header();
     Keyspace keyspace = state.keyspace(header.getKeyspace(), header.getKeyspaceIncarnation());
+    rates.admit(keyspace.getName(), operation);
     HistoryWrites.requireHistory(keyspace, operation);
     boolean isWrite = StrongWrites.isWrite(operation);
     if (isWrite) {

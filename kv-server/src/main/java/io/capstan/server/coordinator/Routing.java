@@ -14,6 +14,7 @@ import io.capstan.v1.Quorum;
 import io.capstan.v1.RequestContext;
 import io.capstan.v1.Shard;
 import java.util.List;
+import org.jspecify.annotations.Nullable;
 
 /**
  * Where a request belongs, and whether its sender knows enough of the cluster to have it served.
@@ -114,14 +115,11 @@ final class Routing {
   }
 
   static Shard shardOf(ClusterState state, Keyspace keyspace, Operation operation) {
+    ByteString key = onlyKey(operation);
+    if (key != null) {
+      return shardOf(state, keyspace, key);
+    }
     return switch (operation.getKindCase()) {
-      case GET -> shardOf(state, keyspace, operation.getGet().getKey());
-      case PUT -> shardOf(state, keyspace, operation.getPut().getKey());
-      case DELETE -> shardOf(state, keyspace, operation.getDelete().getKey());
-      case COMPARE_AND_SET -> shardOf(state, keyspace, operation.getCompareAndSet().getKey());
-      case INCREMENT -> shardOf(state, keyspace, operation.getIncrement().getKey());
-      case TOUCH -> shardOf(state, keyspace, operation.getTouch().getKey());
-      case GET_AND_SET -> shardOf(state, keyspace, operation.getGetAndSet().getKey());
       case BATCH_GET -> shardOfAll(state, keyspace, operation.getBatchGet().getKeysList());
       case BATCH_WRITE -> shardOfAll(state, keyspace, StrongWrites.keys(operation.getBatchWrite()));
       case SCAN, REVERSE_SCAN -> state.shard(Scans.of(operation).getShard());
@@ -130,7 +128,7 @@ final class Routing {
           named(state, keyspace, operation, operation.getHistoryWrite().getShard());
       case HISTORY_READ -> named(state, keyspace, operation, operation.getHistoryRead().getShard());
       case READ_CHANGES -> named(state, keyspace, operation, operation.getReadChanges().getShard());
-      case OPEN_SESSION, FIND_OUTCOME, KIND_NOT_SET ->
+      default ->
           throw CapstanException.of(
               Failure.OPERATION_UNSUPPORTED, "the operation is of a kind this node does not know");
     };
@@ -166,5 +164,19 @@ final class Routing {
       }
     }
     return first;
+  }
+
+  /** The key of an operation on one row; null for any other. */
+  static @Nullable ByteString onlyKey(Operation operation) {
+    return switch (operation.getKindCase()) {
+      case GET -> operation.getGet().getKey();
+      case PUT -> operation.getPut().getKey();
+      case DELETE -> operation.getDelete().getKey();
+      case COMPARE_AND_SET -> operation.getCompareAndSet().getKey();
+      case INCREMENT -> operation.getIncrement().getKey();
+      case TOUCH -> operation.getTouch().getKey();
+      case GET_AND_SET -> operation.getGetAndSet().getKey();
+      default -> null;
+    };
   }
 }

@@ -25,6 +25,16 @@ public enum Metric {
       Kind.GAUGE,
       Labels.NONE,
       "total request size of all unanswered operations"),
+  REQUEST_HOTTEST_KEY(
+      "capstan_request_hottest_key_rate",
+      Kind.GAUGE,
+      Labels.NONE,
+      "requests a second for the key that had the most in the last 5 s; kv admin hot names it"),
+  REQUEST_OVER_RATE(
+      "capstan_request_over_rate_total",
+      Kind.COUNTER,
+      Labels.NONE,
+      "operations that were refused for limit-key-rate or limit-keyspace-rates"),
 
   BATCH_OPERATIONS(
       "capstan_batch_size_operations",
@@ -111,6 +121,11 @@ public enum Metric {
       Kind.GAUGE,
       Labels.NONE,
       "client sessions remembered for retries, in all shards"),
+  WATCHES_WAITING(
+      "capstan_watch_waiting_requests",
+      Kind.GAUGE,
+      Labels.NONE,
+      "requests of watches that wait for a change in STRONG shards; a client's equal watches share one"),
 
   ACCESS_REFUSED(
       "capstan_access_refused_total",

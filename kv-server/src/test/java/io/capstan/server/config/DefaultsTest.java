@@ -67,7 +67,9 @@ class DefaultsTest {
 
   @Test
   void ofTheLimits() {
-    assertEquals(new Limits(4096, 128L * MIB, 8192, 32L * MIB, 16_384, 16_384, 8), config.limits());
+    assertEquals(
+        new Limits(4096, 128L * MIB, 8192, 32L * MIB, 16_384, 16_384, 8, 0, Map.of()),
+        config.limits());
   }
 
   @Test

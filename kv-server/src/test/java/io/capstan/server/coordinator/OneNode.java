@@ -120,6 +120,7 @@ public final class OneNode {
             replicas::get,
             guard,
             new InFlight(IN_FLIGHT_BYTES),
+            new RequestRates(0, Map.of(), Ticker.system()),
             new StrongReads("n1", Runnable::run, clock),
             eventual(),
             metrics,

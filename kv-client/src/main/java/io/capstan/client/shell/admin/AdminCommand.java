@@ -18,6 +18,7 @@ import picocli.CommandLine.Spec;
     footer = {
       "%nExamples:",
       "  kv admin digest        do all replicas hold the same rows?",
+      "  kv admin hot           which keys get the most requests?",
       "  kv admin node drain n1 has n1 give away what it holds",
       "  kv admin rebuild n2    copies n2's replicas of STRONG shards from other nodes"
     })
@@ -33,6 +34,7 @@ public final class AdminCommand implements Callable<Integer> {
     CommandLine admin =
         new CommandLine(new AdminCommand())
             .addSubcommand(new DigestCommand(terminal))
+            .addSubcommand(new HotCommand(terminal))
             .addSubcommand(NodeCommand.create(terminal))
             .addSubcommand(new RebuildCommand(terminal))
             .addSubcommand(new UpgradeCommand(terminal));

@@ -1,17 +1,12 @@
 package io.capstan.client.shell.admin;
 
-import io.capstan.client.CapstanClient;
-import io.capstan.client.routing.ClusterView;
 import io.capstan.client.shell.CommandFailed;
 import io.capstan.client.shell.Exit;
 import io.capstan.client.shell.Terminal;
-import io.capstan.client.shell.output.Bytes;
 import io.capstan.client.shell.output.Json;
 import io.capstan.client.shell.output.Table;
-import io.capstan.error.CapstanException;
 import io.capstan.v1.GetNodeStatusResponse;
 import io.capstan.v1.Mode;
-import io.capstan.v1.Node;
 import io.capstan.v1.ReadStaleness;
 import io.capstan.v1.StaleWithin;
 import java.util.ArrayList;
@@ -20,9 +15,6 @@ import java.util.Locale;
 import java.util.Map;
 import java.util.TreeMap;
 import java.util.concurrent.Callable;
-import java.util.concurrent.CompletableFuture;
-import java.util.concurrent.CompletionStage;
-import java.util.concurrent.ConcurrentHashMap;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Parameters;
@@ -55,29 +47,17 @@ public final class StalenessCommand implements Callable<Integer> {
     this.terminal = terminal;
   }
 
-  /** What the nodes say that answer, and why the others do not, by id. */
-  private record Answers(
-      ClusterView view, Map<String, GetNodeStatusResponse> said, Map<String, Throwable> silent) {}
-
   @Override
   public Integer call() {
-    Answers answers = flags.ask(terminal, StalenessCommand::ask);
+    NodeAnswers<GetNodeStatusResponse> answers =
+        flags.ask(terminal, client -> NodeAnswers.ask(client, client.admin()::nodeStatus));
     if (!keyspace.isEmpty()
         && KeyspaceText.require(answers.view(), keyspace).getMode() != Mode.MODE_EVENTUAL) {
       throw CommandFailed.usage(
           "keyspace '" + keyspace + "' is STRONG, and its nodes compare no gets",
           "each answer says how stale it may be: kv get KEY --receipt -k " + keyspace);
     }
-    if (answers.said().isEmpty()) {
-      throw CapstanException.from(answers.silent().values().iterator().next());
-    }
-    answers
-        .silent()
-        .forEach(
-            (node, failure) ->
-                terminal.warn(
-                    "what %s has counted is missing: %s"
-                        .formatted(node, Bytes.visible(String.valueOf(failure.getMessage())))));
+    answers.reportSilent(terminal);
     List<ReadStaleness> totals =
         sum(answers.said().values()).stream()
             .filter(each -> keyspace.isEmpty() || each.getKeyspace().equals(keyspace))
@@ -90,30 +70,6 @@ public final class StalenessCommand implements Callable<Integer> {
       printTable(totals);
     }
     return Exit.OK.code();
-  }
-
-  private static CompletionStage<Answers> ask(CapstanClient client) {
-    return client.cluster().thenCompose(view -> ask(client, view));
-  }
-
-  private static CompletionStage<Answers> ask(CapstanClient client, ClusterView view) {
-    Map<String, GetNodeStatusResponse> said = new ConcurrentHashMap<>();
-    Map<String, Throwable> silent = new ConcurrentHashMap<>();
-    CompletableFuture<?>[] calls =
-        view.nodes().stream()
-            .map(Node::getId)
-            .map(
-                id ->
-                    client
-                        .admin()
-                        .nodeStatus(id)
-                        .handle(
-                            (status, failure) ->
-                                failure == null ? said.put(id, status) : silent.put(id, failure))
-                        .toCompletableFuture())
-            .toArray(CompletableFuture<?>[]::new);
-    return CompletableFuture.allOf(calls)
-        .thenApply(done -> new Answers(view, said, new TreeMap<>(silent)));
   }
 
   private static List<ReadStaleness> sum(Iterable<GetNodeStatusResponse> nodes) {

@@ -14,6 +14,7 @@ import java.util.TreeSet;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 import java.util.concurrent.TimeUnit;
+import java.util.stream.Stream;
 
 /**
  * Requests that wait for a change in one replica of a shard. No change is kept here: whoever is
@@ -89,6 +90,14 @@ public final class ChangeWaiters {
     if (those != null && those.remove(waiter) && those.isEmpty()) {
       waiting.remove(key);
     }
+  }
+
+  /** How many wait now. */
+  public synchronized int count() {
+    return keyspaces.values().stream()
+        .flatMap(of -> Stream.concat(of.byKey.values().stream(), of.byRange.values().stream()))
+        .mapToInt(Set::size)
+        .sum();
   }
 
   /** Wakes those who wait for what an entry has added, once the store has it. */

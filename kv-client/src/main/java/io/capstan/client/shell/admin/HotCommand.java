@@ -1,0 +1,115 @@
+package io.capstan.client.shell.admin;
+
+import io.capstan.client.shell.Exit;
+import io.capstan.client.shell.Terminal;
+import io.capstan.client.shell.output.Bytes;
+import io.capstan.client.shell.output.Json;
+import io.capstan.client.shell.output.Table;
+import io.capstan.v1.HotKey;
+import java.util.Comparator;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Locale;
+import java.util.Map;
+import java.util.TreeMap;
+import java.util.concurrent.Callable;
+import picocli.CommandLine.Command;
+import picocli.CommandLine.Mixin;
+
+/** {@code kv admin hot}: the keys that get the most requests. */
+@Command(
+    name = "hot",
+    description = {
+      "Shows the keys that get the most requests.",
+      "Each node counts a sample of its requests for single keys, five seconds at a time."
+    },
+    footer = {
+      "%nExamples:",
+      "  kv admin hot",
+      "  kv admin hot --json",
+      "%nReads of a hot key spread over its replicas at any level but strong. The node setting",
+      "limit-key-rate refuses requests beyond a rate."
+    })
+public final class HotCommand implements Callable<Integer> {
+  private static final int SHOWN_MAX = 20;
+
+  @Mixin private AdminFlags flags = new AdminFlags();
+
+  private final Terminal terminal;
+
+  public HotCommand(Terminal terminal) {
+    this.terminal = terminal;
+  }
+
+  /**
+   * One key, with its requests a second by node.
+   *
+   * @param key without a rate
+   */
+  private record Hot(HotKey key, Map<String, Long> byNode) {
+    long total() {
+      return byNode.values().stream().mapToLong(Long::longValue).sum();
+    }
+  }
+
+  @Override
+  public Integer call() {
+    NodeAnswers<List<HotKey>> answers =
+        flags.ask(terminal, client -> NodeAnswers.ask(client, client.admin()::hotKeys));
+    answers.reportSilent(terminal);
+    List<Hot> hottest = hottest(answers.said());
+    if (flags.json()) {
+      hottest.forEach(this::printJson);
+    } else if (hottest.isEmpty()) {
+      terminal.say("no key has stood out in the last seconds");
+    } else {
+      printTable(hottest);
+    }
+    return Exit.OK.code();
+  }
+
+  private static List<Hot> hottest(Map<String, List<HotKey>> byNode) {
+    Map<HotKey, Hot> all = new LinkedHashMap<>();
+    byNode.forEach(
+        (node, keys) -> {
+          for (HotKey each : keys) {
+            all.computeIfAbsent(
+                    each.toBuilder().clearRequestsPerSecond().build(),
+                    key -> new Hot(key, new TreeMap<>()))
+                .byNode()
+                .put(node, each.getRequestsPerSecond());
+          }
+        });
+    return all.values().stream()
+        .sorted(Comparator.comparingLong(Hot::total).reversed())
+        .limit(SHOWN_MAX)
+        .toList();
+  }
+
+  private void printTable(List<Hot> hottest) {
+    var table = new Table("REQUESTS/S", "NODES", "KEYSPACE", "KEY");
+    for (Hot each : hottest) {
+      table.row(
+          String.format(Locale.ROOT, "%,d", each.total()),
+          String.join(",", each.byNode().keySet()),
+          each.key().getKeyspace(),
+          Bytes.visible(each.key().getKey().toByteArray()));
+    }
+    table.print(terminal.out());
+  }
+
+  private void printJson(Hot each) {
+    Json.print(
+        terminal.out(),
+        json -> {
+          json.writeStringField("keyspace", each.key().getKeyspace());
+          Json.bytesField(json, "key", each.key().getKey().toByteArray());
+          json.writeNumberField("requests_per_second", each.total());
+          json.writeObjectFieldStart("nodes");
+          for (Map.Entry<String, Long> node : each.byNode().entrySet()) {
+            json.writeNumberField(node.getKey(), node.getValue());
+          }
+          json.writeEndObject();
+        });
+  }
+}

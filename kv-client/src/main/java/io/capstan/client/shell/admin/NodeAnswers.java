@@ -1,0 +1,59 @@
+package io.capstan.client.shell.admin;
+
+import io.capstan.client.CapstanClient;
+import io.capstan.client.routing.ClusterView;
+import io.capstan.client.shell.Terminal;
+import io.capstan.client.shell.output.Bytes;
+import io.capstan.error.CapstanException;
+import io.capstan.v1.Node;
+import java.util.Map;
+import java.util.TreeMap;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CompletionStage;
+import java.util.concurrent.ConcurrentHashMap;
+import java.util.function.Function;
+
+/** What the nodes say that answer a question, and why the others do not, by id. */
+record NodeAnswers<T>(ClusterView view, Map<String, T> said, Map<String, Throwable> silent) {
+  /** Asks all nodes at once. */
+  static <T> CompletionStage<NodeAnswers<T>> ask(
+      CapstanClient client, Function<String, CompletionStage<T>> question) {
+    return client.cluster().thenCompose(view -> ask(view, question));
+  }
+
+  private static <T> CompletionStage<NodeAnswers<T>> ask(
+      ClusterView view, Function<String, CompletionStage<T>> question) {
+    Map<String, T> said = new ConcurrentHashMap<>();
+    Map<String, Throwable> silent = new ConcurrentHashMap<>();
+    CompletableFuture<?>[] calls =
+        view.nodes().stream()
+            .map(Node::getId)
+            .map(
+                id ->
+                    question
+                        .apply(id)
+                        .handle(
+                            (answer, failure) ->
+                                failure == null ? said.put(id, answer) : silent.put(id, failure))
+                        .toCompletableFuture())
+            .toArray(CompletableFuture<?>[]::new);
+    return CompletableFuture.allOf(calls)
+        .thenApply(done -> new NodeAnswers<>(view, new TreeMap<>(said), new TreeMap<>(silent)));
+  }
+
+  /**
+   * Warns of the nodes whose counts are missing.
+   *
+   * @throws CapstanException when none has answered
+   */
+  void reportSilent(Terminal terminal) {
+    if (said.isEmpty()) {
+      throw CapstanException.from(silent.values().iterator().next());
+    }
+    silent.forEach(
+        (node, failure) ->
+            terminal.warn(
+                "what %s has counted is missing: %s"
+                    .formatted(node, Bytes.visible(String.valueOf(failure.getMessage())))));
+  }
+}
