@@ -27,6 +27,7 @@
     <module>kv-sim</module>
     <module>kv-backup</module>
     <module>kv-etcd</module>
+    <module>capstan-ycsb</module>
     <module>jepsen-lite</module>
     <module>deploy</module>
   </modules>
@@ -47,6 +48,8 @@
     <jspecify.version>1.0.0</jspecify.version>
     <junit.version>5.14.4</junit.version>
     <logback.version>1.5.18</logback.version>
+    <hdrhistogram.version>2.2.2</hdrhistogram.version>
+    <ycsb.version>0.17.0</ycsb.version>
     <micrometer.version>1.15.4</micrometer.version>
     <nullaway.version>0.12.10</nullaway.version>
     <opentelemetry.version>1.69.0</opentelemetry.version>
@@ -182,6 +185,11 @@
         <groupId>ch.qos.logback</groupId>
         <artifactId>logback-classic</artifactId>
         <version>${logback.version}</version>
+      </dependency>
+      <dependency>
+        <groupId>org.hdrhistogram</groupId>
+        <artifactId>HdrHistogram</artifactId>
+        <version>${hdrhistogram.version}</version>
       </dependency>
       <dependency>
         <groupId>io.micrometer</groupId>

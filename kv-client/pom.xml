@@ -18,6 +18,10 @@
       <groupId>io.capstan</groupId>
       <artifactId>kv-proto</artifactId>
     </dependency>
+    <dependency>
+      <groupId>org.hdrhistogram</groupId>
+      <artifactId>HdrHistogram</artifactId>
+    </dependency>
     <!-- These are the kv command's; a program with the library inherits none of them. -->
     <dependency>
       <groupId>info.picocli</groupId>

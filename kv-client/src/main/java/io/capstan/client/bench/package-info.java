@@ -1,4 +1,4 @@
-/** A closed-loop load on a cluster through the public client, and what it measured. */
+/** Load on a cluster through the public client, and what it measured. */
 @NullMarked
 package io.capstan.client.bench;
 

@@ -309,6 +309,10 @@ final class CommandsTest {
   void aBenchEndsAtTheFirstRefusalThatAllWouldShare() {
     runInOrder(
         fails("bench -k typo --seconds 5 --warm-up 5", 3, "(?s)kv: KEYSPACE_UNKNOWN.*"),
+        fails("bench -k typo --rate 10 --puts 100", 3, "(?s)kv: KEYSPACE_UNKNOWN.*"),
+        fails("bench -k k --rate 0", 2, "(?s)kv: --rate 0 is not between.*"),
+        fails("bench -k k --value-bytes-max 10", 2, "(?s)kv: --value-bytes-max 10 is not.*"),
+        fails("bench -k k --html /no/such/page.html", 2, "(?s)kv: cannot write .*"),
         fails("bench -k k --receipt", 2, "kv: kv bench has no receipts to show\n.*"));
   }
 

@@ -2,17 +2,27 @@ package io.capstan.client.shell.data;
 
 import io.capstan.client.CapstanClient;
 import io.capstan.client.Keyspace;
-import io.capstan.client.bench.BenchResult;
+import io.capstan.client.bench.BenchPage;
 import io.capstan.client.bench.ClosedLoop;
+import io.capstan.client.bench.Distribution;
+import io.capstan.client.bench.Measurement;
+import io.capstan.client.bench.OpenLoop;
 import io.capstan.client.bench.Tally;
 import io.capstan.client.bench.Workload;
 import io.capstan.client.shell.CommandFailed;
 import io.capstan.client.shell.Exit;
 import io.capstan.client.shell.Terminal;
+import io.capstan.client.shell.output.FileErrors;
 import io.capstan.client.shell.output.Json;
 import io.capstan.client.shell.output.ProgressLine;
 import io.capstan.limits.Limits;
 import io.capstan.runtime.Ticker;
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.nio.file.StandardOpenOption;
+import java.util.ArrayList;
+import java.util.List;
 import java.util.Locale;
 import java.util.concurrent.Callable;
 import org.jspecify.annotations.Nullable;
@@ -21,20 +31,25 @@ import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Option;
 
-/** {@code kv bench}: puts and gets in a closed loop, and how long they took. */
+/** {@code kv bench}: puts and gets, and how long they took. */
 @Command(
     name = "bench",
-    description = "Measures puts and gets of this cluster in a closed loop.",
+    description = "Measures puts and gets of this cluster.",
     footer = {
       "%nExamples:",
       "  kv bench                                  half puts, half gets, 64 in flight",
       "  kv bench --puts 100 --in-flight 256 --seconds 30 --warm-up 60",
       "  kv bench --gets 100 --level eventual --json",
+      "  kv bench --gets 95 --distribution zipfian --rate 20000 --html bench.html",
+      "%nWithout --rate, each answer starts the next operation. That finds the highest throughput,",
+      "but hides stalls. With --rate, latencies count from when an operation was due.",
       "%nIt writes keys that begin with bench: into the keyspace. The first minute of a young",
       "server is slow, because its code is not compiled yet: warm up before you compare."
     })
 public final class BenchCommand implements Callable<Integer> {
-  private static final int DRAIN_MILLIS = 30_000;
+  private static final int IN_FLIGHT_USUAL = 64;
+  private static final int FILL_IN_FLIGHT = 256;
+  private static final int RATE_MAX = 10_000_000;
   private static final int TICK_MILLIS = 1000;
 
   @Mixin private RequestFlags request = new RequestFlags();
@@ -44,9 +59,20 @@ public final class BenchCommand implements Callable<Integer> {
   @Option(
       names = "--in-flight",
       paramLabel = "N",
-      defaultValue = "64",
-      description = "Operations under way at any time: ${DEFAULT-VALUE}.")
-  private int inFlight;
+      description = "Operations under way at any time: 64. With --rate, the most: 65536.")
+  private @Nullable Integer inFlight;
+
+  @Option(
+      names = "--rate",
+      paramLabel = "N",
+      description = "Starts so many operations a second, however slow the answers are.")
+  private @Nullable Integer rate;
+
+  @Option(
+      names = "--distribution",
+      paramLabel = "uniform|zipfian",
+      description = "How often each key is chosen: uniform.")
+  private Distribution distribution = Distribution.UNIFORM;
 
   @Option(
       names = "--seconds",
@@ -76,6 +102,15 @@ public final class BenchCommand implements Callable<Integer> {
       description = "Length of the values: ${DEFAULT-VALUE}.")
   private int valueBytes;
 
+  @Option(
+      names = "--value-bytes-max",
+      paramLabel = "N",
+      description = "Gives values any length from --value-bytes to this.")
+  private @Nullable Integer valueBytesMax;
+
+  @Option(names = "--html", paramLabel = "FILE", description = "Also writes a page with charts.")
+  private @Nullable Path html;
+
   @Option(names = "--no-fill", description = "Does not write all keys before a run with gets.")
   private boolean noFill;
 
@@ -104,27 +139,45 @@ public final class BenchCommand implements Callable<Integer> {
   @Override
   public Integer call() {
     requireRange("--puts or --gets", mix.putPercent(), 0, 100);
-    requireRange("--in-flight", inFlight, 1, CapstanClient.CALLS_UNDER_WAY_MAX);
+    requireRange("--in-flight", inFlight(), 1, CapstanClient.CALLS_UNDER_WAY_MAX);
     requireRange("--seconds", seconds, 1, 86_400);
     requireRange("--warm-up", warmUp, 0, 86_400);
     requireRange("--keys", keys, 1, Integer.MAX_VALUE);
     requireRange("--value-bytes", valueBytes, 0, Limits.VALUE_BYTES_MAX);
+    requireRange("--value-bytes-max", valueBytesMax(), valueBytes, Limits.VALUE_BYTES_MAX);
+    if (rate != null) {
+      requireRange("--rate", rate, 1, RATE_MAX);
+    }
+    if (html != null) {
+      writePage(html, "", StandardOpenOption.APPEND); // a wrong path shows before the run
+    }
     if (request.receipt()) {
       throw CommandFailed.usage("kv bench has no receipts to show", "leave --receipt out");
     }
     return request.run(terminal, this::bench);
   }
 
+  private int inFlight() {
+    int usual = rate == null ? IN_FLIGHT_USUAL : CapstanClient.CALLS_UNDER_WAY_MAX;
+    return inFlight == null ? usual : inFlight;
+  }
+
+  private int valueBytesMax() {
+    return valueBytesMax == null ? valueBytes : valueBytesMax;
+  }
+
   private int bench(Keyspace rows) {
-    var workload = new Workload(rows.async(), keys, mix.putPercent(), valueBytes);
+    var workload =
+        new Workload(
+            rows.async(), keys, distribution, mix.putPercent(), valueBytes, valueBytesMax());
     try (var progress = new ProgressLine(terminal)) {
       if (mix.putPercent() < 100 && !noFill) {
         fill(workload, progress);
       }
-      BenchResult result = measure(workload, progress);
+      Measurement run = measure(workload, progress);
       progress.close();
-      report(result);
-      return (result.operations() > 0 ? Exit.OK : Exit.UNAVAILABLE).code();
+      report(rows, run);
+      return (run.result().operations() > 0 ? Exit.OK : Exit.UNAVAILABLE).code();
     } catch (InterruptedException e) {
       Thread.currentThread().interrupt();
       throw CommandFailed.unavailable("interrupted", "run it again");
@@ -132,7 +185,11 @@ public final class BenchCommand implements Callable<Integer> {
   }
 
   private void fill(Workload workload, ProgressLine progress) throws InterruptedException {
-    var loop = new ClosedLoop(workload::fillNext, inFlight, ticker);
+    var loop =
+        new ClosedLoop(
+            workload::fillNext,
+            rate == null ? inFlight() : Math.min(inFlight(), FILL_IN_FLIGHT),
+            ticker);
     Tally tally = loop.newTally();
     loop.start();
     while (!loop.awaitIdle(TICK_MILLIS)) {
@@ -144,22 +201,25 @@ public final class BenchCommand implements Callable<Integer> {
     }
   }
 
-  private BenchResult measure(Workload workload, ProgressLine progress)
+  private Measurement measure(Workload workload, ProgressLine progress)
       throws InterruptedException {
-    var loop = new ClosedLoop(workload::next, inFlight, ticker);
-    loop.start();
-    watch(loop, loop.newTally(), "warming up", warmUp, progress);
-    long begun = ticker.nanos();
-    Tally tally = loop.newTally();
-    watch(loop, tally, "measuring", seconds, progress);
-    loop.newTally();
-    requireNoFinalFailure(loop);
-    var result = BenchResult.of(tally, ticker.nanos() - begun);
-    loop.stop();
-    if (!loop.awaitIdle(DRAIN_MILLIS)) {
-      terminal.warn("some operations are still under way after " + DRAIN_MILLIS / 1000 + " s");
-    }
-    return result;
+    return Measurement.of(
+        rate == null
+            ? new ClosedLoop(workload::next, inFlight(), ticker)
+            : new OpenLoop(workload::next, rate, inFlight(), ticker),
+        warmUp,
+        seconds,
+        (warmingUp, second, interval) ->
+            progress.show(
+                String.format(
+                    Locale.ROOT,
+                    "%s %d/%d s: %,.0f operations/s, p99 %.1f ms, %,d failed",
+                    warmingUp ? "warming up" : "measuring",
+                    second,
+                    warmingUp ? warmUp : seconds,
+                    interval.operationsPerSecond(),
+                    interval.p99Millis(),
+                    interval.failures())));
   }
 
   private static void requireNoFinalFailure(ClosedLoop loop) {
@@ -170,28 +230,55 @@ public final class BenchCommand implements Callable<Integer> {
             });
   }
 
-  private static void watch(
-      ClosedLoop loop, Tally tally, String what, int seconds, ProgressLine progress)
-      throws InterruptedException {
-    long before = 0;
-    for (int second = 1; second <= seconds; second++) {
-      // The loop does not end by itself: this is the pause of a second.
-      if (loop.awaitIdle(TICK_MILLIS)) {
-        return;
-      }
-      long now = tally.latencies().count();
-      progress.show(
-          String.format(
-              Locale.ROOT, "%s %d/%d s: %,d operations/s", what, second, seconds, now - before));
-      before = now;
+  private void report(Keyspace rows, Measurement run) {
+    if (request.json()) {
+      Json.print(terminal.out(), run::writeTo);
+    } else {
+      run.result().print(terminal.out());
+    }
+    List<String> notes = new ArrayList<>(warnings(run));
+    notes.forEach(terminal::warn);
+    if (html != null) {
+      notes.add(0, describe(rows));
+      writePage(html, BenchPage.of(notes, run), StandardOpenOption.TRUNCATE_EXISTING);
     }
   }
 
-  private void report(BenchResult result) {
-    if (request.json()) {
-      Json.print(terminal.out(), result::writeTo);
-    } else {
-      result.print(terminal.out());
+  private List<String> warnings(Measurement run) {
+    List<String> warnings = new ArrayList<>();
+    if (rate != null && run.notStarted() > Math.max(1, rate / 10)) {
+      warnings.add(
+          String.format(
+              Locale.ROOT,
+              "the rate was not kept: %,d operations were due and never sent, so the latencies are too low",
+              run.notStarted()));
+    }
+    if (!run.drained()) {
+      warnings.add("some operations were still under way long after the end");
+    }
+    return warnings;
+  }
+
+  private String describe(Keyspace rows) {
+    return String.format(
+        Locale.ROOT,
+        "Keyspace %s, level %s: %d %% puts of %s bytes, %,d keys (%s), %s, after %d s of warm-up.",
+        rows.async().name(),
+        rows.async().options().level().kind(),
+        mix.putPercent(),
+        valueBytes == valueBytesMax() ? valueBytes : valueBytes + " to " + valueBytesMax(),
+        keys,
+        distribution.name().toLowerCase(Locale.ROOT),
+        rate == null ? inFlight() + " in flight" : rate + " operations a second",
+        warmUp);
+  }
+
+  private static void writePage(Path file, String page, StandardOpenOption how) {
+    try {
+      Files.writeString(file, page, StandardOpenOption.CREATE, StandardOpenOption.WRITE, how);
+    } catch (IOException e) {
+      throw CommandFailed.usage(
+          "cannot write " + file + ": " + FileErrors.reason(e), "name another file with --html");
     }
   }
 

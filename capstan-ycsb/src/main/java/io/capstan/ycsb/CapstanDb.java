@@ -1,0 +1,227 @@
+package io.capstan.ycsb;
+
+import static java.nio.charset.StandardCharsets.UTF_8;
+
+import io.capstan.client.CapstanClient;
+import io.capstan.client.Expected;
+import io.capstan.client.Keyspace;
+import io.capstan.client.Level;
+import io.capstan.client.Quorum;
+import io.capstan.client.RequestOptions;
+import io.capstan.client.Row;
+import io.capstan.client.ScanRange;
+import io.capstan.client.Value;
+import io.capstan.error.CapstanException;
+import java.util.HashMap;
+import java.util.Iterator;
+import java.util.List;
+import java.util.Locale;
+import java.util.Map;
+import java.util.Objects;
+import java.util.Optional;
+import java.util.Set;
+import java.util.Vector;
+import java.util.concurrent.ConcurrentHashMap;
+import java.util.function.Function;
+import org.jspecify.annotations.Nullable;
+import site.ycsb.ByteArrayByteIterator;
+import site.ycsb.ByteIterator;
+import site.ycsb.DB;
+import site.ycsb.DBException;
+import site.ycsb.Status;
+
+/**
+ * The binding. A YCSB table is a keyspace, which must exist, and a record is one row. Its
+ * properties are in docs/performance.md.
+ *
+ * <p>Thread safety: YCSB makes one for each of its threads. All share one client.
+ */
+public final class CapstanDb extends DB {
+  private static final Object LOCK = new Object();
+  private static final Set<String> REPORTED = ConcurrentHashMap.newKeySet();
+
+  // Guarded by LOCK.
+  private static @Nullable CapstanClient shared;
+  private static int users;
+
+  private final Map<String, Keyspace> tables = new HashMap<>();
+  private @Nullable CapstanClient client;
+  private RequestOptions options = RequestOptions.DEFAULT;
+
+  public CapstanDb() {}
+
+  @Override
+  public void init() throws DBException {
+    try {
+      options =
+          RequestOptions.DEFAULT
+              .withLevel(level(getProperties().getProperty("capstan.level", "strong")))
+              .withQuorum(quorum(getProperties().getProperty("capstan.quorum")));
+      client = share(getProperties().getProperty("capstan.seeds", "127.0.0.1:7400"));
+    } catch (IllegalArgumentException | CapstanException e) {
+      throw new DBException(e);
+    }
+  }
+
+  private static Level level(String name) {
+    return switch (name) {
+      case "strong" -> Level.STRONG;
+      case "session" -> Level.SESSION;
+      case "eventual" -> Level.EVENTUAL;
+      default ->
+          throw new IllegalArgumentException(
+              "capstan.level is strong, session or eventual, not " + name);
+    };
+  }
+
+  private static Quorum quorum(@Nullable String name) {
+    if (name == null) {
+      return RequestOptions.DEFAULT.quorum();
+    }
+    if (!List.of("one", "majority", "all").contains(name)) {
+      throw new IllegalArgumentException("capstan.quorum is one, majority or all, not " + name);
+    }
+    return Quorum.valueOf(name.toUpperCase(Locale.ROOT));
+  }
+
+  private static CapstanClient share(String seeds) {
+    synchronized (LOCK) {
+      if (shared == null) {
+        shared = CapstanClient.builder().seeds(seeds.split(",", -1)).build();
+      }
+      users++;
+      return shared;
+    }
+  }
+
+  @Override
+  public void cleanup() {
+    if (client != null) {
+      client = null;
+      release();
+    }
+  }
+
+  private static void release() {
+    synchronized (LOCK) {
+      if (--users == 0 && shared != null) {
+        shared.close();
+        shared = null;
+      }
+    }
+  }
+
+  @Override
+  public Status read(
+      String table, String key, @Nullable Set<String> fields, Map<String, ByteIterator> result) {
+    return in(
+        table,
+        rows -> {
+          Optional<Value> row = rows.get(key.getBytes(UTF_8)).value();
+          row.ifPresent(found -> result.putAll(select(found.bytes(), fields)));
+          return row.isPresent() ? Status.OK : Status.NOT_FOUND;
+        });
+  }
+
+  @Override
+  @SuppressWarnings({"JdkObsolete", "NonApiType"}) // YCSB's own type
+  public Status scan(
+      String table,
+      String start,
+      int count,
+      @Nullable Set<String> fields,
+      Vector<HashMap<String, ByteIterator>> result) {
+    return in(
+        table,
+        rows -> {
+          Iterator<Row> found = rows.scan(ScanRange.all().from(start.getBytes(UTF_8)).limit(count));
+          found.forEachRemaining(row -> result.add(new HashMap<>(select(row.value(), fields))));
+          return Status.OK;
+        });
+  }
+
+  /** Reads the record, and writes it with the new fields: where that is possible, atomically. */
+  @Override
+  public Status update(String table, String key, Map<String, ByteIterator> values) {
+    if (Boolean.parseBoolean(getProperties().getProperty("writeallfields"))) {
+      return insert(table, key, values);
+    }
+    Map<String, byte[]> changes = bytes(values);
+    return in(table, rows -> update(rows, key.getBytes(UTF_8), changes));
+  }
+
+  private Status update(Keyspace rows, byte[] key, Map<String, byte[]> changes) {
+    while (true) {
+      Optional<Value> row = rows.get(key).value();
+      if (row.isEmpty()) {
+        return Status.NOT_FOUND;
+      }
+      Map<String, byte[]> fields = Fields.decode(row.get().bytes());
+      fields.putAll(changes);
+      byte[] value = Fields.encode(fields);
+      if (client().cluster().toCompletableFuture().join().isEventual(rows.name())) {
+        var unused = rows.put(key, value);
+        return Status.OK;
+      }
+      if (rows.compareAndSet(key, Expected.version(row.get().version()), value).value().applied()) {
+        return Status.OK;
+      }
+    }
+  }
+
+  @Override
+  public Status insert(String table, String key, Map<String, ByteIterator> values) {
+    return in(
+        table,
+        rows -> {
+          var unused = rows.put(key.getBytes(UTF_8), Fields.encode(bytes(values)));
+          return Status.OK;
+        });
+  }
+
+  @Override
+  public Status delete(String table, String key) {
+    return in(
+        table,
+        rows -> {
+          var unused = rows.delete(key.getBytes(UTF_8));
+          return Status.OK;
+        });
+  }
+
+  /** YCSB counts failures by their name; the first of each is printed with its reason. */
+  private Status in(String table, Function<Keyspace, Status> work) {
+    try {
+      return work.apply(
+          tables.computeIfAbsent(table, name -> client().keyspace(name).with(options)));
+    } catch (CapstanException | IllegalArgumentException e) {
+      String name = e instanceof CapstanException known ? known.failure().name() : "BAD_REQUEST";
+      if (REPORTED.add(name)) {
+        System.err.println("capstan: " + e.getMessage());
+      }
+      return new Status(name, "the request failed");
+    }
+  }
+
+  private CapstanClient client() {
+    return Objects.requireNonNull(client, "YCSB calls init first");
+  }
+
+  private static Map<String, byte[]> bytes(Map<String, ByteIterator> values) {
+    Map<String, byte[]> fields = new HashMap<>();
+    values.forEach((name, value) -> fields.put(name, value.toArray()));
+    return fields;
+  }
+
+  private static Map<String, ByteIterator> select(byte[] row, @Nullable Set<String> wanted) {
+    Map<String, ByteIterator> selected = new HashMap<>();
+    Fields.decode(row)
+        .forEach(
+            (name, value) -> {
+              if (wanted == null || wanted.contains(name)) {
+                selected.put(name, new ByteArrayByteIterator(value));
+              }
+            });
+    return selected;
+  }
+}

@@ -1,0 +1,50 @@
+package io.capstan.ycsb;
+
+import static java.nio.charset.StandardCharsets.UTF_8;
+
+import java.nio.ByteBuffer;
+import java.util.ArrayList;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+
+/** The fields of a YCSB record as one value: each name and each value follows its length. */
+final class Fields {
+  private Fields() {}
+
+  static byte[] encode(Map<String, byte[]> fields) {
+    List<byte[]> parts = new ArrayList<>();
+    fields.forEach(
+        (name, value) -> {
+          parts.add(name.getBytes(UTF_8));
+          parts.add(value);
+        });
+    ByteBuffer out =
+        ByteBuffer.allocate(parts.stream().mapToInt(part -> Integer.BYTES + part.length).sum());
+    parts.forEach(part -> out.putInt(part.length).put(part));
+    return out.array();
+  }
+
+  /**
+   * The inverse of {@link #encode}.
+   *
+   * @throws IllegalArgumentException for a value that somebody else has written
+   */
+  static Map<String, byte[]> decode(byte[] value) {
+    Map<String, byte[]> fields = new HashMap<>();
+    for (ByteBuffer in = ByteBuffer.wrap(value); in.hasRemaining(); ) {
+      fields.put(new String(part(in), UTF_8), part(in));
+    }
+    return fields;
+  }
+
+  private static byte[] part(ByteBuffer in) {
+    int length = in.remaining() < Integer.BYTES ? -1 : in.getInt();
+    if (length < 0 || length > in.remaining()) {
+      throw new IllegalArgumentException("the row is no YCSB record; use a keyspace of its own");
+    }
+    byte[] part = new byte[length];
+    in.get(part);
+    return part;
+  }
+}

@@ -1,0 +1,87 @@
+package io.capstan.client.bench;
+
+import static java.nio.charset.StandardCharsets.UTF_8;
+
+import java.io.ByteArrayOutputStream;
+import java.io.PrintStream;
+import java.util.List;
+import java.util.function.Function;
+
+/** A measurement as one HTML page, which loads nothing else. */
+public final class BenchPage {
+  private static final List<String> PERCENTILES =
+      List.of("10", "50", "75", "90", "95", "99", "99.9", "99.99", "100");
+
+  private static final String HEAD =
+      """
+      <!DOCTYPE html>
+      <html lang="en">
+      <meta charset="utf-8">
+      <meta name="viewport" content="width=device-width, initial-scale=1">
+      <title>kv bench</title>
+      <style>
+      :root { color-scheme: light dark }
+      body { font: 15px/1.5 system-ui, sans-serif; max-width: 54em; margin: 2em auto; padding: 0 1em }
+      h2 { font-size: 1.1em; margin: 1.5em 0 0 }
+      pre { white-space: pre-wrap }
+      text { font-size: 12px; fill: currentColor }
+      polyline { fill: none; stroke-width: 2 }
+      .grid { stroke: #8884 }
+      </style>
+      <h1>kv bench</h1>
+      """;
+
+  private BenchPage() {}
+
+  /**
+   * Makes the page.
+   *
+   * @param notes plain text: what was run, and any warnings
+   */
+  public static String of(List<String> notes, Measurement run) {
+    StringBuilder page = new StringBuilder(HEAD);
+    notes.forEach(note -> page.append("<p>").append(escape(note)).append("</p>\n"));
+    var summary = new ByteArrayOutputStream();
+    run.result().print(new PrintStream(summary, true, UTF_8));
+    page.append("<pre>").append(escape(summary.toString(UTF_8))).append("</pre>\n");
+    charts(run).forEach(chart -> page.append(chart.toHtml()));
+    return page.append("</html>\n").toString();
+  }
+
+  private static List<Chart> charts(Measurement run) {
+    List<Double> byPercentile =
+        PERCENTILES.stream()
+            .map(percent -> run.latencies().percentileNanos(Double.parseDouble(percent)) / 1e6)
+            .toList();
+    return List.of(
+        new Chart(
+            "Operations a second",
+            BenchPage::second,
+            List.of(
+                line("answered", run, Interval::operationsPerSecond),
+                line("failed", run, each -> each.failures() / each.seconds()))),
+        new Chart(
+            "Latency over time, in ms",
+            BenchPage::second,
+            List.of(
+                line("median", run, Interval::p50Millis),
+                line("p99", run, Interval::p99Millis),
+                line("max", run, Interval::maxMillis))),
+        new Chart(
+            "Latency by percentile, in ms",
+            point -> PERCENTILES.get(point) + " %",
+            List.of(new Chart.Line("answered operations", byPercentile))));
+  }
+
+  private static Chart.Line line(String name, Measurement run, Function<Interval, Double> value) {
+    return new Chart.Line(name, run.timeline().stream().map(value).toList());
+  }
+
+  private static String second(int point) {
+    return (point + 1) + " s";
+  }
+
+  private static String escape(String text) {
+    return text.replace("&", "&amp;").replace("<", "&lt;").replace(">", "&gt;");
+  }
+}

@@ -1,0 +1,90 @@
+package io.capstan.client.bench;
+
+import com.google.errorprone.annotations.FormatMethod;
+import java.math.BigDecimal;
+import java.math.MathContext;
+import java.util.List;
+import java.util.Locale;
+import java.util.function.IntFunction;
+import java.util.stream.IntStream;
+
+/**
+ * Lines over evenly spaced points, as SVG. The vertical axis begins at 0.
+ *
+ * @param labels of the points, by their number; they and the names must be safe in HTML
+ */
+record Chart(String title, IntFunction<String> labels, List<Line> lines) {
+  private static final int LEFT = 70;
+  private static final int WIDTH = 700;
+  private static final int TOP = 10;
+  private static final int HEIGHT = 200;
+  private static final int LABELS_MAX = 10;
+  private static final List<String> COLOURS = List.of("#0072b2", "#d55e00", "#009e73");
+
+  record Line(String name, List<Double> values) {}
+
+  String toHtml() {
+    int points = lines.get(0).values().size();
+    double highest =
+        lines.stream().flatMap(line -> line.values().stream()).mapToDouble(v -> v).max().orElse(0);
+    double step = step(highest);
+    int steps = Math.max(1, (int) Math.ceil(highest / step));
+    StringBuilder html = new StringBuilder("<h2>" + title + "</h2>\n<p>");
+    for (int i = 0; i < lines.size(); i++) {
+      html.append(
+          format("<b style='color:%s'>&mdash;</b> %s ", COLOURS.get(i), lines.get(i).name()));
+    }
+    html.append(format("</p>\n<svg viewBox='0 0 800 240' role='img' aria-label='%s'>\n", title));
+    for (int i = 0; i <= steps; i++) {
+      double y = y(i, steps);
+      html.append(format("<path class='grid' d='M%d %.1fh%d'/>", LEFT, y, WIDTH));
+      html.append(text(LEFT - 8, y + 4, "end", number(i * step)));
+    }
+    for (int i = 0; i < points; i += (points + LABELS_MAX - 1) / LABELS_MAX) {
+      html.append(text(x(i, points), TOP + HEIGHT + 20, "middle", labels.apply(i)));
+    }
+    for (int i = 0; i < lines.size(); i++) {
+      html.append(format("<polyline stroke='%s' points='", COLOURS.get(i)));
+      List<Double> values = lines.get(i).values();
+      for (int at = 0; at < Math.max(2, points) && points > 0; at++) { // one point is a level line
+        double value = values.get(Math.min(at, points - 1));
+        html.append(format("%.1f,%.1f ", x(at, points), y(value, steps * step)));
+      }
+      html.append("'/>\n");
+    }
+    return html.append("</svg>\n").toString();
+  }
+
+  /** 1, 2 or 5 times a power of ten, so that at most five steps reach the highest value. */
+  private static double step(double highest) {
+    if (highest <= 0) {
+      return 1;
+    }
+    double power = Math.pow(10, Math.floor(Math.log10(highest / 5)));
+    return power
+        * IntStream.of(1, 2, 5).filter(n -> 5 * n * power >= highest).findFirst().orElse(10);
+  }
+
+  private static double x(int point, int points) {
+    return LEFT + (double) WIDTH * point / Math.max(1, points - 1);
+  }
+
+  private static double y(double value, double top) {
+    return TOP + HEIGHT * (1 - value / top);
+  }
+
+  private static String text(double x, double y, String anchor, String text) {
+    return format("<text x='%.1f' y='%.1f' text-anchor='%s'>%s</text>\n", x, y, anchor, text);
+  }
+
+  private static String number(double value) {
+    return value >= 1000
+        ? format("%,.0f", value)
+        : BigDecimal.valueOf(value).round(new MathContext(3)).stripTrailingZeros().toPlainString();
+  }
+
+  @FormatMethod
+  private static String format(String format, Object... values) {
+    return String.format(Locale.ROOT, format, values);
+  }
+}

@@ -1,0 +1,98 @@
+package io.capstan.client.bench;
+
+import io.capstan.runtime.Threads;
+import io.capstan.runtime.Ticker;
+import java.util.concurrent.CompletionStage;
+import java.util.concurrent.CountDownLatch;
+import java.util.concurrent.TimeUnit;
+import java.util.concurrent.atomic.AtomicInteger;
+import java.util.concurrent.atomic.AtomicLong;
+import java.util.concurrent.locks.LockSupport;
+import java.util.function.Supplier;
+
+/**
+ * Starts operations at a fixed rate, however slow the answers are. A latency counts from when its
+ * operation was due, so a stall shows in every operation that it has held up: there is no
+ * coordinated omission (Tene, <em>How NOT to Measure Latency</em>, 2013).
+ *
+ * <p>Thread safety: safe for use by several threads. Operations start on a thread of the loop.
+ */
+public final class OpenLoop extends Loop {
+  /** At high rates the operations that are due within this time start together. */
+  private static final long PAUSE_NANOS_MIN = 200_000;
+
+  private static final long PAUSE_NANOS_MAX = 10_000_000;
+
+  private final Supplier<CompletionStage<?>> operations;
+  private final double nanosApart;
+  private final int inFlightMax;
+  private final AtomicInteger inFlight = new AtomicInteger();
+  private final CountDownLatch idle = new CountDownLatch(1);
+  private final long beganNanos;
+  private final AtomicLong started = new AtomicLong();
+
+  /**
+   * A loop whose first operation is due now.
+   *
+   * @param inFlightMax further operations wait, which counts as their latency
+   */
+  public OpenLoop(
+      Supplier<CompletionStage<?>> operations, int perSecond, int inFlightMax, Ticker ticker) {
+    super(ticker);
+    this.operations = operations;
+    this.nanosApart = 1e9 / perSecond;
+    this.inFlightMax = inFlightMax;
+    this.beganNanos = ticker.nanos();
+  }
+
+  @Override
+  public void start() {
+    var unused = Threads.start("capstan-bench-rate", this::run);
+  }
+
+  @Override
+  public boolean awaitIdle(long millis) throws InterruptedException {
+    return idle.await(millis, TimeUnit.MILLISECONDS);
+  }
+
+  @Override
+  long backlog() {
+    long due = (long) ((ticker.nanos() - beganNanos) / nanosApart) + 1;
+    return Math.max(0, due - started.get());
+  }
+
+  private void run() {
+    try {
+      while (isRunning()) {
+        startDue();
+        long untilNext = dueNanos(started.get()) - ticker.nanos();
+        LockSupport.parkNanos(Math.min(PAUSE_NANOS_MAX, Math.max(PAUSE_NANOS_MIN, untilNext)));
+      }
+      while (inFlight.get() > 0) {
+        LockSupport.parkNanos(PAUSE_NANOS_MAX);
+      }
+    } finally {
+      idle.countDown();
+    }
+  }
+
+  void startDue() {
+    long now = ticker.nanos();
+    while (isRunning() && dueNanos(started.get()) - now <= 0 && inFlight.get() < inFlightMax) {
+      long due = dueNanos(started.getAndIncrement());
+      inFlight.incrementAndGet();
+      var unused =
+          operations
+              .get()
+              .whenComplete(
+                  (result, failure) -> {
+                    count(due, failure);
+                    inFlight.decrementAndGet();
+                  });
+    }
+  }
+
+  private long dueNanos(long number) {
+    return beganNanos + (long) (number * nanosApart);
+  }
+}
