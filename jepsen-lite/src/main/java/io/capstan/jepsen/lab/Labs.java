@@ -29,7 +29,8 @@ record Labs(List<Lab> each) {
             new TombstonesLab(),
             new PartitionLab(),
             new JournalLab(),
-            new ConflictsLab()));
+            new ConflictsLab(),
+            new SoakLab()));
   }
 
   /**
