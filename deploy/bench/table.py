@@ -62,6 +62,9 @@ def main():
     for own, others in PAIRS:
         if own in runs:
             table(runs, own, [other for other in others if other in runs])
+    paired = {label for own, others in PAIRS if own in runs for label in [own, *others]}
+    for alone in sorted(runs.keys() - paired):
+        table(runs, alone, [])
 
 
 if __name__ == "__main__":

@@ -67,11 +67,12 @@ public final class ValkeyAdapter implements KvAdapter {
     if (!asking) {
       return;
     }
-    CompletionStage<?> answer =
-        synced
-            ? writes.dispatch(
-                Keyword.WAITAOF, new ArrayOutput<>(BYTES), new CommandArgs<>(BYTES).add(1).add(1).add(0))
-            : writes.waitForReplication(1, 0);
+    // Also before WAITAOF: a replica answers the first question before it has synced.
+    CompletionStage<?> answer = writes.waitForReplication(1, 0);
+    if (synced) {
+      CommandArgs<byte[], byte[]> oneEach = new CommandArgs<>(BYTES).add(1).add(1).add(0);
+      answer = writes.dispatch(Keyword.WAITAOF, new ArrayOutput<>(BYTES), oneEach);
+    }
     answer.whenComplete(
         (count, failure) -> {
           for (CompletableFuture<?> put : covered) {

@@ -21,6 +21,7 @@ import java.util.Objects;
 import java.util.Optional;
 import java.util.Set;
 import java.util.Vector;
+import java.util.concurrent.CompletionException;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
@@ -45,6 +46,7 @@ public final class CapstanDb extends DB {
   private static int users;
 
   private final Map<String, Keyspace> tables = new HashMap<>();
+  private final Map<String, Boolean> eventual = new HashMap<>();
   private @Nullable CapstanClient client;
   private RequestOptions options = RequestOptions.DEFAULT;
 
@@ -159,7 +161,7 @@ public final class CapstanDb extends DB {
       Map<String, byte[]> fields = Fields.decode(row.get().bytes());
       fields.putAll(changes);
       byte[] value = Fields.encode(fields);
-      if (client().cluster().toCompletableFuture().join().isEventual(rows.name())) {
+      if (eventual.computeIfAbsent(rows.name(), this::isEventual)) {
         var unused = rows.put(key, value);
         return Status.OK;
       }
@@ -200,6 +202,14 @@ public final class CapstanDb extends DB {
         System.err.println("capstan: " + e.getMessage());
       }
       return new Status(name, "the request failed");
+    }
+  }
+
+  private boolean isEventual(String table) {
+    try {
+      return client().cluster().toCompletableFuture().join().isEventual(table);
+    } catch (CompletionException e) {
+      throw CapstanException.from(e);
     }
   }
 

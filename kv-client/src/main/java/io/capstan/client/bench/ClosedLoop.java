@@ -1,8 +1,10 @@
 package io.capstan.client.bench;
 
 import io.capstan.runtime.Ticker;
+import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 import java.util.concurrent.CountDownLatch;
+import java.util.concurrent.Executor;
 import java.util.concurrent.TimeUnit;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
@@ -15,6 +17,10 @@ import org.jspecify.annotations.Nullable;
  * slot's last answer arrived on.
  */
 public final class ClosedLoop extends Loop {
+  /** A slot that is refused at once pauses: it would keep the client's thread from its answers. */
+  private static final Executor LATER =
+      CompletableFuture.delayedExecutor(100, TimeUnit.MILLISECONDS, Runnable::run);
+
   private final Supplier<@Nullable CompletionStage<?>> operations;
   private final int inFlight;
   private final CountDownLatch busySlots;
@@ -50,7 +56,8 @@ public final class ClosedLoop extends Loop {
       if (stage == null) {
         break;
       }
-      if (!stage.toCompletableFuture().isDone()) {
+      CompletableFuture<?> answer = stage.toCompletableFuture();
+      if (!answer.isDone()) {
         stage.whenComplete(
             (result, failure) -> {
               count(begun, failure);
@@ -59,6 +66,10 @@ public final class ClosedLoop extends Loop {
         return;
       }
       stage.whenComplete((result, failure) -> count(begun, failure));
+      if (answer.isCompletedExceptionally() && isRunning()) {
+        LATER.execute(this::runSlot);
+        return;
+      }
     }
     busySlots.countDown();
   }

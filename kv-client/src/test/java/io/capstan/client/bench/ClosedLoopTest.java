@@ -11,6 +11,8 @@ import java.util.Map;
 import java.util.Queue;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
+import java.util.concurrent.CountDownLatch;
+import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.concurrent.atomic.AtomicLong;
 import org.jspecify.annotations.Nullable;
@@ -27,6 +29,24 @@ class ClosedLoopTest {
     assertEquals(3, underWay.size());
     answerOldest();
     assertEquals(3, underWay.size());
+  }
+
+  @Test
+  void aSlotThatIsRefusedAtOnceGivesItsThreadBackAndGoesOnLater() throws InterruptedException {
+    CountDownLatch attempts = new CountDownLatch(3);
+    ClosedLoop loop =
+        new ClosedLoop(
+            () -> {
+              attempts.countDown();
+              return CompletableFuture.failedFuture(
+                  CapstanException.of(Failure.OVERLOADED, "full"));
+            },
+            1,
+            clock::get);
+    loop.start();
+    assertTrue(attempts.await(30, TimeUnit.SECONDS));
+    loop.stop();
+    assertTrue(loop.awaitIdle(30_000));
   }
 
   @Test

@@ -49,6 +49,7 @@ import picocli.CommandLine.Option;
 public final class BenchCommand implements Callable<Integer> {
   private static final int IN_FLIGHT_USUAL = 64;
   private static final int FILL_IN_FLIGHT = 256;
+  private static final int BYTES_IN_FLIGHT_MAX = 32 << 20;
   private static final int RATE_MAX = 10_000_000;
   private static final int TICK_MILLIS = 1000;
 
@@ -59,7 +60,8 @@ public final class BenchCommand implements Callable<Integer> {
   @Option(
       names = "--in-flight",
       paramLabel = "N",
-      description = "Operations under way at any time: 64. With --rate, the most: 65536.")
+      description =
+          "Operations under way at any time: 64. With --rate, the most: 65536, or 32 MiB of values.")
   private @Nullable Integer inFlight;
 
   @Option(
@@ -158,7 +160,10 @@ public final class BenchCommand implements Callable<Integer> {
   }
 
   private int inFlight() {
-    int usual = rate == null ? IN_FLIGHT_USUAL : CapstanClient.CALLS_UNDER_WAY_MAX;
+    int fitting =
+        Math.min(
+            CapstanClient.CALLS_UNDER_WAY_MAX, BYTES_IN_FLIGHT_MAX / Math.max(1, valueBytesMax()));
+    int usual = rate == null ? IN_FLIGHT_USUAL : Math.max(1, fitting);
     return inFlight == null ? usual : inFlight;
   }
 

@@ -30,6 +30,8 @@ record Measurement(double rate, Map<String, Double> millis) {
       while (json.nextToken() != null) {
         if (json.currentToken() == JsonToken.START_OBJECT) {
           within = json.currentName() == null ? "" : json.currentName() + ".";
+        } else if (json.currentToken() == JsonToken.START_ARRAY) {
+          json.skipChildren(); // the single seconds
         } else if (json.currentToken() == JsonToken.END_OBJECT) {
           within = "";
         } else if (json.currentToken().isNumeric()) {

@@ -14,7 +14,8 @@ class PlanCommandTest {
   private static final String MEASURED =
       """
       {"seconds":10.0,"operations":90000,"operations_per_second":9000,
-       "latency_millis":{"mean":7.0,"p50":6.5,"p95":12.0,"p99":20.0,"max":80.0},"failures":{}}
+       "latency_millis":{"mean":7.0,"p50":6.5,"p95":12.0,"p99":20.0,"max":80.0},"failures":{},
+       "timeline":[{"operations_per_second":18000},{"operations_per_second":0}]}
       """;
 
   @TempDir private Path directory;
