@@ -17,9 +17,14 @@ import org.jspecify.annotations.Nullable;
  * slot's last answer arrived on.
  */
 public final class ClosedLoop extends Loop {
-  /** A slot that is refused at once pauses: it would keep the client's thread from its answers. */
+  /**
+   * A slot with so many failures at once pauses: it would keep the client's thread from its
+   * answers.
+   */
+  private static final int FAILURES_MAX = 8;
+
   private static final Executor LATER =
-      CompletableFuture.delayedExecutor(100, TimeUnit.MILLISECONDS, Runnable::run);
+      CompletableFuture.delayedExecutor(1, TimeUnit.SECONDS, Runnable::run);
 
   private final Supplier<@Nullable CompletionStage<?>> operations;
   private final int inFlight;
@@ -50,6 +55,7 @@ public final class ClosedLoop extends Loop {
 
   /** Runs operations until one has no answer yet: a loop, since answers can be there at once. */
   private void runSlot() {
+    int failures = 0;
     while (isRunning()) {
       long begun = ticker.nanos();
       CompletionStage<?> stage = operations.get();
@@ -66,7 +72,7 @@ public final class ClosedLoop extends Loop {
         return;
       }
       stage.whenComplete((result, failure) -> count(begun, failure));
-      if (answer.isCompletedExceptionally() && isRunning()) {
+      if (answer.isCompletedExceptionally() && ++failures == FAILURES_MAX) {
         LATER.execute(this::runSlot);
         return;
       }

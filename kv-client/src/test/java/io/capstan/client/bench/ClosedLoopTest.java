@@ -33,7 +33,7 @@ class ClosedLoopTest {
 
   @Test
   void aSlotThatIsRefusedAtOnceGivesItsThreadBackAndGoesOnLater() throws InterruptedException {
-    CountDownLatch attempts = new CountDownLatch(3);
+    CountDownLatch attempts = new CountDownLatch(9);
     ClosedLoop loop =
         new ClosedLoop(
             () -> {
