@@ -78,7 +78,8 @@ class MessageFaultsIT {
     network.disturb(network.links(), new Reorder(0.2));
     network.disturb(network.links(), new Delay(Duration.ofMillis(2), Duration.ofMillis(5)));
     long began = System.nanoTime();
-    writes.increment(COUNTER, () -> writes.acknowledged() < healthy + ENOUGH);
+    writes.increment(
+        COUNTER, () -> writes.acknowledged() < healthy + ENOUGH || hit(network) <= ENOUGH);
     writes.awaitAll();
     long millis = TimeUnit.NANOSECONDS.toMillis(System.nanoTime() - began);
     network.heal();
@@ -88,7 +89,7 @@ class MessageFaultsIT {
     CounterChecker bounds = CounterChecker.of(Operation.of(writes.history()), COUNTER);
     Verdict verdict = bounds.check(value(direct));
     assertTrue(verdict.isValid(), verdict.reason());
-    long hit = network.messagesHit().values().stream().mapToLong(Long::longValue).sum();
+    long hit = hit(network);
     assertTrue(hit > ENOUGH, () -> "only " + hit + " messages were hit");
     for (int attempt = 0; attempt < 10 && !writes.unknown().isEmpty(); attempt++) {
       writes.retryUnknown();
@@ -123,6 +124,10 @@ class MessageFaultsIT {
     measured(
         "one message of ten lost: %d puts one by one, the slowest in %d ms",
         ONE_BY_ONE, TimeUnit.NANOSECONDS.toMillis(slowest));
+  }
+
+  private static long hit(ProxyNetwork network) {
+    return network.messagesHit().values().stream().mapToLong(Long::longValue).sum();
   }
 
   private static long value(Keyspace keyspace) {
