@@ -6,6 +6,7 @@ import io.capstan.v1.ChangesResult;
 import io.capstan.v1.Position;
 import java.util.ArrayDeque;
 import java.util.HashMap;
+import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.NavigableMap;
@@ -28,17 +29,45 @@ public final class RecentChanges<K> {
   /** What a page takes in memory besides its changes, about. */
   private static final int PAGE_BYTES = 256;
 
-  // Guarded by this. The pages of each kind of watch by their first revision; all, oldest first.
-  private final Map<K, NavigableMap<Long, ChangesResult>> pages = new HashMap<>();
+  /** Watches move in a few groups, each of which asks for the same page again and again. */
+  private static final int JOINED_MAX = 16;
+
+  // Guarded by this. The pages of each kind of watch; all, oldest first.
+  private final Map<K, Pages> pages = new HashMap<>();
   private final Queue<Kept<K>> kept = new ArrayDeque<>();
   private long bytes;
 
-  // Guarded by this. The last page that was given out: many watches ask for the same in a row.
-  private @Nullable Joined last;
-
-  private record Joined(NavigableMap<Long, ChangesResult> of, Position from, ChangesResult page) {}
-
   private record Kept<K>(K watch, long revision, int bytes) {}
+
+  /** One that is full stays as it is when more pages arrive. */
+  private record Joined(ChangesResult page, boolean full) {}
+
+  /** Those of one kind of watch, by their first revision. */
+  private static final class Pages {
+    private final NavigableMap<Long, ChangesResult> read = new TreeMap<>();
+    private final Map<Long, Joined> joined = new LinkedHashMap<>();
+
+    boolean add(long revision, ChangesResult page) {
+      if (read.putIfAbsent(revision, page) != null) {
+        return false;
+      }
+      joined.values().removeIf(each -> !each.full());
+      return true;
+    }
+
+    void remove(long revision) {
+      read.remove(revision);
+      joined.keySet().removeIf(from -> covering(read, from) == null);
+    }
+
+    @Nullable ChangesResult from(Position from) {
+      Joined known = joined.computeIfAbsent(from.getRevision(), any -> join(read, from));
+      if (joined.size() > JOINED_MAX) {
+        joined.remove(joined.keySet().iterator().next());
+      }
+      return known == null ? null : known.page();
+    }
+  }
 
   public RecentChanges() {}
 
@@ -62,12 +91,10 @@ public final class RecentChanges<K> {
     if (!whole || page.getNext().getRevision() <= from.getRevision()) {
       return;
     }
-    if (pages.computeIfAbsent(watch, any -> new TreeMap<>()).putIfAbsent(from.getRevision(), page)
-        == null) {
+    if (pages.computeIfAbsent(watch, any -> new Pages()).add(from.getRevision(), page)) {
       int size = PAGE_BYTES + page.getSerializedSize();
       kept.add(new Kept<>(watch, from.getRevision(), size));
       bytes += size;
-      last = null;
     }
     while (bytes > BYTES_MAX) {
       Kept<K> oldest = kept.remove();
@@ -76,40 +103,27 @@ public final class RecentChanges<K> {
           oldest.watch(),
           (any, ofWatch) -> {
             ofWatch.remove(oldest.revision());
-            return ofWatch.isEmpty() ? null : ofWatch;
+            return ofWatch.read.isEmpty() ? null : ofWatch;
           });
     }
   }
 
   /** The changes from a position on, as far as they are here and fit a page; null: none are. */
-  @SuppressWarnings("ReferenceEquality") // the very same pages
   public synchronized @Nullable ChangesResult from(K watch, Position from) {
-    NavigableMap<Long, ChangesResult> ofWatch = pages.get(watch);
-    if (ofWatch == null || from.getChange() != 0) {
-      return null;
-    }
-    Joined known = last;
-    if (known != null && known.of() == ofWatch && known.from().equals(from)) {
-      return known.page();
-    }
-    ChangesResult page = join(ofWatch, from);
-    if (page != null) {
-      last = new Joined(ofWatch, from, page);
-    }
-    return page;
+    Pages ofWatch = pages.get(watch);
+    return ofWatch == null || from.getChange() != 0 ? null : ofWatch.from(from);
   }
 
-  private static @Nullable ChangesResult join(
-      NavigableMap<Long, ChangesResult> ofWatch, Position from) {
+  private static @Nullable Joined join(NavigableMap<Long, ChangesResult> ofWatch, Position from) {
     ChangesResult.Builder joined = ChangesResult.newBuilder().setNext(from);
     int joinedBytes = 0;
-    for (ChangesResult page = covering(ofWatch, from);
+    for (ChangesResult page = covering(ofWatch, from.getRevision());
         page != null;
-        page = covering(ofWatch, page.getNext())) {
+        page = covering(ofWatch, page.getNext().getRevision())) {
       if (joinedBytes > 0
           && (joinedBytes + page.getSerializedSize() > Limits.SCAN_BYTES_MAX
               || joined.getChangesCount() + page.getChangesCount() > Limits.SCAN_ROWS_MAX)) {
-        break;
+        return new Joined(joined.build(), true);
       }
       joinedBytes += page.getSerializedSize();
       joined
@@ -117,13 +131,13 @@ public final class RecentChanges<K> {
           .setNext(page.getNext())
           .setRevision(Math.max(joined.getRevision(), page.getRevision()));
     }
-    return joinedBytes == 0 ? null : joined.build();
+    return joinedBytes == 0 ? null : new Joined(joined.build(), false);
   }
 
   private static @Nullable ChangesResult covering(
-      NavigableMap<Long, ChangesResult> pages, Position at) {
-    Map.Entry<Long, ChangesResult> page = pages.floorEntry(at.getRevision());
-    return page != null && page.getValue().getNext().getRevision() > at.getRevision()
+      NavigableMap<Long, ChangesResult> pages, long revision) {
+    Map.Entry<Long, ChangesResult> page = pages.floorEntry(revision);
+    return page != null && page.getValue().getNext().getRevision() > revision
         ? page.getValue()
         : null;
   }

@@ -3,6 +3,7 @@ package io.capstan.history;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertNull;
+import static org.junit.jupiter.api.Assertions.assertSame;
 
 import io.capstan.limits.Limits;
 import io.capstan.v1.Change;
@@ -78,5 +79,30 @@ final class RecentChangesTest {
 
   private static Position at(long revision) {
     return Position.newBuilder().setRevision(revision).build();
+  }
+
+  @Test
+  void aPageIsJoinedOnceAndGrowsWhenMoreArrives() {
+    add(1, 3);
+    add(3, 5);
+    ChangesResult first = recent.from("w", at(1));
+    assertEquals(page(3, 5), recent.from("w", at(3)));
+    assertSame(first, recent.from("w", at(1)));
+    add(5, 6);
+    assertEquals(page(1, 6), recent.from("w", at(1)));
+  }
+
+  @Test
+  void aFullPageIsKeptUntilItsBeginningMakesRoom() {
+    int rows = Limits.SCAN_ROWS_MAX;
+    add(1, 1 + rows);
+    add(1 + rows, 2 + rows);
+    ChangesResult full = recent.from("w", at(1));
+    add(2 + rows, 3 + rows);
+    assertSame(full, recent.from("w", at(1)));
+    for (int i = 3 + rows; i < RecentChanges.BYTES_MAX / 100; i++) {
+      add(i, i + 1);
+    }
+    assertNull(recent.from("w", at(1)));
   }
 }

@@ -19,8 +19,11 @@ import io.capstan.v1.KeyspaceOptions;
 import io.capstan.v1.Retention;
 import java.time.Duration;
 import java.util.ArrayList;
+import java.util.Collections;
+import java.util.IdentityHashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Set;
 import java.util.TreeMap;
 import java.util.concurrent.Executor;
 import java.util.concurrent.ExecutorService;
@@ -100,10 +103,11 @@ final class WatchersLab implements Lab {
   private static List<Watcher> watch(
       List<CapstanClient> clients, int each, long after, Executor signals) {
     List<Watcher> watchers = new ArrayList<>();
+    PageCheck check = new PageCheck(); // for the one thread of the signals
     for (CapstanClient client : clients) {
       Watches watches = client.keyspaceAsync(KEYSPACE).watches();
       for (int i = 0; i < each; i++) {
-        Watcher watcher = new Watcher(after);
+        Watcher watcher = new Watcher(after, check);
         watchers.add(watcher);
         watches.watch(KEYS, () -> watches.before(KEYS, after + 1), signals).subscribe(watcher);
       }
@@ -197,12 +201,37 @@ final class WatchersLab implements Lab {
         .sum();
   }
 
+  /**
+   * Says whether the changes of a page have revisions in a row. Watchers share pages, and each list
+   * is looked through once: ten million looks a second would measure this lab, not the client.
+   */
+  private static final class PageCheck {
+    private final Set<List<Change>> inARow = Collections.newSetFromMap(new IdentityHashMap<>());
+
+    boolean isInARow(List<Change> changes) {
+      if (inARow.contains(changes)) {
+        return true;
+      }
+      for (int i = 1; i < changes.size(); i++) {
+        if (changes.get(i).getRevision() != changes.get(i - 1).getRevision() + 1) {
+          return false;
+        }
+      }
+      if (inARow.size() == CLIENTS) {
+        inARow.clear();
+      }
+      return inARow.add(changes);
+    }
+  }
+
   /** Every write of the keyspace is one of its keys, so it must see each revision. */
   private static final class Watcher implements Flow.Subscriber<Watches.Page> {
+    private final PageCheck check;
     private volatile long revision;
     private volatile boolean wrong;
 
-    Watcher(long after) {
+    Watcher(long after, PageCheck check) {
+      this.check = check;
       revision = after;
     }
 
@@ -213,14 +242,14 @@ final class WatchersLab implements Lab {
 
     @Override
     public void onNext(Watches.Page page) {
-      long seen = revision;
       List<Change> changes = page.changes();
-      for (int i = 0; i < changes.size(); i++) {
-        if (changes.get(i).getRevision() != ++seen) {
-          wrong = true;
-        }
+      if (changes.isEmpty()) {
+        return;
       }
-      revision = seen;
+      if (changes.get(0).getRevision() != revision + 1 || !check.isInARow(changes)) {
+        wrong = true;
+      }
+      revision = changes.get(changes.size() - 1).getRevision();
     }
 
     @Override
