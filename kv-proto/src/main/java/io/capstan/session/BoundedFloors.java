@@ -1,10 +1,11 @@
 package io.capstan.session;
 
-import java.util.Comparator;
+import java.util.ArrayList;
+import java.util.Collections;
+import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.SortedMap;
-import java.util.TreeMap;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -24,18 +25,39 @@ import org.jspecify.annotations.Nullable;
  */
 final class BoundedFloors<K extends Comparable<K>, F extends Comparable<F>> {
   private final int limit;
-  private final SortedMap<K, F> floors;
+
+  /** By key. A list, because it is copied for every answer that a client gets. */
+  private final List<Map.Entry<K, F>> floors;
+
   private final @Nullable F forgotten;
 
-  private BoundedFloors(int limit, SortedMap<K, F> floors, @Nullable F forgotten) {
+  /** Of all, listed or forgotten; null: there is none. Every write of a client asks for it. */
+  private final @Nullable F highest;
+
+  private BoundedFloors(int limit, List<Map.Entry<K, F>> floors, @Nullable F forgotten) {
+    this(limit, floors, forgotten, highestOf(floors, forgotten));
+  }
+
+  private BoundedFloors(
+      int limit, List<Map.Entry<K, F>> floors, @Nullable F forgotten, @Nullable F highest) {
     this.limit = limit;
     this.floors = floors;
     this.forgotten = forgotten;
+    this.highest = highest;
+  }
+
+  private static <K, F extends Comparable<F>> @Nullable F highestOf(
+      List<Map.Entry<K, F>> floors, @Nullable F atLeast) {
+    F highest = atLeast;
+    for (Map.Entry<K, F> each : floors) {
+      highest = higherOrNull(highest, each.getValue());
+    }
+    return highest;
   }
 
   /** Nothing seen. */
   static <K extends Comparable<K>, F extends Comparable<F>> BoundedFloors<K, F> none(int limit) {
-    return new BoundedFloors<K, F>(limit, new TreeMap<>(), null);
+    return new BoundedFloors<K, F>(limit, List.of(), null);
   }
 
   /**
@@ -53,12 +75,39 @@ final class BoundedFloors<K extends Comparable<K>, F extends Comparable<F>> {
         throw new IllegalArgumentException("floor " + entry + " is not above " + forgotten);
       }
     }
-    return new BoundedFloors<>(limit, new TreeMap<>(listed), forgotten);
+    return new BoundedFloors<>(limit, byKey(listed), forgotten);
+  }
+
+  private static <K extends Comparable<K>, F> List<Map.Entry<K, F>> byKey(Map<K, F> floors) {
+    List<Map.Entry<K, F>> sorted = new ArrayList<>(floors.size());
+    floors.forEach((key, floor) -> sorted.add(Map.entry(key, floor)));
+    sorted.sort(Map.Entry.comparingByKey());
+    return sorted;
+  }
+
+  /** Where a key is, or would be, as {@link Collections#binarySearch} says it. */
+  private static <K extends Comparable<K>, F> int find(List<Map.Entry<K, F>> floors, K key) {
+    int low = 0;
+    int high = floors.size() - 1;
+    while (low <= high) {
+      int middle = (low + high) >>> 1;
+      int order = floors.get(middle).getKey().compareTo(key);
+      if (order == 0) {
+        return middle;
+      }
+      if (order < 0) {
+        low = middle + 1;
+      } else {
+        high = middle - 1;
+      }
+    }
+    return -low - 1;
   }
 
   /** What was seen of one key, when it is listed. */
   @Nullable F get(K key) {
-    return floors.get(key);
+    int at = find(floors, key);
+    return at < 0 ? null : floors.get(at).getValue();
   }
 
   /** The highest floor that is not listed any more; a bound on every key that is not listed. */
@@ -68,12 +117,12 @@ final class BoundedFloors<K extends Comparable<K>, F extends Comparable<F>> {
 
   /** The highest floor, listed or forgotten. */
   Optional<F> highest() {
-    return floors.values().stream().max(Comparator.naturalOrder()).or(this::forgotten);
+    return Optional.ofNullable(highest);
   }
 
   /** The listed floors, by key. */
   Iterable<Map.Entry<K, F>> listed() {
-    return floors.entrySet();
+    return floors;
   }
 
   int size() {
@@ -86,37 +135,56 @@ final class BoundedFloors<K extends Comparable<K>, F extends Comparable<F>> {
 
   /** These floors, one of them at least as high as given. */
   BoundedFloors<K, F> raise(K key, F floor) {
-    if (covers(key, floor)) {
-      return this;
-    }
-    TreeMap<K, F> raised = new TreeMap<>(floors);
-    raised.put(key, floor);
-    return bounded(raised, forgotten);
+    return merge(List.of(Map.entry(key, floor)), null);
   }
 
   /** These floors, several of them at least as high as given. */
   BoundedFloors<K, F> raiseAll(Map<K, F> more) {
-    return merge(new BoundedFloors<K, F>(limit, new TreeMap<>(more), null));
+    return merge(byKey(more), null);
   }
 
   /** The higher of both, key by key. */
   BoundedFloors<K, F> merge(BoundedFloors<K, F> other) {
-    if (coversAll(other)) {
+    return merge(other.floors, other.forgotten);
+  }
+
+  private BoundedFloors<K, F> merge(List<Map.Entry<K, F>> more, @Nullable F alsoForgotten) {
+    boolean forgetsMore = alsoForgotten != null && !isForgotten(alsoForgotten);
+    List<Map.Entry<K, F>> merged = forgetsMore ? new ArrayList<>(floors) : null;
+    for (Map.Entry<K, F> each : more) {
+      if (!covers(each.getKey(), each.getValue())) {
+        merged = merged == null ? new ArrayList<>(floors) : merged;
+        put(merged, each);
+      }
+    }
+    if (merged == null) {
       return this;
     }
-    TreeMap<K, F> merged = new TreeMap<>(floors);
-    other.floors.forEach((key, floor) -> merged.merge(key, floor, BoundedFloors::higher));
-    return bounded(merged, higherOrNull(forgotten, other.forgotten));
+    F cut = forgetsMore ? alsoForgotten : null;
+    if (merged.size() > limit) {
+      cut = higherOrNull(cut, highestToForget(merged));
+    }
+    if (cut != null) {
+      F bar = cut;
+      merged.removeIf(each -> each.getValue().compareTo(bar) <= 0);
+    }
+    F highestNow = highestOf(more, higherOrNull(highest, cut));
+    return new BoundedFloors<>(limit, merged, higherOrNull(forgotten, cut), highestNow);
+  }
+
+  private void put(List<Map.Entry<K, F>> into, Map.Entry<K, F> floor) {
+    int at = find(into, floor.getKey());
+    if (at < 0) {
+      into.add(-at - 1, floor);
+    } else {
+      into.set(at, floor);
+    }
   }
 
   /** The floor of one key alone, and what was forgotten. */
   BoundedFloors<K, F> only(K key) {
-    TreeMap<K, F> one = new TreeMap<>();
-    F floor = floors.get(key);
-    if (floor != null) {
-      one.put(key, floor);
-    }
-    return new BoundedFloors<>(limit, one, forgotten);
+    int at = find(floors, key);
+    return new BoundedFloors<>(limit, at < 0 ? List.of() : List.of(floors.get(at)), forgotten);
   }
 
   /**
@@ -124,51 +192,30 @@ final class BoundedFloors<K extends Comparable<K>, F extends Comparable<F>> {
    * them in another way; a merge with an older copy brings them back.
    */
   BoundedFloors<K, F> without(BoundedFloors<K, F> other) {
-    TreeMap<K, F> left = new TreeMap<>(floors);
-    left.entrySet()
-        .removeIf(
-            each -> {
-              F reached = other.floors.get(each.getKey());
-              return reached != null && reached.compareTo(each.getValue()) >= 0;
-            });
-    return new BoundedFloors<>(limit, left, forgotten);
+    List<Map.Entry<K, F>> left = new ArrayList<>(floors);
+    for (Map.Entry<K, F> reached : other.floors) {
+      int at = find(left, reached.getKey());
+      if (at >= 0 && reached.getValue().compareTo(left.get(at).getValue()) >= 0) {
+        left.remove(at);
+      }
+    }
+    return left.size() == floors.size() ? this : new BoundedFloors<>(limit, left, forgotten);
   }
 
   private boolean covers(K key, F floor) {
-    F listed = floors.get(key);
+    F listed = get(key);
     return (listed != null && listed.compareTo(floor) >= 0) || isForgotten(floor);
-  }
-
-  private boolean coversAll(BoundedFloors<K, F> other) {
-    if (other.forgotten != null && !isForgotten(other.forgotten)) {
-      return false;
-    }
-    return other.floors.entrySet().stream().allMatch(e -> covers(e.getKey(), e.getValue()));
   }
 
   private boolean isForgotten(F floor) {
     return forgotten != null && floor.compareTo(forgotten) <= 0;
   }
 
-  private BoundedFloors<K, F> bounded(SortedMap<K, F> wanted, @Nullable F forgottenBefore) {
-    F cut = forgottenBefore;
-    if (wanted.size() > limit) {
-      cut = higherOrNull(cut, highestToForget(wanted));
-    }
-    if (cut != null) {
-      F bar = cut;
-      wanted.values().removeIf(floor -> floor.compareTo(bar) <= 0);
-    }
-    return new BoundedFloors<>(limit, wanted, cut);
-  }
-
   /** The lowest floor that leaves at most {@link #limit} above it. */
-  private F highestToForget(SortedMap<K, F> wanted) {
-    return wanted.values().stream()
-        .sorted(Comparator.reverseOrder())
-        .skip(limit)
-        .findFirst()
-        .orElseThrow();
+  private F highestToForget(List<Map.Entry<K, F>> wanted) {
+    List<Map.Entry<K, F>> lowestFirst = new ArrayList<>(wanted);
+    lowestFirst.sort(Map.Entry.comparingByValue());
+    return lowestFirst.get(wanted.size() - limit - 1).getValue();
   }
 
   private static <F extends Comparable<F>> F higher(F a, F b) {

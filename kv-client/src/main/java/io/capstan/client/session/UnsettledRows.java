@@ -18,6 +18,9 @@ import java.util.TreeSet;
 final class UnsettledRows {
   static final int ROWS_MAX = 8_192;
 
+  /** So many leave together: a full token takes in one row as slowly as a hundred. */
+  static final int EXCESS_MIN = 128;
+
   private static final Comparator<Seen> OLDEST_FIRST =
       Comparator.comparing(Seen::stamp).thenComparing(Seen::key);
 
@@ -44,8 +47,13 @@ final class UnsettledRows {
     }
   }
 
-  /** Removes and returns the oldest rows beyond {@link #ROWS_MAX}. */
+  /**
+   * Removes and returns the oldest rows beyond {@link #ROWS_MAX}, once there are enough of them.
+   */
   Map<KeyId, Stamp> takeExcess() {
+    if (byAge.size() < ROWS_MAX + EXCESS_MIN) {
+      return Map.of();
+    }
     Map<KeyId, Stamp> excess = new HashMap<>();
     while (byAge.size() > ROWS_MAX) {
       Seen oldest = byAge.first();
