@@ -42,7 +42,7 @@ record ServerCommand(
     line.add("-Xms" + smaller(heap));
     line.add("-Xmx" + heap);
     if (processors <= FEW_PROCESSORS) {
-      line.add("-XX:+UseSerialGC");
+      line.addAll(SharedProcessors.switches());
     }
     line.add("-XX:+ExitOnOutOfMemoryError");
     line.add("--enable-native-access=ALL-UNNAMED");

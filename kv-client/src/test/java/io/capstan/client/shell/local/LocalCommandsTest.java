@@ -264,4 +264,10 @@ class LocalCommandsTest {
     all.addAll(List.of("--dir", directory.toString()));
     return terminal.kv(all.toArray(String[]::new));
   }
+
+  @Test
+  void hugePagesAreAskedForOnLinuxAlone() {
+    assertTrue(SharedProcessors.switches("Linux").contains("-XX:+UseTransparentHugePages"));
+    assertFalse(SharedProcessors.switches("Mac OS X").contains("-XX:+UseTransparentHugePages"));
+  }
 }
