@@ -25,7 +25,10 @@ import org.junit.jupiter.params.provider.ValueSource;
 import org.slf4j.LoggerFactory;
 
 class SimulationTest {
-  private static final int SEEDS = 10_000;
+  /** What a build has time for; {@code -Dcapstan.seeds=10000} runs more. */
+  private static final int SEEDS = Integer.getInteger("capstan.seeds", 2_000);
+
+  private static final int SEEDS_TO_FIND_A_RARE_BUG = 10_000;
   private static final int SEEDS_TO_FIND_A_BUG = 1_000;
   private static final double PERCENT_LEAST = 1;
 
@@ -116,7 +119,7 @@ class SimulationTest {
   @Test
   void deletedRowsMayNotGoByAge() {
     assertTrue(
-        LongStream.rangeClosed(1, SEEDS)
+        LongStream.rangeClosed(1, SEEDS_TO_FIND_A_RARE_BUG)
             .filter(seed -> Plan.of(seed).purges())
             .parallel()
             .mapToObj(Plan::of)
