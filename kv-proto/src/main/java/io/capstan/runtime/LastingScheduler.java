@@ -29,7 +29,7 @@ final class LastingScheduler extends ScheduledThreadPoolExecutor {
   }
 
   /** Never throws. Its runs do not overlap, and each sees what the one before has written. */
-  private static final class Lasting implements Runnable {
+  static final class Lasting implements Runnable {
     private final Runnable task;
     private boolean failing;
 

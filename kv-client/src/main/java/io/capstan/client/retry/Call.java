@@ -141,6 +141,11 @@ final class Call implements Exchange.Listener, IdWaiter {
     return future;
   }
 
+  /** Whether it is meant to wait, for changes. */
+  boolean isOfAWatch() {
+    return request.operation().hasReadChanges();
+  }
+
   /**
    * Ends what has waited too long. Called by the sweep only.
    *
@@ -393,7 +398,8 @@ final class Call implements Exchange.Listener, IdWaiter {
     BooleanSupplier newLeader = itinerary.newRoundLater();
     pauseIsOver = atLeastMillis == 0 ? newLeader : Call::never;
     long wait = context.backoff.nextNanos(rounds++, atLeastMillis);
-    park(deadline.endOf(wait), () -> {});
+    boolean writeIsToldToWait = atLeastMillis > 0 && request.isWrite();
+    park(writeIsToldToWait ? deadline.endOfPause(wait) : deadline.endOf(wait), () -> {});
   }
 
   /**
@@ -435,7 +441,7 @@ final class Call implements Exchange.Listener, IdWaiter {
             attempts,
             itinerary.address(),
             elapsed);
-    if (!request.operation().hasReadChanges()) { // which is meant to wait
+    if (!isOfAWatch()) {
       context.limit.succeeded(elapsed, deadline.endNanos() - deadline.startNanos());
     }
     tell(() -> future.complete(completion));
@@ -454,7 +460,9 @@ final class Call implements Exchange.Listener, IdWaiter {
   }
 
   private void giveUp() {
-    context.limit.timedOut();
+    if (!isOfAWatch()) {
+      context.limit.timedOut();
+    }
     fail(FinalFailures.timeIsUp(reason.known(), deadline.totalMillis(), attempts));
   }
 

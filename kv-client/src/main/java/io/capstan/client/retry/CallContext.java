@@ -11,8 +11,6 @@ import io.capstan.client.session.WriteIds;
 import io.capstan.client.transport.Nodes;
 import io.capstan.runtime.Ticker;
 import io.capstan.v1.ResponseFrame;
-import java.util.Set;
-import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.atomic.AtomicInteger;
 
 /**
@@ -39,8 +37,7 @@ final class CallContext {
   /** Requests whose callers wait. */
   final AtomicInteger underWay = new AtomicInteger();
 
-  /** Calls that have not ended: what the sweep looks at. */
-  final Set<Call> live = ConcurrentHashMap.newKeySet();
+  final LiveCalls live;
 
   /** Calls that are not in flight end at their next step. */
   volatile boolean closed;
@@ -65,6 +62,7 @@ final class CallContext {
     this.backoff = backoff;
     this.limit = limit;
     this.ticker = ticker;
+    this.live = new LiveCalls(ticker, limit, underWay);
     this.settler = new Settler(request -> Call.uncounted(this, request).start(), ticker);
   }
 

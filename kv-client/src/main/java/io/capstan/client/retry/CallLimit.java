@@ -2,6 +2,7 @@ package io.capstan.client.retry;
 
 import io.capstan.error.CapstanException;
 import io.capstan.error.Failure;
+import java.util.concurrent.CompletionException;
 import java.util.concurrent.TimeUnit;
 import org.jspecify.annotations.Nullable;
 
@@ -40,8 +41,15 @@ final class CallLimit {
 
   private long adjustedNanos;
 
-  /** The refusal is made once: an overloaded client has no time to spare. */
-  private record Limit(int calls, CapstanException refusal) {}
+  /**
+   * The refusal is made once: an overloaded client has no time to spare. It is wrapped as dependent
+   * stages want it, or each call would pay for a wrapper with a stack trace.
+   */
+  private record Limit(int calls, CompletionException refusal) {
+    Limit(int calls, CapstanException refusal) {
+      this(calls, new CompletionException(refusal));
+    }
+  }
 
   CallLimit(int callsMax, long nowNanos) {
     this.callsMax = callsMax;
@@ -55,7 +63,7 @@ final class CallLimit {
    *
    * @param working those under way that are not requests of watches; 0 when this is one
    */
-  @Nullable CapstanException refusal(int underWay, int working) {
+  @Nullable CompletionException refusal(int underWay, int working) {
     if (underWay >= callsMax) {
       return fixed.refusal();
     }
@@ -74,6 +82,11 @@ final class CallLimit {
 
   void timedOut() {
     timedOut = true;
+  }
+
+  /** Whether {@link #adjust} would change nothing. */
+  boolean isAtRest() {
+    return limit.calls() == callsMax && !timedOut;
   }
 
   /** Ends the period, if it is over. */

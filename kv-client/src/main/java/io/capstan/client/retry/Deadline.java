@@ -10,6 +10,7 @@ import java.util.concurrent.TimeUnit;
  */
 record Deadline(Ticker ticker, long startNanos, long endNanos) {
   private static final long ATTEMPT_SECONDS_MAX = 2;
+  private static final long RESERVE_MILLIS_MAX = 100;
 
   /** Begins now. */
   static Deadline in(long nanos, Ticker ticker) {
@@ -24,6 +25,17 @@ record Deadline(Ticker ticker, long startNanos, long endNanos) {
   /** When so much time has passed, but no later than the end; by the ticker. */
   long endOf(long nanos) {
     return ticker.nanos() + Math.min(nanos, leftNanos());
+  }
+
+  /**
+   * The same for a pause before a write is sent again. One that would end just before the deadline
+   * lasts until then: an attempt without time for its answer turns a refusal into an unknown
+   * outcome.
+   */
+  long endOfPause(long nanos) {
+    long reserve =
+        Math.min((endNanos - startNanos) / 10, TimeUnit.MILLISECONDS.toNanos(RESERVE_MILLIS_MAX));
+    return leftNanos() - nanos < reserve ? endNanos : endOf(nanos);
   }
 
   /**

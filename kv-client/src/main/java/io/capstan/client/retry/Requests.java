@@ -16,29 +16,20 @@ import io.capstan.v1.OpenSessionResult;
 import io.capstan.v1.Operation;
 import io.capstan.v1.OperationHeader;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CompletionException;
 import java.util.concurrent.ScheduledExecutorService;
-import java.util.concurrent.ScheduledFuture;
 import java.util.concurrent.TimeUnit;
-import java.util.concurrent.atomic.AtomicInteger;
 import java.util.random.RandomGenerator;
 
 /**
  * Where requests are handed in: each becomes a {@link Call} that ends by its deadline.
- *
- * <p>Time is kept by one coarse sweep over the calls that have not ended, every few milliseconds,
- * rather than by a timer for each: deadlines and back-offs are late by as much.
  *
  * <p>Thread safety: safe for use by several threads.
  */
 public final class Requests implements AutoCloseable {
   private static final long OPEN_SESSION_NANOS = TimeUnit.SECONDS.toNanos(3);
 
-  private static final long SWEEP_MILLIS = 10;
-
   private final CallContext context;
-  private final AtomicInteger watching = new AtomicInteger();
-  // Confined to the sweep.
-  private long sweptNanos;
 
   /**
    * Keeps no time until it is told on which thread.
@@ -68,9 +59,7 @@ public final class Requests implements AutoCloseable {
 
   /** Keeps time on a thread of the scheduler, until the scheduler ends. */
   public void keepTimeOn(ScheduledExecutorService scheduler) {
-    ScheduledFuture<?> unused =
-        scheduler.scheduleWithFixedDelay(
-            this::sweep, SWEEP_MILLIS, SWEEP_MILLIS, TimeUnit.MILLISECONDS);
+    context.live.keepTimeOn(scheduler);
   }
 
   /**
@@ -79,21 +68,11 @@ public final class Requests implements AutoCloseable {
    */
   public CompletableFuture<Completion> submit(Request request) {
     boolean watches = request.operation().hasReadChanges();
-    CapstanException refusal =
-        context.limit.refusal(context.underWay.get(), watches ? 0 : working());
-    if (refusal != null) {
-      return CompletableFuture.failedFuture(refusal);
-    }
-    CompletableFuture<Completion> call = new Call(context, request).start();
-    if (watches) {
-      watching.incrementAndGet();
-      var unused = call.whenComplete((answer, failure) -> watching.decrementAndGet());
-    }
-    return call;
-  }
-
-  private int working() {
-    return context.underWay.get() - watching.get();
+    CompletionException refusal =
+        context.limit.refusal(context.underWay.get(), watches ? 0 : context.live.working());
+    return refusal == null
+        ? new Call(context, request).start()
+        : CompletableFuture.failedFuture(refusal);
   }
 
   /**
@@ -215,21 +194,11 @@ public final class Requests implements AutoCloseable {
         .thenApply(completion -> completion.outcome().getOpenSession());
   }
 
-  /** Looks once at every call: ends what is out of time, wakes what has waited long enough. */
-  private void sweep() {
-    long now = context.ticker.nanos();
-    // After a pause of this process, answers are there that nobody has read.
-    boolean mayHedge = now - sweptNanos < TimeUnit.MILLISECONDS.toNanos(3 * SWEEP_MILLIS);
-    sweptNanos = now;
-    context.limit.adjust(now, working());
-    context.live.forEach(call -> call.tick(now, mayHedge));
-  }
-
   /** Ends every call that waits; those in flight end with their streams. */
   @Override
   public void close() {
     context.closed = true;
-    context.live.forEach(Call::stopWaiting);
+    context.live.stopWaiting();
   }
 
   private ClusterView viewNow() {

@@ -5,6 +5,7 @@ import io.capstan.error.Failure;
 import io.capstan.log.v1.Command;
 import io.capstan.log.v1.ShardEntry;
 import io.capstan.runtime.Flushes;
+import io.capstan.runtime.Sweeper;
 import io.capstan.runtime.Threads;
 import io.capstan.server.core.EntryCodec;
 import io.capstan.server.replication.EntryLog;
@@ -16,9 +17,6 @@ import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionException;
 import java.util.concurrent.CompletionStage;
-import java.util.concurrent.RejectedExecutionException;
-import java.util.concurrent.TimeUnit;
-import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.concurrent.atomic.LongAdder;
 import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
@@ -52,8 +50,7 @@ public final class WriteBatcher implements AutoCloseable {
   private final CompletableFuture<Object> closing = new CompletableFuture<>();
   private final Thread thread;
 
-  // Whether a look at the deadlines is on its way. An idle shard has none.
-  private final AtomicBoolean expiring = new AtomicBoolean();
+  private final Sweeper expiry;
   // Those whose entry is on its way.
   private volatile List<Pending> inFlight = List.of();
 
@@ -64,6 +61,12 @@ public final class WriteBatcher implements AutoCloseable {
     this.runtime = runtime;
     this.queue = new BatchQueue(settings);
     this.wake = queue::wake;
+    this.expiry =
+        new Sweeper(
+            runtime.timers(),
+            EXPIRY_INTERVAL_MILLIS,
+            () -> !queue.isIdle() && !closing.isDone(),
+            this::expire);
     this.thread = Threads.daemon("batcher-" + name, this::run);
   }
 
@@ -127,7 +130,7 @@ public final class WriteBatcher implements AutoCloseable {
     CapstanException refusal = queue.offer(pending);
     if (refusal == null) {
       Flushes.soon(wake);
-      expireSoon();
+      expiry.soon();
     } else {
       pending.fail(refusal);
     }
@@ -192,31 +195,6 @@ public final class WriteBatcher implements AutoCloseable {
         barrier.promise().complete(applied.position());
       } else {
         throw new AssertionError(pending);
-      }
-    }
-  }
-
-  private void expireSoon() {
-    if (!expiring.get() && expiring.compareAndSet(false, true)) {
-      try {
-        var unused =
-            runtime
-                .timers()
-                .schedule(this::expireAgain, EXPIRY_INTERVAL_MILLIS, TimeUnit.MILLISECONDS);
-      } catch (RejectedExecutionException stopping) {
-        LOG.debug("The node stops, and {} is about to be closed", name, stopping);
-      }
-    }
-  }
-
-  private void expireAgain() {
-    try {
-      expire();
-    } finally {
-      // In this order: what is queued in between sets its own timer, or is seen here.
-      expiring.set(false);
-      if (!queue.isIdle() && !closing.isDone()) {
-        expireSoon();
       }
     }
   }

@@ -1,0 +1,98 @@
+package io.capstan.client.retry;
+
+import io.capstan.runtime.Sweeper;
+import io.capstan.runtime.Ticker;
+import java.util.Set;
+import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.ScheduledExecutorService;
+import java.util.concurrent.TimeUnit;
+import java.util.concurrent.atomic.AtomicInteger;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * The calls of one client that have not ended.
+ *
+ * <p>Time is kept by one coarse sweep over them, rather than by a timer for each: deadlines and
+ * back-offs are late by up to one pause. Requests of watches are meant to wait, so they are swept
+ * less often. An idle client is not swept at all.
+ *
+ * <p>Thread safety: safe for use by several threads.
+ */
+final class LiveCalls {
+  private static final long SWEEP_MILLIS = 10;
+  private static final long WATCH_SWEEP_MILLIS = 100;
+
+  private final Ticker ticker;
+  private final CallLimit limit;
+  private final AtomicInteger underWay;
+  private final Set<Call> calls = ConcurrentHashMap.newKeySet();
+  private final Set<Call> ofWatches = ConcurrentHashMap.newKeySet();
+  private volatile @Nullable Sweepers sweepers;
+
+  /** When the pause before the next sweep began. */
+  private volatile long pausedNanos;
+
+  private record Sweepers(Sweeper calls, Sweeper ofWatches) {}
+
+  /**
+   * @param underWay requests whose callers wait
+   */
+  LiveCalls(Ticker ticker, CallLimit limit, AtomicInteger underWay) {
+    this.underWay = underWay;
+    this.ticker = ticker;
+    this.limit = limit;
+  }
+
+  /** To be called before the first call starts. */
+  void keepTimeOn(ScheduledExecutorService scheduler) {
+    sweepers =
+        new Sweepers(
+            new Sweeper(
+                scheduler, SWEEP_MILLIS, () -> !calls.isEmpty() || !limit.isAtRest(), this::sweep),
+            new Sweeper(
+                scheduler, WATCH_SWEEP_MILLIS, () -> !ofWatches.isEmpty(), this::sweepWatches));
+  }
+
+  void add(Call call) {
+    (call.isOfAWatch() ? ofWatches : calls).add(call);
+    Sweepers known = sweepers;
+    if (known == null) {
+      return;
+    }
+    if (call.isOfAWatch()) {
+      known.ofWatches().soon();
+    } else if (known.calls().isIdle()) {
+      pausedNanos = ticker.nanos();
+      known.calls().soon();
+    }
+  }
+
+  void remove(Call call) {
+    (call.isOfAWatch() ? ofWatches : calls).remove(call);
+  }
+
+  /** How many callers wait, besides watches. */
+  int working() {
+    return underWay.get() - ofWatches.size();
+  }
+
+  void stopWaiting() {
+    calls.forEach(Call::stopWaiting);
+    ofWatches.forEach(Call::stopWaiting);
+  }
+
+  /** Looks once at every call: ends what is out of time, wakes what has waited long enough. */
+  private void sweep() {
+    long now = ticker.nanos();
+    // After a pause of this process, answers are there that nobody has read.
+    boolean mayHedge = now - pausedNanos < TimeUnit.MILLISECONDS.toNanos(3 * SWEEP_MILLIS);
+    pausedNanos = now;
+    limit.adjust(now, working());
+    calls.forEach(call -> call.tick(now, mayHedge));
+  }
+
+  private void sweepWatches() {
+    long now = ticker.nanos();
+    ofWatches.forEach(call -> call.tick(now, false));
+  }
+}

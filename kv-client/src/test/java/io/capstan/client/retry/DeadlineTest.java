@@ -1,0 +1,27 @@
+package io.capstan.client.retry;
+
+import static org.junit.jupiter.api.Assertions.assertEquals;
+
+import org.junit.jupiter.api.Test;
+
+class DeadlineTest {
+  private static final long MILLIS = 1_000_000;
+
+  private long now;
+
+  @Test
+  void aPauseThatLeavesNoTimeForAnAnswerLastsUntilTheEnd() {
+    Deadline deadline = Deadline.in(5_000 * MILLIS, () -> now);
+    now = 4_700 * MILLIS;
+    assertEquals(4_900 * MILLIS, deadline.endOfPause(200 * MILLIS));
+    assertEquals(5_000 * MILLIS, deadline.endOfPause(201 * MILLIS));
+    assertEquals(5_000 * MILLIS, deadline.endOfPause(900 * MILLIS));
+  }
+
+  @Test
+  void ofAShortDeadlineATenthIsKeptForTheAnswer() {
+    Deadline deadline = Deadline.in(100 * MILLIS, () -> now);
+    assertEquals(90 * MILLIS, deadline.endOfPause(90 * MILLIS));
+    assertEquals(100 * MILLIS, deadline.endOfPause(91 * MILLIS));
+  }
+}
