@@ -165,7 +165,7 @@ final class MergeWatch {
   private CompletionStage<ReadMergesResponse> afterLookingFor(String node, Throwable failure) {
     silent.add(node);
     CapstanException cause = GrpcErrors.fromStatus(failure);
-    if (!Watch.mayPass(cause)) {
+    if (!cause.failure().mayPass()) {
       return CompletableFuture.failedFuture(cause);
     }
     return keyspace

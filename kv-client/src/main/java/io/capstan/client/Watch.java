@@ -1,7 +1,6 @@
 package io.capstan.client;
 
 import io.capstan.error.CapstanException;
-import io.capstan.error.Failure;
 import io.capstan.runtime.Threads;
 import java.util.ArrayDeque;
 import java.util.Queue;
@@ -181,7 +180,7 @@ final class Watch<T> implements Flow.Subscription {
   }
 
   private void failed(Source<T> source, CapstanException cause) {
-    if (!source.persists() || !mayPass(cause)) {
+    if (!source.persists() || !cause.failure().mayPass()) {
       fail(cause);
       return;
     }
@@ -199,10 +198,5 @@ final class Watch<T> implements Flow.Subscription {
     CompletableFuture<Boolean> over = new CompletableFuture<>();
     var unused = PAUSES.schedule(() -> over.complete(true), millis, TimeUnit.MILLISECONDS);
     return over;
-  }
-
-  static boolean mayPass(CapstanException cause) {
-    Failure kind = cause.failure();
-    return kind.retryable() || kind == Failure.DEADLINE_EXCEEDED || kind == Failure.OUTCOME_UNKNOWN;
   }
 }

@@ -429,4 +429,9 @@ public enum Failure {
     static final int UNKNOWN = 4;
     static final int UNAVAILABLE = 5;
   }
+
+  /** Whether a request that is safe to repeat may succeed later. */
+  public boolean mayPass() {
+    return retryable() || this == DEADLINE_EXCEEDED || this == OUTCOME_UNKNOWN;
+  }
 }

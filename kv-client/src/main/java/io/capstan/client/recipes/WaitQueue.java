@@ -19,6 +19,7 @@ import java.util.List;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
+import java.util.concurrent.TimeUnit;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -34,6 +35,7 @@ import org.jspecify.annotations.Nullable;
  */
 public final class WaitQueue {
   private static final int WAIT_MILLIS = 1_000;
+  private static final long PAUSE_MILLIS = 200;
 
   private final ShardHistory history;
   private final ByteString prefix;
@@ -137,6 +139,11 @@ public final class WaitQueue {
     }
   }
 
+  private static void later(Runnable step) {
+    CompletableFuture.delayedExecutor(PAUSE_MILLIS, TimeUnit.MILLISECONDS, Runnable::run)
+        .execute(step);
+  }
+
   /** One who waits; one of its steps runs at a time. */
   private final class Waiter {
     private final ByteString key;
@@ -163,6 +170,10 @@ public final class WaitQueue {
     }
 
     private void found(Members members, @Nullable Throwable failure) {
+      if (failure != null && CapstanException.from(failure).failure() == Failure.OVERLOADED) {
+        later(() -> look(null)); // no reason to give up its place
+        return;
+      }
       if (!goesOn(failure)) {
         return;
       }
@@ -212,10 +223,13 @@ public final class WaitQueue {
     }
 
     /**
-     * Not if the same lease has joined again: that one may hold by now. If this fails, the row goes
-     * with its lease.
+     * Not if the same lease has joined again: that one may hold by now. It is tried until the
+     * cluster answers, because the lease may live on, and its row would keep all others waiting.
      */
     private void leave() {
+      if (joinedAt == 0) {
+        return; // a row that may be there goes with its lease
+      }
       Comparison.Builder unchanged =
           Comparison.newBuilder()
               .setKeys(KeyRanges.one(key))
@@ -225,7 +239,13 @@ public final class WaitQueue {
           history
               .transact(
                   Transaction.newBuilder().addComparisons(unchanged).addThen(leaving(key)).build())
-              .whenComplete((done, failure) -> forget(failure));
+              .whenComplete(
+                  (done, failure) -> {
+                    forget(failure);
+                    if (failure != null && CapstanException.from(failure).failure().mayPass()) {
+                      later(this::leave);
+                    }
+                  });
     }
   }
 }

@@ -1,0 +1,54 @@
+package io.capstan.client;
+
+import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertThrows;
+
+import com.google.protobuf.ByteString;
+import io.capstan.client.fake.Behaviour;
+import io.capstan.client.fake.FakeCluster;
+import io.capstan.client.recipes.WaitQueue;
+import io.capstan.error.Failure;
+import io.capstan.v1.HistoryResult;
+import io.capstan.v1.Outcome;
+import io.capstan.v1.RequestFrame;
+import io.capstan.v1.RequestId;
+import java.time.Duration;
+import java.util.HashSet;
+import java.util.Set;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CompletionException;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.Timeout;
+
+@Timeout(30)
+class WaitQueueTest {
+  @Test
+  void aWaiterThatFailsGoesOnTryingToRemoveItsRow() throws Exception {
+    try (FakeCluster cluster = new FakeCluster(1);
+        CapstanClient client = cluster.client().deadline(Duration.ofMillis(500)).build()) {
+      client.connect(Duration.ofSeconds(10));
+      Outcome joined =
+          Outcome.newBuilder().setHistoryWrite(HistoryResult.newBuilder().setRevision(5)).build();
+      for (int node = 1; node <= 3; node++) {
+        cluster.node(node).always(Behaviour.refuse(Failure.UNAVAILABLE));
+      }
+      cluster.node(1).next(Behaviour.answer(joined));
+      WaitQueue queue =
+          new WaitQueue(
+              new ShardHistory(client.keyspaceAsync("k"), 1, 0), ByteString.copyFromUtf8("lock"));
+
+      CompletableFuture<?> turn = queue.awaitTurn(7, ByteString.EMPTY);
+
+      assertThrows(CompletionException.class, turn::join);
+      Set<RequestId> removals = new HashSet<>();
+      while (removals.size() < 2) {
+        RequestFrame.Item item = cluster.node(1).received();
+        var transaction = item.getOperation().getHistoryWrite().getTransaction();
+        if (transaction.getComparisonsCount() > 0) {
+          assertEquals(5, transaction.getComparisons(0).getModified());
+          removals.add(item.getHeader().getRequestId());
+        }
+      }
+    }
+  }
+}
