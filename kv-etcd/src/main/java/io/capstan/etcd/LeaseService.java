@@ -21,7 +21,9 @@ import io.etcd.jetcd.api.LeaseTimeToLiveResponse;
 import io.grpc.stub.ServerCallStreamObserver;
 import io.grpc.stub.StreamObserver;
 import java.time.Duration;
+import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
+import java.util.concurrent.TimeUnit;
 import org.jspecify.annotations.Nullable;
 
 /** etcd's Lease service, whose times are whole seconds. */
@@ -30,6 +32,7 @@ final class LeaseService extends LeaseGrpc.LeaseImplBase {
   private static final long SECONDS_MIN = 2;
 
   private static final long MILLIS = 1_000;
+  private static final long PAUSE_MILLIS = 100;
   private static final int RENEWALS_AT_ONCE = 64;
 
   private final Stores stores;
@@ -171,7 +174,27 @@ final class LeaseService extends LeaseGrpc.LeaseImplBase {
     @Override
     public synchronized void onNext(LeaseKeepAliveRequest request) {
       underWay++;
-      var unused = stores.with(store -> renew(store, request.getID())).whenComplete(this::renewed);
+      attempt(request.getID());
+    }
+
+    /** Overload does not end the stream, and with it the other leases of its client. */
+    private synchronized void attempt(long id) {
+      if (ended) {
+        return;
+      }
+      var unused =
+          stores
+              .with(store -> renew(store, id))
+              .whenComplete(
+                  (response, failure) -> {
+                    if (Calls.is(failure, Failure.OVERLOADED)) {
+                      CompletableFuture.delayedExecutor(
+                              PAUSE_MILLIS, TimeUnit.MILLISECONDS, Runnable::run)
+                          .execute(() -> attempt(id));
+                    } else {
+                      renewed(response, failure);
+                    }
+                  });
     }
 
     private synchronized void renewed(

@@ -1,5 +1,6 @@
 package io.capstan.etcd;
 
+import io.capstan.error.Failure;
 import io.etcd.jetcd.api.WatchCreateRequest;
 import io.etcd.jetcd.api.WatchRequest;
 import io.etcd.jetcd.api.WatchResponse;
@@ -18,7 +19,7 @@ import java.util.concurrent.TimeUnit;
 /**
  * One stream of etcd's Watch service, with all its watchers. Requests are carried out one after the
  * other, because clients match the answers by their order. While the client does not read, no
- * watcher asks for its next page.
+ * watcher sends its page or asks for the next one.
  *
  * <p>Thread safety: its state is confined to the one thread of all watches.
  */
@@ -36,6 +37,7 @@ final class WatchStream implements StreamObserver<WatchRequest> {
   private final Map<Long, Watcher> watchers = new HashMap<>();
   private final Queue<Runnable> untilReady = new ArrayDeque<>();
   private long nextId;
+  private boolean goingOn;
   private boolean ended;
 
   WatchStream(Stores stores, ServerCallStreamObserver<WatchResponse> answers, Executor watching) {
@@ -62,7 +64,7 @@ final class WatchStream implements StreamObserver<WatchRequest> {
                 (done, failure) -> {
                   if (failure == null) {
                     whenReady(() -> answers.request(1));
-                  } else if (!ended && isUnavailable(failure)) {
+                  } else if (mayPass(failure)) {
                     later(() -> onNext(request)); // jetcd never watches again after "no leader"
                   } else {
                     fail(failure);
@@ -93,7 +95,12 @@ final class WatchStream implements StreamObserver<WatchRequest> {
     return EtcdError.of(failure).getCode() == Status.Code.UNAVAILABLE;
   }
 
-  private void later(Runnable task) {
+  /** Whether a read is tried again: its failure would end all watchers of the stream. */
+  boolean mayPass(Throwable failure) {
+    return !ended && (isUnavailable(failure) || Calls.is(failure, Failure.OVERLOADED));
+  }
+
+  void later(Runnable task) {
     CompletableFuture.delayedExecutor(PAUSE_MILLIS, TimeUnit.MILLISECONDS, watching).execute(task);
   }
 
@@ -161,8 +168,16 @@ final class WatchStream implements StreamObserver<WatchRequest> {
   }
 
   private void goOn() {
-    while (!ended && !untilReady.isEmpty() && answers.isReady()) {
-      untilReady.remove().run();
+    if (goingOn) {
+      return; // what runs now has added something
+    }
+    goingOn = true;
+    try {
+      while (!ended && !untilReady.isEmpty() && answers.isReady()) {
+        untilReady.remove().run();
+      }
+    } finally {
+      goingOn = false;
     }
   }
 

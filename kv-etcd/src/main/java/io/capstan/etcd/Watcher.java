@@ -38,6 +38,7 @@ final class Watcher implements Flow.Subscriber<ChangesResult> {
   private long eventBytes;
   private long revision;
   private int quietPages;
+  private boolean stopped;
   private long progressAt = Long.MAX_VALUE;
   private Flow.@Nullable Subscription subscription;
   private Executor watching = Runnable::run;
@@ -86,6 +87,7 @@ final class Watcher implements Flow.Subscriber<ChangesResult> {
   }
 
   void stop() {
+    stopped = true;
     if (subscription != null) {
       subscription.cancel();
     }
@@ -106,6 +108,14 @@ final class Watcher implements Flow.Subscriber<ChangesResult> {
 
   @Override
   public void onNext(ChangesResult page) {
+    // Watchers share the page, but what they send is a copy for each.
+    stream.whenReady(() -> take(page));
+  }
+
+  private void take(ChangesResult page) {
+    if (stopped) {
+      return;
+    }
     for (Change change : page.getChangesList()) {
       if (!request
           .getFiltersList()
@@ -177,9 +187,14 @@ final class Watcher implements Flow.Subscriber<ChangesResult> {
             .revisions()
             .whenCompleteAsync(
                 (now, failed) -> {
+                  if (stopped) {
+                    return; // its id may be another watcher's by now
+                  }
                   if (failed == null) {
                     stream.cancel(
                         response(now.getRevision()).setCompactRevision(now.getCompacted()));
+                  } else if (stream.mayPass(failed)) {
+                    stream.later(() -> onError(failure));
                   } else {
                     stream.fail(failed);
                   }

@@ -6,17 +6,24 @@ import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
+import com.google.protobuf.ByteString;
 import io.capstan.client.CapstanClient;
+import io.capstan.runtime.Threads;
+import io.capstan.server.EtcdProvider.Settings;
 import io.capstan.server.Node;
 import io.capstan.server.Seams;
 import io.capstan.server.config.ServerConfig;
 import io.capstan.transport.UnusedPorts;
+import io.capstan.v1.Position;
+import io.capstan.v1.ReadChanges;
 import io.etcd.jetcd.api.CompactionRequest;
 import io.etcd.jetcd.api.DeleteRangeRequest;
 import io.etcd.jetcd.api.Event;
 import io.etcd.jetcd.api.KVGrpc;
 import io.etcd.jetcd.api.LeaseGrantRequest;
 import io.etcd.jetcd.api.LeaseGrpc;
+import io.etcd.jetcd.api.LeaseKeepAliveRequest;
+import io.etcd.jetcd.api.LeaseKeepAliveResponse;
 import io.etcd.jetcd.api.MaintenanceGrpc;
 import io.etcd.jetcd.api.PutRequest;
 import io.etcd.jetcd.api.RangeRequest;
@@ -40,6 +47,8 @@ import java.io.IOException;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.List;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.ExecutorService;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Test;
@@ -52,6 +61,7 @@ import org.junit.jupiter.api.io.TempDir;
 @TestInstance(TestInstance.Lifecycle.PER_CLASS)
 class EtcdApiTest {
   private Node node;
+  private Settings settings;
   private ManagedChannel channel;
   private KVGrpc.KVBlockingStub kv;
 
@@ -72,6 +82,7 @@ class EtcdApiTest {
             "--strong-shards=2");
     node = new Node(ServerConfig.ofFlags(flags), Seams.system());
     node.start();
+    settings = new Settings("n1", "127.0.0.1:" + port, etcdPort, "etcd");
     try (CapstanClient client = CapstanClient.builder().seeds("127.0.0.1:" + port).build()) {
       client.connect(Duration.ofSeconds(30));
     }
@@ -133,6 +144,71 @@ class EtcdApiTest {
     assertEquals(Event.EventType.PUT, watch.read().getEvents(0).getType());
     assertEquals(Event.EventType.DELETE, watch.read().getEvents(0).getType());
     watch.cancel("done", null);
+  }
+
+  @Test
+  void watchersSendNothingWhileTheirClientDoesNotRead() throws Exception {
+    int watchers = 20;
+    SlowReader<WatchResponse> reader = new SlowReader<>();
+    ExecutorService watching = Threads.fixed("watching", 1);
+    try (CapstanClient client = CapstanClient.builder().seeds(settings.address()).build()) {
+      WatchStream stream = new WatchStream(new Stores(client, settings), reader, watching);
+      WatchRequest.Builder create = WatchRequest.newBuilder();
+      create.getCreateRequestBuilder().setKey(copyFromUtf8("slow"));
+      reader.makeRoom(watchers + 1);
+      for (int i = 0; i < watchers; i++) {
+        stream.onNext(create.build());
+        assertTrue(reader.next().getCreated());
+      }
+
+      kv.put(putOf("slow", "v").build());
+
+      for (int i = 0; i < watchers; i++) {
+        assertEquals(1, reader.next().getEventsCount());
+        reader.makeRoom(1);
+      }
+      assertEquals(0, reader.sentBeyondRoom());
+      stream.onError(new IOException("done"));
+    } finally {
+      watching.shutdown();
+    }
+  }
+
+  @Test
+  void streamsOfWatchesAndRenewalsOutlastOverload() throws Exception {
+    long lease = lease(60);
+    SlowReader<WatchResponse> progress = new SlowReader<>();
+    SlowReader<LeaseKeepAliveResponse> renewed = new SlowReader<>();
+    ExecutorService watching = Threads.fixed("watching", 1);
+    try (CapstanClient client =
+        CapstanClient.builder().seeds(settings.address()).callsUnderWayMax(1).build()) {
+      Stores stores = new Stores(client, settings);
+      Store store = stores.with(CompletableFuture::completedFuture).toCompletableFuture().join();
+      long now = store.history().revisions().toCompletableFuture().join().getRevision();
+      var unusedOnlyCall =
+          store
+              .history()
+              .changes(
+                  ReadChanges.newBuilder()
+                      .setKeys(store.keys().range(copyFromUtf8("never"), ByteString.EMPTY))
+                      .setFrom(Position.newBuilder().setRevision(now + 1))
+                      .setWaitMillis(500)
+                      .build());
+
+      new WatchStream(stores, progress, watching)
+          .onNext(
+              WatchRequest.newBuilder()
+                  .setProgressRequest(WatchProgressRequest.getDefaultInstance())
+                  .build());
+      new LeaseService(stores)
+          .leaseKeepAlive(renewed)
+          .onNext(LeaseKeepAliveRequest.newBuilder().setID(lease).build());
+
+      assertTrue(progress.next().getHeader().getRevision() >= now);
+      assertEquals(60, renewed.next().getTTL());
+    } finally {
+      watching.shutdown();
+    }
   }
 
   @Test
