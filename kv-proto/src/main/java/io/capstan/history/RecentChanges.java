@@ -39,10 +39,10 @@ public final class RecentChanges<K> {
 
   private record Kept<K>(K watch, long revision, int bytes) {}
 
-  /** One that is full stays as it is when more pages arrive. */
+  /** A full page stays as it is when more pages arrive. */
   private record Joined(ChangesResult page, boolean full) {}
 
-  /** Those of one kind of watch, by their first revision. */
+  /** The pages of one kind of watch, by their first revision. */
   private static final class Pages {
     private final NavigableMap<Long, ChangesResult> read = new TreeMap<>();
     private final Map<Long, Joined> joined = new LinkedHashMap<>();

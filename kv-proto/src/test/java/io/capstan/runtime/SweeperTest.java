@@ -25,7 +25,7 @@ class SweeperTest {
         @Override
         public ScheduledFuture<?> schedule(Runnable task, long delay, TimeUnit unit) {
           due.add(task);
-          return null;
+          return super.schedule(() -> {}, 0, unit);
         }
       };
 

@@ -25,8 +25,8 @@ import org.junit.jupiter.params.provider.ValueSource;
 import org.slf4j.LoggerFactory;
 
 class SimulationTest {
-  /** What a build has time for; {@code -Dcapstan.seeds=10000} runs more. */
-  private static final int SEEDS = Integer.getInteger("capstan.seeds", 2_000);
+  /** What a build has time for; {@code -Dcapstan.simulation.seeds=10000} runs more. */
+  private static final int SEEDS = Integer.getInteger("capstan.simulation.seeds", 2_000);
 
   private static final int SEEDS_TO_FIND_A_RARE_BUG = 10_000;
   private static final int SEEDS_TO_FIND_A_BUG = 1_000;

@@ -141,9 +141,8 @@ final class Call implements Exchange.Listener, IdWaiter {
     return future;
   }
 
-  /** Whether it is meant to wait, for changes. */
-  boolean isOfAWatch() {
-    return request.operation().hasReadChanges();
+  boolean isWatch() {
+    return request.isWatch();
   }
 
   /**
@@ -398,8 +397,9 @@ final class Call implements Exchange.Listener, IdWaiter {
     BooleanSupplier newLeader = itinerary.newRoundLater();
     pauseIsOver = atLeastMillis == 0 ? newLeader : Call::never;
     long wait = context.backoff.nextNanos(rounds++, atLeastMillis);
-    boolean writeIsToldToWait = atLeastMillis > 0 && request.isWrite();
-    park(writeIsToldToWait ? deadline.endOfPause(wait) : deadline.endOf(wait), () -> {});
+    context.live.sweepOften(this);
+    boolean refusedWrite = atLeastMillis > 0 && request.isWrite() && !write.mayHaveHappened();
+    park(refusedWrite ? deadline.endOfPause(wait) : deadline.endOf(wait), () -> {});
   }
 
   /**
@@ -441,7 +441,7 @@ final class Call implements Exchange.Listener, IdWaiter {
             attempts,
             itinerary.address(),
             elapsed);
-    if (!isOfAWatch()) {
+    if (!isWatch()) {
       context.limit.succeeded(elapsed, deadline.endNanos() - deadline.startNanos());
     }
     tell(() -> future.complete(completion));
@@ -460,7 +460,7 @@ final class Call implements Exchange.Listener, IdWaiter {
   }
 
   private void giveUp() {
-    if (!isOfAWatch()) {
+    if (!isWatch()) {
       context.limit.timedOut();
     }
     fail(FinalFailures.timeIsUp(reason.known(), deadline.totalMillis(), attempts));

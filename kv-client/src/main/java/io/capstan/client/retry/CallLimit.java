@@ -42,8 +42,8 @@ final class CallLimit {
   private long adjustedNanos;
 
   /**
-   * The refusal is made once: an overloaded client has no time to spare. It is wrapped as dependent
-   * stages want it, or each call would pay for a wrapper with a stack trace.
+   * The refusal is made once: an overloaded client has no time to spare. It is wrapped in advance,
+   * or each call would pay for a wrapper with a stack trace.
    */
   private record Limit(int calls, CompletionException refusal) {
     Limit(int calls, CapstanException refusal) {
@@ -84,7 +84,7 @@ final class CallLimit {
     timedOut = true;
   }
 
-  /** Whether {@link #adjust} would change nothing. */
+  /** Whether the limit needs no adjusting. */
   boolean isAtRest() {
     return limit.calls() == callsMax && !timedOut;
   }

@@ -33,8 +33,9 @@ record Deadline(Ticker ticker, long startNanos, long endNanos) {
    * outcome.
    */
   long endOfPause(long nanos) {
-    long reserve =
+    long forTheAnswer =
         Math.min((endNanos - startNanos) / 10, TimeUnit.MILLISECONDS.toNanos(RESERVE_MILLIS_MAX));
+    long reserve = forTheAnswer + TimeUnit.MILLISECONDS.toNanos(LiveCalls.SWEEP_MILLIS);
     return leftNanos() - nanos < reserve ? endNanos : endOf(nanos);
   }
 

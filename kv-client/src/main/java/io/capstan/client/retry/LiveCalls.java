@@ -19,20 +19,20 @@ import org.jspecify.annotations.Nullable;
  * <p>Thread safety: safe for use by several threads.
  */
 final class LiveCalls {
-  private static final long SWEEP_MILLIS = 10;
+  static final long SWEEP_MILLIS = 10;
   private static final long WATCH_SWEEP_MILLIS = 100;
 
   private final Ticker ticker;
   private final CallLimit limit;
   private final AtomicInteger underWay;
   private final Set<Call> calls = ConcurrentHashMap.newKeySet();
-  private final Set<Call> ofWatches = ConcurrentHashMap.newKeySet();
+  private final Set<Call> watchCalls = ConcurrentHashMap.newKeySet();
   private volatile @Nullable Sweepers sweepers;
 
   /** When the pause before the next sweep began. */
   private volatile long pausedNanos;
 
-  private record Sweepers(Sweeper calls, Sweeper ofWatches) {}
+  private record Sweepers(Sweeper calls, Sweeper watchCalls) {}
 
   /**
    * @param underWay requests whose callers wait
@@ -50,35 +50,46 @@ final class LiveCalls {
             new Sweeper(
                 scheduler, SWEEP_MILLIS, () -> !calls.isEmpty() || !limit.isAtRest(), this::sweep),
             new Sweeper(
-                scheduler, WATCH_SWEEP_MILLIS, () -> !ofWatches.isEmpty(), this::sweepWatches));
+                scheduler, WATCH_SWEEP_MILLIS, () -> !watchCalls.isEmpty(), this::sweepWatches));
   }
 
   void add(Call call) {
-    (call.isOfAWatch() ? ofWatches : calls).add(call);
-    Sweepers known = sweepers;
-    if (known == null) {
+    if (!call.isWatch()) {
+      sweepOften(call);
       return;
     }
-    if (call.isOfAWatch()) {
-      known.ofWatches().soon();
-    } else if (known.calls().isIdle()) {
+    watchCalls.add(call);
+    Sweepers known = sweepers;
+    if (known != null) {
+      known.watchCalls().soon();
+    }
+  }
+
+  /** From now until it ends; so that a watch that backs off goes on in time. */
+  void sweepOften(Call call) {
+    calls.add(call);
+    Sweepers known = sweepers;
+    if (known != null && known.calls().isIdle()) {
       pausedNanos = ticker.nanos();
       known.calls().soon();
     }
   }
 
   void remove(Call call) {
-    (call.isOfAWatch() ? ofWatches : calls).remove(call);
+    calls.remove(call);
+    if (call.isWatch()) {
+      watchCalls.remove(call);
+    }
   }
 
   /** How many callers wait, besides watches. */
   int working() {
-    return underWay.get() - ofWatches.size();
+    return underWay.get() - watchCalls.size();
   }
 
   void stopWaiting() {
     calls.forEach(Call::stopWaiting);
-    ofWatches.forEach(Call::stopWaiting);
+    watchCalls.forEach(Call::stopWaiting);
   }
 
   /** Looks once at every call: ends what is out of time, wakes what has waited long enough. */
@@ -93,6 +104,6 @@ final class LiveCalls {
 
   private void sweepWatches() {
     long now = ticker.nanos();
-    ofWatches.forEach(call -> call.tick(now, false));
+    watchCalls.forEach(call -> call.tick(now, false));
   }
 }

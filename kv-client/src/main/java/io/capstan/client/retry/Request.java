@@ -77,4 +77,9 @@ public record Request(
           true;
     };
   }
+
+  /** Whether it is meant to wait, for changes. */
+  boolean isWatch() {
+    return operation.getReadChanges().getWaitMillis() != 0;
+  }
 }

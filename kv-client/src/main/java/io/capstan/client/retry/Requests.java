@@ -63,13 +63,13 @@ public final class Requests implements AutoCloseable {
   }
 
   /**
-   * The future fails with a {@link CapstanException}, at once as OVERLOADED when about as many
-   * calls are under way as may be.
+   * The future fails with a {@link CapstanException}, perhaps inside a {@link CompletionException}:
+   * at once as OVERLOADED when about as many calls are under way as may be.
    */
   public CompletableFuture<Completion> submit(Request request) {
-    boolean watches = request.operation().hasReadChanges();
     CompletionException refusal =
-        context.limit.refusal(context.underWay.get(), watches ? 0 : context.live.working());
+        context.limit.refusal(
+            context.underWay.get(), request.isWatch() ? 0 : context.live.working());
     return refusal == null
         ? new Call(context, request).start()
         : CompletableFuture.failedFuture(refusal);

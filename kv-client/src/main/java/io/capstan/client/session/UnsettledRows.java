@@ -18,7 +18,7 @@ import java.util.TreeSet;
 final class UnsettledRows {
   static final int ROWS_MAX = 8_192;
 
-  /** So many leave together: a full token takes in one row as slowly as a hundred. */
+  /** So many leave together: adding one row to a full token costs as much as adding a hundred. */
   static final int EXCESS_MIN = 128;
 
   private static final Comparator<Seen> OLDEST_FIRST =

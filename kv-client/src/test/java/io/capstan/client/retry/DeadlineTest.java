@@ -13,15 +13,15 @@ class DeadlineTest {
   void aPauseThatLeavesNoTimeForAnAnswerLastsUntilTheEnd() {
     Deadline deadline = Deadline.in(5_000 * MILLIS, () -> now);
     now = 4_700 * MILLIS;
-    assertEquals(4_900 * MILLIS, deadline.endOfPause(200 * MILLIS));
-    assertEquals(5_000 * MILLIS, deadline.endOfPause(201 * MILLIS));
+    assertEquals(4_890 * MILLIS, deadline.endOfPause(190 * MILLIS));
+    assertEquals(5_000 * MILLIS, deadline.endOfPause(191 * MILLIS));
     assertEquals(5_000 * MILLIS, deadline.endOfPause(900 * MILLIS));
   }
 
   @Test
-  void ofAShortDeadlineATenthIsKeptForTheAnswer() {
+  void ofAShortDeadlineATenthAndOneSweepAreKept() {
     Deadline deadline = Deadline.in(100 * MILLIS, () -> now);
-    assertEquals(90 * MILLIS, deadline.endOfPause(90 * MILLIS));
-    assertEquals(100 * MILLIS, deadline.endOfPause(91 * MILLIS));
+    assertEquals(80 * MILLIS, deadline.endOfPause(80 * MILLIS));
+    assertEquals(100 * MILLIS, deadline.endOfPause(81 * MILLIS));
   }
 }
