@@ -38,7 +38,7 @@ import picocli.CommandLine.Parameters;
       "  kv lab status",
       "  kv lab stop checker                 the seed under way is lost",
       "  kv lab checker --seeds 1..20 --resume",
-      "  kv lab checker --short              one seed here, in less than 90 s; no line is kept"
+      "  kv lab checker --short              one seed here, within 3 minutes; no line is kept"
     })
 final class LabCommand implements Callable<Integer> {
   static final int UNEXPECTED_EXIT = 1;

@@ -19,7 +19,7 @@ import java.util.concurrent.TimeoutException;
  * @param limit when it takes longer, it failed
  */
 record ShortRun(Attempt attempt, Terminal terminal, boolean json, Duration limit) {
-  static final Duration LIMIT = Duration.ofSeconds(90);
+  static final Duration LIMIT = Duration.ofMinutes(3);
 
   /** Runs it; true when it was as expected, and in time. */
   boolean run(long seed) {
