@@ -8,6 +8,7 @@ import java.util.Collection;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.stream.Collectors;
 import java.util.stream.IntStream;
 
@@ -28,6 +29,7 @@ public final class ProcessCluster implements AutoCloseable {
   private final Network network;
   private final ChannelFactory channels;
   private final Readiness readiness;
+  private final AtomicBoolean startedBefore = new AtomicBoolean();
 
   /**
    * Plans a cluster; no process runs yet.
@@ -64,7 +66,11 @@ public final class ProcessCluster implements AutoCloseable {
   /** Starts every node that does not run, and waits until all serve. */
   public void start() {
     members.startAll();
-    awaitReady();
+    if (startedBefore.getAndSet(true)) {
+      awaitReady();
+    } else { // a cluster forms only with all its first members
+      nodes().forEach(node -> readiness.await(node, nodes()));
+    }
   }
 
   /** A node by its id. */

@@ -9,6 +9,7 @@ import io.capstan.v1.GetNodeStatusResponse;
 import io.grpc.ManagedChannel;
 import io.grpc.StatusRuntimeException;
 import java.time.Duration;
+import java.util.Collection;
 import java.util.List;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicReference;
@@ -21,6 +22,7 @@ import java.util.concurrent.atomic.AtomicReference;
 final class Readiness {
   private static final long CALL_SECONDS_MAX = 2;
   private static final int TAIL_LINES = 40;
+  private static final String NOT_READY = "not ready: ";
 
   /** A machine that is busy may take minutes; while a node gets on, it is waited for. */
   private static final Duration QUIET_MAX = Duration.ofMinutes(1);
@@ -40,6 +42,11 @@ final class Readiness {
    * @throws CommandFailed when its process ends, or when it does not get on for a minute
    */
   void await(ServerProcess node) {
+    await(node, List.of());
+  }
+
+  /** The same for a node that cannot serve if one of some others ends. */
+  void await(ServerProcess node, Collection<ServerProcess> needed) {
     ManagedChannel channel = channels.open(node.address());
     long begun = poll.ticker().nanos();
     AtomicReference<String> reason = new AtomicReference<>("not asked yet");
@@ -53,6 +60,9 @@ final class Readiness {
                 requireAlive(node);
                 String because = notReadyBecause(channel);
                 reason.set(because);
+                if (because.startsWith(NOT_READY)) { // not before: to ask Docker takes a process
+                  needed.forEach(Readiness::requireAlive);
+                }
                 return because.isEmpty();
               });
       if (!serves) {
@@ -93,7 +103,7 @@ final class Readiness {
           AdminGrpc.newBlockingStub(channel)
               .withDeadlineAfter(CALL_SECONDS_MAX, TimeUnit.SECONDS)
               .getNodeStatus(GetNodeStatusRequest.getDefaultInstance());
-      return status.getReady() ? "" : "not ready: " + status.getNotReadyBecause();
+      return status.getReady() ? "" : NOT_READY + status.getNotReadyBecause();
     } catch (StatusRuntimeException e) {
       return String.valueOf(e.getMessage());
     }

@@ -2,8 +2,10 @@ package io.capstan.jepsen.e2e;
 
 import static io.capstan.jepsen.e2e.Lab.measured;
 import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
+import io.capstan.client.shell.CommandFailed;
 import io.capstan.error.CapstanException;
 import io.capstan.error.Failure;
 import io.capstan.jepsen.cluster.NodePlan;
@@ -12,6 +14,8 @@ import io.capstan.jepsen.cluster.ServerProcess;
 import io.capstan.v1.Level;
 import io.capstan.v1.Node;
 import java.io.IOException;
+import java.net.InetAddress;
+import java.net.ServerSocket;
 import java.time.Duration;
 import java.util.List;
 import java.util.Map;
@@ -50,6 +54,17 @@ class JoinIT {
     theDiskWasReplaced(fourth);
     theDiskWasReplaced(cluster.node("n3"));
     measured("join: a fourth node joined and came back; 5 impostors were refused");
+  }
+
+  @Test
+  @Timeout(value = 2, unit = TimeUnit.MINUTES)
+  void aFirstMemberThatEndsIsNamedWhileAnotherIsWaitedFor() throws IOException {
+    ProcessCluster cluster = lab.planned("taken", 2, Map.of());
+    int port = cluster.node("n2").plan().ports().raft();
+    try (ServerSocket unused = new ServerSocket(port, 1, InetAddress.getLoopbackAddress())) {
+      String said = assertThrows(CommandFailed.class, cluster::start).getMessage();
+      assertTrue(said != null && said.startsWith("n2 ended with code 1"), said);
+    }
   }
 
   private static void everyNodeKnows(ProcessCluster cluster, Set<String> ids) {
