@@ -52,7 +52,7 @@ class SimulationTest {
             io.capstan.v1.Level.LEVEL_BOUNDED,
             io.capstan.v1.Level.LEVEL_EVENTUAL)) {
       long reads = outcomes.stream().mapToLong(each -> each.reads().getOrDefault(level, 0L)).sum();
-      assertTrue(reads > 10 * SEEDS, () -> reads + " reads at " + level);
+      assertTrue(reads > 10L * SEEDS, () -> reads + " reads at " + level);
     }
     long purged = outcomes.stream().mapToLong(Outcome::purged).sum();
     assertTrue(purged > SEEDS, () -> purged + " deleted rows removed");
