@@ -1,7 +1,6 @@
 package io.capstan.server;
 
 import static com.google.protobuf.ByteString.copyFromUtf8;
-import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
 
 import io.capstan.server.replication.Await;
@@ -68,7 +67,10 @@ class MetadataRestoreTest {
       assertFalse(Files.exists(fourth.directory.resolve("metadata-copy")));
       nodes.stop(2); // n4 is needed from now on
       create(nodes, "with-n4");
-      assertEquals(cluster(nodes.node(1)).getKeyspacesList(), cluster(fourth).getKeyspacesList());
+      Await.until( // a follower may apply an entry after the leader has answered
+          "n4 has the keyspaces that n1 has",
+          () ->
+              cluster(fourth).getKeyspacesList().equals(cluster(nodes.node(1)).getKeyspacesList()));
     }
   }
 
