@@ -23,9 +23,10 @@ final class SliceTree {
   private static final int BITS_MIN = 4;
   private static final int ROWS_OF_A_LEAF = 2;
 
-  // Guarded by this. Of each leaf two words.
+  // Guarded by this. Of each leaf two words; none before the first row, as many slices have no
+  // rows.
   private int bits = BITS_MAX;
-  private long[] leaves = new long[2 << BITS_MAX];
+  private long[] leaves = {};
   private SliceSum total = SliceSum.EMPTY;
   private long deleted;
   private long removableFromMillis = Long.MAX_VALUE;
@@ -42,11 +43,18 @@ final class SliceTree {
   }
 
   private void change(HashedRow row, int sign) {
+    allocate();
     int leaf = row.part() >>> (BITS_MAX - bits);
     leaves[2 * leaf] += sign * row.sum().high();
     leaves[2 * leaf + 1] += sign * row.sum().low();
     total = sign > 0 ? total.plus(row.sum()) : total.minus(row.sum());
     deleted += row.isDeleted() ? sign : 0;
+  }
+
+  private void allocate() {
+    if (leaves.length == 0) {
+      leaves = new long[2 << bits];
+    }
   }
 
   /** Keeps so many leaves as the rows are worth. */
@@ -56,7 +64,7 @@ final class SliceTree {
       wanted++;
     }
     long[] fewer = new long[2 << wanted];
-    for (int leaf = 0; leaf < 1 << bits; leaf++) {
+    for (int leaf = 0; leaf < leaves.length / 2; leaf++) {
       int into = leaf >>> (bits - wanted);
       fewer[2 * into] += leaves[2 * leaf];
       fewer[2 * into + 1] += leaves[2 * leaf + 1];
@@ -104,6 +112,7 @@ final class SliceTree {
           "the hash tree of slice %d has %d bits now, and %d were asked for; ask again from its root"
               .formatted(question.slice(), bits, wanted));
     }
+    allocate();
     List<Long> sums = new ArrayList<>();
     question.parts().numbers().stream()
         .forEach(
