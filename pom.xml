@@ -48,6 +48,7 @@
     <jspecify.version>1.0.0</jspecify.version>
     <junit.version>5.14.4</junit.version>
     <logback.version>1.5.18</logback.version>
+    <concurrency-limits.version>0.5.4</concurrency-limits.version>
     <hdrhistogram.version>2.2.2</hdrhistogram.version>
     <ycsb.version>0.17.0</ycsb.version>
     <micrometer.version>1.15.4</micrometer.version>
@@ -185,6 +186,11 @@
         <groupId>ch.qos.logback</groupId>
         <artifactId>logback-classic</artifactId>
         <version>${logback.version}</version>
+      </dependency>
+      <dependency>
+        <groupId>com.netflix.concurrency-limits</groupId>
+        <artifactId>concurrency-limits-core</artifactId>
+        <version>${concurrency-limits.version}</version>
       </dependency>
       <dependency>
         <groupId>org.hdrhistogram</groupId>

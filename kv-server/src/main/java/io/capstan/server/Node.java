@@ -92,6 +92,7 @@ public final class Node implements AutoCloseable {
   private final DiskGuard disk;
   private final InFlight inFlight;
   private final RequestRates rates;
+  private final StrongReads reads;
   private final StrongRows rows;
   private final RowStore eventualRows;
   private final EventualShards eventual;
@@ -149,10 +150,12 @@ public final class Node implements AutoCloseable {
     disk = storage.disk();
     self = Tuning.introduction(config, directory.identity().incarnation());
     tracing = Tracing.start(config.trace().endpoint(), id);
-    inFlight = new InFlight(config.limits().inFlightBytes());
+    inFlight =
+        new InFlight(config.limits().inFlightBytes(), config.limits().latency(), seams.ticker());
     rates =
         new RequestRates(
             config.limits().keyRate(), config.limits().keyspaceRates(), seams.ticker());
+    reads = new StrongReads(id, threads.workers(), runtime.clock());
     greeting = new Greeting(cluster, self, FormatRanges.OURS);
     peers =
         new GrpcPeerClient(
@@ -272,6 +275,8 @@ public final class Node implements AutoCloseable {
 
   private void watch() {
     metrics.watch(Metric.REQUEST_IN_FLIGHT, inFlight::bytes);
+    metrics.watch(Metric.REQUEST_LIMIT, inFlight::operationsMax);
+    metrics.count(Metric.REQUEST_COALESCED, reads::coalesced);
     metrics.watch(Metric.REQUEST_HOTTEST_KEY, rates::highestKeyRate);
     metrics.count(Metric.REQUEST_OVER_RATE, rates::refused);
     metrics.watch(Metric.DISK_FREE, disk::usableBytes);
@@ -373,7 +378,7 @@ public final class Node implements AutoCloseable {
             disk,
             inFlight,
             rates,
-            new StrongReads(self.getId(), threads.workers(), runtime.clock()),
+            reads,
             eventual.operations(),
             metrics,
             new SlowRequests(config.log().slowRequests(), eventual.replicaTimes()::longest),

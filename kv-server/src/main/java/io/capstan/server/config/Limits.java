@@ -1,5 +1,6 @@
 package io.capstan.server.config;
 
+import java.time.Duration;
 import java.util.List;
 import java.util.Map;
 import java.util.stream.Collectors;
@@ -11,6 +12,7 @@ import java.util.stream.Collectors;
  *
  * @param streamOperations unanswered operations of one client stream
  * @param inFlightBytes request bytes of all unanswered operations of the node
+ * @param latency the node takes fewer operations while they take longer than this; zero: never
  * @param shardQueueOperations writes of one shard that wait for a log entry
  * @param shardQueueBytes request bytes of those writes
  * @param shardReads STRONG reads of one shard that wait for a round
@@ -22,6 +24,7 @@ import java.util.stream.Collectors;
 public record Limits(
     int streamOperations,
     long inFlightBytes,
+    Duration latency,
     int shardQueueOperations,
     long shardQueueBytes,
     int shardReads,
@@ -46,6 +49,15 @@ public record Limits(
           "128MiB",
           "maximum total request size of all unanswered operations on this node",
           "an eighth of a 1 GiB heap");
+
+  static final Setting<Duration> LATENCY =
+      Setting.of(
+          "limit-latency",
+          ValueTypes.duration("0", "1min"),
+          "1s",
+          "while operations take longer than this, the node takes fewer at once, down to 1,024; 0:"
+              + " never",
+          "well below the clients' default deadline; lower it if yours are shorter");
 
   static final Setting<Integer> SHARD_QUEUE_OPERATIONS =
       Setting.of(
@@ -110,6 +122,7 @@ public record Limits(
           List.of(
               STREAM_OPERATIONS,
               IN_FLIGHT_BYTES,
+              LATENCY,
               SHARD_QUEUE_OPERATIONS,
               SHARD_QUEUE_BYTES,
               SHARD_READS,
@@ -127,6 +140,7 @@ public record Limits(
     return new Limits(
         values.get(STREAM_OPERATIONS),
         values.get(IN_FLIGHT_BYTES),
+        values.get(LATENCY),
         values.get(SHARD_QUEUE_OPERATIONS),
         values.get(SHARD_QUEUE_BYTES),
         values.get(SHARD_READS),

@@ -110,19 +110,19 @@ public final class Coordinator {
   public CompletionStage<Response> execute(Request received) {
     long began = ticker.nanos();
     Request request = RequestSpans.begin(received, tracing);
-    long bytes = request.operation().getSerializedSize();
     try {
-      inFlight.enter(bytes);
+      inFlight.enter(request.operation(), began);
     } catch (CapstanException overloaded) {
       Response refusal = Response.refused(overloaded.error());
-      return CompletableFuture.completedFuture(measured(request, refusal, began));
+      return CompletableFuture.completedFuture(measured(request, refusal, began, began));
     }
     return routed(request)
         .exceptionally(Coordinator::refused)
         .thenApply(
             response -> {
-              inFlight.leave(bytes);
-              return measured(request, response, began);
+              long now = ticker.nanos();
+              inFlight.leave(request.operation(), !response.outcome().hasError(), began, now);
+              return measured(request, response, began, now);
             });
   }
 
@@ -260,14 +260,13 @@ public final class Coordinator {
     }
   }
 
-  private Response measured(Request request, Response response, long began) {
+  private Response measured(Request request, Response response, long began, long now) {
     if (response.outcome().hasReadChanges()) { // it was meant to wait, and is no measure of latency
       RequestSpans.end(request.span(), response);
       return response;
     }
     var operation = request.operation().getKindCase();
     Level level = request.header().getLevel();
-    long now = ticker.nanos();
     long elapsed = now - began;
     slow.note(request, response, began, now);
     RequestSpans.end(request.span(), response);

@@ -2,11 +2,16 @@ package io.capstan.server.coordinator;
 
 import io.capstan.error.CapstanException;
 import io.capstan.error.Failure;
+import io.capstan.runtime.Ticker;
+import io.capstan.v1.Operation;
+import java.time.Duration;
+import java.util.concurrent.atomic.AtomicInteger;
 import java.util.concurrent.atomic.AtomicLong;
 
 /**
- * The request bytes of all unanswered operations of this node, under a bound: load is shed before
- * queues use up the heap.
+ * The unanswered operations of this node, under two bounds. Their bytes are bounded so that queues
+ * do not use up the heap, and their number so that they do not wait too long ({@link
+ * AdaptiveLimit}). Requests of watches are meant to wait, so only their bytes count.
  *
  * <p>Thread safety: safe for use by several threads.
  */
@@ -14,10 +19,20 @@ public final class InFlight {
   private static final int RETRY_AFTER_MILLIS = 50;
 
   private final long bytesMax;
+  private final AdaptiveLimit limit;
+  private final Ticker ticker;
   private final AtomicLong bytes = new AtomicLong();
+  private final AtomicInteger operations = new AtomicInteger();
 
-  public InFlight(long bytesMax) {
+  /**
+   * Counts nothing yet.
+   *
+   * @param latencyTarget fewer operations are taken while they take longer than this; zero: never
+   */
+  public InFlight(long bytesMax, Duration latencyTarget, Ticker ticker) {
     this.bytesMax = bytesMax;
+    this.limit = new AdaptiveLimit(latencyTarget);
+    this.ticker = ticker;
   }
 
   /**
@@ -25,24 +40,52 @@ public final class InFlight {
    *
    * @throws CapstanException OVERLOADED when it does not fit; then it is not counted
    */
-  void enter(long operationBytes) {
-    long now = bytes.addAndGet(operationBytes);
-    if (now > bytesMax) {
-      bytes.addAndGet(-operationBytes);
-      throw CapstanException.of(
-              Failure.OVERLOADED,
-              "request bytes in flight on this node: %d, limit-in-flight-bytes = %d"
-                  .formatted(now, bytesMax))
-          .withRetryAfterMillis(RETRY_AFTER_MILLIS);
+  void enter(Operation operation, long nowNanos) {
+    long size = operation.getSerializedSize();
+    long total = bytes.addAndGet(size);
+    if (total > bytesMax) {
+      bytes.addAndGet(-size);
+      throw overloaded(
+          "request bytes in flight on this node: %d, limit-in-flight-bytes = %d"
+              .formatted(total, bytesMax));
+    }
+    if (operation.hasReadChanges()) {
+      return;
+    }
+    int operationsMax = limit.get(nowNanos);
+    if (operations.incrementAndGet() > operationsMax) {
+      operations.decrementAndGet();
+      bytes.addAndGet(-size);
+      limit.refused(nowNanos);
+      throw overloaded(
+          "this node has "
+              + operationsMax
+              + " operations under way, the most that it takes now (see limit-latency); send fewer");
     }
   }
 
-  void leave(long operationBytes) {
-    bytes.addAndGet(-operationBytes);
+  void leave(Operation operation, boolean succeeded, long beganNanos, long nowNanos) {
+    bytes.addAndGet(-operation.getSerializedSize());
+    if (!operation.hasReadChanges()) {
+      int underWay = operations.getAndDecrement();
+      if (succeeded) {
+        limit.served(beganNanos, nowNanos, underWay);
+      }
+    }
   }
 
   /** The bytes now. */
   public long bytes() {
     return bytes.get();
+  }
+
+  /** How many operations this node takes at once now. */
+  public int operationsMax() {
+    return limit.get(ticker.nanos());
+  }
+
+  private static CapstanException overloaded(String message) {
+    return CapstanException.of(Failure.OVERLOADED, message)
+        .withRetryAfterMillis(RETRY_AFTER_MILLIS);
   }
 }

@@ -50,6 +50,7 @@ public final class StrongReads {
   private final Executor readers;
   private final InstantSource clock;
   private final RecentChanges<HistoryReads.Watched> recent = new RecentChanges<>();
+  private final CoalescedGets gets = new CoalescedGets();
 
   /**
    * Makes the reads of one node.
@@ -91,6 +92,11 @@ public final class StrongReads {
         ? point.thenCompose(read)
         : point.thenComposeAsync(
             read, isOfOneRow(request.operation()) ? Flushes.hereOr(readers) : readers);
+  }
+
+  /** How many gets were answered by the lookup of another one. */
+  public long coalesced() {
+    return gets.coalesced();
   }
 
   private static boolean isOfOneRow(Operation read) {
@@ -190,8 +196,8 @@ public final class StrongReads {
       Outcome.Builder outcome = Outcome.newBuilder();
       switch (request.operation().getKindCase()) {
         case GET -> {
-          GetResult result =
-              result(replica.rows().get(incarnation, request.operation().getGet().getKey()));
+          ByteString key = request.operation().getGet().getKey();
+          GetResult result = result(gets.get(replica.rows(), incarnation, key, point));
           version = result.getVersion();
           outcome.setGet(result);
         }

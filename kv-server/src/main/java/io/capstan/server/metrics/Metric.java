@@ -25,6 +25,16 @@ public enum Metric {
       Kind.GAUGE,
       Labels.NONE,
       "total request size of all unanswered operations"),
+  REQUEST_LIMIT(
+      "capstan_request_limit_operations",
+      Kind.GAUGE,
+      Labels.NONE,
+      "how many operations the node takes at once; below 65,536 while they miss limit-latency"),
+  REQUEST_COALESCED(
+      "capstan_request_coalesced_total",
+      Kind.COUNTER,
+      Labels.NONE,
+      "STRONG gets that were answered by the lookup of another get of the same key"),
   REQUEST_HOTTEST_KEY(
       "capstan_request_hottest_key_rate",
       Kind.GAUGE,

@@ -68,7 +68,17 @@ class DefaultsTest {
   @Test
   void ofTheLimits() {
     assertEquals(
-        new Limits(4096, 128L * MIB, 8192, 32L * MIB, 16_384, 16_384, 8, 0, Map.of()),
+        new Limits(
+            4096,
+            128L * MIB,
+            Duration.ofSeconds(1),
+            8192,
+            32L * MIB,
+            16_384,
+            16_384,
+            8,
+            0,
+            Map.of()),
         config.limits());
   }
 

@@ -1,33 +1,91 @@
 package io.capstan.server.coordinator;
 
+import static io.capstan.server.coordinator.Operations.get;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.capstan.error.CapstanException;
 import io.capstan.error.Failure;
+import io.capstan.v1.Operation;
+import io.capstan.v1.ReadChanges;
+import java.time.Duration;
 import org.junit.jupiter.api.Test;
 
 class InFlightTest {
-  private final InFlight inFlight = new InFlight(100);
+  private static final Operation GET = get("key");
+  private static final Operation WATCH =
+      Operation.newBuilder().setReadChanges(ReadChanges.getDefaultInstance()).build();
+  private static final int BYTES = GET.getSerializedSize();
+  private static final Duration TARGET = Duration.ofMillis(100);
+
+  private long now;
 
   @Test
   void whatDoesNotFitIsRefusedWithTheLimitAndTakesNoRoom() {
-    inFlight.enter(60);
-    var refusal = assertThrows(CapstanException.class, () -> inFlight.enter(41));
-    assertEquals(Failure.OVERLOADED, refusal.failure());
-    String message = refusal.error().getMessage();
-    assertTrue(message.contains("limit-in-flight-bytes = 100"), message);
-    assertTrue(refusal.error().getRetryAfterMillis() > 0);
-    inFlight.enter(40);
-    assertEquals(100, inFlight.bytes());
+    InFlight inFlight = new InFlight(2L * BYTES, TARGET, () -> now);
+    inFlight.enter(GET, now);
+
+    String message = refusal(inFlight, get("longer key"));
+
+    assertTrue(message.contains("limit-in-flight-bytes = " + 2 * BYTES), message);
+    inFlight.enter(GET, now);
+    assertEquals(2L * BYTES, inFlight.bytes());
   }
 
   @Test
   void anAnsweredOperationMakesRoom() {
-    inFlight.enter(100);
-    inFlight.leave(100);
-    inFlight.enter(100);
-    assertEquals(100, inFlight.bytes());
+    InFlight inFlight = new InFlight(BYTES, TARGET, () -> now);
+    inFlight.enter(GET, now);
+    inFlight.leave(GET, true, now, now);
+
+    inFlight.enter(GET, now);
+    assertEquals(BYTES, inFlight.bytes());
+  }
+
+  @Test
+  void whileOperationsAreSlowFurtherOnesAreRefusedButNotWatches() {
+    InFlight inFlight = afterSlowAnswers(true);
+    for (int taken = 0; taken < AdaptiveLimit.OPERATIONS_MIN; taken++) {
+      inFlight.enter(GET, now);
+    }
+    long bytes = inFlight.bytes();
+
+    String message = refusal(inFlight, GET);
+
+    assertTrue(message.contains("limit-latency"), message);
+    assertEquals(bytes, inFlight.bytes());
+    inFlight.enter(WATCH, now);
+    inFlight.leave(GET, true, now, now);
+    inFlight.enter(GET, now);
+  }
+
+  @Test
+  void operationsThatFailLateAreNoOverload() {
+    assertEquals(AdaptiveLimit.OPERATIONS_MAX, afterSlowAnswers(false).operationsMax());
+  }
+
+  /** Enough round trips to halve the limit down to its minimum. */
+  private InFlight afterSlowAnswers(boolean succeeded) {
+    InFlight inFlight = new InFlight(Long.MAX_VALUE, TARGET, () -> now);
+    int crowd = 2 * AdaptiveLimit.OPERATIONS_MIN;
+    for (int trip = 0; trip < 6; trip++) {
+      long began = now;
+      for (int taken = 0; taken < crowd; taken++) {
+        inFlight.enter(GET, began);
+      }
+      now += 2 * TARGET.toNanos();
+      for (int answered = 0; answered < crowd; answered++) {
+        inFlight.leave(GET, succeeded, began, now);
+      }
+    }
+    return inFlight;
+  }
+
+  private String refusal(InFlight inFlight, Operation operation) {
+    var refusal = assertThrows(CapstanException.class, () -> inFlight.enter(operation, now));
+    assertEquals(Failure.OVERLOADED, refusal.failure());
+    assertTrue(refusal.error().getRetryAfterMillis() > 0);
+    return refusal.error().getMessage();
   }
 }

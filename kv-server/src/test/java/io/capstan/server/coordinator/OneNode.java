@@ -119,7 +119,7 @@ public final class OneNode {
             placements,
             replicas::get,
             guard,
-            new InFlight(IN_FLIGHT_BYTES),
+            new InFlight(IN_FLIGHT_BYTES, Duration.ZERO, Ticker.system()),
             new RequestRates(0, Map.of(), Ticker.system()),
             new StrongReads("n1", Runnable::run, clock),
             eventual(),

@@ -200,6 +200,7 @@ class MetricsTest {
     metrics.count(Metric.ACCESS_REFUSED, () -> 1);
     metrics.count(Metric.COPIED, () -> 1);
     metrics.count(Metric.REQUEST_OVER_RATE, () -> 1);
+    metrics.count(Metric.REQUEST_COALESCED, () -> 1);
     metrics.count(Metric.EVENTUAL_HINTS_DROPPED, () -> 1);
     metrics.count(Metric.EVENTUAL_CONFLICTS, () -> 1);
     metrics.count(Metric.EVENTUAL_CONFLICTS_EVICTED, () -> 1);
