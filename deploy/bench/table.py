@@ -11,6 +11,7 @@ PAIRS = [
     ("strong", ["rheakv", "ignite", "etcd"]),
     ("etcd-api", ["etcd"]),
     ("eventual-majority", ["cassandra-majority", "valkey"]),
+    ("eventual-interval", ["valkey-interval"]),
     ("eventual-one", ["cassandra-one"]),
     ("local", ["echo"]),
 ]
