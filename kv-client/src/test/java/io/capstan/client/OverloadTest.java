@@ -12,6 +12,11 @@ import io.capstan.client.fake.Behaviour;
 import io.capstan.client.fake.FakeCluster;
 import io.capstan.error.CapstanException;
 import io.capstan.error.Failure;
+import io.capstan.runtime.Poll;
+import io.capstan.runtime.Ticker;
+import java.lang.ref.WeakReference;
+import java.time.Duration;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.CompletionStage;
 import org.junit.jupiter.api.AfterEach;
@@ -79,5 +84,46 @@ final class OverloadTest {
   @Test
   void aLimitBelowOneIsRefused() {
     assertThrows(IllegalArgumentException.class, () -> cluster.client().callsUnderWayMax(0));
+  }
+
+  @Test
+  void thousandsOfCallsToSilentNodesAllEnd() throws Exception {
+    for (int node = 1; node <= 3; node++) {
+      cluster.node(node).always(Behaviour.silent());
+    }
+    try (CapstanClient busy = cluster.client().deadline(Duration.ofMillis(500)).build()) {
+      AsyncKeyspace rows = busy.keyspaceAsync("k");
+      List<CompletionStage<?>> calls = new ArrayList<>();
+      for (int call = 0; call < 3_000; call++) {
+        calls.add(rows.get(bytes("a")));
+      }
+
+      for (CompletionStage<?> call : calls) {
+        assertEquals(Failure.UNAVAILABLE, failed(call).failure());
+      }
+    }
+  }
+
+  @Test
+  void aClosedClientKeepsNothingOfTheCallsThatItRefuses() throws Exception {
+    client.close();
+
+    WeakReference<?> ofTheCall = sessionOfARefusedPut();
+
+    assertTrue(
+        new Poll(Ticker.system(), Duration.ofMillis(10))
+            .until(
+                Duration.ofSeconds(20),
+                () -> {
+                  System.gc();
+                  return ofTheCall.get() == null;
+                }));
+  }
+
+  private WeakReference<?> sessionOfARefusedPut() throws Exception {
+    Session session = client.newSession();
+    CapstanException failure = failed(keyspace.in(session).put(bytes("a"), bytes("1")));
+    assertEquals(Failure.CLIENT_CLOSED, failure.failure());
+    return new WeakReference<>(session.held());
   }
 }

@@ -141,6 +141,10 @@ final class Call implements Exchange.Listener, IdWaiter {
     return future;
   }
 
+  boolean hasEnded() {
+    return turn.hasEnded();
+  }
+
   boolean isWatch() {
     return request.isWatch();
   }
@@ -397,9 +401,11 @@ final class Call implements Exchange.Listener, IdWaiter {
     BooleanSupplier newLeader = itinerary.newRoundLater();
     pauseIsOver = atLeastMillis == 0 ? newLeader : Call::never;
     long wait = context.backoff.nextNanos(rounds++, atLeastMillis);
-    context.live.sweepOften(this);
+    context.live.backsOff(this);
     boolean refusedWrite = atLeastMillis > 0 && request.isWrite() && !write.mayHaveHappened();
-    park(refusedWrite ? deadline.endOfPause(wait) : deadline.endOf(wait), () -> {});
+    long until =
+        refusedWrite ? deadline.endOfPause(wait, context.live.pauseMillis()) : deadline.endOf(wait);
+    park(until, () -> {});
   }
 
   /**

@@ -31,11 +31,13 @@ record Deadline(Ticker ticker, long startNanos, long endNanos) {
    * The same for a pause before a write is sent again. One that would end just before the deadline
    * lasts until then: an attempt without time for its answer turns a refusal into an unknown
    * outcome.
+   *
+   * @param lateMillis how late the end of the pause may be noticed
    */
-  long endOfPause(long nanos) {
+  long endOfPause(long nanos, long lateMillis) {
     long forTheAnswer =
         Math.min((endNanos - startNanos) / 10, TimeUnit.MILLISECONDS.toNanos(RESERVE_MILLIS_MAX));
-    long reserve = forTheAnswer + TimeUnit.MILLISECONDS.toNanos(LiveCalls.SWEEP_MILLIS);
+    long reserve = forTheAnswer + TimeUnit.MILLISECONDS.toNanos(lateMillis);
     return leftNanos() - nanos < reserve ? endNanos : endOf(nanos);
   }
 

@@ -198,7 +198,7 @@ public final class Requests implements AutoCloseable {
   @Override
   public void close() {
     context.closed = true;
-    context.live.stopWaiting();
+    context.live.close();
   }
 
   private ClusterView viewNow() {

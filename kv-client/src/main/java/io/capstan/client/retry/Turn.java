@@ -58,6 +58,10 @@ final class Turn {
     phase.set(Phase.ENDED);
   }
 
+  boolean hasEnded() {
+    return phase.get() == Phase.ENDED;
+  }
+
   /** Whether an exchange is out. */
   boolean isOut() {
     return phase.get() == Phase.IN_FLIGHT;

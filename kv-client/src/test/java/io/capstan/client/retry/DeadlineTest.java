@@ -13,15 +13,22 @@ class DeadlineTest {
   void aPauseThatLeavesNoTimeForAnAnswerLastsUntilTheEnd() {
     Deadline deadline = Deadline.in(5_000 * MILLIS, () -> now);
     now = 4_700 * MILLIS;
-    assertEquals(4_890 * MILLIS, deadline.endOfPause(190 * MILLIS));
-    assertEquals(5_000 * MILLIS, deadline.endOfPause(191 * MILLIS));
-    assertEquals(5_000 * MILLIS, deadline.endOfPause(900 * MILLIS));
+    assertEquals(4_890 * MILLIS, deadline.endOfPause(190 * MILLIS, 10));
+    assertEquals(5_000 * MILLIS, deadline.endOfPause(191 * MILLIS, 10));
+    assertEquals(5_000 * MILLIS, deadline.endOfPause(900 * MILLIS, 10));
   }
 
   @Test
   void ofAShortDeadlineATenthAndOneSweepAreKept() {
     Deadline deadline = Deadline.in(100 * MILLIS, () -> now);
-    assertEquals(80 * MILLIS, deadline.endOfPause(80 * MILLIS));
-    assertEquals(100 * MILLIS, deadline.endOfPause(81 * MILLIS));
+    assertEquals(80 * MILLIS, deadline.endOfPause(80 * MILLIS, 10));
+    assertEquals(100 * MILLIS, deadline.endOfPause(81 * MILLIS, 10));
+  }
+
+  @Test
+  void moreIsKeptWhileSweepsAreRare() {
+    Deadline deadline = Deadline.in(5_000 * MILLIS, () -> now);
+    assertEquals(4_800 * MILLIS, deadline.endOfPause(4_800 * MILLIS, 100));
+    assertEquals(5_000 * MILLIS, deadline.endOfPause(4_801 * MILLIS, 100));
   }
 }

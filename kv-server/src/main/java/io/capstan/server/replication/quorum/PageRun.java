@@ -20,11 +20,11 @@ import org.jspecify.annotations.Nullable;
  */
 final class PageRun implements QuorumOperations.Run {
   private final QuorumOperations owner;
-  private final long number;
   private final PageRequest request;
   private final long hedgeNanos;
   private final long deadlineNanos;
   private final CompletableFuture<Map<String, RowPage>> result = new CompletableFuture<>();
+  private volatile boolean ended;
   // Confined to the sweep.
   private long hedgeAtNanos;
   // Guarded by this.
@@ -40,7 +40,6 @@ final class PageRun implements QuorumOperations.Run {
       long hedgeNanos,
       long deadlineNanos) {
     this.owner = owner;
-    this.number = owner.nextRun();
     this.request = request;
     this.quorum = quorum;
     this.hedgeNanos = hedgeNanos;
@@ -57,8 +56,8 @@ final class PageRun implements QuorumOperations.Run {
   }
 
   @Override
-  public long number() {
-    return number;
+  public boolean hasEnded() {
+    return ended;
   }
 
   @Override
@@ -79,7 +78,7 @@ final class PageRun implements QuorumOperations.Run {
       over = quorum.isOver();
     }
     if (over) {
-      owner.ended(this);
+      ended = true;
     }
     effects.forEach(this::carryOut);
   }

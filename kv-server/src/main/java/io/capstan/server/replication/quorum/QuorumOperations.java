@@ -39,8 +39,8 @@ public final class QuorumOperations implements SliceQuorums, AutoCloseable {
 
   /** An operation under way. */
   interface Run {
-    /** Its own among those of its coordinator: {@link #nextRun}. */
-    long number();
+    /** Whether it needs no more sweeps. */
+    boolean hasEnded();
 
     /** Looks at the time. */
     void sweep(long nowNanos);
@@ -159,10 +159,6 @@ public final class QuorumOperations implements SliceQuorums, AutoCloseable {
         .isPresent();
   }
 
-  long nextRun() {
-    return runs.nextNumber();
-  }
-
   long now() {
     return ticker.nanos();
   }
@@ -200,10 +196,6 @@ public final class QuorumOperations implements SliceQuorums, AutoCloseable {
 
   void keep(String node, ReplicaKey key, Row row) {
     hints.keep(node, key, row);
-  }
-
-  void ended(Run run) {
-    runs.ended(run);
   }
 
   @Override

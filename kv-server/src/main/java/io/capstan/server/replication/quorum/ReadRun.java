@@ -21,11 +21,11 @@ import java.util.function.Supplier;
  */
 final class ReadRun implements QuorumOperations.Run {
   private final QuorumOperations owner;
-  private final long number;
   private final ReplicaKey key;
   private final long hedgeNanos;
   private final long deadlineNanos;
   private final CompletableFuture<ReadResult> result = new CompletableFuture<>();
+  private volatile boolean ended;
   // Confined to the sweep.
   private long hedgeAtNanos;
   // Guarded by this.
@@ -39,7 +39,6 @@ final class ReadRun implements QuorumOperations.Run {
       long hedgeNanos,
       long deadlineNanos) {
     this.owner = owner;
-    this.number = owner.nextRun();
     this.key = key;
     this.read = read;
     this.hedgeNanos = hedgeNanos;
@@ -56,8 +55,8 @@ final class ReadRun implements QuorumOperations.Run {
   }
 
   @Override
-  public long number() {
-    return number;
+  public boolean hasEnded() {
+    return ended;
   }
 
   @Override
@@ -79,7 +78,7 @@ final class ReadRun implements QuorumOperations.Run {
     }
     effects.forEach(this::carryOut);
     if (over) {
-      owner.ended(this);
+      ended = true;
     }
   }
 

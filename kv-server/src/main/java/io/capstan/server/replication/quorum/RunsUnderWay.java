@@ -4,10 +4,9 @@ import io.capstan.runtime.Flushes;
 import io.capstan.runtime.Sweeper;
 import io.capstan.runtime.Ticker;
 import io.capstan.server.replication.quorum.QuorumOperations.Run;
-import java.util.Map;
-import java.util.concurrent.ConcurrentHashMap;
+import java.util.Queue;
+import java.util.concurrent.ConcurrentLinkedQueue;
 import java.util.concurrent.ScheduledExecutorService;
-import java.util.concurrent.atomic.AtomicLong;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -23,10 +22,9 @@ final class RunsUnderWay implements AutoCloseable {
   private static final long SWEEP_MILLIS = 10;
 
   private final Ticker ticker;
-  private final AtomicLong numbers = new AtomicLong();
 
-  /** By number, so that a simulation looks at them in the same order each time. */
-  private final Map<Long, Run> runs = new ConcurrentHashMap<>();
+  /** Not a hash table: that stays as large as it once was, and a sweep would walk all of it. */
+  private final Queue<Run> runs = new ConcurrentLinkedQueue<>();
 
   private final Sweeper sweeper;
   private volatile boolean closed;
@@ -36,24 +34,16 @@ final class RunsUnderWay implements AutoCloseable {
     this.sweeper = new Sweeper(timers, SWEEP_MILLIS, () -> !closed && !runs.isEmpty(), this::sweep);
   }
 
-  /** Of a run that is to be added. */
-  long nextNumber() {
-    return numbers.incrementAndGet();
-  }
-
   void add(Run run) {
-    runs.put(run.number(), run);
+    runs.add(run);
     sweeper.soon();
-  }
-
-  void ended(Run run) {
-    runs.remove(run.number());
   }
 
   private void sweep() {
     if (!closed) {
       long now = ticker.nanos();
-      Flushes.after(() -> runs.values().forEach(run -> sweepOne(run, now)));
+      runs.removeIf(Run::hasEnded);
+      Flushes.after(() -> runs.forEach(run -> sweepOne(run, now)));
     }
   }
 

@@ -20,11 +20,11 @@ import java.util.function.Supplier;
  */
 final class WriteRun implements QuorumOperations.Run {
   private final QuorumOperations owner;
-  private final long number;
   private final ReplicaKey key;
   private final Row row;
   private final long deadlineNanos;
   private final CompletableFuture<WriteResult> result = new CompletableFuture<>();
+  private volatile boolean ended;
   // Guarded by this.
   private final QuorumWrite write;
   private final Set<String> hinted = new TreeSet<>();
@@ -33,7 +33,6 @@ final class WriteRun implements QuorumOperations.Run {
 
   WriteRun(QuorumOperations owner, ReplicaKey key, Row row, QuorumWrite write, long deadlineNanos) {
     this.owner = owner;
-    this.number = owner.nextRun();
     this.key = key;
     this.row = row;
     this.write = write;
@@ -52,8 +51,8 @@ final class WriteRun implements QuorumOperations.Run {
   }
 
   @Override
-  public long number() {
-    return number;
+  public boolean hasEnded() {
+    return ended;
   }
 
   @Override
@@ -77,7 +76,7 @@ final class WriteRun implements QuorumOperations.Run {
     }
     effects.forEach(this::carryOut);
     if (over) {
-      owner.ended(this);
+      ended = true;
     }
   }
 

@@ -5,7 +5,9 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 import io.capstan.server.files.ManualScheduler;
 import io.capstan.server.replication.quorum.QuorumOperations.Run;
 import java.util.ArrayList;
+import java.util.HashSet;
 import java.util.List;
+import java.util.Set;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
 
@@ -13,6 +15,7 @@ class RunsUnderWayTest {
   private final ManualScheduler timers = new ManualScheduler();
   private final RunsUnderWay runs = new RunsUnderWay(() -> 7L, timers);
   private final List<String> swept = new ArrayList<>();
+  private final Set<Run> ended = new HashSet<>();
 
   @AfterEach
   void stop() {
@@ -21,11 +24,10 @@ class RunsUnderWayTest {
 
   /** Says when it is swept, and does something then. */
   private Run run(String name, Runnable work) {
-    long number = runs.nextNumber();
     return new Run() {
       @Override
-      public long number() {
-        return number;
+      public boolean hasEnded() {
+        return ended.contains(this);
       }
 
       @Override
@@ -55,9 +57,9 @@ class RunsUnderWayTest {
     runs.add(second);
     assertEquals(1, timers.waiting());
     assertEquals(List.of("first at 7", "second at 7"), sweptNext());
-    runs.ended(first);
+    ended.add(first);
     assertEquals(List.of("second at 7"), sweptNext());
-    runs.ended(second);
+    ended.add(second);
     assertEquals(List.of(), sweptNext());
     assertEquals(0, timers.waiting());
 
@@ -72,7 +74,7 @@ class RunsUnderWayTest {
         run(
             "last",
             () -> {
-              runs.ended(last[0]);
+              ended.add(last[0]);
               runs.add(run("next"));
             });
     runs.add(last[0]);
