@@ -57,7 +57,8 @@ public record Limits(
           "1s",
           "while operations take longer than this, the node takes fewer at once, down to 1,024; 0:"
               + " never",
-          "well below the clients' default deadline; lower it if yours are shorter");
+          "below the time of one attempt, which is a third of a client's deadline and at most 2 s;"
+              + " lower it if your deadlines are short");
 
   static final Setting<Integer> SHARD_QUEUE_OPERATIONS =
       Setting.of(

@@ -11,9 +11,9 @@ import org.jspecify.annotations.Nullable;
  * How many operations a node takes at once. The limit follows their latency, as a TCP window
  * follows losses: it is halved when they are served too slowly, and grows back while they are not.
  *
- * <p>Only operations that succeed count, and only while many are under way. So a shard that is down
- * or a single slow scan changes nothing. An operation that began before the last decrease says
- * nothing about the new limit, so a short stall halves it only once.
+ * <p>It takes hundreds of slow operations that succeed, while many are under way. So a shard that
+ * is down, or a few slow scans, change nothing. An operation that began before the last decrease
+ * says nothing about the new limit, so a short stall halves it only once.
  *
  * <p>Thread safety: safe for use by several threads.
  */
@@ -29,6 +29,10 @@ final class AdaptiveLimit {
   /** After so long without a refusal or a decrease, the overload is forgotten. */
   static final long CALM_NANOS = TimeUnit.SECONDS.toNanos(10);
 
+  /** So many slow answers lower the limit, unless there is a longer gap between two of them. */
+  static final int SLOW_ANSWERS = 256;
+
+  private static final long GAP_NANOS = TimeUnit.SECONDS.toNanos(2);
   private static final double BACKOFF = 0.5;
 
   private final long targetNanos;
@@ -41,6 +45,8 @@ final class AdaptiveLimit {
 
   // Guarded by this.
   private long decreasedAt;
+  private int slowAnswers;
+  private long slowAt;
 
   /** With a target of zero the limit stays at its maximum. */
   AdaptiveLimit(Duration target) {
@@ -54,7 +60,9 @@ final class AdaptiveLimit {
 
   /** An operation was refused for this limit. */
   void refused(long nowNanos) {
-    overloadedAt = nowNanos;
+    if (current(nowNanos) != null) {
+      overloadedAt = nowNanos;
+    }
   }
 
   /** An operation has succeeded, while so many were under way. */
@@ -62,7 +70,7 @@ final class AdaptiveLimit {
     long latency = nowNanos - beganNanos;
     if (latency > targetNanos) {
       if (targetNanos > 0 && underWay > OPERATIONS_MIN) {
-        decrease(beganNanos, nowNanos, underWay);
+        slow(beganNanos, nowNanos, underWay);
       }
       return;
     }
@@ -72,25 +80,33 @@ final class AdaptiveLimit {
     }
   }
 
-  private synchronized void decrease(long beganNanos, long nowNanos, int underWay) {
+  private synchronized void slow(long beganNanos, long nowNanos, int underWay) {
     Limit limit = current(nowNanos);
-    if (limit == null) {
-      limit =
-          AIMDLimit.newBuilder()
-              .initialLimit(OPERATIONS_MAX)
-              .minLimit(OPERATIONS_MIN)
-              .maxLimit(OPERATIONS_MAX)
-              .backoffRatio(BACKOFF)
-              .timeout(targetNanos, TimeUnit.NANOSECONDS)
-              .build();
-    } else if (beganNanos - decreasedAt < 0) {
+    if (limit != null && beganNanos - decreasedAt < 0) {
       overloadedAt = nowNanos;
       return;
     }
-    limit.onSample(beganNanos, nowNanos - beganNanos, underWay, false);
+    slowAnswers = nowNanos - slowAt > GAP_NANOS ? 1 : slowAnswers + 1;
+    slowAt = nowNanos;
+    if (slowAnswers < SLOW_ANSWERS) {
+      return;
+    }
+    Limit lower = limit == null ? atMaximum() : limit;
+    lower.onSample(beganNanos, nowNanos - beganNanos, underWay, false);
+    slowAnswers = 0;
     decreasedAt = nowNanos;
     overloadedAt = nowNanos;
-    lowered = limit;
+    lowered = lower;
+  }
+
+  private Limit atMaximum() {
+    return AIMDLimit.newBuilder()
+        .initialLimit(OPERATIONS_MAX)
+        .minLimit(OPERATIONS_MIN)
+        .maxLimit(OPERATIONS_MAX)
+        .backoffRatio(BACKOFF)
+        .timeout(targetNanos, TimeUnit.NANOSECONDS)
+        .build();
   }
 
   private @Nullable Limit current(long nowNanos) {

@@ -11,7 +11,8 @@ import java.util.concurrent.atomic.AtomicLong;
 /**
  * The unanswered operations of this node, under two bounds. Their bytes are bounded so that queues
  * do not use up the heap, and their number so that they do not wait too long ({@link
- * AdaptiveLimit}). Requests of watches are meant to wait, so only their bytes count.
+ * AdaptiveLimit}). The second does not hold for requests of watches, which are meant to wait, nor
+ * for renewals of leases, whose refusal would take locks away.
  *
  * <p>Thread safety: safe for use by several threads.
  */
@@ -49,7 +50,7 @@ public final class InFlight {
           "request bytes in flight on this node: %d, limit-in-flight-bytes = %d"
               .formatted(total, bytesMax));
     }
-    if (operation.hasReadChanges()) {
+    if (isExempt(operation)) {
       return;
     }
     int operationsMax = limit.get(nowNanos);
@@ -66,7 +67,7 @@ public final class InFlight {
 
   void leave(Operation operation, boolean succeeded, long beganNanos, long nowNanos) {
     bytes.addAndGet(-operation.getSerializedSize());
-    if (!operation.hasReadChanges()) {
+    if (!isExempt(operation)) {
       int underWay = operations.getAndDecrement();
       if (succeeded) {
         limit.served(beganNanos, nowNanos, underWay);
@@ -82,6 +83,10 @@ public final class InFlight {
   /** How many operations this node takes at once now. */
   public int operationsMax() {
     return limit.get(ticker.nanos());
+  }
+
+  private static boolean isExempt(Operation operation) {
+    return operation.hasReadChanges() || operation.getHistoryWrite().hasKeepAlive();
   }
 
   private static CapstanException overloaded(String message) {

@@ -8,6 +8,7 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import java.time.Duration;
+import java.util.concurrent.TimeUnit;
 import org.junit.jupiter.api.Test;
 
 class AdaptiveLimitTest {
@@ -43,9 +44,20 @@ class AdaptiveLimitTest {
   }
 
   @Test
+  void slowScansBesideAShardThatIsDownAreNoOverload() {
+    for (int scan = 0; scan < 1_000; scan++) {
+      now += TimeUnit.SECONDS.toNanos(3);
+      limit.served(now - SLOW, now, CROWD);
+      assertEquals(OPERATIONS_MAX, limit.get(now));
+    }
+  }
+
+  @Test
   void aTargetOfZeroTurnsItOff() {
     AdaptiveLimit off = new AdaptiveLimit(Duration.ZERO);
-    off.served(0, SLOW, CROWD);
+    for (int answer = 0; answer < CROWD; answer++) {
+      off.served(0, SLOW, CROWD);
+    }
 
     assertEquals(OPERATIONS_MAX, off.get(SLOW));
   }
@@ -67,6 +79,7 @@ class AdaptiveLimitTest {
     assertEquals(OPERATIONS_MIN, limit.get(now));
 
     now++;
+    limit.refused(now); // at the maximum
     assertEquals(OPERATIONS_MAX, limit.get(now));
     roundTrip(SLOW, CROWD);
     assertEquals(OPERATIONS_MAX / 2, limit.get(now));

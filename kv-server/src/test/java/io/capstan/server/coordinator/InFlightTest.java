@@ -7,6 +7,7 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.capstan.error.CapstanException;
 import io.capstan.error.Failure;
+import io.capstan.v1.HistoryWrite;
 import io.capstan.v1.Operation;
 import io.capstan.v1.ReadChanges;
 import java.time.Duration;
@@ -16,6 +17,8 @@ class InFlightTest {
   private static final Operation GET = get("key");
   private static final Operation WATCH =
       Operation.newBuilder().setReadChanges(ReadChanges.getDefaultInstance()).build();
+  private static final Operation RENEWAL =
+      Operation.newBuilder().setHistoryWrite(HistoryWrite.newBuilder().setKeepAlive(7)).build();
   private static final int BYTES = GET.getSerializedSize();
   private static final Duration TARGET = Duration.ofMillis(100);
 
@@ -44,7 +47,7 @@ class InFlightTest {
   }
 
   @Test
-  void whileOperationsAreSlowFurtherOnesAreRefusedButNotWatches() {
+  void whileOperationsAreSlowFurtherOnesAreRefusedButNotWatchesOrRenewals() {
     InFlight inFlight = afterSlowAnswers(true);
     for (int taken = 0; taken < AdaptiveLimit.OPERATIONS_MIN; taken++) {
       inFlight.enter(GET, now);
@@ -56,6 +59,7 @@ class InFlightTest {
     assertTrue(message.contains("limit-latency"), message);
     assertEquals(bytes, inFlight.bytes());
     inFlight.enter(WATCH, now);
+    inFlight.enter(RENEWAL, now);
     inFlight.leave(GET, true, now, now);
     inFlight.enter(GET, now);
   }
