@@ -37,6 +37,9 @@ import org.junit.jupiter.api.io.TempDir;
 class CoordinationTest {
   private static final Duration LONG = Duration.ofSeconds(30);
 
+  /** Of a lease that is to run out. Two thirds of it outlast a stall of a busy machine. */
+  private static final Duration TTL = Duration.ofSeconds(8);
+
   private final ExecutorService threads = Threads.fixed("test", 4);
   private OneNode node;
   private Capstan client;
@@ -182,9 +185,9 @@ class CoordinationTest {
     try (Watcher watcher = new Watcher(rows.watch("{lease}"))) {
       try (Capstan owner = Capstan.open(node.address)) {
         History<String, String> history = owner.keyspace("tagged").history();
-        lease = history.lease("{lease}", Duration.ofSeconds(3));
+        lease = history.lease("{lease}", TTL);
         history.transaction().put("{lease}", "here", lease).commit();
-        assertFalse(Poll.system().until(Duration.ofSeconds(4), () -> !lease.isAlive()));
+        assertFalse(Poll.system().until(TTL.plusSeconds(1), () -> !lease.isAlive()));
         assertEquals(lease.id(), rows.history().get("{lease}").orElseThrow().lease());
       }
 
@@ -221,7 +224,7 @@ class CoordinationTest {
     Hold first;
     Future<Hold> next;
     try (Capstan other = Capstan.open(node.address)) {
-      first = other.keyspace("tagged").election("scheduler", Duration.ofSeconds(3)).campaign("a");
+      first = other.keyspace("tagged").election("scheduler", TTL).campaign("a");
       next = threads.submit(() -> election.campaign("b"));
       assertEquals(Optional.of(new Election.Leader<>("a", first.token())), election.leader());
     }

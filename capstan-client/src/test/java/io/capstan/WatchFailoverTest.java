@@ -7,6 +7,7 @@ import io.capstan.client.CapstanClient;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.time.Duration;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.stream.IntStream;
 import org.junit.jupiter.api.Test;
@@ -24,6 +25,7 @@ class WatchFailoverTest {
       OneNode.createWithHistory(cluster.addresses.get(0), "history", false);
       Keyspace<String, String> strong = client.keyspace("history");
       Keyspace<String, String> eventual = client.keyspace("eventual");
+      Await.until("the client knows the new keyspace", () -> isKnown(strong));
       try (Watcher ordered = new Watcher(strong.watch());
           Watcher merged = new Watcher(eventual.watchPrefix("k"))) {
         eventual.put("other", "v");
@@ -47,10 +49,27 @@ class WatchFailoverTest {
     }
   }
 
+  /** The client may ask a follower that has not applied the keyspace's creation yet. */
+  private static boolean isKnown(Keyspace<String, String> keyspace) {
+    try {
+      var unused = keyspace.watch().bookmark();
+      return true;
+    } catch (RefusedException notYet) {
+      assertEquals(Failure.KEYSPACE_UNKNOWN, notYet.failure());
+      return false;
+    }
+  }
+
   private static int leader(ThreeNodes cluster) {
     try (CapstanClient operator = CapstanClient.builder().seeds(cluster.addresses).build()) {
-      String id = operator.cluster().toCompletableFuture().join().shards().get(0).getLeader();
-      return Integer.parseInt(id.substring(1)) - 1;
+      List<String> named = new ArrayList<>();
+      Await.until(
+          "a node names the leader",
+          () -> {
+            String id = operator.cluster().toCompletableFuture().join().shards().get(0).getLeader();
+            return !id.isEmpty() && named.add(id);
+          });
+      return Integer.parseInt(named.get(0).substring(1)) - 1;
     }
   }
 }

@@ -6,6 +6,7 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.capstan.client.fake.FakeCluster;
+import io.capstan.client.fake.FakeTicker;
 import io.capstan.runtime.Randoms;
 import java.util.List;
 import org.junit.jupiter.api.AfterEach;
@@ -28,7 +29,7 @@ final class SpreadTest {
 
   @Test
   void readsOfAClientThatPrefersNobodyAreSpreadOverTheFollowers() throws Exception {
-    try (CapstanClient client = cluster.client().build()) {
+    try (CapstanClient client = withoutHedges().build()) {
       for (int i = 0; i < 100; i++) {
         done(client.keyspaceAsync("k").get(bytes("a")));
       }
@@ -45,7 +46,7 @@ final class SpreadTest {
     cluster.zoneIs("n2", "a");
     cluster.zoneIs("n3", "b");
     for (String zone : List.of("a", "b", "c")) {
-      try (CapstanClient client = cluster.client().zone(zone).build()) {
+      try (CapstanClient client = withoutHedges().zone(zone).build()) {
         for (int i = 0; i < 30; i++) {
           done(client.keyspaceAsync("k").get(bytes("a")));
         }
@@ -61,7 +62,7 @@ final class SpreadTest {
     assertTrue(cluster.node(2).receivedCount() > 30, "no node is in zone c");
 
     cluster.zoneIs("n1", "d");
-    try (CapstanClient client = cluster.client().zone("d").build()) {
+    try (CapstanClient client = withoutHedges().zone("d").build()) {
       done(client.keyspaceAsync("k").get(bytes("a")));
     }
     assertEquals(1, cluster.node(1).receivedCount(), "the leader is the only one that is near");
@@ -90,6 +91,11 @@ final class SpreadTest {
     }
 
     assertEquals(10, cluster.node(1).clusterCalls());
+  }
+
+  /** Its time stands still, so that no slow get is sent to a second node and counted there. */
+  private CapstanClient.Builder withoutHedges() {
+    return cluster.client().ticker(new FakeTicker());
   }
 
   private CapstanClient.Builder startingAnywhere(long seed) {

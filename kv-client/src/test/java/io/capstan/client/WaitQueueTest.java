@@ -2,12 +2,14 @@ package io.capstan.client;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertThrows;
+import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import com.google.protobuf.ByteString;
 import io.capstan.client.fake.Behaviour;
 import io.capstan.client.fake.FakeCluster;
 import io.capstan.client.recipes.WaitQueue;
 import io.capstan.error.Failure;
+import io.capstan.runtime.Ticker;
 import io.capstan.v1.HistoryResult;
 import io.capstan.v1.Outcome;
 import io.capstan.v1.RequestFrame;
@@ -17,6 +19,7 @@ import java.util.HashSet;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionException;
+import java.util.concurrent.atomic.AtomicBoolean;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 
@@ -24,8 +27,13 @@ import org.junit.jupiter.api.Timeout;
 class WaitQueueTest {
   @Test
   void aWaiterThatFailsGoesOnTryingToRemoveItsRow() throws Exception {
+    // Time stands still until the waiter has joined, which must not run into the short deadline.
+    AtomicBoolean timeRuns = new AtomicBoolean();
+    long start = Ticker.system().nanos();
+    Ticker ticker = () -> timeRuns.get() ? Ticker.system().nanos() : start;
     try (FakeCluster cluster = new FakeCluster(1);
-        CapstanClient client = cluster.client().deadline(Duration.ofMillis(500)).build()) {
+        CapstanClient client =
+            cluster.client().ticker(ticker).deadline(Duration.ofMillis(500)).build()) {
       client.connect(Duration.ofSeconds(10));
       Outcome joined =
           Outcome.newBuilder().setHistoryWrite(HistoryResult.newBuilder().setRevision(5)).build();
@@ -38,6 +46,9 @@ class WaitQueueTest {
               new ShardHistory(client.keyspaceAsync("k"), 1, 0), ByteString.copyFromUtf8("lock"));
 
       CompletableFuture<?> turn = queue.awaitTurn(7, ByteString.EMPTY);
+      assertTrue(cluster.node(1).received().getOperation().hasHistoryWrite());
+      assertTrue(cluster.node(1).received().getOperation().hasHistoryRead());
+      timeRuns.set(true);
 
       assertThrows(CompletionException.class, turn::join);
       Set<RequestId> removals = new HashSet<>();

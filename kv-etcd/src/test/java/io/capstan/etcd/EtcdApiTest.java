@@ -60,6 +60,9 @@ import org.junit.jupiter.api.io.TempDir;
 @Timeout(60)
 @TestInstance(TestInstance.Lifecycle.PER_CLASS)
 class EtcdApiTest {
+  /** Of a lease that is to run out, but not during a stall before its first use. */
+  private static final long BRIEF_SECONDS = 7;
+
   private Node node;
   private Settings settings;
   private ManagedChannel channel;
@@ -139,7 +142,7 @@ class EtcdApiTest {
     BlockingClientCall<WatchRequest, WatchResponse> watch = watch("leased", 0);
     assertTrue(watch.read().getCreated());
 
-    kv.put(putOf("leased", "v").setLease(lease(2)).build());
+    kv.put(putOf("leased", "v").setLease(lease(BRIEF_SECONDS)).build());
 
     assertEquals(Event.EventType.PUT, watch.read().getEvents(0).getType());
     assertEquals(Event.EventType.DELETE, watch.read().getEvents(0).getType());
@@ -215,7 +218,7 @@ class EtcdApiTest {
   void theNextInLineGetsALockWhenTheLeaseOfItsHolderEnds() {
     LockGrpc.LockBlockingStub locks = LockGrpc.newBlockingStub(channel);
     LockRequest.Builder lock = LockRequest.newBuilder().setName(copyFromUtf8("lock"));
-    LockResponse first = locks.lock(lock.setLease(lease(3)).build());
+    LockResponse first = locks.lock(lock.setLease(lease(BRIEF_SECONDS)).build());
 
     LockResponse second = locks.lock(lock.setLease(lease(60)).build());
 

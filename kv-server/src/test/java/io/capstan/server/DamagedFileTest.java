@@ -58,7 +58,8 @@ class DamagedFileTest {
       nodes.stop(1);
       nodes.stop(3);
       for (int i = 0; i < ROWS; i++) {
-        assertEquals("value of key " + i, readAlone(nodes, "key " + i));
+        String key = "key " + i;
+        Await.until("n2 answers for " + key, () -> answersRightly(nodes, key));
       }
     }
   }
@@ -72,6 +73,16 @@ class DamagedFileTest {
     var header = EVENTUAL.toBuilder().setQuorum(Quorum.QUORUM_ALL);
     try {
       var unused = nodes.data(1).put(PutRequest.newBuilder().setHeader(header).setPut(put).build());
+      return true;
+    } catch (StatusRuntimeException notYet) {
+      return false;
+    }
+  }
+
+  /** A call that fails may be made again; a wrong value fails the test. */
+  private static boolean answersRightly(ThreeNodes nodes, String key) {
+    try {
+      assertEquals("value of " + key, readAlone(nodes, key));
       return true;
     } catch (StatusRuntimeException notYet) {
       return false;

@@ -2,6 +2,7 @@ package io.capstan.server;
 
 import static com.google.protobuf.ByteString.copyFromUtf8;
 import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertFalse;
 
 import io.capstan.error.Failure;
 import io.capstan.error.GrpcErrors;
@@ -25,6 +26,7 @@ import java.nio.file.Path;
 import java.nio.file.StandardOpenOption;
 import java.util.Comparator;
 import java.util.List;
+import java.util.function.BooleanSupplier;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
@@ -70,13 +72,26 @@ class LostRowsTest {
 
   private void put(int at, String key, String value) {
     var put = Put.newBuilder().setKey(copyFromUtf8(key)).setValue(copyFromUtf8(value));
-    var unused = data(at).put(PutRequest.newBuilder().setHeader(MAJORITY).setPut(put).build());
+    PutRequest request = PutRequest.newBuilder().setHeader(MAJORITY).setPut(put).build();
+    awaitAnswer("the put of " + key, () -> data(at).put(request).isInitialized());
   }
 
   private void delete(int at, String key) {
     var delete = Delete.newBuilder().setKey(copyFromUtf8(key));
-    var unused =
-        data(at).delete(DeleteRequest.newBuilder().setHeader(MAJORITY).setDelete(delete).build());
+    var request = DeleteRequest.newBuilder().setHeader(MAJORITY).setDelete(delete).build();
+    awaitAnswer("the delete of " + key, () -> data(at).delete(request).isInitialized());
+  }
+
+  private static void awaitAnswer(String what, BooleanSupplier call) {
+    Await.until(
+        what + " is answered",
+        () -> {
+          try {
+            return call.getAsBoolean();
+          } catch (StatusRuntimeException notYet) {
+            return false;
+          }
+        });
   }
 
   private GetResult get(int at, String key) {
@@ -141,7 +156,12 @@ class LostRowsTest {
     nodes.awaitReady(1, 2, 3);
     nodes.stop(1);
     Await.until("n2 has the row", () -> read(3, "row").equals("new"));
-    assertEquals("no such row", read(2, "deleted"));
+    awaitAnswer(
+        "the get of deleted",
+        () -> {
+          assertFalse(get(2, "deleted").getFound());
+          return true;
+        });
   }
 
   @Test

@@ -3,6 +3,8 @@ package io.capstan.server;
 import static com.google.protobuf.ByteString.copyFromUtf8;
 import static org.junit.jupiter.api.Assertions.assertFalse;
 
+import io.capstan.error.Failure;
+import io.capstan.error.GrpcErrors;
 import io.capstan.server.replication.Await;
 import io.capstan.v1.ChangeNodesRequest;
 import io.capstan.v1.ChangeNodesRequest.Change;
@@ -81,7 +83,16 @@ class MetadataRestoreTest {
   private static void create(ThreeNodes nodes, String keyspace) {
     CreateKeyspaceRequest request =
         CreateKeyspaceRequest.newBuilder().setName(keyspace).setMode(Mode.MODE_STRONG).build();
-    awaitAnswer(() -> nodes.node(1).admin().createKeyspace(request).isInitialized());
+    Await.until(
+        keyspace + " is created",
+        () -> {
+          try {
+            return nodes.node(1).admin().createKeyspace(request).isInitialized();
+          } catch (StatusRuntimeException e) {
+            // An earlier attempt may have taken effect without an answer.
+            return GrpcErrors.fromStatus(e).failure() == Failure.KEYSPACE_EXISTS;
+          }
+        });
   }
 
   private static void change(ThreeNodes nodes, Duty first, String node, Duty second, String other) {

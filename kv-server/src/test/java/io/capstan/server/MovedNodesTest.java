@@ -1,7 +1,6 @@
 package io.capstan.server;
 
 import static com.google.protobuf.ByteString.copyFromUtf8;
-import static org.junit.jupiter.api.Assertions.assertEquals;
 
 import io.capstan.server.replication.Await;
 import io.capstan.v1.Get;
@@ -50,7 +49,9 @@ class MovedNodesTest {
       awaitAddresses(nodes);
       nodes.awaitReady(1, 2, 3);
       write(nodes, "third", 1, 2, 3);
-      assertEquals("second", read(nodes, "second"));
+      Await.until(
+          "n1 has what was written without it",
+          () -> isAnswered(() -> read(nodes, "second").equals("second")));
     }
   }
 

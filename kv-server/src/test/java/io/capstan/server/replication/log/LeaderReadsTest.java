@@ -53,7 +53,8 @@ class LeaderReadsTest {
 
   @Test
   void aMajorityInTheLeadersTermConfirmsARead() {
-    ReadPoint point = Await.result(reads(cluster.peers()).confirm(cluster.inSeconds(10)));
+    LeaderReads reads = reads(leader, batcher(leader), cluster.peers(), patient());
+    ReadPoint point = Await.result(reads.confirm(cluster.inSeconds(10)));
     assertEquals(ReadPoint.Path.TERM_CHECK, point.path());
     assertEquals(leader.group().term(), point.term());
     assertTrue(point.replicas().contains(leader.spec.nodeId()));
