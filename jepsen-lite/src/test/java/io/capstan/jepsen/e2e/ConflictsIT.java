@@ -7,6 +7,7 @@ import io.capstan.client.CapstanClient;
 import io.capstan.client.Conflicts;
 import io.capstan.client.Keyspace;
 import io.capstan.jepsen.cluster.ProcessCluster;
+import io.capstan.jepsen.cluster.ServerProcess;
 import io.capstan.v1.AlterKeyspaceRequest;
 import java.util.List;
 import java.util.Map;
@@ -33,10 +34,11 @@ class ConflictsIT {
                     .setName(EVENTUAL)
                     .setConflictJournal(100)
                     .build()));
+    cluster.nodes().forEach(node -> awaitJournal(cluster, node));
     CapstanClient other = lab.client(cluster.addresses());
     put(one, "cart", "book");
     put(other, "cart", "lamp");
-    assertEquals(List.of("book"), lost(one));
+    await(one, List.of("book"));
 
     put(one, "counter", "start");
     cluster.node("n3").kill();
@@ -51,6 +53,19 @@ class ConflictsIT {
     Lab.get(one.conflicts(EVENTUAL).restore(found(one).conflicts().get(0)));
     assertEquals("book", value(other, "cart"));
     await(one, List.of("lamp"));
+  }
+
+  /** A node notes no conflict before it has heard of the journal. */
+  private static void awaitJournal(ProcessCluster cluster, ServerProcess node) {
+    try (NodeCalls calls = NodeCalls.to(cluster, node)) {
+      Lab.AWAIT.until(
+          () -> node.id() + " knows of the journal",
+          Lab.LONGEST,
+          () ->
+              calls.cluster().getKeyspacesList().stream()
+                  .filter(keyspace -> keyspace.getName().equals(EVENTUAL))
+                  .anyMatch(keyspace -> keyspace.getOptions().getConflictJournal() > 0));
+    }
   }
 
   private static void put(CapstanClient client, String key, String value) {

@@ -13,6 +13,7 @@ import io.capstan.client.RequestOptions;
 import io.capstan.jepsen.checker.SetChecker;
 import io.capstan.jepsen.checker.Verdict;
 import io.capstan.jepsen.cluster.ProcessCluster;
+import io.capstan.jepsen.cluster.Retried;
 import io.capstan.jepsen.cluster.ServerProcess;
 import io.capstan.jepsen.history.Operation;
 import io.capstan.runtime.Threads;
@@ -53,10 +54,9 @@ class CrashAllIT {
   void killingAllNodesAtOnceLosesNoAcknowledgedWriteAndADigestFindsAFlippedRow()
       throws InterruptedException {
     ProcessCluster cluster = lab.cluster(3, Map.of("strong-shards", "2"));
-    CapstanClient client =
-        lab.client(
-            CapstanClient.builder().seeds(cluster.addresses()).deadline(Duration.ofSeconds(3)));
-    Writes writes = lab.writes(client.keyspaceAsync("strong"), IN_FLIGHT);
+    CapstanClient client = lab.client(cluster.addresses());
+    RequestOptions brief = RequestOptions.DEFAULT.withDeadline(Duration.ofSeconds(3));
+    Writes writes = lab.writes(client.keyspaceAsync("strong").with(brief), IN_FLIGHT);
     long slowest = 0;
     for (int crash = 1; crash <= CRASHES; crash++) {
       Thread writer = crashUnderLoad(cluster, writes);
@@ -116,7 +116,10 @@ class CrashAllIT {
   /** By shard and node. */
   private static Map<Integer, Map<String, String>> hashes(CapstanClient client) {
     Map<Integer, Map<String, String>> hashes = new TreeMap<>();
-    for (NodeDigest digest : Lab.get(client.admin().digest())) {
+    // A digest is refused while a shard is between two leaders.
+    List<NodeDigest> digests =
+        Retried.get("a digest is made", () -> client.admin().digest().toCompletableFuture().join());
+    for (NodeDigest digest : digests) {
       for (ShardDigest shard : digest.shards()) {
         String hash = shard.getSha256().toStringUtf8() + " of " + shard.getRows() + " rows";
         hashes.computeIfAbsent(shard.getShard(), s -> new TreeMap<>()).put(digest.nodeId(), hash);

@@ -102,13 +102,12 @@ class DeposedLeaderIT {
 
   private static void round(ProcessCluster cluster, int round, Seen seen)
       throws InterruptedException, ExecutionException {
-    ServerProcess leader = Lab.leader(cluster, 0);
     String old = "old of round " + round;
     String newest = "new of round " + round;
+    ServerProcess leader = writeAtTheLeader(cluster, old);
     List<ListenableFuture<GetResponse>> strongReads = new ArrayList<>();
     List<ListenableFuture<GetResponse>> eventualReads = new ArrayList<>();
     try (NodeCalls sleeper = NodeCalls.to(cluster, leader)) {
-      write(cluster, List.of(leader), old);
       // Opens the connection, and makes the leader cache what it may of its leadership.
       seen.ledBefore += strongRead(cluster, leader, old) == leader ? 1 : 0;
       send(sleeper, Level.LEVEL_EVENTUAL, new ArrayList<>());
@@ -155,6 +154,19 @@ class DeposedLeaderIT {
           }
         });
     return asked.getLast();
+  }
+
+  /** Asks whoever leads until the write is acknowledged; returns who did that. */
+  private static ServerProcess writeAtTheLeader(ProcessCluster cluster, String value) {
+    List<ServerProcess> asked = new ArrayList<>();
+    Lab.AWAIT.until(
+        () -> "a leader acknowledges a write",
+        Lab.LONGEST,
+        () -> {
+          asked.add(0, Lab.leader(cluster, 0));
+          return acknowledges(cluster, asked.get(0), value);
+        });
+    return asked.get(0);
   }
 
   /** Asks one node after the other until one has acknowledged the write; returns that one. */

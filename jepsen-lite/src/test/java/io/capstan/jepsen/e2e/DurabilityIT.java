@@ -38,10 +38,12 @@ class DurabilityIT {
   void rowsSurviveAStopOfAllNodesAndWhoeverIsBackAloneShowsNothingOlder()
       throws InterruptedException {
     ProcessCluster cluster = lab.cluster(3, Map.of());
-    AsyncKeyspace keyspace = lab.client(cluster.addresses()).keyspaceAsync("strong");
+    CapstanClient client = lab.client(cluster.addresses());
+    AsyncKeyspace keyspace = client.keyspaceAsync("strong");
     Writes writes = lab.writes(keyspace, 64);
     writes.add(() -> writes.acknowledged() < ROWS);
     writes.awaitAll();
+    Lab.awaitAgreement(client); // n1 may be a follower that lags
 
     long began = System.nanoTime();
     cluster.nodes().parallelStream().forEach(ServerProcess::stop);

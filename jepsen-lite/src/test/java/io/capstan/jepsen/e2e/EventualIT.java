@@ -69,7 +69,7 @@ class EventualIT {
 
     for (ServerProcess node : cluster.nodes()) {
       CapstanClient through =
-          lab.client(CapstanClient.builder().seeds(node.address()).prefer(node.id()));
+          lab.client(Lab.patientBuilder().seeds(node.address()).prefer(node.id()));
       List<String> seen =
           Rows.values(
               Rows.pages(
@@ -172,7 +172,8 @@ class EventualIT {
           io.capstan.v1.Level.LEVEL_STRONG, read.receipt().orElseThrow().served().getLevelGiven());
     }
     cluster.node("n2").kill();
-    assertRefusedOrUnknown(() -> first.get(bytes("k")));
+    Keyspace brief = first.with(first.async().options().withDeadline(Duration.ofSeconds(5)));
+    assertRefusedOrUnknown(() -> brief.get(bytes("k")));
     cluster.node("n2").start();
     cluster.node("n3").start();
     cluster.awaitReady();
@@ -180,7 +181,7 @@ class EventualIT {
   }
 
   private Keyspace registers(ProcessCluster cluster, String node) {
-    return lab.client(CapstanClient.builder().seeds(cluster.addresses()).prefer(node))
+    return lab.client(Lab.patientBuilder().seeds(cluster.addresses()).prefer(node))
         .keyspace("registers")
         .with(RequestOptions.DEFAULT.withLevel(Level.STRONG).withReceipt(true));
   }
@@ -225,7 +226,7 @@ class EventualIT {
         TimeUnit.NANOSECONDS.toMillis(System.nanoTime() - healed));
     for (ServerProcess node : cluster.nodes()) {
       Keyspace through =
-          lab.client(CapstanClient.builder().seeds(node.address()).prefer(node.id()))
+          lab.client(Lab.patientBuilder().seeds(node.address()).prefer(node.id()))
               .keyspace("eventual")
               .with(RequestOptions.DEFAULT.withQuorum(Quorum.ONE).withLevel(Level.EVENTUAL));
       assertEquals(Optional.of("2"), value(through, "during"), node.id());
@@ -236,9 +237,10 @@ class EventualIT {
   @Timeout(value = 10, unit = TimeUnit.MINUTES)
   void aWriteBehindALaterStampIsToldSoUntilItsClientHasSeenThatStamp() {
     ProcessCluster cluster = lab.cluster(1, Map.of());
-    Keyspace ahead =
-        eventual(CapstanClient.builder().clock(() -> Instant.now().plusSeconds(4)), cluster);
-    Keyspace right = eventual(CapstanClient.builder(), cluster);
+    // Both clocks stand still, or a slow first request would use up the difference.
+    Instant now = Instant.now();
+    Keyspace ahead = eventual(Lab.patientBuilder().clock(() -> now.plusSeconds(4)), cluster);
+    Keyspace right = eventual(Lab.patientBuilder().clock(() -> now), cluster);
 
     assertFalse(ahead.put(bytes("k"), bytes("ahead")).value().superseded());
     assertTrue(right.put(bytes("k"), bytes("behind")).value().superseded());

@@ -135,14 +135,16 @@ class ExactlyOnceIT {
       Keyspace keyspace = prober.keyspace("strong");
       byte[] key = "probe".getBytes(UTF_8);
       keyspace.put(key, key);
+      Lab.AWAIT.until(
+          () -> "there is load", Lab.LONGEST, () -> writes.acknowledged() >= BEFORE_THE_KILL);
+      // Not earlier: cold nodes may elect another leader when the load begins.
       var leader = Lab.leader(cluster, 0);
       Lab.AWAIT.until(
-          () -> "there is load",
+          () -> "enough increments are in flight",
           Lab.LONGEST,
           () -> {
             inFlight.set(writes.inFlight());
-            return writes.acknowledged() >= BEFORE_THE_KILL
-                && inFlight.get() >= IN_FLIGHT_AT_THE_KILL_MIN;
+            return inFlight.get() >= IN_FLIGHT_AT_THE_KILL_MIN;
           });
       long killed = System.nanoTime();
       leader.kill();

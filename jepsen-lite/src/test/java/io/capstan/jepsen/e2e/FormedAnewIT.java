@@ -42,7 +42,7 @@ class FormedAnewIT {
       assertAnother(Failure.WRONG_CLUSTER, failure(rows.put(bytes("lost"), bytes("x"))));
       assertAnother(Failure.WRONG_CLUSTER, failure(rows.get(bytes("key"))));
       CapstanClient heir =
-          lab.client(CapstanClient.builder().seeds(cluster.addresses()).session(token));
+          lab.client(Lab.patientBuilder().seeds(cluster.addresses()).session(token));
       assertAnother(Failure.TOKEN_FOREIGN, failure(heir.keyspaceAsync(name).get(bytes("key"))));
     }
   }

@@ -8,21 +8,26 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.capstan.error.CapstanException;
 import io.capstan.error.Failure;
+import io.capstan.error.GrpcErrors;
 import io.capstan.jepsen.cluster.ProcessCluster;
 import io.capstan.jepsen.cluster.ServerProcess;
 import io.capstan.v1.AlterKeyspaceRequest;
 import io.capstan.v1.CreateKeyspaceRequest;
 import io.capstan.v1.DropKeyspaceRequest;
 import io.capstan.v1.GetRequest;
+import io.capstan.v1.KeyValueGrpc.KeyValueBlockingStub;
 import io.capstan.v1.Keyspace;
 import io.capstan.v1.Level;
 import io.capstan.v1.Mode;
+import io.grpc.StatusRuntimeException;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.Set;
 import java.util.concurrent.TimeUnit;
+import java.util.function.Function;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.extension.RegisterExtension;
@@ -30,6 +35,8 @@ import org.junit.jupiter.api.extension.RegisterExtension;
 class KeyspacesIT {
   private static final String KEY = "key";
   private static final Duration SOON = Duration.ofMinutes(3);
+  private static final Set<Failure> BETWEEN_LEADERS =
+      Set.of(Failure.NOT_LEADER, Failure.UNAVAILABLE, Failure.OUTCOME_UNKNOWN);
 
   @RegisterExtension final Lab lab = new Lab();
 
@@ -38,16 +45,15 @@ class KeyspacesIT {
   void keyspacesComeAndGoThroughAnyNodeAndTakeTheirRowsWithThem() {
     ProcessCluster cluster = lab.cluster(3, Map.of());
     List<NodeCalls> nodes = calls(cluster);
-    NodeCalls leader = lab.closing(NodeCalls.to(cluster, Lab.leader(cluster, 0)));
     for (int round = 0; round < nodes.size(); round++) {
-      livesAndDies(nodes, leader, round);
+      livesAndDies(cluster, nodes, round);
     }
     unknownNamesItsNeighbour(nodes);
     measured("keyspaces: created, altered, described and dropped through each of 3 nodes");
   }
 
   /** Creates through one node, alters through the next, drops through the third. */
-  private static void livesAndDies(List<NodeCalls> nodes, NodeCalls leader, int round) {
+  private static void livesAndDies(ProcessCluster cluster, List<NodeCalls> nodes, int round) {
     String name = "orders-" + round;
     NodeCalls first = nodes.get(round);
     NodeCalls second = nodes.get((round + 1) % 3);
@@ -63,29 +69,54 @@ class KeyspacesIT {
             .getKeyspace();
     assertEquals(5, altered.getOptions().getMaxValueBytes());
     nodes.forEach(node -> awaitDescription(node, name, Optional.of(altered)));
-    leader.data().put(NodeCalls.put(name, KEY, "12345"));
+    atTheLeader(cluster, data -> data.put(NodeCalls.put(name, KEY, "12345")));
     assertEquals(
         Failure.LIMIT_EXCEEDED,
-        NodeCalls.refusal(() -> leader.data().put(NodeCalls.put(name, KEY, "123456"))).failure());
+        refusalOfTheLeader(cluster, data -> data.put(NodeCalls.put(name, KEY, "123456"))));
 
     drop(third, name);
     nodes.forEach(node -> awaitDescription(node, name, Optional.empty()));
     assertEquals(
         Failure.KEYSPACE_GONE,
-        NodeCalls.refusal(() -> leader.data().get(stale(created))).failure(),
+        refusalOfTheLeader(cluster, data -> data.get(stale(created))),
         "whoever knew it, after the drop");
     Keyspace again = create(first, name);
     assertNotEquals(created.getIncarnation(), again.getIncarnation());
     nodes.forEach(node -> awaitDescription(node, name, Optional.of(again)));
+    GetRequest read = NodeCalls.get(name, KEY, Level.LEVEL_STRONG);
     assertFalse(
-        leader.data().get(NodeCalls.get(name, KEY, Level.LEVEL_STRONG)).getResult().getFound(),
+        atTheLeader(cluster, data -> data.get(read)).getResult().getFound(),
         "a row of the dropped keyspace");
     assertEquals(
         Failure.KEYSPACE_GONE,
-        NodeCalls.refusal(() -> leader.data().get(stale(created))).failure(),
+        refusalOfTheLeader(cluster, data -> data.get(stale(created))),
         "whoever knew the first life of the name, in its second");
     drop(second, name);
     nodes.forEach(node -> awaitDescription(node, name, Optional.empty()));
+  }
+
+  /** Calls whoever leads now, and again if that node turns out not to be able to serve. */
+  private static <T> T atTheLeader(ProcessCluster cluster, Function<KeyValueBlockingStub, T> call) {
+    List<T> answers = new ArrayList<>();
+    Lab.AWAIT.until(
+        () -> "a leader answers",
+        SOON,
+        () -> {
+          try (NodeCalls leader = NodeCalls.to(cluster, Lab.leader(cluster, 0))) {
+            return answers.add(call.apply(leader.data()));
+          } catch (StatusRuntimeException e) {
+            if (!BETWEEN_LEADERS.contains(GrpcErrors.fromStatus(e).failure())) {
+              throw e;
+            }
+            return false;
+          }
+        });
+    return answers.get(0);
+  }
+
+  private static Failure refusalOfTheLeader(
+      ProcessCluster cluster, Function<KeyValueBlockingStub, Object> call) {
+    return NodeCalls.refusal(() -> atTheLeader(cluster, call)).failure();
   }
 
   private static void unknownNamesItsNeighbour(List<NodeCalls> nodes) {

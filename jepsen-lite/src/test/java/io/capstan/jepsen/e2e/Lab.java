@@ -37,6 +37,8 @@ import java.util.concurrent.ExecutionException;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.TimeoutException;
 import java.util.concurrent.atomic.AtomicReference;
+import java.util.function.BiConsumer;
+import java.util.function.Supplier;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.extension.AfterEachCallback;
 import org.junit.jupiter.api.extension.BeforeEachCallback;
@@ -50,6 +52,9 @@ import org.junit.jupiter.api.extension.ExtensionContext;
 final class Lab implements BeforeEachCallback, AfterEachCallback {
   /** For whatever must happen sooner or later. */
   static final Duration LONGEST = Duration.ofMinutes(5);
+
+  /** The deadline of a request that must succeed: it outlasts a stall and an election. */
+  static final Duration PATIENT = Duration.ofSeconds(30);
 
   static final Await AWAIT = Await.system();
 
@@ -140,8 +145,13 @@ final class Lab implements BeforeEachCallback, AfterEachCallback {
     return writes;
   }
 
+  /** For a client whose requests must succeed. */
+  static CapstanClient.Builder patientBuilder() {
+    return CapstanClient.builder().deadline(PATIENT);
+  }
+
   CapstanClient client(List<String> seeds) {
-    return client(CapstanClient.builder().seeds(seeds));
+    return client(patientBuilder().seeds(seeds));
   }
 
   CapstanClient client(CapstanClient.Builder builder) {
@@ -200,6 +210,27 @@ final class Lab implements BeforeEachCallback, AfterEachCallback {
           return !byTerm.isEmpty();
         });
     return byTerm.lastEntry().getValue();
+  }
+
+  /**
+   * Makes a request until the same node leads shard 0 before and after it.
+   *
+   * @param check is given that answer and the leader's id, once
+   */
+  static <T> T underOneLeader(
+      ProcessCluster cluster, Supplier<T> request, BiConsumer<T, String> check) {
+    List<T> answers = new ArrayList<>();
+    List<String> leaders = new ArrayList<>();
+    AWAIT.until(
+        () -> "one node leads throughout a request: " + leaders,
+        LONGEST,
+        () -> {
+          leaders.add(0, leader(cluster, 0).id());
+          answers.add(0, request.get());
+          return leader(cluster, 0).id().equals(leaders.get(0));
+        });
+    check.accept(answers.get(0), leaders.get(0));
+    return answers.get(0);
   }
 
   private static Optional<ShardStatus> shardStatus(

@@ -42,27 +42,31 @@ class ReceiptsIT {
   void aReceiptSaysWhatWasAskedAndGivenAndByWhomAtEveryLevelOnEveryNode() {
     ProcessCluster cluster = lab.cluster(3, Map.of());
     CapstanClient writer = lab.client(cluster.addresses());
+    Keyspace rows = writer.keyspace("strong").with(RequestOptions.DEFAULT.withReceipt(true));
     Answer<WriteResult.Put> written =
-        writer
-            .keyspace("strong")
-            .with(RequestOptions.DEFAULT.withReceipt(true))
-            .put(KEY, "value".getBytes(UTF_8));
-    String leader = Lab.leader(cluster, 0).id();
-    checkWrite(written, leader);
+        Lab.underOneLeader(
+            cluster, () -> rows.put(KEY, "value".getBytes(UTF_8)), ReceiptsIT::checkWrite);
+    Lab.awaitAgreement(writer); // any node may answer the weaker reads
     SessionToken token = writer.session().token();
     ByteString version = ByteString.copyFrom(written.value().version());
 
     for (ServerProcess node : cluster.nodes()) {
       Keyspace keyspace =
           lab.client(
-                  CapstanClient.builder()
-                      .seeds(cluster.addresses())
-                      .prefer(node.id())
-                      .session(token))
+                  Lab.patientBuilder().seeds(cluster.addresses()).prefer(node.id()).session(token))
               .keyspace("strong");
-      checkStrong(receipt(keyspace, Level.STRONG, version), leader, cluster);
-      checkLocal(receiptOf(node, keyspace, Level.SESSION, version), node.id(), leader);
-      checkEventual(receiptOf(node, keyspace, Level.EVENTUAL, version), node.id(), leader);
+      Lab.underOneLeader(
+          cluster,
+          () -> receipt(keyspace, Level.STRONG, version),
+          (receipt, leader) -> checkStrong(receipt, leader, cluster));
+      Lab.underOneLeader(
+          cluster,
+          () -> receiptOf(node, keyspace, Level.SESSION, version),
+          (receipt, leader) -> checkLocal(receipt, node.id(), leader));
+      Lab.underOneLeader(
+          cluster,
+          () -> receiptOf(node, keyspace, Level.EVENTUAL, version),
+          (receipt, leader) -> checkEventual(receipt, node.id(), leader));
       checkBounded(receipt(keyspace, Level.bounded(BOUND), version));
     }
     measured("receipts: 4 levels on 3 nodes tell the nodes, the leader and the paths apart");

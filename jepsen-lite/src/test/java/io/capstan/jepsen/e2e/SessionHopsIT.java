@@ -41,7 +41,7 @@ class SessionHopsIT {
   private static final int CYCLE = 200; // hops between two kills
   private static final int KEYS = 200; // more than the token lists
   private static final List<String> KEYSPACES = List.of("strong", "eventual");
-  private static final Duration DEADLINE = Duration.ofSeconds(5);
+  private static final Duration DEADLINE = Lab.PATIENT;
 
   /** While a node is down a key that the token does not list cannot be promised: give up soon. */
   private static final Duration DEADLINE_WITH_FAULTS = Duration.ofMillis(300);

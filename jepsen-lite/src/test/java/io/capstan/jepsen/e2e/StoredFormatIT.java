@@ -96,7 +96,7 @@ class StoredFormatIT {
     Lab.awaitAgreement(client);
     for (ServerProcess node : cluster.nodes()) {
       CapstanClient through =
-          lab.client(CapstanClient.builder().seeds(node.address()).prefer(node.id()));
+          lab.client(Lab.patientBuilder().seeds(node.address()).prefer(node.id()));
       RequestOptions own = RequestOptions.DEFAULT.withLevel(Level.EVENTUAL);
       assertEquals(ROWS, rows(through, own, own.withQuorum(Quorum.ONE)), node.id());
     }
@@ -197,7 +197,7 @@ class StoredFormatIT {
     for (ServerProcess node : cluster.nodes()) {
       CapstanClient client =
           lab.client(
-              CapstanClient.builder().seeds(cluster.addresses()).prefer(node.id()).session(token));
+              Lab.patientBuilder().seeds(cluster.addresses()).prefer(node.id()).session(token));
       assertEquals("logged", text(client.keyspace("strong"), "while-n3-was-away"), node.id());
       assertEquals("hinted", text(client.keyspace("eventual"), "while-n3-was-away"), node.id());
     }

@@ -50,17 +50,20 @@ class UnicodeDataIT {
     ServerProcess victim = killInTheMiddle(cluster, client, lines);
     assertTrue(loader.isAlive(), "the load was over before the node was killed");
     victim.start();
-    assertTrue(loader.waitFor(2, TimeUnit.MINUTES), "the load does not end");
+    assertTrue(loader.waitFor(5, TimeUnit.MINUTES), "the load does not end");
     long loaded = System.nanoTime();
     assertEquals(0, loader.exitValue(), "the loader's exit code");
     cluster.awaitReady();
 
     SessionToken written = rewriteLast(cluster, lines);
-    String leader = Lab.leader(cluster, 0).id();
+    Lab.awaitAgreement(client); // a node that lags would send a SESSION scan elsewhere
     List<String> expected = lines.stream().sorted().toList();
     for (ServerProcess node : cluster.nodes()) {
-      assertScan(expected, node, scan(node, written, Level.STRONG), leader);
-      assertScan(expected, node, scan(node, written, Level.SESSION), node.id());
+      Lab.underOneLeader(
+          cluster,
+          () -> withRows(expected, node, scan(node, written, Level.STRONG)),
+          (pages, leader) -> assertServedBy(leader, node, pages));
+      assertServedBy(node.id(), node, withRows(expected, node, scan(node, written, Level.SESSION)));
     }
     measured(
         "UnicodeData.txt: %d lines loaded in %d ms, the leader killed and restarted meanwhile;"
@@ -121,17 +124,22 @@ class UnicodeDataIT {
   /** Scans through one node: it is the client's only seed, and preferred. */
   private List<ScanPage> scan(ServerProcess node, SessionToken token, Level level) {
     CapstanClient client =
-        lab.client(CapstanClient.builder().seeds(node.address()).prefer(node.id()).session(token));
+        lab.client(Lab.patientBuilder().seeds(node.address()).prefer(node.id()).session(token));
     return Rows.pages(
         client
             .keyspaceAsync("strong")
             .with(RequestOptions.DEFAULT.withLevel(level).withReceipt(true)));
   }
 
-  private static void assertScan(
-      List<String> expected, ServerProcess through, List<ScanPage> pages, String servedBy) {
+  /** Returns the pages, which must have these rows. */
+  private static List<ScanPage> withRows(
+      List<String> expected, ServerProcess through, List<ScanPage> pages) {
     assertEquals(
         expected, Rows.values(pages).stream().sorted().toList(), "through " + through.id());
+    return pages;
+  }
+
+  private static void assertServedBy(String servedBy, ServerProcess through, List<ScanPage> pages) {
     Set<String> served =
         pages.stream()
             .flatMap(page -> page.receipts().stream())

@@ -80,10 +80,11 @@ final class Writes {
 
   /** Sends every unknown write again by its id; those that are unknown still stay so. */
   void retryUnknown() throws InterruptedException {
+    AsyncKeyspace patient = keyspace.with(keyspace.options().withDeadline(Lab.PATIENT));
     for (Map.Entry<Event, UnknownWrite> entry : List.copyOf(unknown.entrySet())) {
       takePlace(1);
       unknown.remove(entry.getKey());
-      follow(entry.getKey(), keyspace.retry(entry.getValue()));
+      follow(entry.getKey(), patient.retry(entry.getValue()));
     }
     awaitAll();
   }

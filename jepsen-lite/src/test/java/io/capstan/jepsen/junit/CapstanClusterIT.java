@@ -13,6 +13,7 @@ import io.capstan.client.CapstanClient;
 import io.capstan.client.Level;
 import io.capstan.client.RequestOptions;
 import io.capstan.client.Value;
+import io.capstan.jepsen.cluster.Await;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
@@ -48,7 +49,12 @@ class CapstanClusterIT {
       put(client, "Ann");
       cluster.cutOff(old);
       put(client, "Bob");
-      assertEquals("Ann", get(client, Level.EVENTUAL));
+      // The client asks another node, too, when the preferred one is slow.
+      Await.system()
+          .until(
+              () -> old + " shows what it had",
+              Duration.ofMinutes(1),
+              () -> get(client, Level.EVENTUAL).equals("Ann"));
       assertEquals("Bob", get(client, Level.STRONG));
     }
     String successor = cluster.leader("bookings");
