@@ -170,9 +170,14 @@ public final class Faults {
     }
   }
 
+  /** Whether a fault is meant to make another node lead. */
+  public static boolean hitsLeader(String fault) {
+    return fault.endsWith("-leader");
+  }
+
   /** Whether whom a fault hits is decided by who leads when it is done. */
   public static boolean followsLeader(String fault) {
-    return fault.endsWith("-leader") || fault.equals("partition-one-way");
+    return hitsLeader(fault) || fault.equals("partition-one-way");
   }
 
   /**

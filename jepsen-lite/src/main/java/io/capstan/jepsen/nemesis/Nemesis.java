@@ -9,6 +9,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.OptionalLong;
+import java.util.Set;
 import java.util.TreeMap;
 import java.util.function.BooleanSupplier;
 import java.util.function.Consumer;
@@ -77,7 +78,7 @@ public final class Nemesis {
    * @param untilNanos when it ends, by the run's clock; later when it took long to do, so that half
    *     of its time is left
    * @param enough whether enough has been seen of it, asked while it bites: until then it lasts up
-   *     to twice as long
+   *     to twice as long. So does a fault of the leader, until another node is seen to lead
    * @throws UnsupportedFaultException when it cannot be done here
    */
   public Outcome run(
@@ -118,9 +119,27 @@ public final class Nemesis {
 
     /** The leader that was chosen a moment ago, when the nodes tell of none now. */
     private Optional<String> chosenLeader() {
-      return fault.endsWith("-leader") && action.nodes().size() == 1
-          ? Optional.of(action.nodes().iterator().next())
+      List<Set<String>> sides = action.sides();
+      Set<String> hit = sides.isEmpty() ? action.nodes() : sides.get(sides.size() - 1);
+      return Faults.hitsLeader(fault) && hit.size() == 1
+          ? Optional.of(hit.iterator().next())
           : Optional.empty();
+    }
+
+    private boolean hasSuccessor() {
+      return leaderAfter.isPresent() && !leaderAfter.equals(leaderBefore);
+    }
+
+    /**
+     * A leader that is cut off may still claim to lead. It is the only one to say so when its
+     * successor is slow to answer, and must not replace it then.
+     */
+    private void lookAtLeader() {
+      Optional<String> leader = target.leader();
+      boolean deposed = Faults.hitsLeader(fault) && hasSuccessor() && leader.equals(leaderBefore);
+      if (leader.isPresent() && !deposed) {
+        leaderAfter = leader;
+      }
     }
 
     void inject() {
@@ -158,9 +177,11 @@ public final class Nemesis {
           look();
         }
         if (look++ % LOOKS_PER_LEADER == 0) {
-          target.leader().ifPresent(leader -> leaderAfter = Optional.of(leader));
+          lookAtLeader();
         }
-        shown = bit.isEmpty() || enough.getAsBoolean();
+        shown =
+            bit.isEmpty()
+                || (enough.getAsBoolean() && (!Faults.hitsLeader(fault) || hasSuccessor()));
         long left = (shown ? untilNanos : latestNanos) - ticker.nanos();
         new Await(ticker, PAUSE.toNanos() < left ? PAUSE : Duration.ofNanos(Math.max(1, left)))
             .pauseOnce();

@@ -4,6 +4,7 @@ import io.capstan.jepsen.checker.Verdict;
 import io.capstan.jepsen.checker.run.Sufficiency;
 import io.capstan.jepsen.history.Event;
 import io.capstan.jepsen.history.Operation;
+import io.capstan.jepsen.nemesis.Faults;
 import io.capstan.jepsen.nemesis.Injection;
 import io.capstan.jepsen.nemesis.Nemesis;
 import io.capstan.jepsen.workload.Lane;
@@ -60,16 +61,12 @@ record Telling(Plan plan, Sufficiency enough) {
     if (injection.healedNanos().isEmpty()) {
       missing.add(fault + " was not seen to heal");
     }
-    if (hitsTheLeader(injection.fault())
+    if (Faults.hitsLeader(injection.fault())
         && (injection.leaderBefore().isEmpty()
             || injection.leaderAfter().isEmpty()
             || injection.leaderAfter().equals(injection.leaderBefore()))) {
       missing.add(fault + ": nobody else was seen to lead");
     }
-  }
-
-  private static boolean hitsTheLeader(String fault) {
-    return fault.endsWith("-leader");
   }
 
   /** Keys that a node was asked for at the end, and that no try gave. */

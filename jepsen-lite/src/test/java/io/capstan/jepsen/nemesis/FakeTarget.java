@@ -11,6 +11,9 @@ import java.util.Optional;
 
 /** A store without nodes, whose leaders are told beforehand. */
 final class FakeTarget implements Target {
+  /** A look at which no node says that it leads. */
+  static final String NOBODY = "";
+
   private final Deque<String> leaders;
 
   /**
@@ -22,7 +25,8 @@ final class FakeTarget implements Target {
 
   @Override
   public Optional<String> leader() {
-    return Optional.ofNullable(leaders.size() > 1 ? leaders.remove() : leaders.peek());
+    return Optional.ofNullable(leaders.size() > 1 ? leaders.remove() : leaders.peek())
+        .filter(leader -> !leader.equals(NOBODY));
   }
 
   @Override

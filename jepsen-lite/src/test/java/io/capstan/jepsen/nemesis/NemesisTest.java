@@ -10,6 +10,7 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
 import java.util.OptionalLong;
+import java.util.Set;
 import java.util.function.BooleanSupplier;
 import org.junit.jupiter.api.Test;
 
@@ -141,6 +142,39 @@ class NemesisTest {
             .run(0, "fault", new Timed(SECOND, Timed.NEVER, END), 2 * END, () -> true)
             .injection();
     assertEquals(Optional.of("n2"), longer.leaderAfter());
+  }
+
+  @Test
+  void aFaultOfTheLeaderLastsUntilAnotherNodeLeadsButNoMoreThanTwiceAsLong() {
+    assertEquals(END, cutOffN1(END, "n1", "n2").endedNanos());
+    Injection late = cutOffN1(END, "n1", "n1", "n2");
+    assertEquals(END + SECOND, late.endedNanos());
+    assertEquals(Optional.of("n2"), late.leaderAfter());
+    assertEquals(2 * END, cutOffN1(END, "n1").endedNanos());
+  }
+
+  @Test
+  void theClaimOfADeposedLeaderDoesNotReplaceItsSuccessor() {
+    assertEquals(Optional.of("n2"), cutOffN1(2 * END, "n1", "n2", "n1").leaderAfter());
+  }
+
+  @Test
+  void theNodeThatIsCutOffHasLedWhenNoNodeAnswersAtThatMoment() {
+    assertEquals(Optional.of("n1"), cutOffN1(END, FakeTarget.NOBODY, "n2").leaderBefore());
+  }
+
+  private Injection cutOffN1(long untilNanos, String... leaders) {
+    nanos = 0;
+    Timed cut =
+        new Timed(SECOND, Timed.NEVER, 0) {
+          @Override
+          public List<Set<String>> sides() {
+            return List.of(Set.of("n2", "n3"), Set.of("n1"));
+          }
+        };
+    return nemesis(new FakeTarget(leaders))
+        .run(0, "partition-leader", cut, untilNanos, () -> true)
+        .injection();
   }
 
   @Test
