@@ -1,6 +1,7 @@
 package io.capstan.jepsen.demo;
 
 import io.capstan.client.shell.Terminal;
+import io.capstan.jepsen.checker.Verdict;
 import io.capstan.jepsen.checker.run.Sufficiency;
 import io.capstan.jepsen.cluster.Directories;
 import io.capstan.jepsen.cluster.ServerJvm;
@@ -41,6 +42,19 @@ record Card(Terminal terminal, Telling telling, Path out) {
         "   So few requests tell little: UNKNOWN is a lane with fewer than %d of them served, or %d"
                 .formatted(ENOUGH.acknowledgedMin(), ENOUGH.underFaultMin())
             + " under the fault (kv jepsen run: 2,000 and 200).");
+    Shown shown = run();
+    if (shown.verdict().kind() == Verdict.Kind.UNKNOWN) {
+      telling.note("");
+      telling.note("   That run showed too little, as happens on a busy machine. Here is another.");
+      shown = run();
+    }
+    Verdict verdict = shown.verdict();
+    telling.saw(Seen.card(verdict.kind().name(), verdict.reason(), shown.report().toString()));
+  }
+
+  private record Shown(Verdict verdict, Path report) {}
+
+  private Shown run() throws IOException {
     Plan plan = plan();
     Instant now = Clocks.system().instant();
     RunDirectory directory = RunDirectory.create(out, plan, now);
@@ -53,11 +67,7 @@ record Card(Terminal terminal, Telling telling, Path out) {
     if (result.verdict().isValid()) {
       Directories.remove(directory.nodes()); // hundreds of megabytes that nobody will look at
     }
-    telling.saw(
-        Seen.card(
-            result.verdict().kind().name(),
-            result.verdict().reason(),
-            directory.root().resolve(Report.PAGE).toString()));
+    return new Shown(result.verdict(), directory.root().resolve(Report.PAGE));
   }
 
   private Harness harness() {
