@@ -152,7 +152,7 @@ final class PipelineStream implements StreamObserver<RequestFrame> {
     }
     var unused =
         coordinator
-            .execute(request(frame.getContext(), item, arrivedNanos))
+            .execute(request(frame.getContext(), item, arrivedNanos), arrivedNanos)
             .thenAccept(
                 done -> answer(sendable(item.getOperation(), answered(item.getId(), done))));
   }

@@ -108,13 +108,21 @@ public final class Coordinator {
 
   /** Carries out one validated operation. The future never fails: a refusal is an outcome. */
   public CompletionStage<Response> execute(Request received) {
-    long began = ticker.nanos();
+    return execute(received, ticker.nanos());
+  }
+
+  /**
+   * The same for an operation that has waited for a worker.
+   *
+   * @param began when it arrived; its latency counts from then
+   */
+  public CompletionStage<Response> execute(Request received, long began) {
     Request request = RequestSpans.begin(received, tracing);
     try {
       inFlight.enter(request.operation(), began);
     } catch (CapstanException overloaded) {
       Response refusal = Response.refused(overloaded.error());
-      return CompletableFuture.completedFuture(measured(request, refusal, began, began));
+      return CompletableFuture.completedFuture(measured(request, refusal, began, ticker.nanos()));
     }
     return routed(request)
         .exceptionally(Coordinator::refused)
