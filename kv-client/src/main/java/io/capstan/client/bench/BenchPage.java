@@ -23,7 +23,7 @@ public final class BenchPage {
       :root { color-scheme: light dark }
       body { font: 15px/1.5 system-ui, sans-serif; max-width: 54em; margin: 2em auto; padding: 0 1em }
       h2 { font-size: 1.1em; margin: 1.5em 0 0 }
-      pre { white-space: pre-wrap }
+      pre { font-size: 13px; overflow-x: auto }
       text { font-size: 12px; fill: currentColor }
       polyline { fill: none; stroke-width: 2 }
       .grid { stroke: #8884 }

@@ -2,6 +2,7 @@ package io.capstan.client.shell.data;
 
 import io.capstan.client.CapstanClient;
 import io.capstan.client.Keyspace;
+import io.capstan.client.Level;
 import io.capstan.client.bench.BenchPage;
 import io.capstan.client.bench.ClosedLoop;
 import io.capstan.client.bench.Distribution;
@@ -265,16 +266,19 @@ public final class BenchCommand implements Callable<Integer> {
   }
 
   private String describe(Keyspace rows) {
+    Level.Kind level = rows.async().options().level().kind();
     return String.format(
         Locale.ROOT,
-        "Keyspace %s, level %s: %d %% puts of %s bytes, %,d keys (%s), %s, after %d s of warm-up.",
+        "Keyspace %s, %s: %d %% puts of %s bytes, %,d keys (%s), %s, after %d s of warm-up.",
         rows.async().name(),
-        rows.async().options().level().kind(),
+        level == Level.Kind.KEYSPACE_DEFAULT ? "at its default level" : "level " + level,
         mix.putPercent(),
         valueBytes == valueBytesMax() ? valueBytes : valueBytes + " to " + valueBytesMax(),
         keys,
         distribution.name().toLowerCase(Locale.ROOT),
-        rate == null ? inFlight() + " in flight" : rate + " operations a second",
+        rate == null
+            ? inFlight() + " in flight"
+            : String.format(Locale.ROOT, "%,d operations a second", rate),
         warmUp);
   }
 
