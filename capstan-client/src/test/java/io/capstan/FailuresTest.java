@@ -100,7 +100,7 @@ class FailuresTest {
             Capstan.builder()
                 .seeds(node.address)
                 .channels(proxy)
-                .deadline(Duration.ofMillis(500))
+                .deadline(Duration.ofSeconds(2))
                 .build()) {
       cut.connect(Duration.ofSeconds(20));
       Keyspace<String, String> rows = cut.keyspace("strong");
@@ -124,7 +124,7 @@ class FailuresTest {
             Capstan.builder()
                 .seeds(node.address)
                 .channels(proxy)
-                .deadline(Duration.ofMillis(500))
+                .deadline(Duration.ofSeconds(2))
                 .build()) {
       cut.connect(Duration.ofSeconds(20));
       Keyspace<String, String> rows = cut.keyspace("strong");

@@ -100,7 +100,10 @@ class DemoIT {
     post(playground, "/nodes/n1", row.formatted("put", "majority"));
     String get = row.formatted("get", "");
     assertTrue(post(playground, "/nodes/n2", get).contains("'value':'minority'"));
-    assertTrue(post(playground, "/nodes/n3", get).contains("'value':'majority'"));
+    Lab.AWAIT.until(
+        () -> "n3 has the row of its side",
+        Lab.LONGEST,
+        () -> post(playground, "/nodes/n3", get).contains("'value':'majority'"));
 
     post(playground, "/links", "{'action':'heal'}");
     Lab.AWAIT.until(

@@ -51,9 +51,7 @@ class LeaderChangesIT {
   void incrementsInFlightCountOnceThroughThreeLeadersOneOfThemCopied() {
     ProcessCluster cluster = lab.cluster(3, SHORT_LOGS);
     CapstanClient other = lab.client(cluster.addresses());
-    AsyncKeyspace counters =
-        lab.client(CapstanClient.builder().seeds(cluster.addresses()).deadline(INCREMENT_DEADLINE))
-            .keyspaceAsync("strong");
+    AsyncKeyspace counters = lab.client(cluster.addresses()).keyspaceAsync("strong");
     assertEquals(1, get(counters.increment(COUNTER, 1)).value().value());
     ServerProcess first = Lab.leader(cluster, 0);
     ServerProcess second = cluster.othersThan(first.id()).get(0);
@@ -89,9 +87,10 @@ class LeaderChangesIT {
 
   /** Increments that the leader alone has when their client gives up. */
   private static List<UnknownWrite> unanswered(AsyncKeyspace counters) {
+    AsyncKeyspace hasty = counters.with(RequestOptions.DEFAULT.withDeadline(INCREMENT_DEADLINE));
     List<CompletionStage<?>> sent =
         IntStream.range(0, IN_FLIGHT)
-            .<CompletionStage<?>>mapToObj(i -> counters.increment(COUNTER, 1))
+            .<CompletionStage<?>>mapToObj(i -> hasty.increment(COUNTER, 1))
             .toList();
     return sent.stream().map(each -> UnknownWrite.of(failure(each)).orElseThrow()).toList();
   }
