@@ -51,6 +51,9 @@ final class ReplicaStream implements ClientResponseObserver<ReplicaFrame, Replic
   private volatile @Nullable ClientCallStreamObserver<ReplicaFrame> requests;
   private volatile @Nullable CapstanException broken;
 
+  /** For the thread that drains. */
+  private boolean cancelled;
+
   private record Pending(
       ReplicaRequest request, int bytes, CompletableFuture<ReplicaAnswer> promise) {}
 
@@ -102,12 +105,9 @@ final class ReplicaStream implements ClientResponseObserver<ReplicaFrame, Replic
 
   /** Ends it. */
   void breakOff(CapstanException cause) {
-    ClientCallStreamObserver<ReplicaFrame> stream = requests;
     if (failed.compareAndSet(false, true)) {
       broken = cause;
-      if (stream != null) {
-        stream.cancel(cause.getMessage(), null);
-      }
+      drain();
     }
     failAll();
   }
@@ -161,6 +161,9 @@ final class ReplicaStream implements ClientResponseObserver<ReplicaFrame, Replic
     }
   }
 
+  /**
+   * Also cancels the call: gRPC's calls are not thread-safe, and sending on a cancelled one throws.
+   */
   private void drain() {
     if (work.getAndIncrement() != 0) {
       return;
@@ -170,6 +173,11 @@ final class ReplicaStream implements ClientResponseObserver<ReplicaFrame, Replic
       ClientCallStreamObserver<ReplicaFrame> stream = requests;
       while (stream != null && broken == null && stream.isReady() && !queue.isEmpty()) {
         stream.onNext(nextFrame());
+      }
+      CapstanException cause = broken;
+      if (stream != null && cause != null && !cancelled) {
+        cancelled = true;
+        stream.cancel(cause.getMessage(), null);
       }
       seen = work.addAndGet(-seen);
     } while (seen != 0);
