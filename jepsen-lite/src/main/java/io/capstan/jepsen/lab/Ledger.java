@@ -4,6 +4,7 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 
 import io.capstan.client.Keyspace;
 import io.capstan.client.Value;
+import java.time.Duration;
 import java.util.Arrays;
 import java.util.List;
 import java.util.Optional;
@@ -20,7 +21,11 @@ import java.util.concurrent.ConcurrentHashMap;
 final class Ledger {
   private static final int KEYS_AT_ONCE = 100;
 
+  /** A read that fails ends the lab, so it outlasts a stall and an election. */
+  private static final Duration CHECK_DEADLINE = Duration.ofMinutes(1);
+
   private final Keyspace rows;
+  private final Keyspace checked;
   private final Set<Integer> acknowledged = ConcurrentHashMap.newKeySet();
   private int round;
   private int written;
@@ -32,6 +37,7 @@ final class Ledger {
    */
   Ledger(Keyspace rows) {
     this.rows = rows;
+    this.checked = rows.with(rows.async().options().withDeadline(CHECK_DEADLINE));
   }
 
   CompletionStage<?> write() {
@@ -49,7 +55,9 @@ final class Ledger {
     int lost = 0;
     for (int from = 0; from < keys.size(); from += KEYS_AT_ONCE) {
       for (Optional<Value> row :
-          rows.batchGet(keys.subList(from, Math.min(keys.size(), from + KEYS_AT_ONCE))).value()) {
+          checked
+              .batchGet(keys.subList(from, Math.min(keys.size(), from + KEYS_AT_ONCE)))
+              .value()) {
         lost += row.isPresent() && Arrays.equals(row.get().bytes(), value()) ? 0 : 1;
       }
     }

@@ -78,11 +78,13 @@ final class SoakLab implements Lab {
             name(),
             ServerJvm.ofThisProcess().withHeap(HEAP_MEBIBYTES),
             Map.of())) {
-      return run(cluster, minutes, Duration.ofSeconds(brief ? 15 : 60));
+      Duration each = Duration.ofSeconds(brief ? 15 : 60);
+      return run(cluster, brief ? each : Duration.ofMinutes(minutes), each, context);
     }
   }
 
-  private Outcome run(LabCluster cluster, int rounds, Duration each)
+  /** A round takes longer than {@code each} when its node starts slowly; then there are fewer. */
+  private Outcome run(LabCluster cluster, Duration length, Duration each, LabContext context)
       throws IOException, InterruptedException {
     List<Ledger> ledgers = new ArrayList<>();
     List<Supplier<CompletionStage<?>>> requests = new ArrayList<>();
@@ -96,14 +98,22 @@ final class SoakLab implements Lab {
     long acknowledged = 0;
     long lost = 0;
     long failed = 0;
-    for (int round = 0; round < rounds; round++) {
-      failed += round(cluster, "n" + (2 + round % 2), requests, each);
+    long begun = ticker.nanos();
+    int rounds = 0;
+    while (ticker.nanos() - begun < length.toNanos()) {
+      failed += round(cluster, "n" + (2 + rounds % 2), requests, each);
+      rounds++;
       for (Ledger ledger : ledgers) {
         acknowledged += ledger.acknowledged();
         lost += ledger.endRound();
       }
-      held(cluster)
-          .forEach((what, now) -> held.computeIfAbsent(what, any -> new ArrayList<>()).add(now));
+      Map<String, Long> now = new TreeMap<>(held(cluster));
+      now.forEach((what, value) -> held.computeIfAbsent(what, any -> new ArrayList<>()).add(value));
+      context
+          .progress()
+          .accept(
+              "kill %d: %,d writes checked, %,d lost, %,d requests failed; n1 has %s"
+                  .formatted(rounds, acknowledged, lost, failed, now));
     }
     Map<String, String> results = new TreeMap<>();
     boolean grows = false;
@@ -111,7 +121,7 @@ final class SoakLab implements Lab {
       long early = highest(series.getValue(), 1);
       long late = highest(series.getValue(), 3);
       results.put(series.getKey(), early + " to " + late);
-      grows |= rounds >= MINUTES_JUDGED_MIN && late > GROWTH_MAX * early;
+      grows |= length.toMinutes() >= MINUTES_JUDGED_MIN && late > GROWTH_MAX * early;
     }
     results.put("kills", Integer.toString(rounds));
     results.put("lost_writes", Long.toString(lost));
