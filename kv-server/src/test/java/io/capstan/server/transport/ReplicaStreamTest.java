@@ -18,26 +18,25 @@ import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.Test;
 
 class ReplicaStreamTest {
-  private static final CapstanException GONE = CapstanException.of(Failure.UNAVAILABLE, "gone");
-
+  private final CapstanException gone = CapstanException.of(Failure.UNAVAILABLE, "gone");
   private final ReplicaStream stream = new ReplicaStream(ReplicaFrame.getDefaultInstance(), 1_000);
   private final Call call = new Call();
 
   @Test
   void aStreamThatBreaksWhileAFrameIsPackedIsCancelledAfterThatFrame() {
     stream.beforeStart(call);
-    call.beforeSending = () -> stream.breakOff(GONE);
+    call.beforeSending = () -> stream.breakOff(gone);
 
     CompletableFuture<?> answer = stream.send(ReplicaRequest.newBuilder()).toCompletableFuture();
 
     assertEquals(List.of("frame", "cancel"), call.events);
-    assertSame(GONE, assertThrows(CompletionException.class, answer::join).getCause());
+    assertSame(gone, assertThrows(CompletionException.class, answer::join).getCause());
   }
 
   @Test
   void aBrokenStreamIsCancelledOnceAndSendsNothing() {
     stream.beforeStart(call);
-    stream.breakOff(GONE);
+    stream.breakOff(gone);
     stream.onCompleted();
 
     assertTrue(
