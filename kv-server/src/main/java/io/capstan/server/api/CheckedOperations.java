@@ -34,9 +34,19 @@ public final class CheckedOperations {
    * @throws CapstanException when the operation is malformed, or not allowed to the caller
    */
   public CompletionStage<Response> execute(Caller caller, Request request) {
+    check(caller, request);
+    return coordinator.execute(request);
+  }
+
+  /** The same for an operation that has waited for a worker since it arrived. */
+  CompletionStage<Response> execute(Caller caller, Request request, long arrivedNanos) {
+    check(caller, request);
+    return coordinator.execute(request, arrivedNanos);
+  }
+
+  private void check(Caller caller, Request request) {
     Validation.check(request.header(), request.operation());
     check(caller, request.context(), request.header(), request.operation());
-    return coordinator.execute(request);
   }
 
   /**

@@ -301,10 +301,14 @@ public final class KeyValueService extends KeyValueGrpc.KeyValueImplBase {
       Function<Response, R> encode) {
     Caller caller = Caller.current();
     Request request = new Request(context, header, operation, caller.name(), deadline());
+    long arrivedNanos = ticker.nanos();
     workers.execute(
         () ->
             Responses.send(
-                () -> operations.execute(caller, request).thenApply(done -> encoded(done, encode)),
+                () ->
+                    operations
+                        .execute(caller, request, arrivedNanos)
+                        .thenApply(done -> encoded(done, encode)),
                 answer));
   }
 

@@ -118,11 +118,12 @@ public final class Coordinator {
    */
   public CompletionStage<Response> execute(Request received, long began) {
     Request request = RequestSpans.begin(received, tracing);
+    long entered = ticker.nanos();
     try {
-      inFlight.enter(request.operation(), began);
+      inFlight.enter(request.operation(), entered);
     } catch (CapstanException overloaded) {
       Response refusal = Response.refused(overloaded.error());
-      return CompletableFuture.completedFuture(measured(request, refusal, began, ticker.nanos()));
+      return CompletableFuture.completedFuture(measured(request, refusal, began, entered));
     }
     return routed(request)
         .exceptionally(Coordinator::refused)
