@@ -56,8 +56,10 @@ class UnicodeDataIT {
     cluster.awaitReady();
 
     SessionToken written = rewriteLast(cluster, lines);
-    Lab.awaitAgreement(client); // a node that lags would send a SESSION scan elsewhere
     List<String> expected = lines.stream().sorted().toList();
+    // While the restarted node may still lag, only the token keeps its scan whole.
+    var unused = withRows(expected, victim, scan(victim, written, Level.SESSION));
+    Lab.awaitAgreement(client); // a node that lags would send a SESSION scan elsewhere
     for (ServerProcess node : cluster.nodes()) {
       Lab.underOneLeader(
           cluster,
