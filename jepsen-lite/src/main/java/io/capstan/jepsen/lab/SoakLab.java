@@ -8,7 +8,6 @@ import io.capstan.client.RequestOptions;
 import io.capstan.client.bench.Distribution;
 import io.capstan.client.bench.Workload;
 import io.capstan.jepsen.cluster.LocalProcess;
-import io.capstan.jepsen.cluster.ServerJvm;
 import io.capstan.jepsen.cluster.ServerProcess;
 import io.capstan.runtime.Poll;
 import io.capstan.runtime.Ticker;
@@ -16,7 +15,6 @@ import java.io.IOException;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
-import java.util.Collections;
 import java.util.List;
 import java.util.Map;
 import java.util.TreeMap;
@@ -25,8 +23,8 @@ import java.util.function.Supplier;
 
 /**
  * Hours of puts and gets in both modes, while n2 and n3 are killed in turn, one each minute. No
- * acknowledged write may be lost. And n1, which runs all the time, must not hold more in the last
- * quarter of the run than a quarter above what it held in the second.
+ * acknowledged write may be lost, and all replicas must be equal at the end. What n1 holds, which
+ * runs all the time, must not grow; see {@link Growth}.
  */
 final class SoakLab implements Lab {
   /** Says for how long it runs. */
@@ -37,9 +35,24 @@ final class SoakLab implements Lab {
   /** In shorter runs the caches still fill, so growth is told and not judged. */
   private static final int MINUTES_JUDGED_MIN = 60;
 
-  private static final int REQUESTS_PER_SECOND = 1_000;
-  private static final int HEAP_MEBIBYTES = 512;
-  private static final double GROWTH_MAX = 1.25;
+  /**
+   * Leaves two processors enough time to restart a node within a minute. At 1,000 it does not, and
+   * a node that starts gets too little of them to keep up.
+   */
+  private static final int REQUESTS_PER_SECOND = 400;
+
+  /**
+   * So small that caches are full within minutes, and that flushes, compactions and purges of the
+   * log happen all the time. With the defaults, a cache that fills for hours would look like a
+   * leak.
+   */
+  private static final Map<String, String> SMALL_STORES =
+      Map.of(
+          "storage-memtable", "4MiB",
+          "storage-block-cache", "8MiB",
+          "raft-log-flush-bytes", "4MiB",
+          "raft-log-bytes-max", "16MiB");
+
   private static final Duration DOWN = Duration.ofSeconds(5);
 
   private final Ticker ticker = Ticker.system();
@@ -72,12 +85,7 @@ final class SoakLab implements Lab {
     if (minutes < 1) {
       throw new IllegalArgumentException(MINUTES + " must be at least 1");
     }
-    try (LabCluster cluster =
-        new LabCluster(
-            context.directory(),
-            name(),
-            ServerJvm.ofThisProcess().withHeap(HEAP_MEBIBYTES),
-            Map.of())) {
+    try (LabCluster cluster = new LabCluster(context.directory(), name(), SMALL_STORES)) {
       Duration each = Duration.ofSeconds(brief ? 15 : 60);
       return run(cluster, brief ? each : Duration.ofMinutes(minutes), each, context);
     }
@@ -94,7 +102,7 @@ final class SoakLab implements Lab {
       ledgers.add(ledger);
       requests.addAll(List.of(ledger::write, mixed::next, mixed::next, mixed::next));
     }
-    Map<String, List<Long>> held = new TreeMap<>();
+    Growth growth = new Growth();
     long acknowledged = 0;
     long lost = 0;
     long failed = 0;
@@ -108,21 +116,16 @@ final class SoakLab implements Lab {
         lost += ledger.endRound();
       }
       Map<String, Long> now = new TreeMap<>(held(cluster));
-      now.forEach((what, value) -> held.computeIfAbsent(what, any -> new ArrayList<>()).add(value));
+      growth.add(now);
       context
           .progress()
           .accept(
               "kill %d: %,d writes checked, %,d lost, %,d requests failed; n1 has %s"
                   .formatted(rounds, acknowledged, lost, failed, now));
     }
-    Map<String, String> results = new TreeMap<>();
-    boolean grows = false;
-    for (Map.Entry<String, List<Long>> series : held.entrySet()) {
-      long early = highest(series.getValue(), 1);
-      long late = highest(series.getValue(), 3);
-      results.put(series.getKey(), early + " to " + late);
-      grows |= length.toMinutes() >= MINUTES_JUDGED_MIN && late > GROWTH_MAX * early;
-    }
+    cluster.awaitEqual();
+    boolean grows = length.toMinutes() >= MINUTES_JUDGED_MIN && growth.isTooMuch();
+    Map<String, String> results = new TreeMap<>(growth.summary());
     results.put("kills", Integer.toString(rounds));
     results.put("lost_writes", Long.toString(lost));
     results.put("failures", Long.toString(failed));
@@ -181,12 +184,5 @@ final class SoakLab implements Lab {
         "resident_mib", footprint.residentMebibytes(),
         "threads", footprint.threads(),
         "files", footprint.files());
-  }
-
-  /** In a quarter of the run, from 0 on. */
-  private static long highest(List<Long> series, int quarter) {
-    int from = quarter * series.size() / 4;
-    return Collections.max(
-        series.subList(from, Math.max(from + 1, (quarter + 1) * series.size() / 4)));
   }
 }
