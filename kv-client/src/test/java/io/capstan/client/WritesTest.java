@@ -100,6 +100,14 @@ final class WritesTest {
   }
 
   @Test
+  void framesAreNumberedSoThatANodeCanDropCopies() throws Exception {
+    done(keyspace.put(bytes("a"), bytes("1")));
+    assertEquals(2, cluster.node(1).lastFrameNumber(), "the first frame opened the session");
+    done(keyspace.put(bytes("b"), bytes("2")));
+    assertEquals(3, cluster.node(1).lastFrameNumber());
+  }
+
+  @Test
   void aWriteThatMayHaveHappenedNeverFailsAsRefused() throws Exception {
     cluster.node(1).next(Behaviour.breakStream(), Behaviour.refuse(Failure.DISK_FULL));
     CapstanException failure = failed(keyspace.put(bytes("a"), bytes("1")));

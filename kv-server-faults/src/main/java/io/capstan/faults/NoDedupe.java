@@ -5,11 +5,12 @@ import io.capstan.server.coordinator.ShardReplica;
 import io.capstan.server.replication.log.ShardLog;
 import io.capstan.server.replication.log.Written;
 import java.util.concurrent.CompletionStage;
+import java.util.function.LongPredicate;
 
 /**
  * The fault {@code no-dedupe}: a write in a STRONG keyspace goes into the log without its id, so
- * that no replica knows a retry when it comes. Writes in EVENTUAL keyspaces are as they were: there
- * a retry is the same row under the same stamp.
+ * that no replica knows a retry when it comes. A frame that arrives twice is served twice. Writes
+ * in EVENTUAL keyspaces are as they were: there a retry is the same row under the same stamp.
  *
  * <p>What falls: that a write is applied once for each request id (protocols.md R6). An increment
  * whose answer was lost counts twice, a compare-and-set that has held fails when it is sent again,
@@ -27,6 +28,11 @@ public final class NoDedupe implements BrokenMode {
   @Override
   public ShardReplica strongReplica(ShardReplica own) {
     return new ShardReplica(own.shard(), new Log(own.log()), own.rows());
+  }
+
+  @Override
+  public LongPredicate newFrames(LongPredicate own) {
+    return number -> true;
   }
 
   private static final class Log extends AlteredLog {

@@ -81,6 +81,7 @@ public final class Node implements AutoCloseable {
   private final NodeDirectory directory;
   private final io.capstan.v1.Node self;
   private final ReplicaRuntime runtime;
+  private final Substitutes substitutes;
 
   private final NodeThreads threads = NodeThreads.start();
   private final Metrics metrics = new Metrics();
@@ -130,6 +131,7 @@ public final class Node implements AutoCloseable {
    */
   public Node(ServerConfig config, Seams seams) throws IOException {
     this.config = config;
+    substitutes = seams.substitutes();
     connections = Connections.of(config.security());
     channels = connections.channels();
     String cluster = config.cluster().clusterId();
@@ -431,7 +433,8 @@ public final class Node implements AutoCloseable {
             threads.workers(),
             runtime.ticker(),
             config.timeouts(),
-            config.limits().streamOperations());
+            config.limits().streamOperations(),
+            substitutes::newFrames);
     data = service;
     return service;
   }

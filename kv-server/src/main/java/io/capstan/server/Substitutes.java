@@ -17,6 +17,7 @@ import java.time.InstantSource;
 import java.util.List;
 import java.util.function.BiFunction;
 import java.util.function.IntPredicate;
+import java.util.function.LongPredicate;
 
 /**
  * Stand-ins for the parts that a node's guarantees rest on. The node asks for each as it is wired;
@@ -29,6 +30,11 @@ public interface Substitutes {
 
   /** For a STRONG shard's replica as clients' operations use it: its log and its rows. */
   default ShardReplica strongReplica(ShardReplica own) {
+    return own;
+  }
+
+  /** For what tells from its number whether a frame is new in a client's pipeline. */
+  default LongPredicate newFrames(LongPredicate own) {
     return own;
   }
 
@@ -107,6 +113,11 @@ public interface Substitutes {
       @Override
       public ShardReplica strongReplica(ShardReplica own) {
         return others.strongReplica(these.strongReplica(own));
+      }
+
+      @Override
+      public LongPredicate newFrames(LongPredicate own) {
+        return others.newFrames(these.newFrames(own));
       }
 
       @Override

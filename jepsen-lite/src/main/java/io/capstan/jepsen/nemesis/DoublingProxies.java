@@ -37,6 +37,11 @@ public final class DoublingProxies implements AutoCloseable {
     return nodes.stream().map(this::proxyOf).toList();
   }
 
+  /** Whether the answers to data requests are lost from now on. */
+  public void loseAnswers(boolean lose) {
+    byNode.values().forEach(proxy -> proxy.loseAnswers(lose));
+  }
+
   /** How many frames and calls were delivered twice. */
   public long doubled() {
     return byNode.values().stream().mapToLong(DoublingProxy::doubled).sum();

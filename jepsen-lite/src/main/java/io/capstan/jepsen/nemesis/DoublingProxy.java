@@ -10,11 +10,11 @@ import java.util.concurrent.atomic.AtomicLong;
 import java.util.function.UnaryOperator;
 
 /**
- * A gRPC server in front of one node that delivers every data request twice, as a network may that
- * lost the first answer: each frame of {@code KeyValue.Pipeline} goes on twice in its stream, each
- * unary call of {@code KeyValue} becomes two calls. Other calls pass once.
+ * A gRPC server in front of one node that delivers every data request twice: each frame of {@code
+ * KeyValue.Pipeline} goes on twice in its stream, each unary call of {@code KeyValue} becomes two
+ * calls. Other calls pass once.
  *
- * <p>Both answers to a frame go back to the client; of two unary calls only the first one's does.
+ * <p>All answers to frames go back to the client; of two unary calls only the first one's does.
  *
  * <p>Thread safety: safe for use by several threads.
  */
@@ -28,6 +28,7 @@ public final class DoublingProxy implements AutoCloseable {
           1, Threads.daemon("doubling-proxy"), NioIoHandler.newFactory());
   private final MessageProxy proxy;
   private final AtomicLong doubled = new AtomicLong();
+  private volatile boolean losesAnswers;
 
   /**
    * Listens on a free port.
@@ -43,13 +44,18 @@ public final class DoublingProxy implements AutoCloseable {
   private Treatment treatment(String method) {
     return new Treatment(
         () -> method.startsWith(DATA) ? twice() : Fate.ONCE,
-        () -> Fate.ONCE,
+        () -> method.startsWith(DATA) && losesAnswers ? Fate.LOST : Fate.ONCE,
         method.equals(GET_CLUSTER) ? clusterAnswer : UnaryOperator.identity());
   }
 
   private Fate twice() {
     doubled.incrementAndGet();
     return Fate.TWICE;
+  }
+
+  /** Whether the answers to data requests are lost from now on. */
+  public void loseAnswers(boolean lose) {
+    losesAnswers = lose;
   }
 
   /** Where it listens, {@code host:port}. */

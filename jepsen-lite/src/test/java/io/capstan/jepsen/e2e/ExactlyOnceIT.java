@@ -48,7 +48,7 @@ class ExactlyOnceIT {
     CapstanClient client =
         lab.client(CapstanClient.builder().seeds(proxies.addresses()).deadline(INCREMENT_DEADLINE));
     Writes writes = lab.writes(client.keyspaceAsync("strong"), IN_FLIGHT);
-    Failover failover = new Failover(cluster, lab.client(cluster.addresses()), writes);
+    Failover failover = new Failover(cluster, proxies, lab.client(cluster.addresses()), writes);
 
     failover.start();
     writes.increment(COUNTER, failover::goesOn);
@@ -97,9 +97,13 @@ class ExactlyOnceIT {
     return Long.parseLong(new String(value, UTF_8));
   }
 
-  /** Kills the leader under load, and looks when another one serves. */
+  /**
+   * Kills the leader under load, and looks when another one serves. The leader's last answers are
+   * lost, so that its successor is asked for increments that have happened already.
+   */
   private static final class Failover {
     private final ProcessCluster cluster;
+    private final DoublingProxies proxies;
     private final CapstanClient prober;
     private final Writes writes;
     private final AtomicInteger inFlight = new AtomicInteger();
@@ -107,8 +111,9 @@ class ExactlyOnceIT {
     private final AtomicInteger enough = new AtomicInteger(Integer.MAX_VALUE);
     private final Thread thread = Threads.daemon("failover", this::run);
 
-    Failover(ProcessCluster cluster, CapstanClient prober, Writes writes) {
+    Failover(ProcessCluster cluster, DoublingProxies proxies, CapstanClient prober, Writes writes) {
       this.cluster = cluster;
+      this.proxies = proxies;
       this.prober = prober;
       this.writes = writes;
     }
@@ -132,23 +137,31 @@ class ExactlyOnceIT {
     }
 
     private void run() {
-      Keyspace keyspace = prober.keyspace("strong");
+      Keyspace keyspace =
+          prober.keyspace("strong").with(RequestOptions.DEFAULT.withDeadline(Lab.LONGEST));
       byte[] key = "probe".getBytes(UTF_8);
       keyspace.put(key, key);
       Lab.AWAIT.until(
           () -> "there is load", Lab.LONGEST, () -> writes.acknowledged() >= BEFORE_THE_KILL);
       // Not earlier: cold nodes may elect another leader when the load begins.
       var leader = Lab.leader(cluster, 0);
-      Lab.AWAIT.until(
-          () -> "enough increments are in flight",
-          Lab.LONGEST,
-          () -> {
-            inFlight.set(writes.inFlight());
-            return inFlight.get() >= IN_FLIGHT_AT_THE_KILL_MIN;
-          });
-      long killed = System.nanoTime();
-      leader.kill();
-      keyspace.with(RequestOptions.DEFAULT.withDeadline(Lab.LONGEST)).put(key, key);
+      long killed;
+      proxies.loseAnswers(true);
+      try {
+        keyspace.put(key, key); // follows the increments that wait for the log
+        Lab.AWAIT.until(
+            () -> "enough increments are in flight",
+            Lab.LONGEST,
+            () -> {
+              inFlight.set(writes.inFlight());
+              return inFlight.get() >= IN_FLIGHT_AT_THE_KILL_MIN;
+            });
+        killed = System.nanoTime();
+        leader.kill();
+      } finally {
+        proxies.loseAnswers(false);
+      }
+      keyspace.put(key, key);
       millis.set(TimeUnit.NANOSECONDS.toMillis(System.nanoTime() - killed));
       enough.set(writes.acknowledged() + AFTER_THE_NEW_LEADER);
     }

@@ -31,6 +31,7 @@ final class Pipeline implements ClientResponseObserver<RequestFrame, ResponseFra
   private volatile @Nullable ClientCallStreamObserver<RequestFrame> requests;
   private volatile @Nullable CapstanException broken;
   private long lastId;
+  private long lastFrame;
 
   Pipeline(NodeStream owner, StreamEvents events, AtomicInteger inFlight) {
     this.owner = owner;
@@ -95,7 +96,7 @@ final class Pipeline implements ClientResponseObserver<RequestFrame, ResponseFra
     }
     ClientCallStreamObserver<RequestFrame> stream = requests;
     if (frame.getItemsCount() > 0 && stream != null) {
-      stream.onNext(frame.build());
+      stream.onNext(frame.setNumber(++lastFrame).build());
     }
   }
 

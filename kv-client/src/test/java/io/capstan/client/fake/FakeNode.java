@@ -42,6 +42,7 @@ public final class FakeNode {
   private final AtomicInteger receivedCount = new AtomicInteger();
   private final FakeAdmin admin;
   private final AtomicInteger largestFrame = new AtomicInteger();
+  private volatile long lastFrameNumber;
   private volatile long describedEpoch;
   private volatile @Nullable Stamp latestStamp;
   private volatile Behaviour usual = Behaviour.honest();
@@ -80,6 +81,11 @@ public final class FakeNode {
   /** How many operations it received, other than the opening of sessions. */
   public int receivedCount() {
     return receivedCount.get();
+  }
+
+  /** The number that the client gave its latest frame. */
+  public long lastFrameNumber() {
+    return lastFrameNumber;
   }
 
   /** The longest request frame so far, in bytes. */
@@ -188,6 +194,7 @@ public final class FakeNode {
 
     @Override
     public void onNext(RequestFrame frame) {
+      lastFrameNumber = frame.getNumber();
       largestFrame.accumulateAndGet(frame.getSerializedSize(), Math::max);
       for (RequestFrame.Item item : frame.getItemsList()) {
         if (frame.getContext().getClusterIncarnation() != cluster.incarnation()) {

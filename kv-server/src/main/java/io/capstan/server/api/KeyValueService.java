@@ -47,6 +47,8 @@ import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.Executor;
 import java.util.concurrent.TimeUnit;
 import java.util.function.Function;
+import java.util.function.LongPredicate;
+import java.util.function.UnaryOperator;
 
 /**
  * The data service: unary calls and the pipeline, both in front of one {@link Coordinator}.
@@ -63,6 +65,7 @@ public final class KeyValueService extends KeyValueGrpc.KeyValueImplBase {
   private final Ticker ticker;
   private final Timeouts timeouts;
   private final int streamOperations;
+  private final UnaryOperator<LongPredicate> newFrames;
   private final Set<PipelineStream> pipelines = ConcurrentHashMap.newKeySet();
   private volatile boolean stopping;
 
@@ -80,7 +83,24 @@ public final class KeyValueService extends KeyValueGrpc.KeyValueImplBase {
       Ticker ticker,
       Timeouts timeouts,
       int streamOperations) {
+    this(coordinator, access, workers, ticker, timeouts, streamOperations, own -> own);
+  }
+
+  /**
+   * The same for a node that may be broken on purpose.
+   *
+   * @param newFrames may replace each pipeline's check for repeated frames
+   */
+  public KeyValueService(
+      Coordinator coordinator,
+      Access access,
+      Executor workers,
+      Ticker ticker,
+      Timeouts timeouts,
+      int streamOperations,
+      UnaryOperator<LongPredicate> newFrames) {
     this.coordinator = coordinator;
+    this.newFrames = newFrames;
     this.operations = new CheckedOperations(coordinator, access);
     this.workers = workers;
     this.ticker = ticker;
@@ -274,6 +294,7 @@ public final class KeyValueService extends KeyValueGrpc.KeyValueImplBase {
             caller.name(),
             (context, item) ->
                 operations.check(caller, context, item.getHeader(), item.getOperation()),
+            newFrames.apply(new SeenFrames()::add),
             workers,
             ticker,
             timeouts,

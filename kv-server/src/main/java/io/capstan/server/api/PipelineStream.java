@@ -24,6 +24,7 @@ import java.util.concurrent.atomic.AtomicInteger;
 import java.util.concurrent.atomic.AtomicLong;
 import java.util.function.BiConsumer;
 import java.util.function.Consumer;
+import java.util.function.LongPredicate;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -46,6 +47,7 @@ final class PipelineStream implements StreamObserver<RequestFrame> {
   private final Coordinator coordinator;
   private final String user;
   private final BiConsumer<RequestContext, RequestFrame.Item> allowed;
+  private final LongPredicate isNew;
   private final ArrivedFrames arrived;
   private final Ticker ticker;
   private final long longestNanos;
@@ -67,12 +69,14 @@ final class PipelineStream implements StreamObserver<RequestFrame> {
    *
    * @param user who the client is
    * @param allowed fails when the client may not do an operation
+   * @param isNew asked once for each frame's number; see {@link SeenFrames}
    * @param gone run once, when the stream takes no more frames because it is over
    */
   PipelineStream(
       Coordinator coordinator,
       String user,
       BiConsumer<RequestContext, RequestFrame.Item> allowed,
+      LongPredicate isNew,
       Executor workers,
       Ticker ticker,
       Timeouts timeouts,
@@ -82,6 +86,7 @@ final class PipelineStream implements StreamObserver<RequestFrame> {
     this.coordinator = coordinator;
     this.user = user;
     this.allowed = allowed;
+    this.isNew = isNew;
     this.arrived = new ArrivedFrames(workers);
     this.ticker = ticker;
     this.longestNanos = timeouts.requestDeadlineMax().toNanos();
@@ -117,12 +122,18 @@ final class PipelineStream implements StreamObserver<RequestFrame> {
       frames.drain();
       return;
     }
+    if (isNew.test(frame.getNumber())) {
+      serve(frame);
+    }
+    wanted.incrementAndGet();
+    askForMore();
+  }
+
+  private void serve(RequestFrame frame) {
     unanswered.addAndGet(frame.getItemsCount());
     long now = ticker.nanos();
     arrived.add(
         frame.getItemsCount(), () -> frame.getItemsList().forEach(item -> start(frame, item, now)));
-    wanted.incrementAndGet();
-    askForMore();
   }
 
   @Override

@@ -12,13 +12,13 @@ import io.capstan.error.Failure;
 import io.capstan.error.GrpcErrors;
 import io.capstan.ring.Shards;
 import io.capstan.runtime.Threads;
-import io.capstan.runtime.Ticker;
 import io.capstan.server.config.ServerConfig;
 import io.capstan.server.coordinator.OneNode;
 import io.capstan.server.membership.MembershipView;
 import io.capstan.server.replication.Await;
 import io.capstan.server.security.Access;
 import io.capstan.server.transport.UnreadableRequests;
+import io.capstan.v1.Error;
 import io.capstan.v1.Get;
 import io.capstan.v1.GetRequest;
 import io.capstan.v1.GetResponse;
@@ -50,6 +50,7 @@ import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentLinkedQueue;
 import java.util.concurrent.ExecutorService;
+import java.util.concurrent.TimeUnit;
 import java.util.stream.LongStream;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
@@ -75,6 +76,9 @@ class DataServiceTest {
           .build();
   private final ManagedChannel channel = InProcessChannelBuilder.forName(name).build();
 
+  /** How long each request seems to have waited for a worker. */
+  private volatile long waitedNanos;
+
   private KeyValueService service() {
     ServerConfig config =
         ServerConfig.ofFlags(
@@ -83,7 +87,7 @@ class DataServiceTest {
         node.coordinator,
         new Access(new MembershipView(), InstantSource.system()),
         workers,
-        Ticker.system(),
+        () -> System.nanoTime() - waitedNanos,
         config.timeouts(),
         UNANSWERED_MAX);
   }
@@ -200,6 +204,57 @@ class DataServiceTest {
     call.halfClose();
     assertEquals(Status.Code.OK, Await.result(client.closed).getCode());
     assertEquals(ids(FRAME_ITEMS), client.answered());
+  }
+
+  @Test
+  void aRefusedWriteDoesNotHappenWhenItsFrameArrivesAgain() {
+    RequestFrame.Builder put = RequestFrame.newBuilder().setFormat(1).setNumber(1);
+    put.addItemsBuilder()
+        .setHeader(HEADER)
+        .getOperationBuilder()
+        .getPutBuilder()
+        .setKey(ByteString.copyFromUtf8("k"));
+    Client client = new Client();
+    ClientCall<RequestFrame, ResponseFrame> call = open(client);
+    call.request(100);
+    node.fillDisk();
+    call.sendMessage(put.build());
+    Await.until("the put is answered", () -> !client.frames.isEmpty());
+    Error refusal = client.frames.element().getItems(0).getOutcome().getError();
+    assertEquals(Failure.DISK_FULL, Failure.of(refusal.getCode()));
+
+    node.emptyDisk();
+    call.sendMessage(put.build());
+    call.sendMessage(frame(1).setNumber(2).build());
+    call.halfClose();
+
+    assertEquals(Status.Code.OK, Await.result(client.closed).getCode());
+    assertEquals(List.of(), node.shard.written);
+    assertEquals(ids(1 + FRAME_ITEMS), client.answered());
+  }
+
+  @Test
+  void latencyIncludesTheWaitForAWorker() {
+    waitedNanos = TimeUnit.SECONDS.toNanos(10);
+    get("k");
+    assertTrue(latencySeconds() >= 10, node::scrape);
+
+    Client client = new Client();
+    ClientCall<RequestFrame, ResponseFrame> call = open(client);
+    call.request(100);
+    call.sendMessage(frame(0).build());
+    call.halfClose();
+    assertEquals(Status.Code.OK, Await.result(client.closed).getCode());
+    assertTrue(latencySeconds() >= 10 * (1 + FRAME_ITEMS), node::scrape);
+  }
+
+  /** Of all requests together. */
+  private double latencySeconds() {
+    return node.scrape()
+        .lines()
+        .filter(line -> line.startsWith("capstan_request_duration_seconds_sum"))
+        .mapToDouble(line -> Double.parseDouble(line.substring(line.lastIndexOf(' '))))
+        .sum();
   }
 
   @Test

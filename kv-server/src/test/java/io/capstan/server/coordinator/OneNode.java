@@ -213,9 +213,19 @@ public final class OneNode {
     clockRounds.tick();
   }
 
-  void fillDisk() {
+  public void fillDisk() {
     disk.free(0);
     diskChecks.tick();
+  }
+
+  public void emptyDisk() {
+    disk.free(DISK_BYTES);
+    diskChecks.tick();
+  }
+
+  /** The node's metrics, in the text format of Prometheus. */
+  public String scrape() {
+    return metrics.scrape();
   }
 
   /** Puts a row where its key belongs. */
