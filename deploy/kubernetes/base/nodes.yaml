@@ -39,6 +39,9 @@ spec:
                   fieldPath: metadata.name
             - name: CAPSTAN_ADVERTISE
               value: $(CAPSTAN_NODE_ID).capstan
+            # A Pod whose volume was lost fetches its data from the others.
+            - name: CAPSTAN_REJOIN
+              value: "true"
             - name: CAPSTAN_CLUSTER_ID
               value: capstan
             - name: CAPSTAN_INITIAL_NODES

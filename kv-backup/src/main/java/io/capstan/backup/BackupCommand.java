@@ -23,7 +23,8 @@ import picocli.CommandLine.Spec;
       "  kv backup create /mnt/backups --keep 7    one more; the oldest above 7 go",
       "  kv backup list /mnt/backups",
       "  kv backup verify /mnt/backups             is any file damaged?",
-      "  kv backup restore /mnt/backups            the latest one, to an empty cluster"
+      "  kv backup restore /mnt/backups            the latest one, to an empty cluster",
+      "  kv backup restore /mnt/backups --replace  returns a live cluster's keyspaces to it"
     })
 final class BackupCommand implements Callable<Integer> {
   @Spec private CommandSpec spec;

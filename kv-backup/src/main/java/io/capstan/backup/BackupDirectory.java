@@ -4,18 +4,26 @@ import io.capstan.backup.v1.BackupManifest;
 import io.capstan.backup.v1.StoredFile;
 import io.capstan.client.shell.CommandFailed;
 import io.capstan.client.shell.output.FileErrors;
+import io.capstan.server.files.PrivateFiles;
 import java.io.IOException;
 import java.nio.channels.FileChannel;
 import java.nio.channels.FileLock;
 import java.nio.channels.OverlappingFileLockException;
+import java.nio.file.AccessDeniedException;
+import java.nio.file.DirectoryStream;
+import java.nio.file.FileAlreadyExistsException;
 import java.nio.file.Files;
+import java.nio.file.NoSuchFileException;
 import java.nio.file.Path;
 import java.nio.file.StandardCopyOption;
 import java.nio.file.StandardOpenOption;
 import java.util.ArrayList;
 import java.util.HashSet;
+import java.util.LinkedHashMap;
 import java.util.List;
+import java.util.Map;
 import java.util.Set;
+import java.util.stream.Collectors;
 import java.util.stream.Stream;
 
 /**
@@ -31,6 +39,7 @@ import java.util.stream.Stream;
  */
 final class BackupDirectory {
   private static final String SUFFIX = ".backup";
+  private static final String TEMPORARY = ".tmp";
   private static final String FILES = "files";
   private static final String LOCK = "lock";
 
@@ -53,12 +62,18 @@ final class BackupDirectory {
   /** The same, which is made when it does not exist; another directory with files is refused. */
   static BackupDirectory openOrMake(Path root) {
     try {
-      Files.createDirectories(root);
+      Path parent = root.toAbsolutePath().getParent();
+      if (parent != null && !Files.isDirectory(parent)) {
+        Files.createDirectories(parent);
+      }
+      if (!Files.isDirectory(root)) {
+        Files.createDirectories(root, PrivateFiles.directory(root));
+      }
       if (!Files.isDirectory(root.resolve(FILES)) && !isEmpty(root)) {
         throw CommandFailed.usage(
             root + " has files, and none of a backup", "name a new directory, or an empty one");
       }
-      Files.createDirectories(root.resolve(FILES));
+      Files.createDirectories(root.resolve(FILES), PrivateFiles.directory(root));
       return new BackupDirectory(root);
     } catch (IOException e) {
       throw failure(e);
@@ -71,10 +86,20 @@ final class BackupDirectory {
     }
   }
 
+  /**
+   * Describes a failure. A wrong path or missing permission is a usage error; a full disk is not.
+   */
   static CommandFailed failure(IOException e) {
-    return CommandFailed.usage(
-        "the backup directory cannot be used: " + FileErrors.reason(e),
-        "see that it can be written to and has room, and run the same command again");
+    String message = "the backup directory cannot be used: " + FileErrors.reason(e);
+    String hint = "see that it can be written to and has room, and run the same command again";
+    boolean wrongPath =
+        e instanceof AccessDeniedException
+            || e instanceof NoSuchFileException
+            || e instanceof FileAlreadyExistsException
+            || message.contains("Not a directory");
+    return wrongPath
+        ? CommandFailed.usage(message, hint)
+        : CommandFailed.unavailable(message, hint);
   }
 
   /** Keeps others from using anything until it is closed. */
@@ -91,11 +116,9 @@ final class BackupDirectory {
   private AutoCloseable lock(boolean shared) {
     try {
       FileChannel file =
-          FileChannel.open(
+          PrivateFiles.open(
               root.resolve(LOCK),
-              StandardOpenOption.CREATE,
-              StandardOpenOption.READ,
-              StandardOpenOption.WRITE);
+              Set.of(StandardOpenOption.CREATE, StandardOpenOption.READ, StandardOpenOption.WRITE));
       FileLock lock;
       try {
         lock = file.tryLock(0, Long.MAX_VALUE, shared);
@@ -156,7 +179,10 @@ final class BackupDirectory {
     return found;
   }
 
-  /** The backup of this id, or the latest that is complete. */
+  /**
+   * Returns the backup with this id. Without one, returns the latest complete backup if all are of
+   * one cluster.
+   */
   BackupManifest choose(String id) {
     if (!id.isEmpty()) {
       return require(id);
@@ -165,10 +191,30 @@ final class BackupDirectory {
     for (int i = ids.size() - 1; i >= 0; i--) {
       BackupManifest latest = require(ids.get(i)); // not an older one without a word
       if (!latest.getEnded().isEmpty()) {
+        requireOneCluster();
         return latest;
       }
     }
     throw CommandFailed.usage(root + " has no complete backup", "see: kv backup list " + root);
+  }
+
+  /** The latest backup may be of the empty cluster that is waiting for the restore. */
+  private void requireOneCluster() {
+    Map<String, String> latest = new LinkedHashMap<>();
+    readable().stream()
+        .filter(backup -> !backup.getEnded().isEmpty())
+        .forEach(backup -> latest.put(Manifests.cluster(backup), backup.getId()));
+    if (latest.size() > 1) {
+      throw CommandFailed.usage(
+          "%s has backups of %d clusters; the latest of each: %s"
+              .formatted(
+                  root,
+                  latest.size(),
+                  latest.entrySet().stream()
+                      .map(each -> each.getValue() + " of " + each.getKey())
+                      .collect(Collectors.joining(", "))),
+          "name the one to restore: kv backup restore %s BACKUP".formatted(root));
+    }
   }
 
   private BackupManifest require(String id) {
@@ -191,12 +237,42 @@ final class BackupDirectory {
   }
 
   void write(BackupManifest manifest) throws IOException {
-    Path temporary = root.resolve(manifest.getId() + ".tmp");
-    try (FileChannel file = FileChannel.open(temporary, Copy.NEW_FILE)) {
-      Copy.writeFully(file, Manifests.toBytes(manifest));
-      file.force(true);
+    Path temporary = root.resolve(manifest.getId() + TEMPORARY);
+    try {
+      try (FileChannel file = PrivateFiles.open(temporary, Copy.NEW_FILE)) {
+        Copy.writeFully(file, Manifests.toBytes(manifest));
+        file.force(true);
+      }
+      force(root.resolve(FILES)); // the manifest must not outlast the names of its files
+      Files.move(temporary, manifest(manifest.getId()), StandardCopyOption.ATOMIC_MOVE);
+      force(root); // before retention removes an older backup
+    } finally {
+      Files.deleteIfExists(temporary);
     }
-    Files.move(temporary, manifest(manifest.getId()), StandardCopyOption.ATOMIC_MOVE);
+  }
+
+  private static void force(Path directory) {
+    try (FileChannel channel = FileChannel.open(directory, StandardOpenOption.READ)) {
+      channel.force(true);
+    } catch (IOException unsupported) {
+      // Some network file systems cannot sync a directory.
+    }
+  }
+
+  /** Returns where a file is written before its hash is known. */
+  Path incoming() {
+    return file("incoming" + TEMPORARY);
+  }
+
+  /** Deletes the temporary files that a killed process has left. The caller holds the lock. */
+  void removeTemporaryFiles() throws IOException {
+    Files.deleteIfExists(incoming());
+    try (DirectoryStream<Path> manifests =
+        Files.newDirectoryStream(root, "[0-9]*T[0-9]*Z" + TEMPORARY)) {
+      for (Path file : manifests) {
+        Files.delete(file);
+      }
+    }
   }
 
   /** Where the content of this hash is, or would be. */

@@ -15,6 +15,7 @@ import io.capstan.runtime.Ticker;
 import io.capstan.server.storage.CheckpointFiles;
 import io.capstan.server.storage.StoreException;
 import io.capstan.v1.CheckpointFile;
+import io.capstan.v1.ExportedUser;
 import io.capstan.v1.Mode;
 import io.capstan.v1.Node;
 import io.capstan.v1.Shard;
@@ -83,6 +84,8 @@ final class BackupRun {
 
     /** A node is asked no more. */
     void lost(String node, String reason);
+
+    void warn(String message);
   }
 
   private record FileId(String incarnation, Store store, String name, long size, String print) {}
@@ -125,6 +128,20 @@ final class BackupRun {
       throw CommandFailed.unavailable(
           "there is a backup of this very second", "run the same command again");
     }
+    manifest.addAllUsers(users());
+    BackupManifest done;
+    try {
+      directory.removeTemporaryFiles();
+      done = copyAll(cluster);
+    } catch (IOException e) {
+      discard(e);
+      throw e;
+    }
+    var unused = directory.remove(List.copyOf(unfinished)); // the command looks for itself
+    return done;
+  }
+
+  private BackupManifest copyAll(ClusterView cluster) throws IOException {
     if (has(cluster, Mode.MODE_STRONG)) {
       copyStrong(cluster);
     }
@@ -134,8 +151,28 @@ final class BackupRun {
     BackupManifest done =
         manifest.setEnded(clock.instant().toString()).setNewBytes(newBytes).build();
     directory.write(done);
-    var unused = directory.remove(List.copyOf(unfinished)); // the command looks for itself
     return done;
+  }
+
+  /** Removes all that this run has written, so that a full volume does not stay full. */
+  private void discard(IOException cause) {
+    try {
+      var unused = directory.remove(List.of(manifest.getId()));
+    } catch (IOException e) {
+      cause.addSuppressed(e);
+    }
+  }
+
+  private List<ExportedUser> users() {
+    try {
+      return ask(client.admin().exportUsers());
+    } catch (CapstanException e) {
+      if (e.failure() != Failure.VERSION_UNSUPPORTED) {
+        throw e;
+      }
+      watcher.warn("the node runs release 2, so this backup has no users");
+      return List.of();
+    }
   }
 
   private void requireMembers(ClusterView cluster) {
@@ -165,7 +202,8 @@ final class BackupRun {
                 .formatted(directory, backup.getCluster().getClusterId(), cluster.clusterId()),
             "give each cluster a directory of its own");
       }
-      if (backup.getEnded().isEmpty()) {
+      if (backup.getEnded().isEmpty()
+          && Manifests.cluster(backup).equals(Manifests.cluster(cluster))) {
         unfinished.add(backup.getId());
       }
       for (StoredCheckpoint checkpoint : backup.getCheckpointsList()) {

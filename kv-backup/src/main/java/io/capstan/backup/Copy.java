@@ -3,6 +3,7 @@ package io.capstan.backup;
 import com.google.protobuf.ByteString;
 import io.capstan.backup.v1.StoredFile;
 import io.capstan.client.NodeCheckpoint;
+import io.capstan.server.files.PrivateFiles;
 import io.capstan.server.storage.Sha256;
 import io.capstan.v1.CheckpointFile;
 import java.io.IOException;
@@ -36,10 +37,20 @@ final class Copy {
   static StoredFile file(
       NodeCheckpoint from, CheckpointFile file, BackupDirectory to, LongConsumer copied)
       throws IOException {
-    Path temporary = to.file("incoming.tmp");
+    try {
+      return copy(from, file, to, copied);
+    } finally {
+      Files.deleteIfExists(to.incoming());
+    }
+  }
+
+  private static StoredFile copy(
+      NodeCheckpoint from, CheckpointFile file, BackupDirectory to, LongConsumer copied)
+      throws IOException {
+    Path temporary = to.incoming();
     MessageDigest hash = Sha256.begin();
     long offset = 0;
-    try (FileChannel out = FileChannel.open(temporary, NEW_FILE)) {
+    try (FileChannel out = PrivateFiles.open(temporary, NEW_FILE)) {
       CompletableFuture<ByteString> next = from.read(file.getName(), 0).toCompletableFuture();
       while (offset < file.getSize()) {
         ByteString part = next.join();

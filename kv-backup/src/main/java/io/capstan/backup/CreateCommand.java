@@ -29,7 +29,7 @@ import picocli.CommandLine.Parameters;
 @Command(
     name = "create",
     description = {
-      "Backs up all keyspaces while the cluster serves.",
+      "Backs up all keyspaces and users while the cluster serves.",
       "",
       "Every write that was acknowledged before the command began is in the backup. Rows of one",
       "shard are of one moment; those of different shards may be of different ones. Interrupted, it",
@@ -50,7 +50,7 @@ final class CreateCommand implements Callable<Integer> {
   @Option(
       names = "--keep",
       paramLabel = "N",
-      description = "Removes the oldest backups above this number afterwards.")
+      description = "Afterwards removes this cluster's oldest backups above this number.")
   private @Nullable Integer keep;
 
   @Option(
@@ -94,7 +94,7 @@ final class CreateCommand implements Callable<Integer> {
       }
       progress.close();
       print(done, (ticker.nanos() - start) / 1e9);
-      removeOldest(backups);
+      removeOldest(backups, Manifests.cluster(done));
     } catch (IOException e) {
       throw BackupDirectory.failure(e);
     }
@@ -119,13 +119,24 @@ final class CreateCommand implements Callable<Integer> {
                 seconds));
   }
 
-  /** Backups that cannot be restored do not count: they must not push out those that can. */
-  private void removeOldest(BackupDirectory backups) throws IOException {
+  /**
+   * Applies {@code --keep} to one cluster's backups. Backups that cannot be restored do not count,
+   * and those of an earlier cluster with the same name stay: they may be the only copy of its data.
+   */
+  private void removeOldest(BackupDirectory backups, String cluster) throws IOException {
+    List<BackupManifest> all = backups.readable();
     List<String> complete =
-        backups.readable().stream()
+        all.stream()
+            .filter(backup -> Manifests.cluster(backup).equals(cluster))
             .filter(backup -> !backup.getEnded().isEmpty() && backups.hasAllFiles(backup))
             .map(BackupManifest::getId)
             .toList();
+    long others = all.stream().filter(backup -> !Manifests.cluster(backup).equals(cluster)).count();
+    if (others > 0) {
+      terminal.warn(
+          "backups of another cluster with the same name stay until you remove them (%d); see: kv backup list %s"
+              .formatted(others, directory));
+    }
     if (keep != null && complete.size() > keep) {
       RemoveCommand.remove(terminal, backups, complete.subList(0, complete.size() - keep));
     }

@@ -3,8 +3,10 @@ package io.capstan.backup;
 import com.google.protobuf.ByteString;
 import io.capstan.client.Row;
 import io.capstan.client.shell.bulk.RowLoad;
+import io.capstan.server.core.ShardTime;
 import io.capstan.server.core.history.HistoryView;
 import io.capstan.server.core.quorum.LastWriteWins;
+import io.capstan.server.replication.rows.AppliedRecords;
 import io.capstan.server.replication.rows.StoredRecords;
 import io.capstan.server.storage.RowCodec;
 import io.capstan.server.storage.RowKey;
@@ -13,6 +15,7 @@ import io.capstan.server.storage.RowStore.Entry;
 import io.capstan.server.storage.RowStore.PageLimit;
 import io.capstan.server.storage.ShardKeys;
 import io.capstan.v1.Keyspace;
+import io.capstan.v1.Mode;
 import java.time.Instant;
 import java.time.InstantSource;
 import java.util.Arrays;
@@ -35,6 +38,7 @@ final class KeyspaceRows implements RowLoad.Rows {
 
   private final int incarnation;
   private final boolean hasLeases;
+  private final boolean strong;
   private final InstantSource clock;
   private final PriorityQueue<Cursor> cursors = new PriorityQueue<>();
   private long expired;
@@ -49,6 +53,7 @@ final class KeyspaceRows implements RowLoad.Rows {
   KeyspaceRows(Keyspace keyspace, List<Source> sources, InstantSource clock) {
     this.incarnation = keyspace.getIncarnation();
     this.hasLeases = keyspace.hasHistory();
+    this.strong = keyspace.getMode() == Mode.MODE_STRONG;
     this.clock = clock;
     sources.forEach(source -> advance(new Cursor(source)));
   }
@@ -69,6 +74,7 @@ final class KeyspaceRows implements RowLoad.Rows {
     for (Cursor first = cursors.poll(); first != null; first = cursors.poll()) {
       byte[] key = first.entry().key();
       io.capstan.server.core.Row row = first.row();
+      ShardTime time = first.time;
       advance(first);
       Cursor same = cursors.peek();
       while (same != null && Arrays.equals(same.entry().key(), key)) {
@@ -76,8 +82,10 @@ final class KeyspaceRows implements RowLoad.Rows {
         advance(cursors.remove());
         same = cursors.peek();
       }
-      if (row.isLiveAt(clock.millis()) && !first.isLeased(key)) {
-        return told(key, row);
+      if (row.isLiveAt(time.millis())
+          && time.withWallExpiry(row).isLiveAt(clock.millis())
+          && !first.isLeased(key)) {
+        return told(key, time.withWallExpiry(row));
       }
       expired += row.isDeleted() ? 0 : 1;
     }
@@ -103,6 +111,9 @@ final class KeyspaceRows implements RowLoad.Rows {
     private Iterator<Entry> rows = Collections.emptyIterator();
     private @Nullable Entry at;
 
+    /** The time of the current shard. EVENTUAL rows expire by the wall clock alone. */
+    private ShardTime time = ShardTime.ZERO;
+
     Cursor(Source source) {
       this.view = source.view();
       this.parts = source.parts().iterator();
@@ -111,8 +122,11 @@ final class KeyspaceRows implements RowLoad.Rows {
     /** Goes to the next row; false: there is none. */
     boolean advance() {
       while (!rows.hasNext() && parts.hasNext()) {
-        RowKey prefix = new ShardKeys(parts.next()).row(incarnation, ByteString.EMPTY);
-        rows = view.entries(prefix, STEP).iterator();
+        ShardKeys keys = new ShardKeys(parts.next());
+        if (strong) {
+          time = AppliedRecords.read(view, keys).map(ShardTime::of).orElse(ShardTime.ZERO);
+        }
+        rows = view.entries(keys.row(incarnation, ByteString.EMPTY), STEP).iterator();
       }
       at = rows.hasNext() ? rows.next() : null;
       return at != null;

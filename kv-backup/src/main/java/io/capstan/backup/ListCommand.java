@@ -2,6 +2,7 @@ package io.capstan.backup;
 
 import com.fasterxml.jackson.core.JsonGenerator;
 import io.capstan.backup.v1.BackupManifest;
+import io.capstan.client.routing.ClusterView;
 import io.capstan.client.shell.Exit;
 import io.capstan.client.shell.Terminal;
 import io.capstan.client.shell.output.ByteSizes;
@@ -38,7 +39,7 @@ final class ListCommand implements Callable<Integer> {
   @Override
   public Integer call() {
     BackupDirectory backups = BackupDirectory.open(directory);
-    var table = new Table("BACKUP", "BEGUN", "SIZE", "NEW", "STATE", "KEYSPACES");
+    var table = new Table("BACKUP", "BEGUN", "SIZE", "NEW", "STATE", "CLUSTER", "KEYSPACES");
     for (String id : backups.ids()) {
       try {
         BackupManifest backup = backups.read(id);
@@ -51,6 +52,7 @@ final class ListCommand implements Callable<Integer> {
               ByteSizes.text(Sizes.of(backup)),
               ByteSizes.text(backup.getNewBytes()),
               state(backup),
+              Manifests.cluster(backup),
               keyspaces(backup));
         }
       } catch (IOException e) {
@@ -82,11 +84,15 @@ final class ListCommand implements Callable<Integer> {
   static void write(BackupManifest backup, JsonGenerator json) throws IOException {
     json.writeStringField("backup", backup.getId());
     json.writeStringField("cluster", backup.getCluster().getClusterId());
+    json.writeStringField(
+        "cluster_incarnation",
+        "%016x".formatted(new ClusterView(backup.getCluster()).incarnation()));
     json.writeStringField("begun", backup.getBegun());
     json.writeStringField("ended", backup.getEnded());
     json.writeStringField("state", state(backup));
     json.writeNumberField("bytes", Sizes.of(backup));
     json.writeNumberField("new_bytes", backup.getNewBytes());
+    json.writeNumberField("users", backup.getUsersCount());
     json.writeArrayFieldStart("keyspaces");
     for (Keyspace keyspace : backup.getCluster().getKeyspacesList()) {
       json.writeString(keyspace.getName());

@@ -6,6 +6,7 @@ import com.google.protobuf.TextFormat;
 import io.capstan.backup.v1.BackupManifest;
 import io.capstan.backup.v1.StoredCheckpoint;
 import io.capstan.backup.v1.StoredFile;
+import io.capstan.client.routing.ClusterView;
 import io.capstan.server.storage.Sha256;
 import java.io.IOException;
 import java.util.regex.Pattern;
@@ -21,6 +22,18 @@ final class Manifests {
   private static final Pattern PLAIN_NAME = Pattern.compile("\\w[\\w.-]*");
 
   private Manifests() {}
+
+  /**
+   * Returns the name and incarnation of a backup's cluster. Clusters that reuse a name differ in
+   * it.
+   */
+  static String cluster(BackupManifest backup) {
+    return cluster(new ClusterView(backup.getCluster()));
+  }
+
+  static String cluster(ClusterView cluster) {
+    return "%s/%016x".formatted(cluster.clusterId(), cluster.incarnation());
+  }
 
   static byte[] toBytes(BackupManifest manifest) {
     byte[] text = TextFormat.printer().printToString(manifest).getBytes(UTF_8);

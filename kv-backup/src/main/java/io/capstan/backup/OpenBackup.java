@@ -3,8 +3,12 @@ package io.capstan.backup;
 import io.capstan.backup.v1.BackupManifest;
 import io.capstan.backup.v1.StoredCheckpoint;
 import io.capstan.backup.v1.StoredFile;
+import io.capstan.server.core.history.HistoryView;
+import io.capstan.server.replication.rows.AppliedRecords;
+import io.capstan.server.replication.rows.StoredRecords;
 import io.capstan.server.storage.RocksRowStore;
 import io.capstan.server.storage.RowStore;
+import io.capstan.server.storage.ShardKeys;
 import io.capstan.server.storage.StagedRows;
 import io.capstan.v1.Keyspace;
 import io.capstan.v1.Mode;
@@ -71,6 +75,28 @@ final class OpenBackup implements AutoCloseable {
                         open.view(), open.checkpoint().getShardsList().stream().sorted().toList()))
             .toList();
     return new KeyspaceRows(keyspace, sources, clock);
+  }
+
+  /** Returns the highest version index or revision that a STRONG keyspace had reached. */
+  long highestVersion(Keyspace keyspace) {
+    long highest = 0;
+    for (OpenStore open : stores) {
+      if (open.checkpoint().getStore() == Store.STORE_STRONG) {
+        for (int shard : open.checkpoint().getShardsList()) {
+          ShardKeys keys = new ShardKeys(shard);
+          long index =
+              AppliedRecords.read(open.view(), keys)
+                  .map(applied -> applied.getIndex() + applied.getVersionOffset())
+                  .orElse(0L);
+          long revision =
+              HistoryView.of(new StoredRecords(open.view(), keys, keyspace.getIncarnation()))
+                  .head()
+                  .getRevision();
+          highest = Math.max(highest, Math.max(index, revision));
+        }
+      }
+    }
+    return highest;
   }
 
   @Override

@@ -62,4 +62,9 @@ final class Progress implements BackupRun.Watcher, AutoCloseable {
   public void close() {
     line.close();
   }
+
+  @Override
+  public void warn(String message) {
+    terminal.warn(message);
+  }
 }

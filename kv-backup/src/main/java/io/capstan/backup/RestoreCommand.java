@@ -1,10 +1,9 @@
 package io.capstan.backup;
 
+import static java.nio.charset.StandardCharsets.UTF_8;
+
 import io.capstan.backup.v1.BackupManifest;
 import io.capstan.client.CapstanClient;
-import io.capstan.client.ScanPage;
-import io.capstan.client.ScanRange;
-import io.capstan.client.Scanner;
 import io.capstan.client.routing.ClusterView;
 import io.capstan.client.shell.CommandFailed;
 import io.capstan.client.shell.Exit;
@@ -15,11 +14,14 @@ import io.capstan.client.shell.bulk.RowLoad.Loaded;
 import io.capstan.client.shell.data.ConnectionFlags;
 import io.capstan.client.shell.output.Durations;
 import io.capstan.client.shell.output.Json;
+import io.capstan.error.CapstanException;
+import io.capstan.error.Failure;
 import io.capstan.runtime.Clocks;
+import io.capstan.server.storage.Sha256;
 import io.capstan.server.storage.StoreException;
-import io.capstan.v1.AlterKeyspaceRequest;
+import io.capstan.v1.ExportedUser;
 import io.capstan.v1.Keyspace;
-import io.capstan.v1.KeyspaceOptions;
+import io.capstan.v1.Mode;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.time.Duration;
@@ -28,9 +30,13 @@ import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Locale;
 import java.util.Map;
+import java.util.Objects;
 import java.util.Optional;
 import java.util.Set;
 import java.util.concurrent.Callable;
+import java.util.concurrent.CompletionException;
+import java.util.stream.Collectors;
+import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Option;
@@ -40,16 +46,18 @@ import picocli.CommandLine.Parameters;
 @Command(
     name = "restore",
     description = {
-      "Writes the keyspaces of a backup to a cluster in which they are missing or empty.",
+      "Restores the keyspaces of a backup, and in a new cluster its users too.",
       "",
-      "After a disaster, start a new cluster, with as many nodes as you like, and restore to it.",
-      "Sessions and tokens of the old cluster are refused by the new one, and versions of rows from",
-      "before mean nothing there. Files are checked first: of a damaged backup nothing is written.",
-      "Rows that expire still do at the same time."
+      "After a disaster, start a new cluster, with as many nodes as you like, and restore to it. To",
+      "return a live keyspace to the backup's state, add --replace. Files are checked first: of a damaged",
+      "backup nothing is written. Versions, revisions and fencing tokens continue above all earlier ones,",
+      "and watchers get a compaction error. Rows that expire still do at the same time."
     },
     footer = {
       "%nExamples:",
       "  kv backup restore /mnt/backups                         the latest, all of it",
+      "  kv backup restore /mnt/backups --keyspace orders --replace",
+      "                                                         discards all later changes of orders",
       "  kv backup restore /mnt/backups --keyspace orders --as orders_old",
       "                                                         to look at, beside the present one"
     })
@@ -64,7 +72,7 @@ final class RestoreCommand implements Callable<Integer> {
       arity = "0..1",
       paramLabel = "BACKUP",
       description = "Which; without it the latest that is complete. See kv backup list.")
-  private String id = "";
+  private @Nullable String id;
 
   @Option(
       names = {"-k", "--keyspace"},
@@ -73,13 +81,26 @@ final class RestoreCommand implements Callable<Integer> {
   private Set<String> wanted = new LinkedHashSet<>();
 
   @Option(names = "--as", paramLabel = "NAME", description = "Another name for the one keyspace.")
-  private String as = "";
+  private @Nullable String as;
 
   @Option(
       names = "--overwrite",
       description =
-          "Writes to keyspaces that have rows too. Use it to go on after an interruption.")
+          "Merges the backup into keyspaces that have rows: rows that it does not have stay, and so may newer siblings and counts. Use it to continue after an interruption.")
   private boolean overwrite;
+
+  @Option(
+      names = "--replace",
+      description =
+          "Returns keyspaces to the backup's state. Each is loaded under a temporary name, and then swapped in atomically. All writes until then are lost.")
+  private boolean replace;
+
+  @Option(
+      names = "--users",
+      negatable = true,
+      description =
+          "Creates the backup's users that the cluster lacks, with their grants and tokens. Default: only when a whole backup is restored, without --replace, to another cluster that has none of them.")
+  private @Nullable Boolean users;
 
   @Option(
       names = "--patience",
@@ -100,18 +121,32 @@ final class RestoreCommand implements Callable<Integer> {
 
   @Override
   public Integer call() throws Exception {
+    checkFlags();
     BackupDirectory backups = BackupDirectory.open(directory);
     try (AutoCloseable lock = backups.lockToRead();
         CapstanClient client = connection.open(terminal);
         StopSignal stop = new StopSignal()) {
-      BackupManifest backup = backups.choose(id);
-      terminal.say("backup %s of %s".formatted(backup.getId(), backup.getBegun()));
+      BackupManifest backup = backups.choose(id == null ? "" : id);
+      terminal.say(
+          "backup %s of %s, cluster %s"
+              .formatted(backup.getId(), backup.getBegun(), Manifests.cluster(backup)));
       Map<Keyspace, String> names = names(backup);
       requireComplete(backup);
-      names.forEach((keyspace, name) -> requireRoom(client, keyspace, name));
+      ClusterView cluster = client.cluster().toCompletableFuture().join();
+      if (replace) {
+        requireSwaps(cluster);
+      } else {
+        names.forEach((keyspace, name) -> requireRoom(client, keyspace, name));
+      }
       requireWhole(backups, backup);
-      names.forEach((keyspace, name) -> make(client, keyspace, name));
-      return restore(client, backups, backup, names).code();
+      boolean sameCluster = Manifests.cluster(backup).equals(Manifests.cluster(cluster));
+      try (OpenBackup open = new OpenBackup(backups, backup)) {
+        if (!(replace ? replace(client, open, names) : merge(client, open, names, sameCluster))) {
+          return Exit.UNAVAILABLE.code();
+        }
+      }
+      restoreUsers(client, backup, sameCluster);
+      return Exit.OK.code();
     } catch (IOException e) {
       throw BackupDirectory.failure(e);
     } catch (StoreException e) {
@@ -119,6 +154,26 @@ final class RestoreCommand implements Callable<Integer> {
           "the backup cannot be opened in %s: %s"
               .formatted(System.getProperty("java.io.tmpdir"), e.getMessage()),
           "make room there, or name another place: KV_JAVA_OPTS=-Djava.io.tmpdir=DIR");
+    }
+  }
+
+  private void checkFlags() {
+    if (replace && overwrite) {
+      throw CommandFailed.usage(
+          "--overwrite merges rows, and --replace discards them", "give one of the two");
+    }
+    if ("".equals(id) || "".equals(as)) {
+      throw CommandFailed.usage(
+          "the name of the %s is empty".formatted("".equals(id) ? "backup" : "keyspace for --as"),
+          "check for an unset variable");
+    }
+  }
+
+  private static void requireSwaps(ClusterView cluster) {
+    if (cluster.toProto().getFormat() == 0) {
+      throw CommandFailed.unavailable(
+          "--replace is not available while the cluster can be downgraded to release 2",
+          "upgrade all nodes, then run: kv admin upgrade --finish");
     }
   }
 
@@ -142,13 +197,14 @@ final class RestoreCommand implements Callable<Integer> {
     if (wanted.isEmpty()) {
       all.forEach(keyspace -> names.put(keyspace, keyspace.getName()));
     }
-    if (!as.isEmpty()) {
+    String renamed = as;
+    if (renamed != null) {
       if (names.size() != 1) {
         throw CommandFailed.usage(
             "--as names one keyspace, and %d are restored".formatted(names.size()),
             "say which with --keyspace");
       }
-      names.replaceAll((keyspace, before) -> as);
+      names.replaceAll((keyspace, before) -> renamed);
     }
     return names;
   }
@@ -173,29 +229,17 @@ final class RestoreCommand implements Callable<Integer> {
     if (present.isEmpty()) {
       return;
     }
-    if (present.get().getMode() != keyspace.getMode()
-        || present.get().getHashTags() != keyspace.getHashTags()
-        || present.get().getLinearizableRegister() != keyspace.getLinearizableRegister()
-        || present.get().hasHistory() != keyspace.hasHistory()
-        || present.get().getSiblings() != keyspace.getSiblings()) {
+    if (!TargetKeyspaces.areOfOneKind(present.get(), keyspace)) {
       throw CommandFailed.usage(
           "the cluster has a keyspace \"%s\" of another kind".formatted(name),
-          "restore to another name: --keyspace %s --as NAME".formatted(keyspace.getName()));
+          "add --replace, or restore to another name: --keyspace %s --as NAME"
+              .formatted(keyspace.getName()));
     }
-    if (!overwrite && hasRows(client, name)) {
+    if (!overwrite && TargetKeyspaces.hasRows(client, name)) {
       throw CommandFailed.usage(
           "the cluster has a keyspace \"%s\" with rows".formatted(name),
-          "restore to another name with --as; or to go on after an interruption, add --overwrite");
+          "to discard them, add --replace; or restore to another name with --as; or to go on after an interruption, add --overwrite");
     }
-  }
-
-  private static boolean hasRows(CapstanClient client, String name) {
-    Scanner scanner = client.keyspaceAsync(name).scan(ScanRange.all().keysOnly(true).limit(1));
-    ScanPage page = scanner.nextPage().toCompletableFuture().join();
-    while (page.rows().isEmpty() && !page.last()) {
-      page = scanner.nextPage().toCompletableFuture().join();
-    }
-    return !page.rows().isEmpty();
   }
 
   private void requireWhole(BackupDirectory backups, BackupManifest backup) {
@@ -211,94 +255,166 @@ final class RestoreCommand implements Callable<Integer> {
     }
   }
 
-  /**
-   * Without a limit to the values, which may be lower than when the rows were written, and without
-   * a journal of conflicts, which no keyspace begins with.
-   */
-  private static void make(CapstanClient client, Keyspace keyspace, String name) {
-    KeyspaceOptions unlimited =
-        keyspace.getOptions().toBuilder().clearMaxValueBytes().clearConflictJournal().build();
-    if (client.cluster().toCompletableFuture().join().keyspace(name).isPresent()) {
-      alter(client, name, unlimited);
-      return;
-    }
-    if (keyspace.hasHistory()) {
-      var made =
-          client
-              .admin()
-              .createHistoryKeyspace(
-                  name, keyspace.getHistory(), keyspace.getHashTags(), unlimited);
-      var unused = made.toCompletableFuture().join();
-      return;
-    }
-    if (keyspace.getLinearizableRegister() || keyspace.getSiblings()) {
-      var special =
-          keyspace.getSiblings()
-              ? client.admin().createSiblingsKeyspace(name, unlimited)
-              : client.admin().createRegisterKeyspace(name, unlimited);
-      var unused = special.toCompletableFuture().join();
-      return;
-    }
-    var made =
-        keyspace.getHashTags()
-            ? client.admin().createTaggedKeyspace(name, unlimited)
-            : client.admin().createKeyspace(name, keyspace.getMode(), unlimited);
-    var unused = made.toCompletableFuture().join();
-  }
+  /** The rows that were written to a keyspace, and those that were left out. */
+  private record Restored(long rows, long expired) {}
 
-  /** Gives a keyspace options that it does not have yet. */
-  private static void alter(CapstanClient client, String name, KeyspaceOptions wanted) {
-    KeyspaceOptions now =
-        client.cluster().toCompletableFuture().join().keyspace(name).orElseThrow().getOptions();
-    AlterKeyspaceRequest.Builder request = AlterKeyspaceRequest.newBuilder().setName(name);
-    if (now.getDefaultLevel() != wanted.getDefaultLevel()) {
-      request.setDefaultLevel(wanted.getDefaultLevel());
-    }
-    if (now.getMaxValueBytes() != wanted.getMaxValueBytes()) {
-      request.setMaxValueBytes(wanted.getMaxValueBytes());
-    }
-    if (now.getReadQuorum() != wanted.getReadQuorum()) {
-      request.setReadQuorum(wanted.getReadQuorum());
-    }
-    if (now.getWriteQuorum() != wanted.getWriteQuorum()) {
-      request.setWriteQuorum(wanted.getWriteQuorum());
-    }
-    if (now.getMinWrite() != wanted.getMinWrite()) {
-      request.setMinWrite(wanted.getMinWrite());
-    }
-    if (now.getSyncIntervalMillis() != wanted.getSyncIntervalMillis()) {
-      request.setSyncIntervalMillis(wanted.getSyncIntervalMillis());
-    }
-    if (now.getConflictJournal() != wanted.getConflictJournal()) {
-      request.setConflictJournal(wanted.getConflictJournal());
-    }
-    if (!now.equals(wanted)) {
-      var unused = client.admin().alterKeyspace(request.build()).toCompletableFuture().join();
-    }
-  }
-
-  private Exit restore(
-      CapstanClient client,
-      BackupDirectory backups,
-      BackupManifest backup,
-      Map<Keyspace, String> names)
+  /** Writes the rows into the keyspaces themselves. Returns false if it was interrupted. */
+  private boolean merge(
+      CapstanClient client, OpenBackup open, Map<Keyspace, String> names, boolean sameCluster)
       throws IOException, InterruptedException {
-    try (OpenBackup open = new OpenBackup(backups, backup)) {
-      for (Map.Entry<Keyspace, String> each : names.entrySet()) {
-        String name = each.getValue();
-        terminal.say("restoring " + name);
-        KeyspaceRows rows = open.rows(each.getKey(), Clocks.system());
-        Loaded loaded = new RowLoad(terminal, patience).run(client.keyspaceAsync(name), rows);
-        if (!loaded.complete()) {
-          terminal.say("kv: interrupted: keyspace \"%s\" has a part of its rows".formatted(name));
-          terminal.say("    run the same command again with --overwrite");
-          return Exit.UNAVAILABLE;
-        }
-        alter(client, name, each.getKey().getOptions());
-        print(name, loaded.rows(), rows.expired());
+    names.forEach((keyspace, name) -> TargetKeyspaces.make(client, keyspace, name));
+    String retry = "run the same command again with --overwrite";
+    for (Map.Entry<Keyspace, String> each : names.entrySet()) {
+      String name = each.getValue();
+      int incarnation =
+          client
+              .cluster()
+              .toCompletableFuture()
+              .join()
+              .keyspace(name)
+              .map(Keyspace::getIncarnation)
+              .orElse(0);
+      // In the very keyspace that was backed up, versions and watches simply continue.
+      if (!sameCluster || incarnation != each.getKey().getIncarnation()) {
+        raiseVersions(client, open, each.getKey(), name);
       }
+      terminal.say("restoring " + name);
+      Optional<Restored> restored = load(client, open, each.getKey(), name, retry);
+      if (restored.isEmpty()) {
+        terminal.say("kv: interrupted: keyspace \"%s\" has a part of its rows".formatted(name));
+        terminal.say("    " + retry);
+        return false;
+      }
+      print(name, restored.get().rows(), restored.get().expired());
     }
-    return Exit.OK;
+    return true;
+  }
+
+  /**
+   * Loads all keyspaces under temporary names, then swaps them in. Returns false if it was
+   * interrupted.
+   */
+  private boolean replace(CapstanClient client, OpenBackup open, Map<Keyspace, String> names)
+      throws IOException, InterruptedException {
+    List<String> temporary = names.values().stream().map(RestoreCommand::temporaryName).toList();
+    drop(client, temporary); // left by a restore that was killed
+    try {
+      Map<String, Restored> loaded = new LinkedHashMap<>();
+      Map<String, Keyspace> replacements = new LinkedHashMap<>();
+      for (Map.Entry<Keyspace, String> each : names.entrySet()) {
+        String staging = temporaryName(each.getValue());
+        terminal.say("restoring %s as %s".formatted(each.getValue(), staging));
+        TargetKeyspaces.make(client, each.getKey(), staging);
+        raiseVersions(client, open, each.getKey(), staging);
+        replacements.put(
+            each.getValue(),
+            client
+                .admin()
+                .latestCluster()
+                .toCompletableFuture()
+                .join()
+                .keyspace(staging)
+                .orElseThrow());
+        Optional<Restored> restored =
+            load(client, open, each.getKey(), staging, "run the same command again");
+        if (restored.isEmpty()) {
+          terminal.say("kv: interrupted: no keyspace was replaced");
+          return false;
+        }
+        loaded.put(each.getValue(), restored.get());
+      }
+      names.forEach(
+          (keyspace, name) -> {
+            // Again, so that the floor is above all that the live keyspace has issued during the
+            // load.
+            raiseVersions(client, open, keyspace, temporaryName(name));
+            var unused =
+                client
+                    .admin()
+                    .replaceKeyspace(name, Objects.requireNonNull(replacements.get(name)))
+                    .toCompletableFuture()
+                    .join();
+            Restored restored = Objects.requireNonNull(loaded.get(name));
+            print(name, restored.rows(), restored.expired());
+          });
+      return true;
+    } finally {
+      drop(client, temporary);
+    }
+  }
+
+  private static String temporaryName(String name) {
+    return "restoring-" + Hashes.hex(Sha256.begin().digest(name.getBytes(UTF_8))).substring(0, 16);
+  }
+
+  private void drop(CapstanClient client, List<String> names) {
+    try {
+      ClusterView cluster = client.admin().latestCluster().toCompletableFuture().join();
+      names.stream()
+          .filter(name -> cluster.keyspace(name).isPresent())
+          .forEach(name -> client.admin().dropKeyspace(name).toCompletableFuture().join());
+    } catch (CompletionException e) {
+      terminal.warn(
+          "temporary keyspaces may be left: %s (%s)"
+              .formatted(String.join(", ", names), CapstanException.from(e).getMessage()));
+    }
+  }
+
+  private Optional<Restored> load(
+      CapstanClient client, OpenBackup open, Keyspace keyspace, String name, String retry)
+      throws IOException, InterruptedException {
+    KeyspaceRows rows = open.rows(keyspace, Clocks.system());
+    Loaded loaded = new RowLoad(terminal, patience, retry).run(client.keyspaceAsync(name), rows);
+    if (!loaded.complete()) {
+      return Optional.empty();
+    }
+    TargetKeyspaces.alter(client, name, keyspace.getOptions());
+    return Optional.of(new Restored(loaded.rows(), rows.expired()));
+  }
+
+  /** EVENTUAL versions are timestamps, which need no raising. */
+  private void raiseVersions(
+      CapstanClient client, OpenBackup open, Keyspace keyspace, String name) {
+    if (keyspace.getMode() != Mode.MODE_STRONG) {
+      return;
+    }
+    try {
+      client
+          .admin()
+          .raiseVersions(name, open.highestVersion(keyspace))
+          .toCompletableFuture()
+          .join();
+    } catch (CompletionException e) {
+      CapstanException refusal = CapstanException.from(e);
+      if (refusal.failure() != Failure.VERSION_UNSUPPORTED
+          && refusal.failure() != Failure.PERMISSION_DENIED) {
+        throw e;
+      }
+      terminal.warn(
+          "versions and fencing tokens of keyspace \"%s\" may be lower than before: %s"
+              .formatted(name, refusal.error().getMessage()));
+    }
+  }
+
+  /** Except in a new cluster, a missing user may have been removed on purpose. */
+  private void restoreUsers(CapstanClient client, BackupManifest backup, boolean sameCluster) {
+    boolean whole = !sameCluster && !replace && wanted.isEmpty() && as == null;
+    if (backup.getUsersCount() == 0 || !(users == null ? whole : users)) {
+      return;
+    }
+    List<ExportedUser> missing = UserRestore.missing(client, backup.getUsersList());
+    String names = missing.stream().map(ExportedUser::getName).collect(Collectors.joining(", "));
+    if (missing.isEmpty()) {
+      return;
+    }
+    if (users == null && missing.size() < backup.getUsersCount()) {
+      terminal.warn(
+          "users of the backup were not restored, because the cluster has others of them; to create %s, add --users"
+              .formatted(names));
+      return;
+    }
+    missing.forEach(user -> UserRestore.create(client, user));
+    terminal.say("restored users: " + names);
   }
 
   private void print(String name, long rows, long expired) {

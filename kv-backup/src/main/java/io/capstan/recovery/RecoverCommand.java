@@ -104,6 +104,10 @@ final class RecoverCommand implements Callable<Integer> {
       Recovery losses = recovery.losses(Clocks.system());
       show(cluster, recovery.logEnds());
       warn(losses);
+      if (!cluster.hasFormat9()) {
+        terminal.warn(
+            "a recovery also finishes the upgrade: earlier releases cannot open the result");
+      }
       if (!unsafe) {
         terminal.say("nothing was changed; to go on from this node alone, add --unsafe");
         return Exit.OK;

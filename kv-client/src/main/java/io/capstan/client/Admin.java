@@ -8,29 +8,38 @@ import io.capstan.error.CapstanException;
 import io.capstan.error.Failure;
 import io.capstan.error.GrpcErrors;
 import io.capstan.runtime.Ticker;
+import io.capstan.v1.AdjustedShards;
 import io.capstan.v1.AlterKeyspaceRequest;
 import io.capstan.v1.BeginCheckpointRequest;
 import io.capstan.v1.ChangeNodesRequest;
 import io.capstan.v1.ChangeNodesResponse;
 import io.capstan.v1.CreateKeyspaceRequest;
 import io.capstan.v1.DropKeyspaceRequest;
+import io.capstan.v1.ExportUsersResponse;
+import io.capstan.v1.ExportedUser;
 import io.capstan.v1.GetNodeStatusResponse;
 import io.capstan.v1.HotKey;
 import io.capstan.v1.Keyspace;
 import io.capstan.v1.KeyspaceOptions;
 import io.capstan.v1.Mode;
 import io.capstan.v1.Node;
+import io.capstan.v1.RaiseVersionsRequest;
+import io.capstan.v1.ReplaceKeyspaceRequest;
+import io.capstan.v1.ResetShardTimeRequest;
 import io.capstan.v1.Retention;
 import io.capstan.v1.SetUserRequest;
 import io.capstan.v1.SetUserResponse;
+import io.capstan.v1.Shard;
 import io.capstan.v1.Store;
 import io.capstan.v1.User;
 import java.time.Duration;
 import java.util.Collection;
 import java.util.Comparator;
 import java.util.List;
+import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
+import java.util.concurrent.ConcurrentSkipListSet;
 import java.util.concurrent.Executor;
 import java.util.function.BiFunction;
 import java.util.function.BiPredicate;
@@ -170,11 +179,81 @@ public final class Admin {
         (address, limit) -> calls.alterKeyspace(address, request, limit), (view, changed) -> true);
   }
 
-  /** Drops a keyspace and all its rows. */
+  /** Drops a keyspace with all its rows, and revokes all grants on it. */
   public CompletionStage<Void> dropKeyspace(String name) {
     DropKeyspaceRequest request = DropKeyspaceRequest.newBuilder().setName(name).build();
     return change(
         (address, limit) -> calls.dropKeyspace(address, request, limit), (view, dropped) -> true);
+  }
+
+  /**
+   * Atomically drops a keyspace, if it exists, and gives its name to another one. Grants on the
+   * name stay. Fails with VERSION_UNSUPPORTED until an upgrade from release 2 is finished.
+   */
+  public CompletionStage<Keyspace> replaceKeyspace(String name, Keyspace replacement) {
+    ReplaceKeyspaceRequest request =
+        ReplaceKeyspaceRequest.newBuilder()
+            .setName(name)
+            .setReplacement(replacement.getIncarnation())
+            .build();
+    return look((address, limit) -> calls.replaceKeyspace(address, request, limit));
+  }
+
+  /**
+   * Continues the row versions and revisions of a STRONG keyspace above any that another cluster
+   * can have issued until now, and compacts the keyspace's history. Meant for restoring a backup of
+   * that cluster. Fails with VERSION_UNSUPPORTED until an upgrade from release 2 is finished.
+   *
+   * @param above the highest version index or revision that the other cluster is known to have
+   *     issued
+   */
+  public CompletionStage<Void> raiseVersions(String keyspace, long above) {
+    RaiseVersionsRequest request =
+        RaiseVersionsRequest.newBuilder().setKeyspace(keyspace).setAbove(above).build();
+    return inAllShards(
+        (address, shards, limit) ->
+            calls.raiseVersions(address, request.toBuilder().addAllShards(shards).build(), limit));
+  }
+
+  /**
+   * Lets TTLs and leases run again in shards whose time a wrong clock has moved into the future.
+   * Nothing that has expired comes back. Fails with VERSION_UNSUPPORTED until an upgrade from
+   * release 2 is finished.
+   */
+  public CompletionStage<Void> resetShardTime() {
+    return inAllShards(
+        (address, shards, limit) ->
+            calls.resetShardTime(
+                address, ResetShardTimeRequest.newBuilder().addAllShards(shards).build(), limit));
+  }
+
+  /** An idempotent request that a node carries out in those of the shards that it leads. */
+  private interface ShardCall {
+    CompletableFuture<AdjustedShards> send(
+        String address, Collection<Integer> shards, Duration limit);
+  }
+
+  /** Asks one node after another, until each shard's leader has carried out the call. */
+  private CompletionStage<Void> inAllShards(ShardCall call) {
+    return fresh
+        .within(deadline)
+        .thenCompose(
+            view -> {
+              Set<Integer> left =
+                  new ConcurrentSkipListSet<>(view.shards().stream().map(Shard::getId).toList());
+              return look(
+                  (address, limit) ->
+                      call.send(address, left, limit)
+                          .thenAccept(
+                              done -> {
+                                done.getShardsList().forEach(left::remove);
+                                if (!left.isEmpty()) {
+                                  throw CapstanException.of(
+                                      Failure.UNAVAILABLE,
+                                      "no leader was found for shards " + left);
+                                }
+                              }));
+            });
   }
 
   /** The cluster with every change that was answered before this call. */
@@ -238,6 +317,19 @@ public final class Admin {
   public CompletionStage<Void> removeNode(String nodeId) {
     return change(
         (address, limit) -> calls.removeNode(address, nodeId, limit), (view, removed) -> true);
+  }
+
+  /** Lets a member that has lost its disk come back once with an empty one, under its own name. */
+  public CompletionStage<Void> allowRejoin(String nodeId) {
+    return look((address, limit) -> calls.allowRejoin(address, nodeId, limit));
+  }
+
+  /**
+   * Returns all users with their token hashes, for a backup. Release 2 fails with
+   * VERSION_UNSUPPORTED.
+   */
+  public CompletionStage<List<ExportedUser>> exportUsers() {
+    return look(backupCalls::exportUsers).thenApply(ExportUsersResponse::getUsersList);
   }
 
   /** Creates a user, or changes one. A new token is in the answer, and nowhere else. */
@@ -316,7 +408,7 @@ public final class Admin {
         });
   }
 
-  /** Asks what only the node knows that decides on changes; asks again when that one changes. */
+  /** Sends a read or an idempotent change, which may be repeated after any transient failure. */
   private <T> CompletionStage<T> look(BiFunction<String, Duration, CompletableFuture<T>> call) {
     return change(
         (address, limit) -> asRead(call.apply(address, limit)).toCompletableFuture(),

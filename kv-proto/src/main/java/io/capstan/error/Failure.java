@@ -308,7 +308,7 @@ public enum Failure {
       NEVER_HAPPENS,
       FINAL,
       Exit.REFUSED,
-      "This node ID belongs to another disk; use that disk, or join under a new node ID."),
+      "This node ID belongs to another disk; use that disk, or run kv admin node rejoin."),
   UNAUTHENTICATED(
       ErrorCode.ERROR_CODE_UNAUTHENTICATED,
       Status.Code.UNAUTHENTICATED,

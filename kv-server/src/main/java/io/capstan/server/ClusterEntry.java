@@ -26,6 +26,7 @@ import java.util.concurrent.CompletionStage;
 import java.util.concurrent.Executor;
 import java.util.concurrent.ScheduledExecutorService;
 import java.util.concurrent.TimeUnit;
+import java.util.stream.Stream;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -50,12 +51,18 @@ final class ClusterEntry {
   private final MembershipView view;
   private final MetadataGroup metadata;
   private final MetadataFollower follower;
+  private final Runnable rowsLost;
   private final PeerClient peers;
   private final ScheduledExecutorService scheduler;
   private final Executor background;
   // Confined to the background.
   private int polls;
 
+  /**
+   * Creates the entry of one node.
+   *
+   * @param rowsLost durably records that the node lacks EVENTUAL rows that it has acknowledged
+   */
   ClusterEntry(
       ClusterConfig config,
       Node self,
@@ -64,6 +71,7 @@ final class ClusterEntry {
       MembershipView view,
       MetadataGroup metadata,
       MetadataFollower follower,
+      Runnable rowsLost,
       PeerClient peers,
       ScheduledExecutorService scheduler,
       Executor background) {
@@ -74,6 +82,7 @@ final class ClusterEntry {
     this.view = view;
     this.metadata = metadata;
     this.follower = follower;
+    this.rowsLost = rowsLost;
     this.peers = peers;
     this.scheduler = scheduler;
     this.background = background;
@@ -95,10 +104,9 @@ final class ClusterEntry {
     }
     List<String> seeds = config.joinSeeds().stream().map(HostPort::toString).toList();
     if (known.formed()) {
-      return comeBack(
-          seeds.isEmpty() ? known.nodes().stream().map(Node::getAddress).toList() : seeds);
+      return join(seeds.isEmpty() ? known.nodes().stream().map(Node::getAddress).toList() : seeds);
     }
-    return seeds.isEmpty() ? form() : join(seeds);
+    return (seeds.isEmpty() ? form() : join(seeds)).exceptionallyCompose(this::rejoin);
   }
 
   /** Why a node cannot go on that the cluster has forgotten. */
@@ -145,13 +153,12 @@ final class ClusterEntry {
         .toList();
   }
 
-  private CompletionStage<?> form() {
-    return new Formation(self, first(config), peers, scheduler)
-        .run()
-        .thenAcceptAsync(this::formed, background);
+  private CompletionStage<Void> form() {
+    Formation formation = new Formation(self, first(config), peers, scheduler);
+    return formation.run().thenAcceptAsync(first -> formed(first, formation.format()), background);
   }
 
-  private void formed(List<Node> first) {
+  private void formed(List<Node> first, int format) {
     List<Node> holders = first.subList(0, MetadataGroup.replicas(first.size()));
     if (holders.stream().noneMatch(node -> node.getId().equals(self.getId()))) {
       LOG.info("the cluster forms; the metadata are with {}", ids(holders));
@@ -172,6 +179,7 @@ final class ClusterEntry {
                 Bootstrap.newBuilder()
                     .setClusterId(config.clusterId())
                     .addAllNodes(first)
+                    .setFormat(format)
                     .setStrongShards(config.strongShards())
                     .setReplication(config.replication()))
             .build());
@@ -202,16 +210,42 @@ final class ClusterEntry {
             TimeUnit.MILLISECONDS);
   }
 
-  /** At its first start: seeds that nobody answers at are most likely mistyped. */
-  private CompletionStage<?> join(List<String> seeds) {
-    return new Joining(config.clusterId(), self, peers).run(seeds).thenAccept(view::introduce);
-  }
-
-  /** A node that was removed and is started again comes back as a spare. */
-  private CompletionStage<?> comeBack(List<String> seeds) {
+  /** Joins as a spare, once a seed answers. A node that was removed comes back this way too. */
+  private CompletionStage<Void> join(List<String> seeds) {
     return new Joining(config.clusterId(), self, peers)
         .runUntilReached(seeds, scheduler)
-        .thenAccept(view::introduce);
+        .thenAcceptAsync(this::joined, background);
+  }
+
+  /** Asks to replace this node's former self, if the cluster knows its name with another disk. */
+  private CompletionStage<Void> rejoin(Throwable thrown) {
+    Failure failure = CapstanException.from(thrown).failure();
+    List<String> seeds =
+        Stream.concat(
+                config.joinSeeds().stream().map(HostPort::toString),
+                first(config).stream()
+                    .filter(node -> !node.getId().equals(self.getId()))
+                    .map(Node::getAddress))
+            .toList();
+    Joining rejoining = new Joining(config.clusterId(), self, peers).asRejoin(config.rejoin());
+    if (failure == Failure.DISK_REPLACED) {
+      return rejoining.runUntilReached(seeds, scheduler).thenAcceptAsync(this::joined, background);
+    }
+    // At another address the name is more likely a mistake, so one attempt has to do.
+    return failure == Failure.NODE_ID_TAKEN && !seeds.isEmpty()
+        ? rejoining
+            .run(seeds)
+            .exceptionallyCompose(refused -> CompletableFuture.failedFuture(thrown))
+            .thenAcceptAsync(this::joined, background)
+        : CompletableFuture.failedFuture(thrown);
+  }
+
+  private void joined(List<Node> members) {
+    if (!view.get().formed() && Joining.hasRejoined(members, self)) {
+      LOG.warn("This node has rejoined with an empty disk, and fetches its data from the others");
+      rowsLost.run(); // first: the node serves as soon as it knows the cluster
+    }
+    view.introduce(members);
   }
 
   /** Asks others for the metadata, while no replica here tells them. */

@@ -14,6 +14,7 @@ import io.capstan.server.replication.ReplicaRuntime;
 import io.capstan.server.replication.quorum.ClosedStamps;
 import io.capstan.server.replication.quorum.Completeness;
 import io.capstan.server.replication.quorum.Patience;
+import io.capstan.server.replication.quorum.PeerClocks;
 import io.capstan.server.replication.quorum.ReplicaRequests;
 import io.capstan.server.storage.RowStore;
 import io.capstan.server.tracing.Tracing;
@@ -84,7 +85,12 @@ public final class EventualNode {
             () -> Long.MAX_VALUE,
             view,
             machine.peers(),
-            machine.clockOf(),
+            new PeerClocks(
+                () -> view.others(config.node().id()),
+                machine.clockOf(),
+                machine.runtime().clock(),
+                machine.runtime().ticker(),
+                machine.runtime().timers()),
             machine.runtime(),
             Tracing.OFF,
             new EventualThreads(

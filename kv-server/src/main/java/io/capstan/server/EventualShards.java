@@ -48,14 +48,12 @@ import io.capstan.server.storage.RowStore;
 import io.capstan.server.storage.StoreException;
 import io.capstan.server.tracing.Tracing;
 import io.capstan.server.transport.ReplicaPeers;
-import io.capstan.v1.Node;
 import io.capstan.v1.SliceDigest;
 import java.time.Duration;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.concurrent.CompletionStage;
-import java.util.function.Function;
 import java.util.function.IntPredicate;
 import java.util.function.LongSupplier;
 import java.util.function.Supplier;
@@ -110,7 +108,7 @@ final class EventualShards implements AutoCloseable {
    * @param full why this node's disk has no room for more rows; empty: it has
    * @param spareBytes what the disk has free beyond its reserve
    * @param links to the other members' replicas; closed with this
-   * @param clockOf asks another member for its clock
+   * @param clocks the other members' clocks; closed with this
    * @param threads closed with this
    */
   EventualShards(
@@ -124,7 +122,7 @@ final class EventualShards implements AutoCloseable {
       LongSupplier spareBytes,
       MembershipView view,
       ReplicaPeers links,
-      Function<String, CompletionStage<Long>> clockOf,
+      PeerClocks clocks,
       ReplicaRuntime runtime,
       Tracing tracing,
       EventualThreads threads,
@@ -231,8 +229,7 @@ final class EventualShards implements AutoCloseable {
             runtime.ticker(),
             threads.rebuilding(),
             runtime.timers());
-    clocks =
-        new PeerClocks(this::others, clockOf, runtime.clock(), runtime.ticker(), runtime.timers());
+    this.clocks = clocks;
     clocks.onFirstReading(runtime.events()::availabilityChanged);
     skew = new ClockSkew(clocks, eventual.clockSkewMax(), config.timeouts().requestDeadlineMax());
     checks =
@@ -444,7 +441,7 @@ final class EventualShards implements AutoCloseable {
   }
 
   private List<String> others() {
-    return view.members().stream().map(Node::getId).filter(node -> !node.equals(self)).toList();
+    return view.others(self);
   }
 
   /**

@@ -4,6 +4,7 @@ import io.capstan.error.CapstanException;
 import io.capstan.error.Failure;
 import io.capstan.log.v1.MetadataCommand;
 import io.capstan.log.v1.ReportVoters;
+import io.capstan.runtime.Poll;
 import io.capstan.runtime.Ticker;
 import io.capstan.server.membership.ClusterState;
 import io.capstan.server.membership.MembershipView;
@@ -37,7 +38,7 @@ import org.slf4j.LoggerFactory;
  * <p>Whoever leads next goes on, so that a move survives every crash. No node receives two replicas
  * at a time.
  *
- * <p>Thread safety: {@link #run} is called by one thread at a time.
+ * <p>Thread safety: safe for use by several threads.
  */
 final class GroupMoves {
   private static final Logger LOG = LoggerFactory.getLogger(GroupMoves.class);
@@ -51,6 +52,9 @@ final class GroupMoves {
    */
   private static final Duration RECEIVER_TURN_MAX = GIVER_TURN_MAX.multipliedBy(2);
 
+  private static final Duration COMMIT_NEWS_MAX = Duration.ofMillis(200);
+  private static final Duration COMMIT_POLL = Duration.ofMillis(10);
+
   private final String self;
   private final RaftHost host;
   private final MembershipView view;
@@ -61,6 +65,9 @@ final class GroupMoves {
 
   /** The groups whose report or change is under way here. */
   private final Set<Long> busy = ConcurrentHashMap.newKeySet();
+
+  /** The groups whose voters have just changed, and whose next step is due at once. */
+  private final Set<Long> stepped = ConcurrentHashMap.newKeySet();
 
   /** Since when groups have waited for the moves of others, by group. */
   private final Map<Long, Long> waitingSince = new ConcurrentHashMap<>();
@@ -96,10 +103,12 @@ final class GroupMoves {
     }
     for (Shard group : state.groups()) {
       boolean due = group.getNextReplicasCount() > 0 || isItsTurn(state, group);
-      if (due
-          && host.group(group.getLineage()).filter(RaftGroup::leads).isPresent()
-          && busy.add(group.getLineage())) {
+      Optional<RaftGroup> led = host.group(group.getLineage()).filter(RaftGroup::leads);
+      if (due && led.isPresent() && busy.add(group.getLineage())) {
         blocking.execute(() -> move(group));
+      } else if (busy.contains(group.getLineage())) {
+        led.ifPresent(
+            leader -> leader.voters().superviseNewcomer(peerIds(state, target(group))::contains));
       }
     }
   }
@@ -169,6 +178,9 @@ final class GroupMoves {
         moved.whenComplete(
             (done, failure) -> {
               busy.remove(group.getLineage());
+              if (stepped.remove(group.getLineage())) {
+                blocking.execute(this::run);
+              }
               if (failure == null) {
                 obstacles.remove(group.getLineage());
                 return;
@@ -182,22 +194,19 @@ final class GroupMoves {
 
   private CompletionStage<Void> step(Shard group) {
     RaftGroup replica = host.group(group.getLineage()).orElseThrow();
-    List<String> next =
-        group.getNextReplicasCount() > 0
-            ? group.getNextReplicasList()
-            : group.getPlannedReplicasList();
     Leadership leadership = replica.leadership();
     if (!leadership.previous().isEmpty()) {
-      return CompletableFuture.completedFuture(null); // Ratis is about to end a change
+      return CompletableFuture.completedFuture(null); // Ratis is about to finish a change
     }
-    List<String> voters =
-        leadership.current().stream().map(RaftPeerSpec::nodeIdOf).sorted().toList();
-    Optional<String> awaited = awaited(replica, voters, group.getPlannedReplicasList());
-    if (awaited.isPresent()) {
-      return CompletableFuture.failedFuture(waitsFor(awaited.get()));
-    }
-    if (!next.contains(self) && voters.stream().anyMatch(next::contains)) {
-      replica.handOver(next::contains); // the next leader goes on
+    List<String> voters = leadership.current().stream().sorted().toList();
+    List<String> planned = peerIds(view.get(), target(group));
+    // Followers learn of a commit a moment after the leader does.
+    var unused =
+        new Poll(ticker, COMMIT_POLL)
+            .until(COMMIT_NEWS_MAX, () -> lagging(replica, voters, planned).isEmpty());
+    requireStayingVoters(replica, voters, planned);
+    if (!target(group).contains(self) && voters.stream().anyMatch(planned::contains)) {
+      replica.handOver(target(group)::contains); // the next leader continues the move
       return CompletableFuture.completedFuture(null);
     }
     ReportVoters report =
@@ -205,57 +214,93 @@ final class GroupMoves {
             .setLineage(group.getLineage())
             .setTerm(leadership.term())
             .setNumber(reports.incrementAndGet())
-            .addAllVoters(voters)
+            .addAllVoters(voters.stream().map(RaftPeerSpec::nodeIdOf).sorted().toList())
+            .addAllPeers(voters)
             .build();
     return metadata
         .propose(MetadataCommand.newBuilder().setReportVoters(report).build())
-        .thenCompose(
-            done ->
-                change(replica, leadership.term(), voters, new ClusterState(done.getMetadata())));
+        .thenCompose(done -> change(replica, leadership, new ClusterState(done.getMetadata())));
+  }
+
+  /** Returns the nodes that the latest plan gives the group. */
+  private static List<String> target(Shard group) {
+    return group.getPlannedReplicasCount() > 0
+        ? group.getPlannedReplicasList()
+        : group.getReplicasList();
   }
 
   /**
-   * A voter that stays, and has to answer before the others change. Meanwhile Ratis 3.3.0 elects
-   * none of those that go or come: if only these had the newest entries when the leader is lost,
-   * nobody could lead.
+   * Refuses to remove or replace a voter until each voter that stays answers and has committed the
+   * current configuration. The group could not lose another node otherwise.
    */
-  private static Optional<String> awaited(
+  private static void requireStayingVoters(
       RaftGroup replica, List<String> voters, List<String> planned) {
-    return planned.containsAll(voters)
-        ? Optional.empty()
-        : replica.silentFollowers().stream()
-            .filter(voters::contains)
-            .filter(planned::contains)
-            .findAny();
+    Optional<String> lagging = lagging(replica, voters, planned);
+    if (lagging.isPresent()) {
+      throw CapstanException.of(
+          Failure.UNAVAILABLE,
+          "node %s keeps its replica, and does not answer or is behind; start it, or have another node take its place"
+              .formatted(RaftPeerSpec.nodeIdOf(lagging.get())));
+    }
   }
 
-  private static CapstanException waitsFor(String node) {
-    return CapstanException.of(
-        Failure.UNAVAILABLE,
-        "node %s keeps its replica, and does not answer; start it, or have another node take its place"
-            .formatted(node));
+  private static Optional<String> lagging(
+      RaftGroup replica, List<String> voters, List<String> planned) {
+    if (planned.containsAll(voters)) {
+      return Optional.empty();
+    }
+    Set<String> silent = replica.voters().silent();
+    return voters.stream()
+        .filter(planned::contains)
+        .filter(peer -> silent.contains(peer) || !replica.voters().hasConfiguration(peer))
+        .findFirst();
   }
 
-  /** Has those vote who should by the state that answered the report. */
+  /** Takes one step toward the voters that the state names in answer to the report. */
   private CompletionStage<Void> change(
-      RaftGroup replica, long term, List<String> voters, ClusterState state) {
+      RaftGroup replica, Leadership leadership, ClusterState state) {
     Shard group = state.group(replica.lineage());
     if (group.getNextReplicasCount() == 0) {
       LOG.info("{} is held by {} now", name(group), group.getReplicasList());
       return CompletableFuture.completedFuture(null);
     }
-    if (!replica.leads(term)) {
+    if (!replica.leads(leadership.term())) {
       return CompletableFuture.completedFuture(null); // a later leader may have reported since
     }
-    List<String> next = VoterSteps.next(voters, group.getNextReplicasList(), self);
-    LOG.info("{} moves from {} to {}", name(group), voters, next);
-    return replica
-        .changeVoters(specs(state, voters), specs(state, next))
-        .thenRun(() -> blocking.execute(this::run));
+    Set<String> voters = leadership.current();
+    List<String> planned = peerIds(state, group.getNextReplicasList());
+    requireStayingVoters(replica, List.copyOf(voters), planned);
+    return lostDisk(state, voters)
+        .map(peer -> new VoterSteps.Step(false, peer))
+        .or(() -> VoterSteps.next(voters, planned, replica.peerId(), replica.voters().silent()))
+        .map(
+            step ->
+                take(step, replica, voters, state).thenRun(() -> stepped.add(group.getLineage())))
+        .orElseGet(() -> CompletableFuture.completedFuture(null));
   }
 
-  private static List<RaftPeerSpec> specs(ClusterState state, List<String> nodes) {
-    return nodes.stream().map(id -> LocalShards.voter(state.node(id).orElseThrow())).toList();
+  /** Returns a voter whose node has rejoined with another disk. Such a voter never comes back. */
+  private static Optional<String> lostDisk(ClusterState state, Set<String> voters) {
+    return voters.stream().filter(peer -> !state.isMember(peer)).sorted().findFirst();
+  }
+
+  private static CompletionStage<Void> take(
+      VoterSteps.Step step, RaftGroup replica, Set<String> voters, ClusterState state) {
+    String node = RaftPeerSpec.nodeIdOf(step.voter());
+    String group = name(state.group(replica.lineage()));
+    if (step.adds()) {
+      LOG.info("Adding {} to the voters of {}", node, group);
+      return replica.voters().add(voters, LocalShards.voter(state.node(node).orElseThrow()));
+    }
+    LOG.info("Removing {} from the voters of {}", node, group);
+    return replica.voters().remove(voters, step.voter());
+  }
+
+  private static List<String> peerIds(ClusterState state, List<String> nodes) {
+    return nodes.stream()
+        .flatMap(id -> state.node(id).stream())
+        .map(node -> LocalShards.voter(node).peerId())
+        .toList();
   }
 
   private static String name(Shard group) {

@@ -1,5 +1,7 @@
 package io.capstan.server;
 
+import io.capstan.error.CapstanException;
+import io.capstan.error.Failure;
 import io.capstan.log.v1.Command;
 import io.capstan.log.v1.DropKeyspace;
 import io.capstan.log.v1.Mark;
@@ -35,6 +37,7 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.ConcurrentSkipListMap;
+import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.function.Predicate;
 import java.util.function.UnaryOperator;
@@ -65,6 +68,7 @@ final class LocalShards implements AutoCloseable {
   private record Local(
       ShardReplica replica,
       StrongShard log,
+      ShardApplier applier,
       DigestMarks marks,
       Set<Integer> dropping,
       AtomicBoolean ticking) {
@@ -209,6 +213,7 @@ final class LocalShards implements AutoCloseable {
             new Local(
                 served.apply(new ShardReplica(shard, log, parts.rows())),
                 log,
+                parts.applier(),
                 parts.marks(),
                 ConcurrentHashMap.newKeySet(),
                 new AtomicBoolean()));
@@ -375,6 +380,54 @@ final class LocalShards implements AutoCloseable {
   }
 
   /**
+   * Writes a command that makes the current time permanent in each of the shards that this node
+   * leads, and returns those where it did.
+   *
+   * @throws CapstanException UNAVAILABLE while the clocks disagree
+   */
+  CompletionStage<List<Integer>> writeWhereLeading(Collection<Integer> wanted, Command command) {
+    if (!runtime.shardClock().isConfirmed()) {
+      throw CapstanException.of(
+          Failure.UNAVAILABLE,
+          "the nodes' clocks do not agree; correct them, or start the nodes that are down");
+    }
+    List<Integer> done = new CopyOnWriteArrayList<>();
+    List<CompletableFuture<?>> writes = new ArrayList<>();
+    shards.forEach(
+        (id, local) -> {
+          if (wanted.contains(id) && local.log().group().leads()) {
+            writes.add(
+                local
+                    .log()
+                    .write(command, deadline())
+                    .handle((written, failure) -> failure == null && done.add(id))
+                    .toCompletableFuture());
+          }
+        });
+    return CompletableFuture.allOf(writes.toArray(CompletableFuture<?>[]::new))
+        .thenApply(ended -> done);
+  }
+
+  /** Returns the time that shards go by, in milliseconds since 1970. */
+  long clockMillis() {
+    return runtime.shardClock().millis();
+  }
+
+  /**
+   * Returns how far the time of a shard is ahead of the clock; 0 if it is not, or has no replica
+   * here.
+   */
+  long timeAheadMillis(int shard) {
+    Local local = shards.get(shard);
+    return local == null ? 0 : local.applier().timeAheadMillis(clockMillis());
+  }
+
+  /** Returns the largest {@link #timeAheadMillis} of all shards, in seconds. */
+  double timeAheadSeconds() {
+    return shards.keySet().stream().mapToLong(this::timeAheadMillis).max().orElse(0) / 1000.0;
+  }
+
+  /**
    * Sees to it that the log of every shard led here has every drop of a keyspace (protocols.md R8).
    * Called at intervals by one thread: what is not brought this time is brought a next time.
    */
@@ -388,7 +441,7 @@ final class LocalShards implements AutoCloseable {
   }
 
   private void bringDrops(int shard, Local local, List<Integer> incarnations) {
-    ShardApplier applier = states.parts(shard).applier();
+    ShardApplier applier = local.applier();
     for (int incarnation : incarnations) {
       if (local.dropping().size() >= DROPS_MAX) {
         return;
@@ -424,10 +477,10 @@ final class LocalShards implements AutoCloseable {
    * tick on its way at a time.
    */
   void tick() {
-    long now = runtime.clock().millis();
+    long now = clockMillis();
     shards.forEach(
         (id, local) -> {
-          if (states.parts(id).applier().expiryDue(now)
+          if (local.applier().expiryDue(now)
               && local.log().group().leads()
               && local.ticking().compareAndSet(false, true)) {
             var unused =

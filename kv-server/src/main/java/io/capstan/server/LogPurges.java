@@ -2,10 +2,14 @@ package io.capstan.server;
 
 import io.capstan.server.files.WayBack;
 import io.capstan.server.replication.ratis.PurgeLimits;
+import io.capstan.server.replication.ratis.RaftGroup;
 import io.capstan.server.replication.ratis.RaftHost;
+import io.capstan.server.replication.rows.LogHolds;
 import io.capstan.server.replication.rows.ShardSnapshots;
 import io.capstan.server.storage.RowStore;
 import io.capstan.server.storage.StoreException;
+import java.util.Optional;
+import java.util.function.BooleanSupplier;
 import java.util.function.Supplier;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -16,7 +20,7 @@ import org.slf4j.LoggerFactory;
  *
  * <p>Thread safety: for one thread.
  */
-final class LogPurges implements PurgeLimits {
+final class LogPurges implements PurgeLimits, LogHolds.Progress {
   private static final Logger LOG = LoggerFactory.getLogger(LogPurges.class);
 
   private final RaftHost host;
@@ -26,12 +30,14 @@ final class LogPurges implements PurgeLimits {
   private final ShardRestore restore;
   private final ShardSnapshots snapshots;
   private final WayBack wayBack;
+  private final BooleanSupplier diskHasRoom;
 
   /**
    * Purges nothing yet.
    *
    * @param flush brings the rows to the disk
    * @param wayBack while it is open, nothing is purged
+   * @param diskHasRoom if not, the log is no longer held for the receivers of snapshots
    */
   LogPurges(
       RaftHost host,
@@ -40,7 +46,8 @@ final class LogPurges implements PurgeLimits {
       ReplicaStates states,
       ShardRestore restore,
       ShardSnapshots snapshots,
-      WayBack wayBack) {
+      WayBack wayBack,
+      BooleanSupplier diskHasRoom) {
     this.host = host;
     this.rows = rows;
     this.flush = flush;
@@ -48,12 +55,14 @@ final class LogPurges implements PurgeLimits {
     this.restore = restore;
     this.snapshots = snapshots;
     this.wayBack = wayBack;
+    this.diskHasRoom = diskHasRoom;
   }
 
   /** Does what is due. Called at intervals. */
   void run() {
     try {
       snapshots.endIdle();
+      snapshots.holds().follow(this);
       host.purgeLogs(this);
     } catch (StoreException e) {
       LOG.warn("The rows cannot be written to the disk now; the Raft logs grow until they are", e);
@@ -77,7 +86,28 @@ final class LogPurges implements PurgeLimits {
     }
     return states
         .shard(lineage)
-        .map(shard -> restore.isCopying(shard) ? -1 : snapshots.first(shard))
+        .map(shard -> restore.isCopying(shard) ? -1 : heldForSnapshots(shard))
         .orElse(Long.MAX_VALUE); // the metadata are copied in one answer
+  }
+
+  private long heldForSnapshots(int shard) {
+    return diskHasRoom.getAsBoolean() ? snapshots.holds().lowest(shard) : Long.MAX_VALUE;
+  }
+
+  @Override
+  public long committed(int shard, String node) {
+    return group(shard).flatMap(group -> group.committedOn(node)).orElse(-1L);
+  }
+
+  @Override
+  public long goal(int shard, String node) {
+    return group(shard)
+        .filter(group -> group.hasVoterOn(node))
+        .map(group -> group.applied().index())
+        .orElse(Long.MAX_VALUE);
+  }
+
+  private Optional<RaftGroup> group(int shard) {
+    return host.group(states.lineage(shard)).filter(RaftGroup::running);
   }
 }

@@ -11,7 +11,6 @@ import io.capstan.server.logging.Logging;
 import io.capstan.server.storage.RocksLibrary;
 import io.capstan.server.storage.StoreException;
 import java.io.IOException;
-import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.List;
 import java.util.ServiceLoader;
@@ -58,7 +57,9 @@ public final class Main {
       return fail(2, String.valueOf(e.getMessage()));
     }
     try {
-      Path logs = Files.createDirectories(config.node().directory().resolve("logs"));
+      Path logs = config.node().directory().resolve("logs");
+      seams.files().createDirectories(config.node().directory());
+      seams.files().createDirectories(logs);
       Logging.configure(config.log(), logs);
       Thread.setDefaultUncaughtExceptionHandler(Main::log);
       config.node().faults().forEach(Main::warnOf);

@@ -35,7 +35,9 @@ import io.capstan.server.replication.LogDisk;
 import io.capstan.server.replication.ReplicaRuntime;
 import io.capstan.server.replication.log.FreshnessAnswerer;
 import io.capstan.server.replication.log.TermAnswerer;
+import io.capstan.server.replication.quorum.Completeness;
 import io.capstan.server.replication.quorum.Patience;
+import io.capstan.server.replication.quorum.PeerClocks;
 import io.capstan.server.replication.ratis.RaftGroup;
 import io.capstan.server.replication.rows.ShardContents;
 import io.capstan.server.security.Access;
@@ -52,6 +54,8 @@ import io.capstan.server.transport.RunningServer;
 import io.capstan.transport.ChannelFactory;
 import io.grpc.BindableService;
 import java.io.IOException;
+import java.io.UncheckedIOException;
+import java.time.Instant;
 import java.util.List;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
@@ -97,6 +101,7 @@ public final class Node implements AutoCloseable {
   private final StrongReads reads;
   private final StrongRows rows;
   private final RowStore eventualRows;
+  private final Completeness completeness;
   private final EventualShards eventual;
   private final Greeting greeting;
   private final Upgrade upgrade;
@@ -137,19 +142,12 @@ public final class Node implements AutoCloseable {
     channels = connections.channels();
     String cluster = config.cluster().clusterId();
     String id = config.node().id();
-    runtime =
-        new ReplicaRuntime(
-            seams.ticker(),
-            seams.clock(),
-            threads.timer(),
-            threads.workers(),
-            seams.random(),
-            new NodeEvents(metrics, readiness),
-            seams.substitutes().logDisk(LogDisk.SYSTEM));
+
     NodeStorage storage = NodeStorage.open(config, seams, threads.timer());
     directory = storage.directory();
     rows = storage.strong();
     eventualRows = storage.eventual();
+    completeness = storage.completeness();
     disk = storage.disk();
     self = Tuning.introduction(config, directory.identity().incarnation());
     tracing = Tracing.start(config.trace().endpoint(), id);
@@ -158,7 +156,7 @@ public final class Node implements AutoCloseable {
     rates =
         new RequestRates(
             config.limits().keyRate(), config.limits().keyspaceRates(), seams.ticker());
-    reads = new StrongReads(id, threads.workers(), runtime.clock());
+
     greeting = new Greeting(cluster, self, FormatRanges.OURS);
     peers =
         new GrpcPeerClient(
@@ -168,8 +166,24 @@ public final class Node implements AutoCloseable {
             config.timeouts(),
             seams.ticker(),
             metrics::peerHelloFailed);
+    PeerClocks clocks =
+        new PeerClocks(
+            () -> view.others(id), peers::clock, seams.clock(), seams.ticker(), threads.timer());
+    ClusterClock shardClock = new ClusterClock(seams.clock(), clocks, view, seams.ticker());
+    runtime =
+        new ReplicaRuntime(
+            seams.ticker(),
+            seams.clock(),
+            threads.timer(),
+            threads.workers(),
+            seams.random(),
+            new NodeEvents(metrics, readiness),
+            seams.substitutes().logDisk(LogDisk.SYSTEM),
+            shardClock);
+    reads = new StrongReads(id, threads.workers(), () -> Instant.ofEpochMilli(shardClock.millis()));
     metadata = new MetadataGroup(view, peers, config.timeouts().requestDeadlineMax());
-    upgrade = new Upgrade(storage.wayBack(), view, peers, threads.membership());
+    upgrade =
+        new Upgrade(storage.wayBack(), directory, metadata, view, peers, threads.membership());
     metadata.refuseNew(storage.wayBack()::refusal);
     whereabouts =
         new Whereabouts(
@@ -201,7 +215,7 @@ public final class Node implements AutoCloseable {
         new EventualShards(
             config,
             eventualRows,
-            storage.completeness(),
+            completeness,
             storage.closed(),
             decisions,
             storage.wayBack()::refusal,
@@ -216,7 +230,7 @@ public final class Node implements AutoCloseable {
                 config.timeouts(),
                 runtime.ticker(),
                 runtime.timers()),
-            peers::clock,
+            clocks,
             runtime,
             tracing,
             EventualThreads.start(),
@@ -369,6 +383,7 @@ public final class Node implements AutoCloseable {
     } else if (refusal.isPresent()) {
       stopped.completeExceptionally(refusal.get());
     } else {
+      threads.membership().execute(upgrade::follow);
       threads.membership().execute(placement::follow);
       readiness.recheck();
     }
@@ -410,22 +425,16 @@ public final class Node implements AutoCloseable {
                 strong.snapshots().answer(request).toBuilder().setBusy(strain.isHigh()).build(),
             () -> MetadataApplier.replica(rows.get()),
             strong.check()::answer,
-            request -> OwnPast.answer(request, strong.raft()),
+            request -> OwnPast.answer(request, strong.raft(), view.get()),
             runtime.clock(),
             threads.workers());
     answersPeers = peerService;
+    UserAccounts users = new UserAccounts(view, metadata, peers, runtime.clock());
     return List.of(
         data(coordinator),
         new AdminService(
-            self.getId(),
-            view,
-            metadata,
-            changes,
-            status,
-            access,
-            new UserAccounts(view, metadata, peers, runtime.clock()),
-            threads.workers()),
-        new BackupService(checkpoints, access, threads.backup()),
+            self.getId(), view, metadata, changes, status, access, users, threads.workers()),
+        new BackupService(checkpoints, users, access, threads.backup()),
         peerService);
   }
 
@@ -454,6 +463,7 @@ public final class Node implements AutoCloseable {
             metadata,
             new MetadataFollower(
                 clusterId(), self, view, peers, rows, runtime.random(), threads.membership()),
+            this::recordLostDisk,
             peers,
             threads.timer(),
             threads.membership());
@@ -481,9 +491,18 @@ public final class Node implements AutoCloseable {
                     .isPresent();
   }
 
+  private void recordLostDisk() {
+    try {
+      completeness.lost("its disk was replaced", runtime.random());
+    } catch (IOException e) {
+      throw new UncheckedIOException(e);
+    }
+  }
+
   private void keepHouse() {
     // Again: what stopped a replica, or kept it from opening, may have gone.
     strong.raft().reopen(rows::reopen);
+    upgrade.follow();
     placement.run();
     whereabouts.run();
     strong.restore().begin();

@@ -21,6 +21,7 @@ import io.capstan.server.storage.RocksOptions;
 import io.capstan.server.storage.RocksRowStore;
 import io.capstan.server.storage.RowStore;
 import io.capstan.session.SessionToken;
+import io.capstan.v1.Keyspace;
 import io.capstan.v1.Recovery;
 import io.capstan.v1.Shard;
 import java.io.IOException;
@@ -132,7 +133,7 @@ public final class NodeRecovery implements AutoCloseable {
       plan = plan(clock, random);
       files.writeAtomically(directory.recovery(), plan.toByteArray());
     }
-    carryOut(plan);
+    carryOut(plan, clock);
     files.delete(directory.recovery());
     return plan.getMetadata();
   }
@@ -172,7 +173,12 @@ public final class NodeRecovery implements AutoCloseable {
         .build();
   }
 
-  private void carryOut(RecoveryPlan plan) throws IOException {
+  private void carryOut(RecoveryPlan plan, InstantSource clock) throws IOException {
+    List<Integer> histories =
+        plan.getMetadata().getKeyspacesList().stream()
+            .filter(Keyspace::hasHistory)
+            .map(Keyspace::getIncarnation)
+            .toList();
     var node = plan.getMetadata().getNodes(0);
     RaftPeerSpec self = LocalShards.voter(node);
     groups.forgetLeft();
@@ -184,7 +190,7 @@ public final class NodeRecovery implements AutoCloseable {
         var unused = states.open(group.getLineage());
         ShardApplier shard = states.parts(states.shard(group.getLineage()).orElseThrow()).applier();
         if (!shard.restore().equals(from)) {
-          shard.moveTo(from);
+          shard.moveTo(from, histories, clock.millis());
         }
       }
       groups.goOnAlone(group.getLineage(), from, self);
@@ -193,7 +199,7 @@ public final class NodeRecovery implements AutoCloseable {
     Completeness.of(files, directory.root()).regained();
     Identity next =
         new Identity(
-            identity.clusterId(), identity.nodeId(), plan.getIncarnation(), Identity.FORMAT);
+            identity.clusterId(), identity.nodeId(), plan.getIncarnation(), Identity.FORMAT_MAX);
     directory.replaceIdentity(next);
   }
 

@@ -1,9 +1,14 @@
 package io.capstan.server;
 
+import io.capstan.log.v1.Command;
+import io.capstan.log.v1.RaiseVersions;
+import io.capstan.log.v1.ResetTime;
 import io.capstan.runtime.Ticker;
 import io.capstan.server.api.AdminService;
 import io.capstan.server.coordinator.RequestRates;
+import io.capstan.server.core.VersionFloor;
 import io.capstan.server.files.DiskGuard;
+import io.capstan.server.membership.ClusterState;
 import io.capstan.server.membership.MembershipView;
 import io.capstan.server.metrics.RecentRequests;
 import io.capstan.server.metrics.StalenessMeters;
@@ -12,6 +17,7 @@ import io.capstan.server.replication.ratis.RaftGroup;
 import io.capstan.server.replication.ratis.RaftHost;
 import io.capstan.v1.GetNodeStatusRequest;
 import io.capstan.v1.GetNodeStatusResponse;
+import io.capstan.v1.Keyspace;
 import io.capstan.v1.ListConflictsRequest;
 import io.capstan.v1.ListConflictsResponse;
 import io.capstan.v1.Node;
@@ -102,9 +108,27 @@ final class NodeStatus implements AdminService.LocalNode {
     return metadataFailure()
         .or(() -> shards.notReady(view.get()))
         .or(() -> restore.notReady(view.get()))
+        .or(this::rejoining)
         .or(eventual::failure)
         .or(eventual::incomplete)
         .or(eventual::notReady);
+  }
+
+  /** Keeps a rolling restart from stopping the next node while a group is one voter short. */
+  private Optional<String> rejoining() {
+    ClusterState state = view.get();
+    String id = self.getId();
+    boolean missing =
+        state.node(id).filter(Node::getRejoined).isPresent()
+            && state.groups().stream()
+                .anyMatch(
+                    group ->
+                        group.getPlannedReplicasList().contains(id)
+                            && !group.getReplicasList().contains(id)
+                            && group.getReplicasCount() < group.getPlannedReplicasCount());
+    return missing
+        ? Optional.of("the node has rejoined, and does not have all its replicas back yet")
+        : Optional.empty();
   }
 
   private Optional<String> metadataFailure() {
@@ -171,7 +195,8 @@ final class NodeStatus implements AdminService.LocalNode {
             (shard, group) ->
                 status.addShards(
                     told(shard, group, copied.get(shard), restore.failure(shard)).toBuilder()
-                        .setRowBytes(rowBytes.applyAsLong(shard))));
+                        .setRowBytes(rowBytes.applyAsLong(shard))
+                        .setTimeAheadMillis(shards.timeAheadMillis(shard))));
     status.setEventualBytes(eventual.diskBytes());
     eventual.hints().forEach((node, rows) -> status.addHintsBuilder().setNode(node).setRows(rows));
     host.group(metadataLineage)
@@ -234,5 +259,23 @@ final class NodeStatus implements AdminService.LocalNode {
   @Override
   public CompletionStage<List<Integer>> mark(long nonce) {
     return shards.mark(nonce);
+  }
+
+  @Override
+  public CompletionStage<List<Integer>> raiseVersions(
+      Collection<Integer> wanted, Keyspace keyspace, long above) {
+    VersionFloor.check(above);
+    RaiseVersions.Builder raise =
+        RaiseVersions.newBuilder().setFloor(VersionFloor.above(above, shards.clockMillis()));
+    if (keyspace.hasHistory()) {
+      raise.addHistories(keyspace.getIncarnation());
+    }
+    return shards.writeWhereLeading(wanted, Command.newBuilder().setRaiseVersions(raise).build());
+  }
+
+  @Override
+  public CompletionStage<List<Integer>> resetTime(Collection<Integer> wanted) {
+    return shards.writeWhereLeading(
+        wanted, Command.newBuilder().setResetTime(ResetTime.getDefaultInstance()).build());
   }
 }

@@ -3,9 +3,11 @@ package io.capstan.server;
 import io.capstan.peer.v1.KnownEntriesRequest;
 import io.capstan.peer.v1.KnownEntriesResponse;
 import io.capstan.peer.v1.KnownEntriesResponse.Known;
+import io.capstan.server.files.IdentityException;
 import io.capstan.server.membership.ClusterState;
 import io.capstan.server.replication.ratis.RaftGroup;
 import io.capstan.server.replication.ratis.RaftHost;
+import io.capstan.server.replication.ratis.RaftPeerSpec;
 import io.capstan.server.transport.PeerClient;
 import io.capstan.v1.Node;
 import java.util.ArrayList;
@@ -13,6 +15,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.atomic.AtomicLong;
 
 /**
  * What other nodes know of this one's Raft logs, so that a node does not go on from an older copy
@@ -26,8 +29,10 @@ final class OwnPast {
    * whole cluster may be starting.
    *
    * @return the last entries, by lineage, that this node has had
+   * @throws IdentityException if the node has rejoined with another disk since this one was in use
    */
   static Map<Long, Long> ask(ClusterState state, Node self, PeerClient peers) {
+    AtomicLong replacedBy = new AtomicLong();
     Map<Long, Long> had = new ConcurrentHashMap<>();
     KnownEntriesRequest request =
         KnownEntriesRequest.newBuilder()
@@ -40,12 +45,21 @@ final class OwnPast {
         answers.add(
             peers
                 .knownEntries(node.getId(), request)
-                .thenAccept(answer -> add(answer, had))
+                .thenAccept(
+                    answer -> {
+                      add(answer, had);
+                      replacedBy.accumulateAndGet(answer.getReplacedByEpoch(), Math::max);
+                    })
                 .exceptionally(silent -> null)
                 .toCompletableFuture());
       }
     }
     CompletableFuture.allOf(answers.toArray(CompletableFuture<?>[]::new)).join();
+    if (replacedBy.get() > state.epoch()) {
+      throw new IdentityException(
+          "Node %s has rejoined the cluster with another disk since this directory was last used. Start it with the newer directory."
+              .formatted(self.getId()));
+    }
     return had;
   }
 
@@ -56,8 +70,16 @@ final class OwnPast {
   }
 
   /** Answers a node that asks. */
-  static KnownEntriesResponse answer(KnownEntriesRequest request, RaftHost host) {
+  static KnownEntriesResponse answer(
+      KnownEntriesRequest request, RaftHost host, ClusterState state) {
     KnownEntriesResponse.Builder answer = KnownEntriesResponse.newBuilder();
+    if (!state.isMember(request.getPeerId())
+        && state
+            .node(RaftPeerSpec.nodeIdOf(request.getPeerId()))
+            .filter(Node::getRejoined)
+            .isPresent()) {
+      answer.setReplacedByEpoch(state.epoch());
+    }
     for (RaftGroup group : host.groups()) {
       group
           .committedBy(request.getPeerId())

@@ -41,6 +41,7 @@ final class ReplicaStates implements LogAppliers {
   /** A shard's state, its rows to read, and its marks to wait for. */
   record Parts(ShardApplier applier, ShardRows rows, DigestMarks marks) {}
 
+  private final String clusterId;
   private final Supplier<RowStore> rows;
   private final ShardCopies copies;
   private final MetadataCopy metadataCopy;
@@ -71,6 +72,7 @@ final class ReplicaStates implements LogAppliers {
       MembershipView view,
       BooleanSupplier keepLogs,
       Executor hashing) {
+    this.clusterId = clusterId;
     this.rows = rows;
     this.copies = copies;
     this.metadataCopy = metadataCopy;
@@ -172,6 +174,10 @@ final class ReplicaStates implements LogAppliers {
       return;
     }
     copies.remove(shard(lineage).orElseThrow());
+  }
+
+  long lineage(int shard) {
+    return MetadataTransition.shardLineage(clusterId, shard);
   }
 
   /** The shard that has a lineage; empty for the metadata. */

@@ -42,7 +42,7 @@ final class ShardRestore {
   private static final long BYTES_PER_SECOND = 64 << 20;
 
   private static final int ATTEMPTS = 20;
-  private static final int DOUBLINGS_MAX = 6;
+  private static final int DOUBLINGS_MAX = 3;
   private static final Duration PAUSE_AFTER_FAILURE = Duration.ofSeconds(30);
   private static final Duration PAUSE = Duration.ofMillis(500);
 
@@ -70,8 +70,8 @@ final class ShardRestore {
   private final LongAdder copiedBytes = new LongAdder();
 
   /** Why the last copy of a shard failed, when, and after how many others. */
-  private record Failed(String reason, long nanos, int before) {
-    /** How long nothing is tried: twice as long each time, for half an hour at most. */
+  private record Failed(String source, String reason, long nanos, int before) {
+    /** How long nothing is tried: twice as long each time, for four minutes at most. */
     long pauseNanos() {
       return PAUSE_AFTER_FAILURE.toNanos() << Math.min(before, DOUBLINGS_MAX);
     }
@@ -127,15 +127,18 @@ final class ShardRestore {
       }
       if (shard.isEmpty()) {
         metadata.begin(group, from.get());
-      } else if (!hasJustFailed(shard.get())) {
+      } else if (!hasJustFailed(shard.get(), from.get())) {
         begin(group, shard.get(), from.get());
       }
     }
   }
 
-  private boolean hasJustFailed(int shard) {
+  /** Backs off from the source that failed. A new leader is tried at once. */
+  private boolean hasJustFailed(int shard, String source) {
     Failed last = failures.get(shard);
-    return last != null && ticker.nanos() - last.nanos() < last.pauseNanos();
+    return last != null
+        && last.source().equals(source)
+        && ticker.nanos() - last.nanos() < last.pauseNanos();
   }
 
   /** Whether a shard is being copied to this node: its log must stay as it is. */
@@ -232,26 +235,36 @@ final class ShardRestore {
     try {
       // One that could not be installed may be all that is left of the shard here.
       Optional<LogPosition> ready = copies.complete(shard);
-      LogPosition last = ready.isPresent() ? ready.get() : copy(shard, from);
+      LogPosition last =
+          ready.isPresent() ? ready.get() : copy(shard, from, group.copyWantedFrom().isPresent());
       host.install(group.lineage());
       failures.remove(shard);
       LOG.info("Shard {} goes on from log entry {}, copied from {}", shard, last.index(), from);
     } catch (IOException | RuntimeException e) {
       LOG.warn("Shard {} cannot be copied from node {}", shard, from, e);
       Failed earlier = failures.get(shard);
-      int before = earlier == null ? 0 : earlier.before() + 1;
-      failures.put(shard, new Failed(String.valueOf(e.getMessage()), ticker.nanos(), before));
+      int before = earlier == null || !earlier.source().equals(from) ? 0 : earlier.before() + 1;
+      failures.put(shard, new Failed(from, String.valueOf(e.getMessage()), ticker.nanos(), before));
       group.copyFailed();
     } finally {
       copied.remove(shard);
     }
   }
 
-  private LogPosition copy(int shard, String from) throws IOException {
+  /**
+   * Fetches a snapshot.
+   *
+   * @param behind whether this replica is stuck until it has the snapshot. Otherwise its commit
+   *     index keeps rising meanwhile, and tells the source nothing about the transfer
+   */
+  private LogPosition copy(int shard, String from, boolean behind) throws IOException {
     long start = ticker.nanos();
     long bytes = 0;
     CopyShardRequest.Builder request =
-        CopyShardRequest.newBuilder().setClusterId(clusterId).setShard(shard);
+        CopyShardRequest.newBuilder()
+            .setClusterId(clusterId)
+            .setShard(shard)
+            .setReceiver(behind ? self : "");
     try (ShardCopies.Incoming copy = copies.begin(shard)) {
       do {
         long asked = ticker.nanos();

@@ -6,6 +6,7 @@ import io.capstan.error.Failure;
 import io.capstan.runtime.Poll;
 import io.capstan.runtime.Ticker;
 import io.capstan.server.api.BackupService;
+import io.capstan.server.files.PrivateFiles;
 import io.capstan.server.membership.ClusterState;
 import io.capstan.server.membership.MembershipView;
 import io.capstan.server.replication.log.StrongShard;
@@ -174,7 +175,7 @@ final class StoreCheckpoints implements BackupService.Checkpoints, AutoCloseable
     long id = random.nextLong();
     Path own = directory.resolve("%016x".formatted(id));
     try {
-      Files.createDirectories(directory);
+      Files.createDirectories(directory, PrivateFiles.directory(directory));
       store.checkpoint(own);
       List<CheckpointFile> files = CheckpointFiles.list(own);
       open.put(id, new Open(own, files, ticker.nanos()));

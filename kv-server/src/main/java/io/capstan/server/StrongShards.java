@@ -120,7 +120,15 @@ record StrongShards(
         local,
         restore,
         snapshots,
-        new LogPurges(raft, rows, flush, states, restore, snapshots, storage.wayBack()),
+        new LogPurges(
+            raft,
+            rows,
+            flush,
+            states,
+            restore,
+            snapshots,
+            storage.wayBack(),
+            storage.disk()::writesAllowed),
         new ReplicaCheck(
             id, cluster, local, peers, restore, config.raft().checkInterval(), runtime),
         new FreshnessProbe(id, cluster, local::logs, peers::freshness, runtime));
@@ -133,6 +141,7 @@ record StrongShards(
     metrics.count(Metric.RAFT_ENTRIES, states::entriesApplied);
     metrics.watch(Metric.RAFT_LEADER, local::led);
     metrics.watch(Metric.RAFT_LAG, local::appliedLag);
+    metrics.watch(Metric.RAFT_TIME_AHEAD, local::timeAheadSeconds);
     metrics.count(Metric.RAFT_DIFFERENCES, check::differences);
     metrics.watch(Metric.RAFT_LOG, local::logBytes);
     metrics.watch(Metric.RAFT_COPYING, () -> restore.progress().size());

@@ -2,12 +2,15 @@ package io.capstan.server;
 
 import io.capstan.error.CapstanException;
 import io.capstan.log.v1.Command;
+import io.capstan.log.v1.MetadataCommand;
 import io.capstan.server.coordinator.ShardReplica;
 import io.capstan.server.core.FirstRelease;
+import io.capstan.server.files.NodeDirectory;
 import io.capstan.server.files.WayBack;
 import io.capstan.server.membership.Hellos;
 import io.capstan.server.membership.MembershipView;
 import io.capstan.server.membership.MetadataApplier;
+import io.capstan.server.membership.MetadataGroup;
 import io.capstan.server.replication.log.ReadPoint;
 import io.capstan.server.replication.log.ShardLog;
 import io.capstan.server.replication.log.Written;
@@ -22,37 +25,63 @@ import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 import java.util.concurrent.Executor;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
 
 /**
- * The upgrade of this node from the first release, which an operator finishes once nobody wants to
- * go back.
+ * The upgrade from release 1 or 2. Until an operator finishes it, the node writes nothing that the
+ * earlier release cannot read.
  *
  * <p>Thread safety: safe for use by several threads.
  */
 final class Upgrade {
+  private static final Logger LOG = LoggerFactory.getLogger(Upgrade.class);
+
   private final WayBack wayBack;
+  private final NodeDirectory directory;
+  private final MetadataGroup metadata;
   private final MembershipView view;
   private final PeerClient peers;
   private final Executor blocking;
+  private volatile boolean finishedOnDisk;
 
   /**
    * Changes nothing yet.
    *
    * @param blocking may write to the disk
    */
-  Upgrade(WayBack wayBack, MembershipView view, PeerClient peers, Executor blocking) {
+  Upgrade(
+      WayBack wayBack,
+      NodeDirectory directory,
+      MetadataGroup metadata,
+      MembershipView view,
+      PeerClient peers,
+      Executor blocking) {
     this.wayBack = wayBack;
+    this.directory = directory;
+    this.metadata = metadata;
     this.view = view;
     this.peers = peers;
     this.blocking = blocking;
   }
 
   boolean isFinished() {
-    return !wayBack.isOpen();
+    return !wayBack.isOpen() && view.get().hasFormat9();
+  }
+
+  /** Marks this node's directory once the cluster's upgrade is finished. May block. */
+  void follow() {
+    try {
+      if (view.get().hasFormat9()) {
+        close();
+      }
+    } catch (UncheckedIOException e) {
+      LOG.warn("The node's directory cannot be marked as upgraded yet", e);
+    }
   }
 
   /**
-   * Closes the way back.
+   * Raises the cluster's format, which rules out a downgrade.
    *
    * @param without members that are not asked
    * @return fails with VERSION_UNSUPPORTED when a member does not answer, or runs an earlier
@@ -62,18 +91,24 @@ final class Upgrade {
     List<Node> members =
         view.members().stream().filter(member -> !without.contains(member.getId())).toList();
     return Hellos.of(peers, members)
-        .thenAcceptAsync(
+        .thenCompose(
             hellos -> {
               Hellos.requireMetadataFormat(
                   members.stream().map(Node::getId).toList(), hellos, MetadataApplier.FORMAT_MAX);
-              close();
-            },
-            blocking);
+              return metadata.propose(
+                  MetadataCommand.newBuilder().setRaiseFormat(MetadataApplier.FORMAT_MAX).build());
+            })
+        .thenRunAsync(this::close, blocking);
   }
 
   private void close() {
+    if (finishedOnDisk) {
+      return;
+    }
     try {
       wayBack.close();
+      directory.raiseFormat();
+      finishedOnDisk = true;
     } catch (IOException e) {
       throw new UncheckedIOException("the upgrade cannot be finished: " + e.getMessage(), e);
     }
@@ -81,7 +116,9 @@ final class Upgrade {
 
   /** The same replica, which refuses what the first release cannot apply while it may have to. */
   ShardReplica guard(ShardReplica own) {
-    return isFinished() ? own : new ShardReplica(own.shard(), new Guarded(own.log()), own.rows());
+    return !wayBack.isOpen()
+        ? own
+        : new ShardReplica(own.shard(), new Guarded(own.log()), own.rows());
   }
 
   private final class Guarded implements ShardLog {

@@ -14,6 +14,7 @@ import io.capstan.server.replication.ReplicaEvents;
 import io.capstan.server.replication.ReplicaRuntime;
 import io.capstan.server.replication.quorum.ClosedStamps;
 import io.capstan.server.replication.quorum.Completeness;
+import io.capstan.server.replication.quorum.PeerClocks;
 import io.capstan.server.storage.MemoryRowStore;
 import io.capstan.server.tracing.Tracing;
 import io.capstan.server.transport.FormatRanges;
@@ -82,7 +83,12 @@ class EventualShardsTest {
                 config.timeouts(),
                 nanos::get,
                 timers),
-            node -> new CompletableFuture<>(),
+            new PeerClocks(
+                () -> view.others("n1"),
+                node -> new CompletableFuture<>(),
+                Clocks.system(),
+                nanos::get,
+                timers),
             new ReplicaRuntime(
                 nanos::get,
                 Clocks.system(),

@@ -49,12 +49,11 @@ class JoinIT {
     everyNodeKnows(cluster, Set.of("n1", "n2", "n3", "n4"));
     refusesDataWithAHint(cluster, fourth);
 
-    nobodyIsAtTheSeed(cluster);
     theNodeIdIsTaken(cluster, fourth);
     theClusterIsAnotherOne(cluster);
     theDiskWasReplaced(fourth);
     theDiskWasReplaced(cluster.node("n3"));
-    measured("join: a fourth node joined and came back; 5 impostors were refused");
+    measured("join: a fourth node joined and came back; 4 impostors were refused");
   }
 
   @Test
@@ -93,10 +92,19 @@ class JoinIT {
     }
   }
 
-  private static void nobodyIsAtTheSeed(ProcessCluster cluster) {
-    String nobody = cluster.plan("nobody").address();
-    ServerProcess lost = cluster.outsider(cluster.plan("n8").with("join", nobody));
-    endsWith(lost, "seed " + nobody + " did not add this node");
+  @Test
+  @Timeout(value = 5, unit = TimeUnit.MINUTES)
+  void aNodeThatStartsBeforeItsSeedWaitsAndSaysForWhom() {
+    ProcessCluster cluster = lab.planned("late", 1, Map.of());
+    ServerProcess early = cluster.add(cluster.joining("n2"));
+    early.start();
+    String waiting =
+        "Waiting to join the cluster through [%s]".formatted(cluster.node("n1").address());
+    Lab.AWAIT.until(early::console, SOON, () -> early.console().contains(waiting));
+
+    cluster.start();
+
+    everyNodeKnows(cluster, Set.of("n1", "n2"));
   }
 
   private static void theNodeIdIsTaken(ProcessCluster cluster, ServerProcess owner) {
@@ -124,11 +132,7 @@ class JoinIT {
   private static void theDiskWasReplaced(ServerProcess node) throws IOException {
     node.kill();
     Lab.delete(node.plan().data());
-    endsWith(
-        node,
-        "DISK_REPLACED",
-        "came back with disk",
-        "Start it with its old directory, or under a new node-id");
+    endsWith(node, "DISK_REPLACED", "came back with disk", "kv admin node rejoin " + node.id());
   }
 
   /** Starts a process that must refuse to go on, and returns all that it printed. */

@@ -85,6 +85,35 @@ class StoredFormatIT {
     aDeletedRowIsWrittenAgain(client);
     assertEquals(8, client.keyspace("strong").increment(bytes("n"), 1).value().value());
     theBackupIsRestored(cluster, directory.resolve("backup"), backedUp);
+    assertEquals(
+        List.of(),
+        get(client.admin().users()).stream()
+            .flatMap(user -> user.getGrantsList().stream())
+            .filter(grant -> !grant.getKeyspace().isEmpty())
+            .toList(),
+        "the drops have revoked the grants");
+    theUpgradeIsFinished(cluster, directory.resolve("backup"), backedUp);
+  }
+
+  /** Until then, release 2 can open the directories, and what it lacks is refused. */
+  private void theUpgradeIsFinished(
+      ProcessCluster cluster, Path backup, Map<String, Map<String, String>> expected)
+      throws IOException {
+    Shell kv = new Shell();
+    String server = cluster.addresses().get(0);
+    Object[] replace = {
+      "backup", "restore", backup, "--replace", "--server", server, "--timeout", "5m"
+    };
+    Path identity = cluster.node("n1").plan().data().resolve("IDENTITY");
+    assertEquals(5, kv.run(replace));
+    assertTrue(Files.readString(identity).startsWith("format=1"));
+
+    assertEquals(
+        0, kv.run("admin", "upgrade", "--finish", "--server", server, "--timeout", "1m"), kv::err);
+
+    assertTrue(Files.readString(identity).startsWith("format=2"));
+    assertEquals(0, kv.run(replace), kv::err);
+    assertEquals(expected, permanentRows(lab.client(cluster.addresses())));
   }
 
   private static long hints(CapstanClient client) {

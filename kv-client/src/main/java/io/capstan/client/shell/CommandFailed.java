@@ -37,6 +37,11 @@ public final class CommandFailed extends RuntimeException {
     return new CommandFailed(Exit.UNAVAILABLE, Failure.UNAVAILABLE, message, hint);
   }
 
+  /** What was asked for has certainly not happened. */
+  public static CommandFailed refused(String message, String hint) {
+    return new CommandFailed(Exit.REFUSED, Failure.EPOCH_STALE, message, hint);
+  }
+
   /** Nobody can tell whether what was asked for has happened. */
   static CommandFailed unknown(String message, String hint) {
     return new CommandFailed(Exit.UNKNOWN, Failure.OUTCOME_UNKNOWN, message, hint);

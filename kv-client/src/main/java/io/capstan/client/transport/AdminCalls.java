@@ -1,7 +1,10 @@
 package io.capstan.client.transport;
 
 import io.capstan.error.CapstanException;
+import io.capstan.v1.AdjustedShards;
 import io.capstan.v1.AdminGrpc;
+import io.capstan.v1.AllowRejoinRequest;
+import io.capstan.v1.AllowRejoinResponse;
 import io.capstan.v1.AlterKeyspaceRequest;
 import io.capstan.v1.AlterKeyspaceResponse;
 import io.capstan.v1.ChangeNodesRequest;
@@ -24,6 +27,7 @@ import io.capstan.v1.ListUsersRequest;
 import io.capstan.v1.ListUsersResponse;
 import io.capstan.v1.MarkRequest;
 import io.capstan.v1.MarkResponse;
+import io.capstan.v1.RaiseVersionsRequest;
 import io.capstan.v1.ReadMergesRequest;
 import io.capstan.v1.ReadMergesResponse;
 import io.capstan.v1.RebuildShardRequest;
@@ -32,6 +36,9 @@ import io.capstan.v1.RemoveNodeRequest;
 import io.capstan.v1.RemoveNodeResponse;
 import io.capstan.v1.RemoveUserRequest;
 import io.capstan.v1.RemoveUserResponse;
+import io.capstan.v1.ReplaceKeyspaceRequest;
+import io.capstan.v1.ReplaceKeyspaceResponse;
+import io.capstan.v1.ResetShardTimeRequest;
 import io.capstan.v1.SetUserRequest;
 import io.capstan.v1.SetUserResponse;
 import io.capstan.v1.User;
@@ -107,6 +114,30 @@ public final class AdminCalls {
     CompletableFuture<DropKeyspaceResponse> response =
         ask(address, limit, (stub, to) -> stub.dropKeyspace(request, to));
     return response.thenAccept(dropped -> {});
+  }
+
+  public CompletableFuture<Keyspace> replaceKeyspace(
+      String address, ReplaceKeyspaceRequest request, Duration limit) {
+    CompletableFuture<ReplaceKeyspaceResponse> response =
+        ask(address, limit, (stub, to) -> stub.replaceKeyspace(request, to));
+    return response.thenApply(ReplaceKeyspaceResponse::getKeyspace);
+  }
+
+  public CompletableFuture<AdjustedShards> raiseVersions(
+      String address, RaiseVersionsRequest request, Duration limit) {
+    return ask(address, limit, (stub, to) -> stub.raiseVersions(request, to));
+  }
+
+  public CompletableFuture<AdjustedShards> resetShardTime(
+      String address, ResetShardTimeRequest request, Duration limit) {
+    return ask(address, limit, (stub, to) -> stub.resetShardTime(request, to));
+  }
+
+  public CompletableFuture<Void> allowRejoin(String address, String id, Duration limit) {
+    AllowRejoinRequest request = AllowRejoinRequest.newBuilder().setId(id).build();
+    CompletableFuture<AllowRejoinResponse> response =
+        ask(address, limit, (stub, to) -> stub.allowRejoin(request, to));
+    return response.thenAccept(allowed -> {});
   }
 
   /** Answers with the node that the shard is copied from. */

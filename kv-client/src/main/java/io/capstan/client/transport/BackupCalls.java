@@ -5,6 +5,8 @@ import io.capstan.v1.BeginCheckpointRequest;
 import io.capstan.v1.BeginCheckpointResponse;
 import io.capstan.v1.EndCheckpointRequest;
 import io.capstan.v1.EndCheckpointResponse;
+import io.capstan.v1.ExportUsersRequest;
+import io.capstan.v1.ExportUsersResponse;
 import io.capstan.v1.ReadCheckpointRequest;
 import io.capstan.v1.ReadCheckpointResponse;
 import io.grpc.stub.StreamObserver;
@@ -39,6 +41,13 @@ public final class BackupCalls {
   public CompletableFuture<EndCheckpointResponse> end(
       String address, EndCheckpointRequest request, Duration limit) {
     return ask(address, limit, (stub, to) -> stub.endCheckpoint(request, to));
+  }
+
+  public CompletableFuture<ExportUsersResponse> exportUsers(String address, Duration limit) {
+    return ask(
+        address,
+        limit,
+        (stub, to) -> stub.exportUsers(ExportUsersRequest.getDefaultInstance(), to));
   }
 
   private <T> CompletableFuture<T> ask(

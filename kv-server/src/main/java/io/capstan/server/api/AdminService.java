@@ -14,7 +14,10 @@ import io.capstan.server.security.Access;
 import io.capstan.server.security.Caller;
 import io.capstan.server.security.Need;
 import io.capstan.server.security.UserAccounts;
+import io.capstan.v1.AdjustedShards;
 import io.capstan.v1.AdminGrpc;
+import io.capstan.v1.AllowRejoinRequest;
+import io.capstan.v1.AllowRejoinResponse;
 import io.capstan.v1.AlterKeyspaceRequest;
 import io.capstan.v1.AlterKeyspaceResponse;
 import io.capstan.v1.ChangeNodesRequest;
@@ -41,6 +44,7 @@ import io.capstan.v1.MarkRequest;
 import io.capstan.v1.MarkResponse;
 import io.capstan.v1.Mode;
 import io.capstan.v1.Node;
+import io.capstan.v1.RaiseVersionsRequest;
 import io.capstan.v1.ReadMergesRequest;
 import io.capstan.v1.ReadMergesResponse;
 import io.capstan.v1.RebuildShardRequest;
@@ -49,6 +53,9 @@ import io.capstan.v1.RemoveNodeRequest;
 import io.capstan.v1.RemoveNodeResponse;
 import io.capstan.v1.RemoveUserRequest;
 import io.capstan.v1.RemoveUserResponse;
+import io.capstan.v1.ReplaceKeyspaceRequest;
+import io.capstan.v1.ReplaceKeyspaceResponse;
+import io.capstan.v1.ResetShardTimeRequest;
 import io.capstan.v1.Role;
 import io.capstan.v1.SetUserRequest;
 import io.capstan.v1.SetUserResponse;
@@ -86,6 +93,13 @@ public final class AdminService extends AdminGrpc.AdminImplBase {
 
     /** Writes the mark in every shard that this node leads, and names them. */
     CompletionStage<List<Integer>> mark(long nonce);
+
+    /** Raises versions in those of the shards that this node leads, and returns where it did. */
+    CompletionStage<List<Integer>> raiseVersions(
+        Collection<Integer> shards, Keyspace keyspace, long above);
+
+    /** Resets shard time in those of the shards that this node leads, and returns where it did. */
+    CompletionStage<List<Integer>> resetTime(Collection<Integer> shards);
 
     /**
      * Begins to replace the replica of a shard by a copy of another one.
@@ -216,10 +230,77 @@ public final class AdminService extends AdminGrpc.AdminImplBase {
     onWorker(
         new Need(Role.ROLE_ADMIN, request.getName(), "drop keyspace " + request.getName()),
         () ->
-            metadata
-                .propose(MetadataCommand.newBuilder().setDropKeyspace(request).build())
+            users
+                .revokeBeforeDrop(request.getName())
+                .thenCompose(
+                    revoked ->
+                        metadata.propose(
+                            MetadataCommand.newBuilder().setDropKeyspace(request).build()))
                 .thenApply(done -> DropKeyspaceResponse.getDefaultInstance()),
         answer);
+  }
+
+  @Override
+  public void replaceKeyspace(
+      ReplaceKeyspaceRequest request, StreamObserver<ReplaceKeyspaceResponse> answer) {
+    onWorker(
+        Need.admin("replace keyspace " + request.getName()),
+        () -> {
+          Limits.checkKeyspaceName(request.getName());
+          MetadataCommand replace =
+              MetadataCommand.newBuilder().setReplaceKeyspace(request).build();
+          return latestWith("replacing a keyspace")
+              .thenCompose(state -> metadata.propose(replace))
+              .thenApply(
+                  done ->
+                      ReplaceKeyspaceResponse.newBuilder().setKeyspace(done.getKeyspace()).build());
+        },
+        answer);
+  }
+
+  @Override
+  public void raiseVersions(RaiseVersionsRequest request, StreamObserver<AdjustedShards> answer) {
+    onWorker(
+        new Need(
+            Role.ROLE_ADMIN,
+            request.getKeyspace(),
+            "raise the versions of keyspace " + request.getKeyspace()),
+        () ->
+            latestWith("raising versions")
+                .thenCompose(
+                    state ->
+                        local.raiseVersions(
+                            request.getShardsList(),
+                            state.keyspace(request.getKeyspace(), 0),
+                            request.getAbove()))
+                .thenApply(AdminService::adjusted),
+        answer);
+  }
+
+  @Override
+  public void resetShardTime(ResetShardTimeRequest request, StreamObserver<AdjustedShards> answer) {
+    onWorker(
+        Need.admin("reset shard time"),
+        () ->
+            latestWith("resetting shard time")
+                .thenCompose(state -> local.resetTime(request.getShardsList()))
+                .thenApply(AdminService::adjusted),
+        answer);
+  }
+
+  /** Returns the latest cluster state; fails if the cluster does not have the feature yet. */
+  private CompletionStage<ClusterState> latestWith(String feature) {
+    return metadata
+        .latest()
+        .thenApply(
+            state -> {
+              state.requireFormat9(feature);
+              return state;
+            });
+  }
+
+  private static AdjustedShards adjusted(List<Integer> shards) {
+    return AdjustedShards.newBuilder().addAllShards(shards).build();
   }
 
   @Override
@@ -330,6 +411,14 @@ public final class AdminService extends AdminGrpc.AdminImplBase {
   }
 
   @Override
+  public void allowRejoin(AllowRejoinRequest request, StreamObserver<AllowRejoinResponse> answer) {
+    onWorker(
+        Need.admin("let node " + request.getId() + " rejoin"),
+        () -> members.allowRejoin(request),
+        answer);
+  }
+
+  @Override
   public void setUser(SetUserRequest request, StreamObserver<SetUserResponse> answer) {
     onWorker(Need.admin("set user " + request.getName()), () -> users.set(request), answer);
   }
@@ -403,6 +492,7 @@ public final class AdminService extends AdminGrpc.AdminImplBase {
         .setSlices(Token.SLICES)
         .addAllSliceReplicas(state.metadata().getSlicesList())
         .setAnsweredBy(self)
+        .setFormat(state.metadata().getFormat())
         .setClusterIncarnation(state.incarnation())
         .setMetadataGroup(state.metadataGroup())
         .addAllRecoveries(state.metadata().getRecoveriesList())

@@ -3,11 +3,14 @@ package io.capstan.server.api;
 import io.capstan.server.security.Access;
 import io.capstan.server.security.Caller;
 import io.capstan.server.security.Need;
+import io.capstan.server.security.UserAccounts;
 import io.capstan.v1.BackupGrpc;
 import io.capstan.v1.BeginCheckpointRequest;
 import io.capstan.v1.BeginCheckpointResponse;
 import io.capstan.v1.EndCheckpointRequest;
 import io.capstan.v1.EndCheckpointResponse;
+import io.capstan.v1.ExportUsersRequest;
+import io.capstan.v1.ExportUsersResponse;
 import io.capstan.v1.ReadCheckpointRequest;
 import io.capstan.v1.ReadCheckpointResponse;
 import io.capstan.v1.Role;
@@ -33,9 +36,10 @@ public final class BackupService extends BackupGrpc.BackupImplBase {
     void end(long checkpoint);
   }
 
-  private static final Need PART = Need.of(Role.ROLE_ADMIN, "");
+  private static final Need PART = Need.of(Role.ROLE_BACKUP, "");
 
   private final Checkpoints checkpoints;
+  private final UserAccounts users;
   private final Access access;
   private final Executor blocking;
 
@@ -44,8 +48,10 @@ public final class BackupService extends BackupGrpc.BackupImplBase {
    *
    * @param blocking runs calls, which may block
    */
-  public BackupService(Checkpoints checkpoints, Access access, Executor blocking) {
+  public BackupService(
+      Checkpoints checkpoints, UserAccounts users, Access access, Executor blocking) {
     this.checkpoints = checkpoints;
+    this.users = users;
     this.access = access;
     this.blocking = blocking;
   }
@@ -53,7 +59,7 @@ public final class BackupService extends BackupGrpc.BackupImplBase {
   @Override
   public void beginCheckpoint(
       BeginCheckpointRequest request, StreamObserver<BeginCheckpointResponse> answer) {
-    run(Need.admin("back up"), () -> checkpoints.begin(request), answer);
+    run(new Need(Role.ROLE_BACKUP, "", "back up"), () -> checkpoints.begin(request), answer);
   }
 
   @Override
@@ -72,6 +78,19 @@ public final class BackupService extends BackupGrpc.BackupImplBase {
           return EndCheckpointResponse.getDefaultInstance();
         },
         answer);
+  }
+
+  @Override
+  public void exportUsers(ExportUsersRequest request, StreamObserver<ExportUsersResponse> answer) {
+    Caller caller = Caller.current();
+    blocking.execute(
+        () ->
+            Responses.send(
+                () -> {
+                  access.check(caller, new Need(Role.ROLE_BACKUP, "", "back up users"));
+                  return users.export();
+                },
+                answer));
   }
 
   private <R> void run(Need need, Supplier<R> work, StreamObserver<R> answer) {

@@ -56,16 +56,19 @@ public final class CheckedOperations {
    */
   void check(Caller caller, RequestContext context, OperationHeader header, Operation operation) {
     try {
-      access.check(caller, need(header, operation));
+      access.check(caller, need(caller, header, operation));
     } catch (CapstanException refusal) {
       coordinator.checkKnows(context); // it may have been allowed a moment ago
       throw refusal;
     }
   }
 
-  private static Need need(OperationHeader header, Operation operation) {
+  private Need need(Caller caller, OperationHeader header, Operation operation) {
     if (operation.hasOpenSession() || operation.hasFindOutcome()) {
-      return Need.KNOWN; // a session is the shard's, not a keyspace's
+      // A session is the shard's, not a keyspace's.
+      return access.onlyBacksUp(caller)
+          ? Need.of(Role.ROLE_WRITE, header.getKeyspace())
+          : Need.KNOWN;
     }
     return Need.of(
         Coordinator.isWrite(operation) ? Role.ROLE_WRITE : Role.ROLE_READ, header.getKeyspace());

@@ -5,6 +5,7 @@ import io.capstan.error.CapstanException;
 import io.capstan.error.Failure;
 import io.capstan.log.v1.MetadataCommand;
 import io.capstan.log.v1.MetadataResult;
+import io.capstan.log.v1.RejoinNode;
 import io.capstan.peer.v1.ClockRequest;
 import io.capstan.peer.v1.ClockResponse;
 import io.capstan.peer.v1.CopyMetadataRequest;
@@ -33,6 +34,7 @@ import io.capstan.peer.v1.TermCheckResponse;
 import io.capstan.server.membership.Greeter;
 import io.capstan.server.membership.MembershipView;
 import io.capstan.server.membership.MetadataGroup;
+import io.capstan.server.membership.RejoinTransition;
 import io.grpc.stub.ServerCallStreamObserver;
 import io.grpc.stub.StreamObserver;
 import java.time.InstantSource;
@@ -196,7 +198,7 @@ public final class PeerService extends PeerGrpc.PeerImplBase {
                   checkCluster(request.getClusterId());
                   Proposals.checkNode(request.getNode());
                   return metadata
-                      .propose(MetadataCommand.newBuilder().setAddNode(request.getNode()).build())
+                      .propose(joinCommand(request))
                       .thenApply(
                           done ->
                               JoinResponse.newBuilder()
@@ -204,6 +206,20 @@ public final class PeerService extends PeerGrpc.PeerImplBase {
                                   .build());
                 },
                 answer));
+  }
+
+  private MetadataCommand joinCommand(JoinRequest request) {
+    if (!request.hasRejoin()) {
+      return MetadataCommand.newBuilder().setAddNode(request.getNode()).build();
+    }
+    if (!view.get().formed()) {
+      throw CapstanException.of(Failure.UNAVAILABLE, "this node has no cluster yet");
+    }
+    RejoinNode rejoin =
+        RejoinNode.newBuilder().setNode(request.getNode()).setOptedIn(request.getRejoin()).build();
+    RejoinTransition.check(view.get(), rejoin); // refuses at once, even without a metadata leader
+    view.get().requireFormat9("rejoining with an empty disk");
+    return MetadataCommand.newBuilder().setRejoinNode(rejoin).build();
   }
 
   @Override

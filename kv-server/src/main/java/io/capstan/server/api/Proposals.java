@@ -6,6 +6,7 @@ import io.capstan.limits.Limits;
 import io.capstan.log.v1.MetadataCommand;
 import io.capstan.ring.Member;
 import io.capstan.server.config.HostPort;
+import io.capstan.server.membership.MetadataApplier;
 import io.capstan.server.security.UserAccounts;
 import io.capstan.v1.ChangeNodesRequest;
 import io.capstan.v1.CreateKeyspaceRequest;
@@ -35,7 +36,15 @@ final class Proposals {
       case MOVE_NODE -> checkNode(command.getMoveNode());
       case CREATE_KEYSPACE -> checkCreate(command.getCreateKeyspace());
       case CHANGE_USER -> UserAccounts.checkName(command.getChangeUser().getName());
-      case ALTER_KEYSPACE,
+      case REJOIN_NODE -> checkNode(command.getRejoinNode().getNode());
+      case REPLACE_KEYSPACE -> Limits.checkKeyspaceName(command.getReplaceKeyspace().getName());
+      case RAISE_FORMAT -> {
+        if (command.getRaiseFormat() != MetadataApplier.FORMAT_MAX) {
+          throw invalid("this release cannot raise the format to " + command.getRaiseFormat());
+        }
+      }
+      case ALLOW_REJOIN,
+          ALTER_KEYSPACE,
           DROP_KEYSPACE,
           REPORT_VOTERS,
           REMOVE_NODE,

@@ -17,6 +17,7 @@ import java.util.stream.Stream;
  * @param strongShards Raft groups that the token space is divided into
  * @param replication replicas of each shard
  * @param replaceAfter a member that is silent for so long is replaced by a spare; 0: never
+ * @param rejoin whether the node replaces its former self after losing its disk
  */
 public record ClusterConfig(
     String clusterId,
@@ -24,7 +25,8 @@ public record ClusterConfig(
     List<HostPort> joinSeeds,
     int strongShards,
     int replication,
-    Duration replaceAfter) {
+    Duration replaceAfter,
+    boolean rejoin) {
   static final Setting<String> CLUSTER_ID =
       Setting.required(
           "cluster-id",
@@ -73,12 +75,21 @@ public record ClusterConfig(
           "a node that restarts should not cost a copy of all its data; at least 10s, the same on"
               + " every node");
 
+  static final Setting<Boolean> REJOIN =
+      Setting.of(
+          "rejoin",
+          ValueTypes.bool(),
+          "false",
+          "a member that starts with an empty directory at its old address rejoins, and fetches its data from the others",
+          "an empty directory may be a volume that failed to mount; otherwise kv admin node rejoin allows it once");
+
   private static final Duration REPLACE_AFTER_MIN = Duration.ofSeconds(10);
 
   static final Section SECTION =
       new Section(
           "Cluster",
-          List.of(CLUSTER_ID, INITIAL_NODES, JOIN, STRONG_SHARDS, REPLICATION, REPLACE_AFTER),
+          List.of(
+              CLUSTER_ID, INITIAL_NODES, JOIN, STRONG_SHARDS, REPLICATION, REPLACE_AFTER, REJOIN),
           List.of());
 
   /**
@@ -106,7 +117,8 @@ public record ClusterConfig(
         values.get(JOIN),
         values.get(STRONG_SHARDS),
         values.get(REPLICATION),
-        values.get(REPLACE_AFTER));
+        values.get(REPLACE_AFTER),
+        values.get(REJOIN));
   }
 
   /**

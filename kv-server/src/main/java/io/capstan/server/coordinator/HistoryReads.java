@@ -41,7 +41,8 @@ record HistoryReads(
   record Watched(long lineage, int keyspace, KeyRange keys, boolean wantBefore) {}
 
   HistoryResult read(HistoryRead request, long nowMillis) {
-    return history.read(keyspace, view -> read(view, request, nowMillis));
+    long leaseTime = request.hasLease() || request.hasLeases() ? history.leaseTime(nowMillis) : 0;
+    return history.read(keyspace, view -> read(view, request, leaseTime));
   }
 
   private static HistoryResult read(HistoryView view, HistoryRead request, long nowMillis) {

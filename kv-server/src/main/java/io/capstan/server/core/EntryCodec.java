@@ -7,20 +7,25 @@ import java.io.IOException;
 import java.nio.ByteBuffer;
 
 /**
- * The bytes of one entry in a shard's log: a format byte, 1 now, then the {@link ShardEntry}.
+ * The bytes of one entry in a shard's log: a format byte, then the {@link ShardEntry}.
  *
  * <p>No checksum: the log has its own.
  */
 public final class EntryCodec {
-  /** The only format so far. */
+  /** The format of releases 1 and 2. */
   public static final int FORMAT = 1;
+
+  /**
+   * The format of entries with the leader's age, which release 2 would misapply. It stops at them.
+   */
+  public static final int FORMAT_MAX = 2;
 
   private EntryCodec() {}
 
   /** The inverse of {@link #decode}. */
   public static byte[] encode(ShardEntry entry) {
     byte[] bytes = new byte[1 + entry.getSerializedSize()];
-    bytes[0] = FORMAT;
+    bytes[0] = (byte) (entry.hasLeaderAgeMillis() ? FORMAT_MAX : FORMAT);
     try {
       entry.writeTo(CodedOutputStream.newInstance(bytes, 1, bytes.length - 1));
     } catch (IOException e) {
@@ -40,8 +45,9 @@ public final class EntryCodec {
       throw new UnknownCommandException("an empty entry");
     }
     int format = Byte.toUnsignedInt(rest.get());
-    if (format != FORMAT) {
-      throw new UnknownCommandException("an entry of format " + format + ", known is " + FORMAT);
+    if (format < FORMAT || format > FORMAT_MAX) {
+      throw new UnknownCommandException(
+          "an entry of format " + format + ", known are formats up to " + FORMAT_MAX);
     }
     try {
       return ShardEntry.parseFrom(rest);

@@ -38,7 +38,7 @@ final class Histories {
     heads.put(keyspace, head);
   }
 
-  /** The shard time from which an entry has work here; {@link Long#MAX_VALUE}: never. */
+  /** The lease time from which an entry has work here; {@link Long#MAX_VALUE}: never. */
   long dueMillis() {
     long due = Long.MAX_VALUE;
     for (HistoryHead head : heads.values()) {
@@ -47,13 +47,31 @@ final class Histories {
     return due;
   }
 
-  /** Begins an entry with what is due. */
-  void begin(long shardTimeMillis, long index, Rows rows) {
-    timeMillis = shardTimeMillis;
+  /** Returns whether a lease may exist. */
+  boolean hasLeases() {
+    for (HistoryHead head : heads.values()) {
+      if (head.getLeasesDueMillis() != 0) {
+        return true;
+      }
+    }
+    return false;
+  }
+
+  long highestRevision() {
+    return heads.values().stream().mapToLong(HistoryHead::getRevision).max().orElse(0);
+  }
+
+  void raiseRevision(int keyspace, long floor, Rows rows) {
+    history(keyspace, rows).raiseRevision(floor);
+  }
+
+  /** Begins an entry with what is due. Histories go by lease time ({@link ShardTime}). */
+  void begin(long leaseTimeMillis, long index, Rows rows) {
+    timeMillis = leaseTimeMillis;
     budget = new Budget();
     heads.forEach(
         (keyspace, head) -> {
-          if (History.dueMillis(head) <= shardTimeMillis) {
+          if (History.dueMillis(head) <= leaseTimeMillis) {
             history(keyspace, rows).tend(latest(keyspace, new LogVersion(index, 0), rows));
           }
         });

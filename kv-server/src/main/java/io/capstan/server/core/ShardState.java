@@ -5,6 +5,7 @@ import io.capstan.log.v1.AppliedRecord;
 import io.capstan.log.v1.Command;
 import io.capstan.log.v1.DeleteRange;
 import io.capstan.log.v1.HistoryHead;
+import io.capstan.log.v1.RaiseVersions;
 import io.capstan.log.v1.SessionRecord;
 import io.capstan.log.v1.ShardEntry;
 import io.capstan.log.v1.Write;
@@ -12,6 +13,7 @@ import io.capstan.log.v1.WriteOutcome;
 import io.capstan.server.core.history.History;
 import io.capstan.version.LogVersion;
 import java.util.ArrayList;
+import java.util.Collection;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
@@ -38,7 +40,13 @@ public final class ShardState {
   /** How many rows all deletions of ranges in an entry may take away, shared out evenly. */
   private static final int RANGE_ROWS_MAX = 1000;
 
-  private long shardTimeMillis;
+  /**
+   * While there are leases, the most time without an entry. A failover extends them by that much.
+   */
+  private static final long LEASE_TICK_MILLIS = 5000;
+
+  private ShardTime time = ShardTime.ZERO;
+  private long versionOffset;
   // Of the entry that is being applied: what each deletion of a range may take away.
   private int rangeRowsMax;
   private final SessionTable sessions = new SessionTable();
@@ -52,7 +60,8 @@ public final class ShardState {
   /** A shard as its own record had it; sessions come next, one {@link #restoreSession} each. */
   public static ShardState fromRecord(AppliedRecord row) {
     ShardState state = new ShardState();
-    state.shardTimeMillis = row.getShardTimeMillis();
+    state.time = ShardTime.of(row);
+    state.versionOffset = row.getVersionOffset();
     state.droppedKeyspaces.addAll(row.getDroppedKeyspacesList());
     return state;
   }
@@ -70,14 +79,37 @@ public final class ShardState {
     return added;
   }
 
-  /** The shard time from which an entry ends a lease or trims a history; the highest: never. */
+  /**
+   * Returns the wall-clock time from which leases or histories need an entry; the highest: never.
+   */
   public long historyDueMillis() {
-    return histories.dueMillis();
+    long due = time.leaseToWall(histories.dueMillis());
+    return histories.hasLeases()
+        ? Math.min(due, time.toWall(time.millis()) + LEASE_TICK_MILLIS)
+        : due;
   }
 
-  /** The highest leader clock in the log so far, in milliseconds. */
-  public long timeMillis() {
-    return shardTimeMillis;
+  public ShardTime time() {
+    return time;
+  }
+
+  /**
+   * Prepares the state for a log that continues at a later index, after a recovery.
+   *
+   * @return an entry for that index, which raises the versions and the revisions of these keyspaces
+   */
+  public ShardEntry skipTo(
+      long lastIndex, long nextIndex, Collection<Integer> historyKeyspaces, long wallMillis) {
+    long known = Math.max(lastIndex + versionOffset, histories.highestRevision());
+    versionOffset -= nextIndex - lastIndex - 1;
+    // The recovering machine's clock is unchecked, so it must not advance shard time.
+    ShardEntry.Builder entry = ShardEntry.newBuilder();
+    entry
+        .addCommandsBuilder()
+        .getRaiseVersionsBuilder()
+        .setFloor(VersionFloor.above(known, wallMillis))
+        .addAllHistories(historyKeyspaces);
+    return entry.build();
   }
 
   public int sessionCount() {
@@ -94,7 +126,10 @@ public final class ShardState {
     return AppliedRecord.newBuilder()
         .setTerm(term)
         .setIndex(index)
-        .setShardTimeMillis(shardTimeMillis)
+        .setShardTimeMillis(time.millis())
+        .setTimeOffsetMillis(time.offsetMillis())
+        .setLeasePauseMillis(time.leasePauseMillis())
+        .setVersionOffset(versionOffset)
         .addAllDroppedKeyspaces(droppedKeyspaces)
         .build();
   }
@@ -116,14 +151,15 @@ public final class ShardState {
           "%d commands in entry %d, limit ENTRY_COMMANDS_MAX = %d"
               .formatted(entry.getCommandsCount(), index, SessionTable.ENTRY_COMMANDS_MAX));
     }
-    shardTimeMillis = Math.max(shardTimeMillis, entry.getTimeMillis());
-    sessions.expire(shardTimeMillis);
-    rows.expire(shardTimeMillis, expiredRowsMax(entry));
-    histories.begin(shardTimeMillis, index, rows);
+    time = time.advance(entry, histories.hasLeases());
+    sessions.expire(time.millis());
+    rows.expire(time.millis(), expiredRowsMax(entry));
+    histories.begin(time.leaseMillis(), index + versionOffset, rows);
     rangeRowsMax = rangeRowsMax(entry);
     List<WriteOutcome> outcomes = new ArrayList<>(entry.getCommandsCount());
     for (int position = 0; position < entry.getCommandsCount(); position++) {
-      outcomes.add(apply(entry.getCommands(position), new LogVersion(index, position), rows));
+      LogVersion at = new LogVersion(index + versionOffset, position);
+      outcomes.add(apply(entry.getCommands(position), at, entry.getTimeMillis(), rows));
     }
     added = histories.finish();
     return outcomes;
@@ -145,7 +181,7 @@ public final class ShardState {
     return (int) Math.max(1, RANGE_ROWS_MAX / Math.max(1, ranges));
   }
 
-  private WriteOutcome apply(Command command, LogVersion at, Rows rows) {
+  private WriteOutcome apply(Command command, LogVersion at, long wallMillis, Rows rows) {
     return switch (command.getKindCase()) {
       case WRITE, BATCH, DELETE_RANGE, HISTORY ->
           command.getSession() == 0
@@ -153,6 +189,11 @@ public final class ShardState {
               : once(command, () -> write(command, at, rows));
       case OPEN_SESSION -> openSession(command.getUser(), at);
       case DROP_KEYSPACE -> dropKeyspace(command.getKeyspaceIncarnation(), rows);
+      case RESET_TIME -> {
+        time = time.reset(wallMillis);
+        yield Outcomes.DONE;
+      }
+      case RAISE_VERSIONS -> raiseVersions(command.getRaiseVersions(), at, rows);
       case MARK -> Outcomes.DONE;
       case FIND_OUTCOME -> once(command, () -> Outcomes.FENCED);
       case KIND_NOT_SET -> throw new UnknownCommandException("a command without a known kind");
@@ -161,8 +202,18 @@ public final class ShardState {
 
   private WriteOutcome openSession(String user, LogVersion at) {
     long session = SessionTable.idOf(at.index(), at.position());
-    sessions.open(session, user, shardTimeMillis);
+    sessions.open(session, user, time.millis());
     return WriteOutcome.newBuilder().setApplied(true).setNumber(session).build();
+  }
+
+  private WriteOutcome raiseVersions(RaiseVersions raise, LogVersion at, Rows rows) {
+    versionOffset += Math.max(0, raise.getFloor() - at.index());
+    for (int keyspace : raise.getHistoriesList()) {
+      if (!droppedKeyspaces.contains(keyspace)) {
+        histories.raiseRevision(keyspace, raise.getFloor(), rows);
+      }
+    }
+    return Outcomes.DONE;
   }
 
   private WriteOutcome dropKeyspace(int incarnation, Rows rows) {
@@ -182,7 +233,7 @@ public final class ShardState {
             command.getUser(),
             command.getSequence(),
             command.getFirstIncomplete(),
-            shardTimeMillis);
+            time.millis());
     if (admission instanceof Admission.Duplicate duplicate) {
       return duplicate.outcome();
     }
@@ -217,13 +268,13 @@ public final class ShardState {
 
   private WriteOutcome writeOne(Write write, int keyspace, LogVersion at, Rows rows) {
     Row current = Transition.readsCurrent(write) ? rows.get(keyspace, write.getKey()) : null;
-    Applied applied = Transition.apply(write, current, at, shardTimeMillis);
+    Applied applied = Transition.apply(write, current, at, time.millis());
     rows.change(keyspace, write.getKey(), applied.effect());
     return applied.outcome();
   }
 
   private WriteOutcome deleteRange(DeleteRange range, int keyspace, Rows rows) {
-    Rows.Removed removed = rows.removeRange(keyspace, range, shardTimeMillis, rangeRowsMax);
+    Rows.Removed removed = rows.removeRange(keyspace, range, time.millis(), rangeRowsMax);
     return WriteOutcome.newBuilder()
         .setApplied(true)
         .setNumber(removed.rows())
@@ -235,7 +286,7 @@ public final class ShardState {
     int keyspace = command.getKeyspaceIncarnation();
     BatchApplied applied =
         Transition.applyBatch(
-            command.getBatch(), key -> rows.get(keyspace, key), at, shardTimeMillis);
+            command.getBatch(), key -> rows.get(keyspace, key), at, time.millis());
     applied.effects().forEach((key, effect) -> rows.change(keyspace, key, effect));
     return applied.outcome();
   }

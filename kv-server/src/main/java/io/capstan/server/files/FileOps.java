@@ -16,7 +16,9 @@ public interface FileOps {
     return new SystemFileOps();
   }
 
-  /** Makes a directory and those above it, durably; one that exists is left as it is. */
+  /**
+   * Durably creates an owner-only directory and its parents. An existing one keeps its permissions.
+   */
   void createDirectories(Path directory) throws IOException;
 
   /** The names of what is in a directory, in no order. */

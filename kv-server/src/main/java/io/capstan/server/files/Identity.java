@@ -10,7 +10,8 @@ import java.util.regex.Pattern;
 import java.util.zip.CRC32C;
 
 /**
- * Whose directory it is. Written once, when the directory is new, and never changed.
+ * Whose directory it is. Written when the directory is new; only an upgrade or a recovery changes
+ * it.
  *
  * <p>The disk incarnation tells one life of a node's disk from the next: a node that lost its disk
  * comes back under a new one, and what the old one voted for or acknowledged is not expected of it
@@ -25,8 +26,11 @@ import java.util.zip.CRC32C;
  * @param format of everything in the directory
  */
 public record Identity(String clusterId, String nodeId, String incarnation, int format) {
-  /** The format that this program writes, and the only one it reads. */
+  /** The format of a new directory, which releases 1 and 2 read too. */
   public static final int FORMAT = 1;
+
+  /** The format of a directory whose cluster no longer works with release 2. */
+  public static final int FORMAT_MAX = 2;
 
   private static final Pattern INCARNATION = Pattern.compile("[0-9a-f]{16}");
   private static final String CHECKSUM = "checksum=";

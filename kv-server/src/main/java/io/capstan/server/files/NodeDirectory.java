@@ -107,6 +107,18 @@ public final class NodeDirectory implements AutoCloseable {
     files.writeAtomically(root.resolve(IDENTITY), next.toBytes());
   }
 
+  /** Marks the directory so that releases 1 and 2 refuse to open it. */
+  public void raiseFormat() throws IOException {
+    if (identity.format() < Identity.FORMAT_MAX) {
+      replaceIdentity(
+          new Identity(
+              identity.clusterId(),
+              identity.nodeId(),
+              identity.incarnation(),
+              Identity.FORMAT_MAX));
+    }
+  }
+
   /**
    * Refuses to serve from a directory that is about to become another cluster's.
    *
@@ -222,10 +234,10 @@ public final class NodeDirectory implements AutoCloseable {
   }
 
   private static void requireOwn(Identity found, Path root, String clusterId, String nodeId) {
-    if (found.format() != Identity.FORMAT) {
+    if (found.format() < Identity.FORMAT || found.format() > Identity.FORMAT_MAX) {
       throw new IdentityException(
-          "The directory %s has format %d; this program knows format %d only. Start the program that"
-                  .formatted(root, found.format(), Identity.FORMAT)
+          "The directory %s has format %d; this program knows formats up to %d. Start the program that"
+                  .formatted(root, found.format(), Identity.FORMAT_MAX)
               + " wrote it, or give the node an empty directory.");
     }
     requireSame("cluster", found.clusterId(), clusterId, "cluster-id", root);
@@ -246,7 +258,7 @@ public final class NodeDirectory implements AutoCloseable {
     return new IdentityException(
         "The file %s is damaged: its checksum does not fit. Restore it from a copy; without one, the"
                 .formatted(file)
-            + " node must come back with an empty directory and be replaced in the cluster.");
+            + " node must come back with an empty directory (kv admin node rejoin).");
   }
 
   private static void createLayout(FileOps files, Path root) throws IOException {

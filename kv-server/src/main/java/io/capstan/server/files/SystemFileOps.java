@@ -17,6 +17,7 @@ import java.nio.file.Path;
 import java.nio.file.StandardCopyOption;
 import java.util.List;
 import java.util.Optional;
+import java.util.Set;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
@@ -33,10 +34,20 @@ final class SystemFileOps implements FileOps {
     }
     Path parent = directory.toAbsolutePath().getParent();
     if (parent != null) {
-      createDirectories(parent);
+      createShared(parent);
     }
-    Files.createDirectories(directory);
+    Files.createDirectories(directory, PrivateFiles.directory(directory));
     forceDirectory(parent);
+  }
+
+  /** Creates a parent directory with the usual permissions: other users' nodes may be in it too. */
+  private static void createShared(Path directory) throws IOException {
+    Path parent = directory.getParent();
+    if (parent != null && !Files.isDirectory(directory)) {
+      createShared(parent);
+      Files.createDirectories(directory);
+      forceDirectory(parent);
+    }
   }
 
   @Override
@@ -58,7 +69,8 @@ final class SystemFileOps implements FileOps {
   @Override
   public void writeAtomically(Path file, byte[] content) throws IOException {
     Path temporary = file.resolveSibling(file.getFileName() + ".tmp");
-    try (FileChannel channel = FileChannel.open(temporary, CREATE, WRITE, TRUNCATE_EXISTING)) {
+    try (FileChannel channel =
+        PrivateFiles.open(temporary, Set.of(CREATE, WRITE, TRUNCATE_EXISTING))) {
       ByteBuffer remaining = ByteBuffer.wrap(content);
       while (remaining.hasRemaining()) {
         channel.write(remaining);
@@ -97,7 +109,7 @@ final class SystemFileOps implements FileOps {
 
   @Override
   public Optional<Lock> lock(Path file) throws IOException {
-    FileChannel channel = FileChannel.open(file, CREATE, WRITE);
+    FileChannel channel = PrivateFiles.open(file, Set.of(CREATE, WRITE));
     FileLock lock = tryLock(channel);
     if (lock == null) {
       channel.close();

@@ -128,6 +128,37 @@ public final class ClusterState {
     return Optional.ofNullable(nodes.get(id));
   }
 
+  /**
+   * Returns whether the cluster is new or its upgrade is finished, so that no member runs release
+   * 2.
+   */
+  public boolean hasFormat9() {
+    return metadata.getFormat() >= MetadataApplier.FORMAT_OF_RECOVERY;
+  }
+
+  /**
+   * Refuses a feature that release 2 lacks, unless {@link #hasFormat9}.
+   *
+   * @throws CapstanException VERSION_UNSUPPORTED
+   */
+  public void requireFormat9(String feature) {
+    if (!hasFormat9()) {
+      throw CapstanException.of(
+          Failure.VERSION_UNSUPPORTED,
+          "%s is not available while the cluster can be downgraded to release 2; upgrade all nodes, then run kv admin upgrade --finish"
+              .formatted(feature));
+    }
+  }
+
+  /** Returns whether a Raft peer id names a member together with its current disk. */
+  public boolean isMember(String peerId) {
+    return nodes().stream().map(ClusterState::peerId).anyMatch(peerId::equals);
+  }
+
+  static String peerId(Node node) {
+    return node.getId() + "." + node.getIncarnation();
+  }
+
   public Optional<UserRecord> user(String name) {
     return Optional.ofNullable(users.get(name));
   }

@@ -38,6 +38,7 @@ public final class Formation {
   private final PeerClient peers;
   private final ScheduledExecutorService scheduler;
   private final Map<String, Node> answered = new ConcurrentHashMap<>();
+  private final AtomicInteger format = new AtomicInteger(MetadataApplier.FORMAT_MAX);
   private final AtomicInteger attempts = new AtomicInteger();
   private final CompletableFuture<List<Node>> formed = new CompletableFuture<>();
 
@@ -64,6 +65,14 @@ public final class Formation {
   public CompletionStage<List<Node>> run() {
     attempt();
     return formed;
+  }
+
+  /**
+   * Returns the new cluster's format, or 0 if a first member runs release 2. Valid after {@link
+   * #run}.
+   */
+  public int format() {
+    return format.get() < MetadataApplier.FORMAT_OF_RECOVERY ? 0 : format.get();
   }
 
   private void attempt() {
@@ -119,6 +128,11 @@ public final class Formation {
     }
     Newcomers.checkKnown(response.getMembersList(), self);
     checkNotWithoutThisNode(node, response.getMembersList());
+    if (Joining.hasRejoined(response.getMembersList(), self)) {
+      throw CapstanException.of(
+          Failure.DISK_REPLACED, "this node was stopped while it was rejoining");
+    }
+    format.accumulateAndGet(response.getMetadataFormat(), Math::min);
     answered.put(answer.getId(), answer);
   }
 

@@ -76,6 +76,12 @@ public final class Greeter {
     }
     // Read after the log was found to have no more to say.
     ClusterState state = cluster.get();
+    if (request.getMetadataFormat() < state.metadata().getFormat()) {
+      throw CapstanException.of(
+          Failure.VERSION_UNSUPPORTED,
+          "node %s runs a release that this cluster no longer works with; upgrade it"
+              .formatted(request.getNode().getId()));
+    }
     if (state.formed()) {
       Newcomers.checkDisk(state.nodes(), request.getNode());
       arrivals.accept(request.getNode());

@@ -93,9 +93,28 @@ final class GroupTransition {
           state, Failure.NOT_LEADER, "a later report of who votes in the group is there already");
     }
     last.ifPresent(reports::remove);
-    reports.add(report.toBuilder().clearVoters().build());
-    settle(group.get(), report.getVotersList());
+    reports.add(report.toBuilder().clearVoters().clearPeers().build());
+    List<String> voters = voters(new ClusterState(state), report);
+    settle(group.get(), voters);
+    if (voters.size() < report.getVotersCount() && group.get().getNextReplicasCount() == 0) {
+      // The move is not over until the leader has removed the lost disk from the voters.
+      group.get().addAllPlannedReplicas(voters).addAllNextReplicas(voters);
+    }
     return MetadataTransition.done(after.clearReports().addAllReports(reports).build());
+  }
+
+  /** Returns the reported nodes, without those that vote under a disk that they have lost. */
+  private static List<String> voters(ClusterState state, ReportVoters report) {
+    return report.getPeersCount() == 0 || !state.hasFormat9()
+        ? report.getVotersList()
+        : report.getVotersList().stream()
+            .filter(
+                id ->
+                    state
+                        .node(id)
+                        .filter(node -> report.getPeersList().contains(ClusterState.peerId(node)))
+                        .isPresent())
+            .toList();
   }
 
   private static boolean isLater(ReportVoters report, ReportVoters last) {
@@ -130,7 +149,7 @@ final class GroupTransition {
   }
 
   /** The shards, and the metadata group where it is known. */
-  private static Stream<Shard.Builder> groups(ClusterMetadata.Builder state) {
+  static Stream<Shard.Builder> groups(ClusterMetadata.Builder state) {
     Stream<Shard.Builder> shards = state.getShardsBuilderList().stream();
     return state.hasMetadataGroup()
         ? Stream.concat(shards, Stream.of(state.getMetadataGroupBuilder()))

@@ -23,16 +23,36 @@ import org.slf4j.LoggerFactory;
  */
 public final class Joining {
   private static final Logger LOG = LoggerFactory.getLogger(Joining.class);
-  private static final long PAUSE_SECONDS = 5;
+  private static final long PAUSE_SECONDS = 1;
+  private static final int ATTEMPTS_BETWEEN_REPORTS = 10;
 
-  private final String clusterId;
-  private final Node self;
+  private final JoinRequest request;
   private final PeerClient peers;
 
   public Joining(String clusterId, Node self, PeerClient peers) {
-    this.clusterId = clusterId;
-    this.self = self;
+    this(JoinRequest.newBuilder().setClusterId(clusterId).setNode(self).build(), peers);
+  }
+
+  private Joining(JoinRequest request, PeerClient peers) {
+    this.request = request;
     this.peers = peers;
+  }
+
+  /**
+   * Returns the variant for a member that has lost its disk.
+   *
+   * @param optedIn whether the node needs no operator's permission
+   */
+  public Joining asRejoin(boolean optedIn) {
+    return new Joining(request.toBuilder().setRejoin(optedIn).build(), peers);
+  }
+
+  /** Returns whether the members include this node's disk as the replacement of a lost one. */
+  public static boolean hasRejoined(List<Node> members, Node self) {
+    return members.stream()
+        .anyMatch(
+            member ->
+                member.getRejoined() && member.getIncarnation().equals(self.getIncarnation()));
   }
 
   /**
@@ -55,24 +75,31 @@ public final class Joining {
   public CompletionStage<List<Node>> runUntilReached(
       List<String> seeds, ScheduledExecutorService scheduler) {
     CompletableFuture<List<Node>> joined = new CompletableFuture<>();
-    attempt(seeds, scheduler, joined);
+    attempt(seeds, scheduler, joined, 0);
     return joined;
   }
 
   private void attempt(
       List<String> seeds,
       ScheduledExecutorService scheduler,
-      CompletableFuture<List<Node>> joined) {
+      CompletableFuture<List<Node>> joined,
+      int attempts) {
     var unused =
         run(seeds)
             .whenComplete(
                 (members, failure) -> {
                   if (failure == null) {
                     joined.complete(members);
-                  } else if (CapstanException.from(failure).failure().retryable()) {
+                  } else if (mayPass(CapstanException.from(failure).failure())) {
+                    if (attempts % ATTEMPTS_BETWEEN_REPORTS == 0) {
+                      LOG.warn(
+                          "Waiting to join the cluster through {}: {}",
+                          seeds,
+                          CapstanException.from(failure).error().getMessage());
+                    }
                     var unusedTimer =
                         scheduler.schedule(
-                            () -> attempt(seeds, scheduler, joined),
+                            () -> attempt(seeds, scheduler, joined, attempts + 1),
                             PAUSE_SECONDS,
                             TimeUnit.SECONDS);
                   } else {
@@ -83,7 +110,6 @@ public final class Joining {
 
   private CompletionStage<List<Node>> ask(List<String> seeds, int at) {
     String seed = seeds.get(at);
-    JoinRequest request = JoinRequest.newBuilder().setClusterId(clusterId).setNode(self).build();
     return peers
         .join(seed, request)
         .thenApply(JoinResponse::getMembersList)
@@ -97,8 +123,8 @@ public final class Joining {
       return CompletableFuture.completedFuture(members);
     }
     CapstanException refusal = CapstanException.from(failure);
-    LOG.warn("seed {} did not add this node: {}", seeds.get(at), refusal.getMessage());
-    boolean hopeless = !refusal.failure().retryable() && refusal.failure() != Failure.INTERNAL;
+    LOG.debug("seed {} did not add this node: {}", seeds.get(at), refusal.getMessage());
+    boolean hopeless = !mayPass(refusal.failure()) && refusal.failure() != Failure.INTERNAL;
     if (hopeless || at + 1 == seeds.size()) {
       return CompletableFuture.failedFuture(
           CapstanException.of(
@@ -107,5 +133,12 @@ public final class Joining {
                   .formatted(seeds.get(at), refusal.error().getMessage())));
     }
     return ask(seeds, at + 1);
+  }
+
+  /** A join is idempotent, so it is also repeated after an unknown outcome. */
+  private static boolean mayPass(Failure failure) {
+    return failure.retryable()
+        || failure == Failure.OUTCOME_UNKNOWN
+        || failure == Failure.DEADLINE_EXCEEDED;
   }
 }

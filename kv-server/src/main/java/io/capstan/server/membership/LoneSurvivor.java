@@ -45,10 +45,13 @@ public final class LoneSurvivor {
         before.node(recovery.getNode()).orElseThrow().toBuilder()
             .setIncarnation(incarnation)
             .setDuty(Duty.DUTY_HOLDS)
+            .clearMayRejoin()
+            .clearRejoined()
             .build();
     ClusterMetadata.Builder after =
         before.metadata().toBuilder()
             .setEpoch(before.epoch() + GAP)
+            .setFormat(MetadataApplier.FORMAT_MAX)
             .setNextIncarnation(before.metadata().getNextIncarnation() + GAP)
             .setIncarnation(ClusterIncarnation.of(incarnation))
             .clearNodes()

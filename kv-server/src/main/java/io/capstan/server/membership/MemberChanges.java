@@ -4,10 +4,14 @@ import io.capstan.error.CapstanException;
 import io.capstan.error.Failure;
 import io.capstan.log.v1.MetadataCommand;
 import io.capstan.server.transport.PeerClient;
+import io.capstan.v1.AllowRejoinRequest;
+import io.capstan.v1.AllowRejoinResponse;
 import io.capstan.v1.ChangeNodesRequest;
 import io.capstan.v1.ChangeNodesResponse;
+import io.capstan.v1.Node;
 import io.capstan.v1.RemoveNodeRequest;
 import io.capstan.v1.RemoveNodeResponse;
+import java.util.List;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
@@ -66,6 +70,26 @@ public final class MemberChanges {
     return reachable(formed())
         .thenCompose(reachable -> metadata.propose(command))
         .thenApply(done -> RemoveNodeResponse.getDefaultInstance());
+  }
+
+  /** Lets a member come back once with an empty disk. Refuses a member that runs. */
+  public CompletionStage<AllowRejoinResponse> allowRejoin(AllowRejoinRequest request) {
+    ClusterState state = formed();
+    state.requireFormat9("rejoining with an empty disk");
+    List<Node> member = state.node(request.getId()).stream().toList();
+    return Hellos.of(peers, member)
+        .thenCompose(
+            hellos -> {
+              if (hellos.values().stream()
+                  .anyMatch(hello -> state.refusal(hello.getNode()).isEmpty())) {
+                throw CapstanException.of(
+                    Failure.INVALID_ARGUMENT,
+                    "node '%s' is running with its disk; only a node that has lost its disk can rejoin"
+                        .formatted(request.getId()));
+              }
+              return metadata.propose(MetadataCommand.newBuilder().setAllowRejoin(request).build());
+            })
+        .thenApply(done -> AllowRejoinResponse.getDefaultInstance());
   }
 
   private ClusterState formed() {

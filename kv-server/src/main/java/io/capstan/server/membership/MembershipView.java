@@ -50,6 +50,11 @@ public final class MembershipView implements Supplier<ClusterState> {
     return moved.isEmpty() ? known : known.stream().map(this::whereItIs).toList();
   }
 
+  /** Returns the ids of all members but one. */
+  public List<String> others(String self) {
+    return members().stream().map(Node::getId).filter(node -> !node.equals(self)).toList();
+  }
+
   /** The same member with its addresses as this node knows them now. */
   public Node whereItIs(Node member) {
     Node now = moved.get(member.getId());

@@ -11,6 +11,7 @@ import io.capstan.server.replication.LogPosition;
 import io.capstan.server.storage.RecordCodec;
 import io.capstan.server.storage.RowKey;
 import io.capstan.server.storage.RowStore;
+import io.capstan.server.transport.FormatRanges;
 import io.capstan.v1.AlterKeyspaceRequest;
 import io.capstan.v1.CreateKeyspaceRequest;
 import java.nio.ByteBuffer;
@@ -55,8 +56,14 @@ public final class MetadataApplier implements LogApplier {
   /** Of keyspaces with history; an entry of a lower format makes none. */
   static final byte FORMAT_OF_HISTORY = 8;
 
+  /**
+   * The first format after release 2, and the first that a cluster enters as a whole ({@link
+   * ClusterState#hasFormat9}).
+   */
+  public static final byte FORMAT_OF_RECOVERY = 9;
+
   /** The latest format of commands that this release applies. */
-  public static final byte FORMAT_MAX = 8;
+  public static final byte FORMAT_MAX = FormatRanges.METADATA_MAX;
 
   /** The state that the log of the metadata group has led to here. */
   private static final byte[] ROW =
@@ -240,7 +247,9 @@ public final class MetadataApplier implements LogApplier {
       case CREATE_KEYSPACE -> formatOf(command.getCreateKeyspace());
       case ALTER_KEYSPACE ->
           command.getAlterKeyspace().hasConflictJournal() ? FORMAT_OF_CONFLICTS : FORMAT;
-      case BOOTSTRAP, ADD_NODE, DROP_KEYSPACE, KIND_NOT_SET -> FORMAT;
+      case RAISE_FORMAT, REPLACE_KEYSPACE, ALLOW_REJOIN, REJOIN_NODE -> FORMAT_OF_RECOVERY;
+      case BOOTSTRAP -> command.getBootstrap().getFormat() == 0 ? FORMAT : FORMAT_OF_RECOVERY;
+      case ADD_NODE, DROP_KEYSPACE, KIND_NOT_SET -> FORMAT;
     };
   }
 

@@ -166,7 +166,9 @@ public final class MetadataGroup {
     }
     byte[] entry = MetadataApplier.entry(command);
     Optional<CapstanException> refusal =
-        entry[0] == MetadataApplier.FORMAT ? Optional.empty() : newRefused.get();
+        entry[0] == MetadataApplier.FORMAT || command.hasRaiseFormat()
+            ? Optional.empty()
+            : newRefused.get();
     return refusal.isPresent()
         ? CompletableFuture.failedFuture(refusal.get())
         : log.submit(entry).thenApply(MetadataResult.class::cast);

@@ -23,6 +23,7 @@ import io.capstan.v1.Level;
 import io.capstan.v1.Mode;
 import io.capstan.v1.Node;
 import io.capstan.v1.Quorum;
+import io.capstan.v1.ReplaceKeyspaceRequest;
 import io.capstan.v1.Shard;
 import io.capstan.v1.Slice;
 import java.nio.charset.StandardCharsets;
@@ -72,6 +73,10 @@ public final class MetadataTransition {
       case CHANGE_USER -> UserTransition.change(state, command.getChangeUser());
       case REMOVE_USER -> UserTransition.remove(state, command.getRemoveUser().getName());
       case PURGE_DELETED -> PurgeTransition.decide(state, command.getPurgeDeleted());
+      case RAISE_FORMAT -> raiseFormat(state, command.getRaiseFormat());
+      case REPLACE_KEYSPACE -> replace(state, command.getReplaceKeyspace());
+      case ALLOW_REJOIN -> RejoinTransition.allow(state, command.getAllowRejoin().getId());
+      case REJOIN_NODE -> RejoinTransition.rejoin(state, command.getRejoinNode());
       case KIND_NOT_SET ->
           refused(
               state,
@@ -101,6 +106,7 @@ public final class MetadataTransition {
             .setEpoch(1)
             .addAllNodes(command.getNodesList())
             .setReplication(command.getReplication())
+            .setFormat(command.getFormat())
             .setNextIncarnation(3)
             .setIncarnation(ClusterIncarnation.of(command.getNodes(0).getIncarnation()))
             .addKeyspaces(keyspace(FIRST_KEYSPACE, 1, Mode.MODE_STRONG, NO_OPTIONS))
@@ -125,6 +131,10 @@ public final class MetadataTransition {
     Placement.compute(members, Token.SLICES, command.getReplication(), seed)
         .forEach(list -> state.addSlices(Slice.newBuilder().addAllReplicas(list.nodes())));
     return state.build();
+  }
+
+  private static MetadataResult raiseFormat(ClusterMetadata state, int format) {
+    return done(format > state.getFormat() ? nextEpoch(state).setFormat(format).build() : state);
   }
 
   private static MetadataResult addNode(ClusterMetadata state, Node node) {
@@ -284,13 +294,49 @@ public final class MetadataTransition {
     if (index < 0) {
       return unknown(state, name);
     }
-    Keyspace dropped = state.getKeyspaces(index);
-    ClusterMetadata.Builder after = nextEpoch(state).removeKeyspaces(index);
-    PurgeTransition.forget(after, dropped.getIncarnation());
-    if (dropped.getMode() == Mode.MODE_STRONG) {
-      after.addDropped(dropped.getIncarnation());
+    ClusterMetadata.Builder after = nextEpoch(state);
+    remove(after, index);
+    // An earlier drop left the grants, and must have the same effect when it is replayed.
+    if (state.getFormat() >= MetadataApplier.FORMAT_OF_RECOVERY) {
+      UserTransition.revoke(after, name);
     }
     return done(after.build());
+  }
+
+  private static void remove(ClusterMetadata.Builder state, int index) {
+    Keyspace dropped = state.getKeyspaces(index);
+    state.removeKeyspaces(index);
+    PurgeTransition.forget(state, dropped.getIncarnation());
+    if (dropped.getMode() == Mode.MODE_STRONG) {
+      state.addDropped(dropped.getIncarnation());
+    }
+  }
+
+  /** Renames the replacement, and drops the keyspace that had the name. Idempotent. */
+  private static MetadataResult replace(ClusterMetadata state, ReplaceKeyspaceRequest request) {
+    Optional<Keyspace> replacement =
+        state.getKeyspacesList().stream()
+            .filter(keyspace -> keyspace.getIncarnation() == request.getReplacement())
+            .findFirst();
+    if (replacement.isEmpty()) {
+      return refused(
+          state,
+          Failure.KEYSPACE_GONE,
+          "the replacement of keyspace '%s' was dropped".formatted(request.getName()));
+    }
+    String temporary = replacement.get().getName();
+    Keyspace renamed = replacement.get().toBuilder().setName(request.getName()).build();
+    if (temporary.equals(request.getName())) {
+      return MetadataResult.newBuilder().setMetadata(state).setKeyspace(renamed).build();
+    }
+    ClusterMetadata.Builder after =
+        nextEpoch(state).setKeyspaces(indexOf(state, temporary), renamed);
+    int replaced = indexOf(state, request.getName());
+    if (replaced >= 0) {
+      remove(after, replaced);
+    }
+    UserTransition.revoke(after, temporary);
+    return MetadataResult.newBuilder().setMetadata(after).setKeyspace(renamed).build();
   }
 
   private static Keyspace keyspace(

@@ -90,13 +90,26 @@ public record MovePlan(
 
   /** Fewer replicas would survive fewer failures, which nobody has asked for. */
   private static void requireEnough(ClusterState state, int holders, int replication) {
-    int present = state.shards().stream().mapToInt(Shard::getReplicasCount).max().orElse(0);
+    int present =
+        state.shards().stream()
+            .mapToInt(shard -> shard.getReplicasCount() + rejoining(state, shard))
+            .max()
+            .orElse(0);
     if (holders < Math.min(replication, present)) {
       throw CapstanException.of(
           Failure.INVALID_ARGUMENT,
           "%d nodes would be left, and every shard has %d replicas; add a node first"
-              .formatted(holders, present));
+              .formatted(holders, Math.min(replication, present)));
     }
+  }
+
+  /** Counts the nodes that are getting back a replica that they lost with their disk. */
+  private static int rejoining(ClusterState state, Shard shard) {
+    return (int)
+        shard.getPlannedReplicasList().stream()
+            .filter(not(shard.getReplicasList()))
+            .filter(id -> state.node(id).filter(Node::getRejoined).isPresent())
+            .count();
   }
 
   private static List<PreferenceList> place(

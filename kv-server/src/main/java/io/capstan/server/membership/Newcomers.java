@@ -77,12 +77,13 @@ final class Newcomers {
     if (known.getAddress().equals(caller.getAddress())) {
       return CapstanException.of(
           Failure.DISK_REPLACED,
-          "node '%s' at %s is known with disk %s, but came back with disk %s: its data directory was lost or replaced. Start it with its old directory, or under a new node-id with --join"
+          "node '%s' at %s is known with disk %s, but came back with disk %s: its data directory was lost or replaced. Start it with its old directory. If that is lost, run kv admin node rejoin %s and start the node again, or start it with --rejoin=true"
               .formatted(
                   known.getId(),
                   known.getAddress(),
                   known.getIncarnation(),
-                  caller.getIncarnation()));
+                  caller.getIncarnation(),
+                  known.getId()));
     }
     return CapstanException.of(
         Failure.NODE_ID_TAKEN,

@@ -5,6 +5,7 @@ import io.capstan.log.v1.ClusterMetadata;
 import io.capstan.log.v1.MetadataResult;
 import io.capstan.log.v1.UserChange;
 import io.capstan.log.v1.UserRecord;
+import io.capstan.v1.Grant;
 import java.util.List;
 import java.util.Optional;
 
@@ -38,6 +39,17 @@ final class UserTransition {
     return rest.getUsersCount() == state.getUsersCount()
         ? unknown(state, name)
         : MetadataTransition.done(rest.build());
+  }
+
+  /** Removes every grant that names the keyspace. */
+  static void revoke(ClusterMetadata.Builder state, String keyspace) {
+    for (UserRecord.Builder user : state.getUsersBuilderList()) {
+      List<Grant> kept =
+          user.getUser().getGrantsList().stream()
+              .filter(grant -> !grant.getKeyspace().equals(keyspace))
+              .toList();
+      user.getUserBuilder().clearGrants().addAllGrants(kept);
+    }
   }
 
   private static MetadataResult unknown(ClusterMetadata state, String name) {

@@ -1,34 +1,42 @@
 package io.capstan.server.membership;
 
-import java.util.ArrayList;
+import java.util.Comparator;
 import java.util.List;
+import java.util.Optional;
+import java.util.Set;
 
 /**
- * Which voters a group's leader asks for next on the way to those that are planned. Pure.
+ * The order in which a group's leader adds and removes voters, one at a time, to reach a plan.
+ * Pure.
  *
- * <p>Ratis 3.3.0 refuses a change that brings as many new voters as there are old ones that stay,
- * and a leader must not remove itself. So some changes take several steps, of which the first ones
- * only add voters.
+ * <p>A voter is added before the one that it replaces is removed, so that a move never reduces the
+ * number of replicas.
  */
 public final class VoterSteps {
   private VoterSteps() {}
 
+  /** The addition or removal of one voter. */
+  public record Step(boolean adds, String voter) {}
+
   /**
-   * The next step.
+   * Returns the next step, or empty if the plan is reached or only the leader has yet to leave.
    *
-   * @param leader one of the present voters, which stays for now
+   * @param silent voters that do not answer. They are removed first, which shrinks the quorum
    */
-  public static List<String> next(List<String> voters, List<String> planned, String leader) {
-    List<String> wanted = new ArrayList<>(planned);
-    if (!wanted.contains(leader)) {
-      wanted.add(leader);
-    }
-    List<String> newcomers = wanted.stream().filter(node -> !voters.contains(node)).toList();
-    if (newcomers.size() < wanted.size() - newcomers.size()) {
-      return List.copyOf(wanted);
-    }
-    List<String> more = new ArrayList<>(voters);
-    more.addAll(newcomers.subList(0, Math.min(newcomers.size(), Math.max(1, voters.size() - 1))));
-    return List.copyOf(more);
+  public static Optional<Step> next(
+      Set<String> voters, List<String> planned, String leader, Set<String> silent) {
+    Optional<Step> addition =
+        planned.stream()
+            .filter(peer -> !voters.contains(peer))
+            .findFirst()
+            .map(peer -> new Step(true, peer));
+    Optional<Step> removal =
+        voters.stream()
+            .filter(peer -> !planned.contains(peer) && !peer.equals(leader))
+            .min(
+                Comparator.comparing((String peer) -> !silent.contains(peer))
+                    .thenComparing(peer -> peer))
+            .map(peer -> new Step(false, peer));
+    return voters.size() > planned.size() ? removal.or(() -> addition) : addition;
   }
 }

@@ -96,6 +96,11 @@ public enum Metric {
       Kind.GAUGE,
       Labels.NONE,
       "log entries committed but not yet applied on this node, in the shard that lags most"),
+  RAFT_TIME_AHEAD(
+      "capstan_raft_time_ahead_seconds",
+      Kind.GAUGE,
+      Labels.NONE,
+      "how far the time of a STRONG shard is ahead of the clocks, at most; TTLs and leases stand still for that long, or until kv admin clock --reset"),
   RAFT_LOG(
       "capstan_raft_log_bytes",
       Kind.GAUGE,

@@ -1,6 +1,7 @@
 package io.capstan.server.replication;
 
 import io.capstan.server.replication.ratis.RaftGroup;
+import java.time.Duration;
 import java.util.concurrent.CompletionStage;
 
 /** Where entries are handed over to be replicated: a {@link RaftGroup}. */
@@ -12,4 +13,7 @@ public interface EntryLog {
    *     CapstanException}, which is definite only when the entry was never appended
    */
   CompletionStage<Object> submit(byte[] entry);
+
+  /** Returns how long this replica has been serving as the leader. Undefined on a follower. */
+  Duration leaderAge();
 }

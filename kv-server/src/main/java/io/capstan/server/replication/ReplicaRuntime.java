@@ -17,6 +17,7 @@ import java.util.random.RandomGenerator;
  * @param random for nonces; safe for use by several threads
  * @param events what is told to counters
  * @param logDisk what comes before a log is on the disk
+ * @param shardClock wall time, checked against the other nodes
  */
 public record ReplicaRuntime(
     Ticker ticker,
@@ -25,4 +26,17 @@ public record ReplicaRuntime(
     Executor replies,
     RandomGenerator random,
     ReplicaEvents events,
-    LogDisk logDisk) {}
+    LogDisk logDisk,
+    ShardClock shardClock) {
+  /** Creates a runtime whose shards trust the local clock. */
+  public ReplicaRuntime(
+      Ticker ticker,
+      InstantSource clock,
+      ScheduledExecutorService timers,
+      Executor replies,
+      RandomGenerator random,
+      ReplicaEvents events,
+      LogDisk logDisk) {
+    this(ticker, clock, timers, replies, random, events, logDisk, ShardClock.unchecked(clock));
+  }
+}

@@ -120,8 +120,30 @@ public final class Access {
         || user.getUser().getGrantsList().stream()
             .anyMatch(
                 grant ->
-                    grant.getRoleValue() >= need.role().getNumber()
+                    includes(grant.getRole(), need.role())
                         && (grant.getKeyspace().isEmpty()
                             || grant.getKeyspace().equals(need.keyspace())));
+  }
+
+  private static boolean includes(Role granted, Role needed) {
+    return switch (granted) {
+      case ROLE_ADMIN -> true;
+      case ROLE_WRITE -> needed == Role.ROLE_WRITE || needed == Role.ROLE_READ;
+      case ROLE_READ, ROLE_BACKUP -> needed == granted;
+      case ROLE_UNSPECIFIED, UNRECOGNIZED -> false;
+    };
+  }
+
+  /** Returns whether the caller is a user who may only back up. */
+  public boolean onlyBacksUp(Caller caller) {
+    return cluster
+        .get()
+        .user(caller.name())
+        .map(user -> user.getUser().getGrantsList())
+        .filter(
+            grants ->
+                !grants.isEmpty()
+                    && grants.stream().allMatch(grant -> grant.getRole() == Role.ROLE_BACKUP))
+        .isPresent();
   }
 }

@@ -28,6 +28,9 @@ public record Need(Role role, String keyspace, String action) {
     if (role == Role.ROLE_UNSPECIFIED) {
       return "to exist: an administrator makes users with kv user set";
     }
+    if (role == Role.ROLE_BACKUP) {
+      return "role 'backup', or 'admin' in all keyspaces";
+    }
     String name = role.name().substring("ROLE_".length()).toLowerCase(java.util.Locale.ROOT);
     return "role '%s' %s"
         .formatted(name, keyspace.isEmpty() ? "in all keyspaces" : "in keyspace " + keyspace);

@@ -2,6 +2,7 @@ package io.capstan.server.security;
 
 import io.capstan.error.CapstanException;
 import io.capstan.error.Failure;
+import io.capstan.limits.Limits;
 import io.capstan.log.v1.MetadataCommand;
 import io.capstan.log.v1.MetadataResult;
 import io.capstan.log.v1.UserChange;
@@ -13,6 +14,8 @@ import io.capstan.server.membership.MetadataApplier;
 import io.capstan.server.membership.MetadataGroup;
 import io.capstan.server.transport.PeerClient;
 import io.capstan.transport.Certificates;
+import io.capstan.v1.ExportUsersResponse;
+import io.capstan.v1.ExportedUser;
 import io.capstan.v1.Grant;
 import io.capstan.v1.ListUsersResponse;
 import io.capstan.v1.RemoveUserRequest;
@@ -20,9 +23,14 @@ import io.capstan.v1.RemoveUserResponse;
 import io.capstan.v1.Role;
 import io.capstan.v1.SetUserRequest;
 import io.capstan.v1.SetUserResponse;
+import io.capstan.v1.TokenHash;
+import io.capstan.v1.User;
 import java.time.InstantSource;
 import java.util.List;
+import java.util.Optional;
+import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
+import java.util.function.Predicate;
 import java.util.regex.Pattern;
 
 /**
@@ -59,6 +67,17 @@ public final class UserAccounts {
   private CompletionStage<SetUserResponse> change(ClusterState state, SetUserRequest request) {
     String name = request.getName();
     UserChange.Builder change = UserChange.newBuilder().setName(name);
+    if (request.getGrants().getGrantsList().stream()
+        .anyMatch(grant -> grant.getRole() == Role.ROLE_BACKUP)) {
+      state.requireFormat9("the backup role"); // release 2 would take it for more than ADMIN
+    }
+    if (request.hasRestoredToken()) {
+      TokenHash restored = request.getRestoredToken();
+      change
+          .setSalt(restored.getSalt())
+          .setTokenHash(restored.getSha256())
+          .setTokenExpiresMillis(restored.getExpiresMillis());
+    }
     if (request.hasGrants()) {
       change.setGrants(request.getGrants());
     }
@@ -97,6 +116,67 @@ public final class UserAccounts {
                     .build());
   }
 
+  /** Returns all users with their token hashes, for a backup. */
+  public CompletionStage<ExportUsersResponse> export() {
+    return metadata
+        .latest()
+        .thenApply(
+            state ->
+                ExportUsersResponse.newBuilder()
+                    .addAllUsers(
+                        state.metadata().getUsersList().stream()
+                            .map(UserAccounts::exported)
+                            .toList())
+                    .build());
+  }
+
+  private static ExportedUser exported(UserRecord record) {
+    User user = record.getUser();
+    ExportedUser.Builder exported =
+        ExportedUser.newBuilder().setName(user.getName()).addAllGrants(user.getGrantsList());
+    if (user.getHasToken()) {
+      exported
+          .getTokenBuilder()
+          .setSalt(record.getSalt())
+          .setSha256(record.getTokenHash())
+          .setExpiresMillis(user.getTokenExpiresMillis());
+    }
+    return exported.build();
+  }
+
+  /**
+   * Revokes the grants on a keyspace that is about to be dropped, one user at a time, if the
+   * cluster still works with release 2. In any other cluster the drop itself revokes them,
+   * atomically.
+   */
+  public CompletionStage<Void> revokeBeforeDrop(String keyspace) {
+    if (view.get().hasFormat9()) {
+      return CompletableFuture.completedFuture(null);
+    }
+    return metadata
+        .latest()
+        .thenCompose(
+            state -> {
+              Predicate<Grant> revoked = grant -> grant.getKeyspace().equals(keyspace);
+              Optional<User> holder =
+                  state.metadata().getUsersList().stream()
+                      .map(UserRecord::getUser)
+                      .filter(user -> user.getGrantsList().stream().anyMatch(revoked))
+                      .findFirst();
+              if (holder.isEmpty() || !state.hasKeyspace(keyspace)) {
+                return CompletableFuture.completedFuture(null);
+              }
+              UserChange.Builder change = UserChange.newBuilder().setName(holder.get().getName());
+              change
+                  .getGrantsBuilder()
+                  .addAllGrants(
+                      holder.get().getGrantsList().stream().filter(revoked.negate()).toList());
+              return metadata
+                  .propose(MetadataCommand.newBuilder().setChangeUser(change).build())
+                  .thenCompose(done -> revokeBeforeDrop(keyspace));
+            });
+  }
+
   private CompletionStage<MetadataResult> propose(ClusterState state, MetadataCommand command) {
     if (state.metadata().getUsersCount() > 0) {
       return metadata.propose(command); // each replica of the metadata has applied such a command
@@ -127,7 +207,16 @@ public final class UserAccounts {
   private static void checkGrant(Grant grant) {
     if (grant.getRole() == Role.ROLE_UNSPECIFIED || grant.getRole() == Role.UNRECOGNIZED) {
       throw CapstanException.of(
-          Failure.INVALID_ARGUMENT, "a grant needs a role: READ, WRITE or ADMIN");
+          Failure.INVALID_ARGUMENT, "a grant needs a role: READ, WRITE, ADMIN or BACKUP");
+    }
+    if (grant.getKeyspace().isEmpty()) {
+      return; // all keyspaces; that is how every client sends '*'
+    }
+    Limits.checkKeyspaceName(grant.getKeyspace());
+    if (grant.getRole() == Role.ROLE_BACKUP) {
+      throw CapstanException.of(
+          Failure.INVALID_ARGUMENT,
+          "a backup covers the whole cluster, so the role BACKUP takes no keyspace");
     }
   }
 }

@@ -13,6 +13,9 @@ public record FormatRanges(Range frame, Range log, Range row) {
   public static final FormatRanges OURS =
       new FormatRanges(new Range(1, 1), new Range(1, 1), new Range(1, 1));
 
+  /** The latest format of metadata commands that this program applies. */
+  public static final byte METADATA_MAX = 9;
+
   /** Formats from..to, both included; formats count from 1. */
   public record Range(int from, int to) {
     boolean overlaps(Range other) {

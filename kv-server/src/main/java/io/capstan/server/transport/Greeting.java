@@ -23,6 +23,7 @@ public record Greeting(String clusterId, Node self, FormatRanges formats) {
         .setClusterId(clusterId)
         .setNode(self)
         .setFormats(formats.toProto())
+        .setMetadataFormat(FormatRanges.METADATA_MAX)
         .build();
   }
 

@@ -149,6 +149,11 @@ public final class GrpcPeerClient implements PeerClient {
 
   @Override
   public CompletionStage<JoinResponse> join(String address, JoinRequest request) {
+    if (request.hasRejoin()) { // the greeting of a node with a new disk would be refused
+      Deadline deadline = Deadline.after(timeouts.join().toNanos(), TimeUnit.NANOSECONDS);
+      return once(
+          address, connection -> connection.send(PeerGrpc.getJoinMethod(), request, deadline));
+    }
     return once(
         address,
         connection -> call(connection, PeerGrpc.getJoinMethod(), request, timeouts.join()));

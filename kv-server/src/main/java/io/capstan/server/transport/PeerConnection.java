@@ -30,8 +30,9 @@ import org.slf4j.LoggerFactory;
  * The connection to one address, greeted before anything else is said on it.
  *
  * <p>A refused greeting (another cluster, other formats, a name that is not ours) is remembered,
- * and logged once, until the connection breaks: only another process can give another answer. Any
- * other failure to greet is forgotten at once.
+ * and logged once, until the connection breaks: only another process can give another answer.
+ * DISK_REPLACED is remembered for a second only, because the peer may learn that this node has
+ * rejoined. Any other failure to greet is forgotten at once.
  *
  * <p>A call that times out gives up the connection: after a cut, TCP would wait ever longer before
  * it tries again, and a new connection does not. For the same reason a failed connection is tried
@@ -73,6 +74,7 @@ final class PeerConnection implements AutoCloseable {
   private final AtomicBoolean answers = new AtomicBoolean();
 
   private final AtomicBoolean lost = new AtomicBoolean();
+  private final AtomicBoolean diskRefused = new AtomicBoolean();
 
   /**
    * Connects with the first call.
@@ -148,7 +150,14 @@ final class PeerConnection implements AutoCloseable {
     Optional<CapstanException> refusal =
         response != null ? greeting.refusal(response) : refusedByPeer(thrown);
     if (refusal.isPresent()) {
-      LOG.error("No peer at {}: {}", address, refusal.get().getMessage());
+      boolean mayPass = refusal.get().failure() == Failure.DISK_REPLACED;
+      if (!mayPass || !diskRefused.getAndSet(true)) {
+        LOG.error("No peer at {}: {}", address, refusal.get().getMessage());
+      }
+      if (mayPass) {
+        CompletableFuture.delayedExecutor(1, TimeUnit.SECONDS)
+            .execute(() -> greeted.compareAndSet(mine, null));
+      }
       helloFailed.run();
       mine.completeExceptionally(refusal.get());
     } else if (response != null) {

@@ -21,6 +21,7 @@ import io.capstan.v1.DigestRequest;
 import io.capstan.v1.DigestResponse;
 import io.capstan.v1.GetNodeStatusRequest;
 import io.capstan.v1.GetNodeStatusResponse;
+import io.capstan.v1.Keyspace;
 import io.capstan.v1.ListConflictsRequest;
 import io.capstan.v1.ListConflictsResponse;
 import io.capstan.v1.Node;
@@ -80,6 +81,17 @@ class AdminServiceTest {
   }
 
   private final class TwoShards implements AdminService.LocalNode {
+    @Override
+    public CompletionStage<List<Integer>> resetTime(Collection<Integer> shards) {
+      throw new AssertionError("no shard is adjusted here");
+    }
+
+    @Override
+    public CompletionStage<List<Integer>> raiseVersions(
+        Collection<Integer> shards, Keyspace keyspace, long above) {
+      throw new AssertionError("no shard is adjusted here");
+    }
+
     @Override
     public CompletionStage<Void> awaitReady() {
       return CompletableFuture.completedFuture(null);

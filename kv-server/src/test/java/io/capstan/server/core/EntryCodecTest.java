@@ -55,7 +55,7 @@ class EntryCodecTest {
   }
 
   @ParameterizedTest
-  @ValueSource(strings = {"", "00", "02", "01ff", "0112ff"})
+  @ValueSource(strings = {"", "00", "03", "01ff", "0112ff"})
   void bytesThatAreNoEntryAreNotRead(String hex) {
     ByteBuffer bytes = ByteBuffer.wrap(HexFormat.of().parseHex(hex));
 

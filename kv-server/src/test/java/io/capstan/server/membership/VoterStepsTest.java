@@ -3,10 +3,11 @@ package io.capstan.server.membership;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
-import java.util.ArrayList;
-import java.util.HashSet;
+import io.capstan.server.membership.VoterSteps.Step;
 import java.util.List;
+import java.util.Optional;
 import java.util.Set;
+import java.util.TreeSet;
 import java.util.stream.IntStream;
 import org.junit.jupiter.api.Test;
 
@@ -14,29 +15,26 @@ class VoterStepsTest {
   private static final List<String> NODES = List.of("1", "2", "3", "4", "5", "6");
 
   @Test
-  void oneOfThreeIsReplacedInOneStep() {
+  void aVoterIsAddedBeforeTheOneThatItReplacesIsRemoved() {
+    List<String> planned = List.of("1", "2", "4");
+
     assertEquals(
-        List.of("1", "2", "4"),
-        VoterSteps.next(List.of("1", "2", "3"), List.of("1", "2", "4"), "1"));
+        Optional.of(new Step(true, "4")),
+        VoterSteps.next(Set.of("1", "2", "3"), planned, "1", Set.of("3")));
+    assertEquals(
+        Optional.of(new Step(false, "3")),
+        VoterSteps.next(Set.of("1", "2", "3", "4"), planned, "1", Set.of()));
   }
 
   @Test
-  void aSingleVoterGetsOneMoreAtATime() {
-    assertEquals(List.of("1", "2"), VoterSteps.next(List.of("1"), List.of("1", "2", "3"), "1"));
+  void aSurplusVoterIsRemovedBeforeAnotherIsAddedTheSilentOneFirst() {
     assertEquals(
-        List.of("1", "2", "3"), VoterSteps.next(List.of("1", "2"), List.of("1", "2", "3"), "1"));
-  }
-
-  /** As Ratis has it in {@code RaftConfigurationImpl.changeMajority}, and stricter by one. */
-  private static void requireAllowed(List<String> voters, List<String> next, String leader) {
-    long newcomers = next.stream().filter(node -> !voters.contains(node)).count();
-    boolean second = voters.size() == 1 && next.size() == 2;
-    assertTrue(second || newcomers < next.size() - newcomers, () -> voters + " to " + next);
-    assertTrue(next.contains(leader), () -> leader + " removes itself: " + next);
+        Optional.of(new Step(false, "4")),
+        VoterSteps.next(Set.of("1", "2", "3", "4"), List.of("1", "2", "5"), "1", Set.of("4")));
   }
 
   @Test
-  void everyPlanIsReachedInAFewAllowedSteps() {
+  void everyPlanIsReachedWithoutDetoursOrFewerReplicas() {
     List<List<String>> groups =
         IntStream.range(1, 1 << NODES.size()).mapToObj(VoterStepsTest::subset).toList();
     for (List<String> from : groups) {
@@ -54,16 +52,17 @@ class VoterStepsTest {
   }
 
   private static void requireReached(List<String> from, List<String> planned) {
-    List<String> voters = from;
-    Set<String> target = new HashSet<>(planned);
-    for (int step = 0; !target.equals(new HashSet<>(voters)); step++) {
-      assertTrue(step < 6, () -> from + " to " + planned);
-      List<String> heirs = new ArrayList<>(voters);
-      heirs.retainAll(planned);
-      String leader = heirs.isEmpty() ? voters.get(0) : heirs.get(0); // it was handed over to
-      List<String> next = VoterSteps.next(voters, planned, leader);
-      requireAllowed(voters, next, leader);
-      voters = next;
+    Set<String> voters = new TreeSet<>(from);
+    while (!voters.equals(Set.copyOf(planned))) {
+      // A leader that is to leave hands over as soon as a planned voter exists.
+      String leader =
+          voters.stream().filter(planned::contains).findFirst().orElse(voters.iterator().next());
+      Step step = VoterSteps.next(voters, planned, leader, Set.of()).orElseThrow();
+
+      assertEquals(step.adds(), planned.contains(step.voter()));
+      assertTrue(step.adds() ? voters.add(step.voter()) : voters.remove(step.voter()));
+      assertTrue(voters.contains(leader));
+      assertTrue(voters.size() >= Math.min(from.size(), planned.size()));
     }
   }
 }

@@ -15,6 +15,7 @@ import io.capstan.v1.Grant;
 import io.capstan.v1.Role;
 import io.capstan.v1.User;
 import java.time.Instant;
+import java.util.List;
 import java.util.concurrent.atomic.AtomicLong;
 import java.util.concurrent.atomic.AtomicReference;
 import org.junit.jupiter.api.Test;
@@ -79,6 +80,29 @@ class AccessTest {
     assertDoesNotThrow(() -> access.check(certificate("admin"), Need.admin("drain n1")));
     assertDoesNotThrow(() -> access.check(certificate("shop"), READ));
     assertRefused(Failure.PERMISSION_DENIED, () -> access.check(certificate("ann"), READ));
+  }
+
+  @Test
+  void theBackupRoleAllowsBackupsAndNothingElse() {
+    KnownUser nightly = KnownUser.of("nightly", Role.ROLE_BACKUP, "");
+    have(nightly.record());
+    Caller caller = access.holder(nightly.token(), "");
+
+    assertDoesNotThrow(() -> access.check(caller, Need.of(Role.ROLE_BACKUP, "")));
+    for (Need other : List.of(READ, WRITE, Need.admin("drain n1"))) {
+      assertRefused(Failure.PERMISSION_DENIED, () -> access.check(caller, other));
+    }
+  }
+
+  @Test
+  void backupsNeedThatRoleOrAnAdministratorOfAllKeyspaces() {
+    Need backup = Need.of(Role.ROLE_BACKUP, "");
+    have(KnownUser.of("shop", Role.ROLE_WRITE, "").record());
+    assertRefused(Failure.PERMISSION_DENIED, () -> access.check(certificate("shop"), backup));
+    have(KnownUser.of("shop", Role.ROLE_ADMIN, "orders").record());
+    assertRefused(Failure.PERMISSION_DENIED, () -> access.check(certificate("shop"), backup));
+    have(KnownUser.of("shop", Role.ROLE_ADMIN, "").record());
+    assertDoesNotThrow(() -> access.check(certificate("shop"), backup));
   }
 
   private static Caller certificate(String name) {

@@ -33,6 +33,7 @@ public final class AdminCommand implements Callable<Integer> {
   public static CommandLine create(Terminal terminal) {
     CommandLine admin =
         new CommandLine(new AdminCommand())
+            .addSubcommand(new ClockCommand(terminal))
             .addSubcommand(new DigestCommand(terminal))
             .addSubcommand(new HotCommand(terminal))
             .addSubcommand(NodeCommand.create(terminal))

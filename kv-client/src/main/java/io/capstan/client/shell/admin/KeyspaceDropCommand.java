@@ -13,7 +13,7 @@ import picocli.CommandLine.Parameters;
 /** {@code kv keyspace drop}: drops a keyspace. */
 @Command(
     name = "drop",
-    description = "Drops a keyspace and all its rows, for good.",
+    description = "Permanently drops a keyspace with all its rows, and revokes all grants on it.",
     footer = {"%nExamples:", "  kv keyspace drop orders --yes"})
 final class KeyspaceDropCommand implements Callable<Integer> {
   @Mixin private AdminFlags flags = new AdminFlags();

@@ -72,7 +72,11 @@ abstract class NodeChange implements Callable<Integer> {
         flags.ask(terminal, client -> client.admin().changeNodes(request));
     show(planned);
     if (!planOnly && !noWait) {
-      await(planned.getEpoch());
+      ClusterView cluster = await(planned.getEpoch());
+      request.getChangesList().forEach(change -> ChangeOutcome.require(change, cluster));
+      request
+          .getChangesList()
+          .forEach(change -> ChangeOutcome.caveat(change, cluster).ifPresent(terminal::warn));
       String told = finish();
       if (!flags.json()) {
         terminal.out().println(told);
@@ -131,7 +135,7 @@ abstract class NodeChange implements Callable<Integer> {
   }
 
   /** Waits until nothing has to move any more; answers of earlier placements count for nothing. */
-  private void await(long plannedEpoch) {
+  private ClusterView await(long plannedEpoch) {
     long epoch = plannedEpoch;
     String told = "";
     while (true) {
@@ -140,7 +144,7 @@ abstract class NodeChange implements Callable<Integer> {
         epoch = cluster.epoch();
         MovesLeft left = cluster.movesLeft();
         if (left.none()) {
-          return;
+          return cluster;
         }
         if (!left.toString().equals(told)) {
           told = left.toString();

@@ -24,6 +24,7 @@ import picocli.CommandLine.Spec;
       "  kv admin node list                    who holds what?",
       "  kv admin node add n4                  gives n4 its share",
       "  kv admin node drain n1 --plan         what would have to move?",
+      "  kv admin node rejoin n3               n3 comes back with an empty disk",
       "  kv admin node replace n3 --with n4    n4 takes what the lost node n3 had"
     })
 final class NodeCommand implements Callable<Integer> {
@@ -39,6 +40,7 @@ final class NodeCommand implements Callable<Integer> {
         .addSubcommand(new NodeAddCommand(terminal))
         .addSubcommand(new NodeDrainCommand(terminal))
         .addSubcommand(new NodeListCommand(terminal))
+        .addSubcommand(new NodeRejoinCommand(terminal))
         .addSubcommand(new NodeRemoveCommand(terminal))
         .addSubcommand(new NodeReplaceCommand(terminal))
         .addSubcommand(new NodeWeightCommand(terminal))

@@ -1,5 +1,6 @@
 package io.capstan.client.shell.admin;
 
+import io.capstan.client.shell.CommandFailed;
 import io.capstan.client.shell.Terminal;
 import io.capstan.v1.ChangeNodesRequest.Change;
 import io.capstan.v1.Duty;
@@ -36,6 +37,11 @@ final class NodeReplaceCommand extends NodeChange {
 
   @Override
   List<Change> changes() {
+    if (node.equals(with)) {
+      throw CommandFailed.usage(
+          node + " cannot take its own place",
+          "if it has lost its disk: kv admin node rejoin " + node);
+    }
     return List.of(
         Change.newBuilder().setId(node).setDuty(Duty.DUTY_LEAVES).build(),
         Change.newBuilder().setId(with).setDuty(Duty.DUTY_HOLDS).build());

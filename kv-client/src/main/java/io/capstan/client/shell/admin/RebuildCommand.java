@@ -42,6 +42,7 @@ final class RebuildCommand implements Callable<Integer> {
   private @Nullable Integer shard;
 
   private final Terminal terminal;
+  private long uptimeMillis;
 
   RebuildCommand(Terminal terminal) {
     this.terminal = terminal;
@@ -95,9 +96,16 @@ final class RebuildCommand implements Callable<Integer> {
     }
   }
 
+  /** Asks for the shard's status. A node that has restarted has forgotten the transfer. */
   private ShardStatus status(int each) {
     GetNodeStatusResponse answer =
         flags.ask(terminal, (CapstanClient client) -> client.admin().nodeStatus(node));
+    if (answer.getUptimeMillis() < uptimeMillis) {
+      throw CommandFailed.unavailable(
+          "%s restarted, and shard %d may not have been replaced".formatted(node, each),
+          "run the same command again");
+    }
+    uptimeMillis = answer.getUptimeMillis();
     return answer.getShardsList().stream()
         .filter(status -> status.getShard() == each)
         .findFirst()

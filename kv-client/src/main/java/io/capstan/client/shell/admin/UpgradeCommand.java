@@ -22,9 +22,9 @@ import picocli.CommandLine.Option;
     description = {
       "Shows which nodes can go back to the release that they were upgraded from.",
       "",
-      "Until the upgrade is finished, nodes refuse what that release does not know, such as touch or",
-      "moves of replicas, and their Raft logs grow. A cluster that has begun with a later release has",
-      "nothing to finish."
+      "Until the upgrade is finished, nodes refuse what that release does not know, such as rejoining",
+      "with an empty disk. After release 1, their Raft logs also grow. A cluster that has begun with this",
+      "release has nothing to finish."
     },
     footer = {
       "%nExamples:",

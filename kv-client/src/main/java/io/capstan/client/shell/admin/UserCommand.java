@@ -94,7 +94,8 @@ public final class UserCommand implements Callable<Integer> {
       footer = {
         "%nExamples:",
         "  kv user set shop --write orders,carts --read prices",
-        "  kv user set operator --admin '*'"
+        "  kv user set operator --admin '*'",
+        "  kv user set nightly --backup"
       })
   private static final class Set extends OfUsers {
     @Parameters(paramLabel = "NAME", description = "The user.")
@@ -102,24 +103,26 @@ public final class UserCommand implements Callable<Integer> {
 
     @Option(
         names = "--read",
-        split = ",",
-        paramLabel = "KEYSPACE",
+        paramLabel = "KEYSPACE[,KEYSPACE...]",
         description = "May read these keyspaces; '*': all.")
     private List<String> read = new ArrayList<>();
 
     @Option(
         names = "--write",
-        split = ",",
-        paramLabel = "KEYSPACE",
+        paramLabel = "KEYSPACE[,KEYSPACE...]",
         description = "May read and write these.")
     private List<String> write = new ArrayList<>();
 
     @Option(
         names = "--admin",
-        split = ",",
-        paramLabel = "KEYSPACE",
+        paramLabel = "KEYSPACE[,KEYSPACE...]",
         description = "May also alter and drop these; with '*' everything.")
     private List<String> admin = new ArrayList<>();
+
+    @Option(
+        names = "--backup",
+        description = "May back up the cluster. That alone allows nothing else.")
+    private boolean backup;
 
     Set(Terminal terminal) {
       super(terminal);
@@ -131,9 +134,13 @@ public final class UserCommand implements Callable<Integer> {
       add(grants, Role.ROLE_READ, read);
       add(grants, Role.ROLE_WRITE, write);
       add(grants, Role.ROLE_ADMIN, admin);
+      if (backup) {
+        grants.addGrantsBuilder().setRole(Role.ROLE_BACKUP);
+      }
       if (grants.getGrantsCount() == 0) {
         throw CommandFailed.usage(
-            "user '" + name + "' could do nothing", "give --read, --write or --admin KEYSPACE");
+            "user '" + name + "' could do nothing",
+            "give --read, --write or --admin KEYSPACE, or --backup");
       }
       SetUserRequest request = SetUserRequest.newBuilder().setName(name).setGrants(grants).build();
       SetUserResponse done = flags.ask(terminal, client -> client.admin().setUser(request));
@@ -141,9 +148,14 @@ public final class UserCommand implements Callable<Integer> {
       return Exit.OK.code();
     }
 
-    private static void add(
-        SetUserRequest.Grants.Builder grants, Role role, List<String> keyspaces) {
-      for (String keyspace : keyspaces) {
+    private static void add(SetUserRequest.Grants.Builder grants, Role role, List<String> lists) {
+      for (String keyspace :
+          lists.isEmpty() ? new String[0] : String.join(",", lists).split(",", -1)) {
+        if (keyspace.isEmpty()) { // on the wire that would mean all keyspaces
+          throw CommandFailed.usage(
+              "--%s has an empty keyspace name".formatted(name(role)),
+              "check for an unset variable or a stray comma; for all keyspaces give '*'");
+        }
         grants.addGrants(
             Grant.newBuilder().setRole(role).setKeyspace(keyspace.equals(ALL) ? "" : keyspace));
       }
@@ -229,14 +241,15 @@ public final class UserCommand implements Callable<Integer> {
       users.forEach(user -> printJson(terminal, user));
       return;
     }
-    var table = new Table("USER", "READ", "WRITE", "ADMIN", "TOKEN");
+    var table = new Table("USER", "READ", "WRITE", "ADMIN", "TOKEN", "BACKUP");
     for (User user : users) {
       table.row(
           user.getName(),
           keyspaces(user, Role.ROLE_READ),
           keyspaces(user, Role.ROLE_WRITE),
           keyspaces(user, Role.ROLE_ADMIN),
-          token(user));
+          token(user),
+          keyspaces(user, Role.ROLE_BACKUP));
     }
     table.print(terminal.out());
   }
@@ -248,6 +261,10 @@ public final class UserCommand implements Callable<Integer> {
             .map(grant -> grant.getKeyspace().isEmpty() ? ALL : grant.getKeyspace())
             .collect(Collectors.joining(","));
     return names.isEmpty() ? "-" : names;
+  }
+
+  private static String name(Role role) {
+    return role.name().replace("ROLE_", "").toLowerCase(Locale.ROOT);
   }
 
   private static String token(User user) {
@@ -265,9 +282,9 @@ public final class UserCommand implements Callable<Integer> {
           json.writeStringField("user", user.getName());
           json.writeArrayFieldStart("grants");
           for (Grant grant : user.getGrantsList()) {
-            String role = grant.getRole().name().substring("ROLE_".length());
+
             json.writeStartObject();
-            json.writeStringField("role", role.toLowerCase(Locale.ROOT));
+            json.writeStringField("role", name(grant.getRole()));
             json.writeStringField(
                 "keyspace", grant.getKeyspace().isEmpty() ? ALL : grant.getKeyspace());
             json.writeEndObject();

@@ -21,8 +21,9 @@ import org.jspecify.annotations.Nullable;
  * <p>Thread safety: confined to one thread.
  *
  * @param patience how long one row may go on failing
+ * @param retry tells the user how to continue after a failure
  */
-public record RowLoad(Terminal terminal, Duration patience) {
+public record RowLoad(Terminal terminal, Duration patience, String retry) {
   private static final int IN_FLIGHT = 1024;
 
   /** Where the rows come from. */
@@ -53,10 +54,10 @@ public record RowLoad(Terminal terminal, Duration patience) {
       var loader =
           new Loader(
               keyspace,
-              new Numbered(rows),
+              new Numbered(rows, retry),
               LoadProgress.beginningAt(Position.START),
               new Loader.Bounds(IN_FLIGHT, patience, 0),
-              new Shown(pace),
+              new Shown(pace, retry),
               stop::asked,
               ticker);
       End end = loader.run();
@@ -67,9 +68,11 @@ public record RowLoad(Terminal terminal, Duration patience) {
   /** Rows with their number in the place of a line's, and bytes in the place of an offset. */
   private static final class Numbered implements Loader.Source {
     private final Rows rows;
+    private final String retry;
     private Position position = Position.START;
 
-    Numbered(Rows rows) {
+    Numbered(Rows rows, String retry) {
+      this.retry = retry;
       this.rows = rows;
     }
 
@@ -91,16 +94,16 @@ public record RowLoad(Terminal terminal, Duration patience) {
 
     @Override
     public String advice() {
-      return "see: kv admin node list   (then run the same command again with --overwrite)";
+      return "see: kv admin node list   (then " + retry + ")";
     }
   }
 
-  private record Shown(Pace pace) implements Loader.Events {
+  private record Shown(Pace pace, String retry) implements Loader.Events {
     @Override
     public void rejected(long line, String reason) {
       throw CommandFailed.usage(
           "the cluster does not take row %d: %s".formatted(line, reason),
-          "see to that, and run the same command again with --overwrite");
+          "see to that, and " + retry);
     }
 
     @Override

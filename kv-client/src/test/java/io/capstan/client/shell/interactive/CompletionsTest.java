@@ -50,7 +50,7 @@ final class CompletionsTest {
   @Test
   void aGroupGoesOnWithItsCommands() {
     assertEquals(List.of("list", "describe", "create", "alter", "drop"), after("keyspace "));
-    assertEquals(List.of("digest", "hot", "node", "rebuild", "upgrade"), after("admin "));
+    assertEquals(List.of("clock", "digest", "hot", "node", "rebuild", "upgrade"), after("admin "));
   }
 
   @Test

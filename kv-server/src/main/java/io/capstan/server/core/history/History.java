@@ -27,6 +27,7 @@ public final class History {
   private final Budget budget;
   private final Revisions revisions;
   private final Leases leases;
+  private boolean skipped;
 
   /** The plain rows of the keyspace, which have the latest values for gets, scans and backups. */
   public interface LatestValues {
@@ -41,14 +42,19 @@ public final class History {
    */
   public record Write(ByteString key, @Nullable ByteString value, boolean keepsLease) {}
 
-  /** What an entry has added to a history: the revisions from one up to another, and their keys. */
-  public record Added(long firstRevision, long lastRevision, List<ByteString> keys) {}
+  /**
+   * What an entry has added to a history: the revisions from one up to another, and their keys.
+   *
+   * @param skipped whether the revision was raised, which ends every watch with a compaction error
+   */
+  public record Added(
+      long firstRevision, long lastRevision, List<ByteString> keys, boolean skipped) {}
 
   /**
    * For one entry.
    *
    * @param head as the entry before has left it; null: there is none yet
-   * @param timeMillis the shard time of the entry
+   * @param timeMillis the lease time of the entry
    */
   public History(
       Records.Writable records, @Nullable HistoryHead head, long timeMillis, Budget budget) {
@@ -61,7 +67,7 @@ public final class History {
     this.leases = new Leases(records, this.head, revisions, timeMillis);
   }
 
-  /** The shard time from which {@link #tend} has work; {@link Long#MAX_VALUE}: never. */
+  /** The lease time from which {@link #tend} has work; {@link Long#MAX_VALUE}: never. */
   public static long dueMillis(HistoryHead head) {
     return Math.min(orNever(head.getLeasesDueMillis()), orNever(head.getTrimDueMillis()));
   }
@@ -74,6 +80,15 @@ public final class History {
   public void tend(LatestValues latest) {
     if (orNever(head.getLeasesDueMillis()) <= timeMillis) {
       leases.expire(budget, latest);
+    }
+  }
+
+  /** Continues at a higher revision, and compacts the history up to it. */
+  public void raiseRevision(long floor) {
+    if (head.getRevision() < floor) {
+      head.setRevision(floor);
+      revisions.compact(floor);
+      skipped = true;
     }
   }
 
@@ -143,6 +158,6 @@ public final class History {
   }
 
   public Added added() {
-    return new Added(firstRevision, head.getRevision(), revisions.changedKeys());
+    return new Added(firstRevision, head.getRevision(), revisions.changedKeys(), skipped);
   }
 }

@@ -14,7 +14,7 @@ import java.util.List;
 
 /**
  * Grants leases, keeps them alive and ends them (Gray and Cheriton, <em>Leases</em>, 1989), by
- * shard time.
+ * lease time.
  *
  * <p>The rows of a lease go in one revision, unless they are more than a transaction may delete.
  * Then the next entries go on, and the lease cannot be used meanwhile.

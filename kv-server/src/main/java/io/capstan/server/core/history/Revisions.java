@@ -34,7 +34,7 @@ final class Revisions {
   /**
    * For one log entry.
    *
-   * @param timeMillis the shard time of the entry
+   * @param timeMillis the lease time of the entry
    */
   Revisions(Records.Writable records, HistoryHead.Builder head, long timeMillis) {
     this.records = records;
@@ -134,7 +134,7 @@ final class Revisions {
     head.setTrimDueMillis(due);
   }
 
-  /** The shard time from which a change may go; {@link Long#MAX_VALUE}: not as things stand. */
+  /** The lease time from which a change may go; {@link Long#MAX_VALUE}: not as things stand. */
   private long keptUntil(long revision, ChangeRecord change) {
     if (revision < head.getCompacted()) {
       return 0;

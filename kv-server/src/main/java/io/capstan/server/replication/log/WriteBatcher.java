@@ -170,7 +170,8 @@ public final class WriteBatcher implements AutoCloseable {
   }
 
   private byte[] encode(List<Pending.Write> writes) {
-    ShardEntry.Builder entry = ShardEntry.newBuilder().setTimeMillis(runtime.clock().millis());
+    ShardEntry.Builder entry = ShardEntry.newBuilder();
+    runtime.shardClock().stamp(entry, log::leaderAge);
     writes.forEach(write -> entry.addCommands(write.command()));
     return EntryCodec.encode(entry.build());
   }

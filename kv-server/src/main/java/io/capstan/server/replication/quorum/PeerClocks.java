@@ -6,6 +6,7 @@ import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.List;
 import java.util.Map;
+import java.util.OptionalLong;
 import java.util.Set;
 import java.util.concurrent.CompletionStage;
 import java.util.concurrent.ConcurrentHashMap;
@@ -42,6 +43,10 @@ public final class PeerClocks implements AutoCloseable {
   private final Map<String, Reading> readings = new ConcurrentHashMap<>();
   private final Set<String> failing = ConcurrentHashMap.newKeySet();
   private final ScheduledFuture<?> rounds;
+
+  /** The majority's time when this object was created, as of the last reading; 0: unknown. */
+  private volatile long majorityAtStartMillis;
+
   private volatile Runnable firstReading = () -> {};
 
   /** What this node's clock says, and its ticker before and after. */
@@ -101,6 +106,7 @@ public final class PeerClocks implements AutoCloseable {
   }
 
   private void round() {
+    updateMajority();
     for (String node : others.get()) {
       try {
         askOne(node);
@@ -123,6 +129,7 @@ public final class PeerClocks implements AutoCloseable {
                   boolean first = !readings.containsKey(node);
                   readings.merge(
                       node, new Reading(millis, askedNanos, ticker.nanos()), Reading::newer);
+                  updateMajority();
                   if (first) {
                     firstReading.run();
                   }
@@ -157,6 +164,49 @@ public final class PeerClocks implements AutoCloseable {
     nearestFirst.add(0L);
     nearestFirst.sort(NEAREST_FIRST);
     return new Compared(now.millis, nearestFirst.get(nearestFirst.size() / 2), readAgo);
+  }
+
+  /**
+   * Returns the latest time that a majority of the known clocks has reached, or empty if no other
+   * clock is known. That is the median, and the earlier one of two. A jump of this node's clock
+   * does not move it.
+   */
+  public OptionalLong majorityMillis() {
+    long atStart = majorityAtStartMillis;
+    return atStart == 0
+        ? OptionalLong.empty()
+        : OptionalLong.of(atStart + uptimeMillis(ticker.nanos()));
+  }
+
+  /** Returns whether at least two clocks, and most of the known ones, are close to a time. */
+  public boolean mostAgreeOn(long millis, long toleranceMillis) {
+    List<Long> times = times(new Now(ticker.nanos(), clock.millis(), ticker.nanos()));
+    long close = times.stream().filter(time -> Math.abs(time - millis) <= toleranceMillis).count();
+    return close > 1 && 2 * close > times.size();
+  }
+
+  /** Returns what each known clock says now, including this node's, the earliest first. */
+  private List<Long> times(Now now) {
+    List<Long> times = new ArrayList<>(List.of(now.millis));
+    for (String node : others.get()) {
+      Reading reading = readings.get(node);
+      if (reading != null) {
+        times.add(now.millis - reading.aheadMillis(now));
+      }
+    }
+    times.sort(null);
+    return times;
+  }
+
+  private synchronized void updateMajority() {
+    Now now = new Now(ticker.nanos(), clock.millis(), ticker.nanos());
+    List<Long> times = times(now);
+    majorityAtStartMillis =
+        times.size() == 1 ? 0 : times.get((times.size() - 1) / 2) - uptimeMillis(now.afterNanos);
+  }
+
+  private long uptimeMillis(long nanos) {
+    return TimeUnit.NANOSECONDS.toMillis(nanos - startedNanos);
   }
 
   /** Whether all other members' clocks are known, or cannot be had for now. */

@@ -1,7 +1,5 @@
 package io.capstan.server.replication.ratis;
 
-import java.lang.reflect.InvocationTargetException;
-import java.lang.reflect.Method;
 import org.apache.ratis.server.DivisionInfo;
 import org.apache.ratis.server.RaftServer;
 import org.apache.ratis.util.LifeCycle;
@@ -9,9 +7,6 @@ import org.apache.ratis.util.LifeCycle;
 /**
  * Has a follower stand for election now, as Ratis does when its election timeout has passed: the
  * replica asks for pre-votes, and only a majority of them leads to a new term and to votes.
- *
- * <p>Ratis 3.3.0 has no public way to do that, so that this calls a method of its own. A version
- * without that method fails here, and elects after the timeout.
  */
 final class Candidacy {
   private Candidacy() {}
@@ -39,21 +34,8 @@ final class Candidacy {
           && info.isFollower()
           && info.getCurrentTerm() == term
           && info.getRoleInfoProto().getFollowerInfo().getOutstandingOp() == 0) {
-        changeToCandidate(replica);
+        RatisInternals.changeToCandidate(replica);
       }
-    }
-  }
-
-  private static void changeToCandidate(RaftServer.Division replica) {
-    boolean withoutPreVote = false;
-    try {
-      Method method = replica.getClass().getDeclaredMethod("changeToCandidate", boolean.class);
-      method.setAccessible(true);
-      method.invoke(replica, withoutPreVote);
-    } catch (InvocationTargetException e) {
-      throw new IllegalStateException("Ratis does not let the replica stand", e.getCause());
-    } catch (ReflectiveOperationException | RuntimeException e) {
-      throw new IllegalStateException("this version of Ratis lets no replica stand early", e);
     }
   }
 }

@@ -1,8 +1,11 @@
 package io.capstan.server.replication.ratis;
 
+import java.io.IOException;
 import java.util.List;
+import java.util.Set;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.TimeoutException;
+import java.util.function.Predicate;
 import org.apache.ratis.grpc.server.GrpcLogAppender;
 import org.apache.ratis.grpc.server.GrpcServicesImpl;
 import org.apache.ratis.proto.RaftProtos.AppendEntriesRequestProto;
@@ -16,6 +19,8 @@ import org.apache.ratis.server.raftlog.RaftLogIOException;
 import org.apache.ratis.util.TimeDuration;
 import org.apache.ratis.util.Timestamp;
 import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
 
 /**
  * Tells one follower soon how far the log is committed, and sends again what it did not answer.
@@ -33,9 +38,14 @@ import org.jspecify.annotations.Nullable;
  * Here the last of such entries is sent again, after pauses that double, for a follower whose disk
  * stands still answers nothing either.
  *
+ * <p>Ratis restarts an appender that throws, but then ignores that follower's acknowledgments. This
+ * appender survives a purge of the entries that it is reading, and makes the leader step down after
+ * any other failure.
+ *
  * <p>Thread safety: as Ratis's; the fields belong to the appender's thread.
  */
 final class CommitAppender extends GrpcLogAppender {
+  private static final Logger LOG = LoggerFactory.getLogger(CommitAppender.class);
   private static final long PATIENCE_MILLIS_MIN = 1;
   private static final long PATIENCE_MILLIS_MAX = 10;
   private static final long PAUSE_MILLIS = 500;
@@ -63,8 +73,62 @@ final class CommitAppender extends GrpcLogAppender {
 
   private Timestamp toldToCopyAt = Timestamp.currentTime().addTimeMs(-PAUSE_MILLIS);
 
+  /** Whether the follower is a new replica that is no longer wanted. Set by any thread. */
+  private volatile boolean abandoned;
+
   CommitAppender(RaftServer.Division server, LeaderState leader, FollowerInfo follower) {
     super(server, leader, follower);
+  }
+
+  @Override
+  public void run() {
+    if (retireIfRemoved()) {
+      return;
+    }
+    Set<CommitAppender> running = ((RatisStateMachine) getServer().getStateMachine()).appenders();
+    running.add(this);
+    try {
+      super.run();
+    } catch (IOException | RuntimeException e) {
+      if (isRunning()) {
+        LOG.warn("Replication to {} failed; the leader steps down", getFollowerId(), e);
+        Handover.stepDown(getServer());
+      }
+    } finally {
+      running.remove(this);
+    }
+  }
+
+  /**
+   * See {@link Voters#superviseNewcomer}. An abandoned replica gets no messages, so it times out.
+   */
+  void superviseNewcomer(Predicate<String> wanted) {
+    if (isNewcomer()) {
+      abandoned = !wanted.test(getFollowerId().toString());
+      getLeaderState().onFollowerSuccessAppendEntries(getFollower()); // only triggers the check
+    }
+  }
+
+  /**
+   * Removes this appender if its follower no longer votes. A leader that is elected during a
+   * removal would keep it, and the follower could then not be added again in that term.
+   */
+  private boolean retireIfRemoved() {
+    synchronized (getServer()) { // Ratis changes the configuration under this lock
+      boolean removed = !isNewcomer() && getServer().getRaftConf().getPeer(getFollowerId()) == null;
+      if (removed) {
+        getLeaderState().restart(this); // starts no appender for a peer outside the configuration
+      }
+      return removed;
+    }
+  }
+
+  private boolean isNewcomer() {
+    return getLeaderState().isFollowerBootstrapping(getFollower());
+  }
+
+  private boolean isAbandoned() {
+    return abandoned && isNewcomer();
   }
 
   @Override
@@ -77,7 +141,7 @@ final class CommitAppender extends GrpcLogAppender {
   public @Nullable TermIndex shouldNotifyToInstallSnapshot() {
     TermIndex firstAvailable = super.shouldNotifyToInstallSnapshot();
     needsCopy = firstAvailable != null && !hasAllBefore(getFollower().getNextIndex());
-    if (!needsCopy || toldToCopyAt.elapsedTimeMs() < PAUSE_MILLIS) {
+    if (!needsCopy || isAbandoned() || toldToCopyAt.elapsedTimeMs() < PAUSE_MILLIS) {
       return null;
     }
     toldToCopyAt = Timestamp.currentTime();
@@ -93,6 +157,24 @@ final class CommitAppender extends GrpcLogAppender {
 
   @Override
   public @Nullable AppendEntriesRequestProto newAppendEntriesRequest(long callId, boolean heartbeat)
+      throws RaftLogIOException {
+    if (isAbandoned()) {
+      return null;
+    }
+    long first = Math.min(getFollower().getNextIndex(), sentTo < 0 ? Long.MAX_VALUE : sentTo);
+    try {
+      return nextRequest(callId, heartbeat);
+    } catch (RaftLogIOException e) {
+      if (first >= getRaftLog().getStartIndex()) {
+        throw e;
+      }
+      LOG.info("The entries that {} needs were purged just now", getFollowerId());
+      sentTo = -1;
+      return super.newAppendEntriesRequest(callId, true);
+    }
+  }
+
+  private @Nullable AppendEntriesRequestProto nextRequest(long callId, boolean heartbeat)
       throws RaftLogIOException {
     if (needsCopy) {
       boolean due = heartbeat || getHeartbeatWaitTimeMs() <= 0;
@@ -174,6 +256,9 @@ final class CommitAppender extends GrpcLogAppender {
 
   @Override
   public long getWaitTimeMs() {
+    if (isAbandoned()) {
+      return PAUSE_MILLIS;
+    }
     if (needsCopy) {
       return Math.max(1, Math.min(PAUSE_MILLIS, getHeartbeatWaitTimeMs()));
     }

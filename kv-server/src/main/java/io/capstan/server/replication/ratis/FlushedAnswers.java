@@ -4,7 +4,6 @@ import java.util.function.ToLongFunction;
 import org.apache.ratis.proto.RaftProtos.AppendEntriesReplyProto;
 import org.apache.ratis.proto.RaftProtos.AppendEntriesReplyProto.AppendResult;
 import org.apache.ratis.protocol.RaftGroupId;
-import org.apache.ratis.thirdparty.com.google.protobuf.ByteString;
 import org.apache.ratis.thirdparty.io.grpc.ForwardingServerCall.SimpleForwardingServerCall;
 import org.apache.ratis.thirdparty.io.grpc.Metadata;
 import org.apache.ratis.thirdparty.io.grpc.ServerCall;
@@ -18,6 +17,10 @@ import org.apache.ratis.thirdparty.io.grpc.Status;
  * <p>Ratis 3.3.0 answers an append that it has seen before from memory: with success, also while
  * the entries are still on their way to the disk, and when they could not be written. Here such an
  * answer ends the stream instead, and the leader sends the entries again.
+ *
+ * <p>Ratis also reports a commit index that covers such entries. Peers remember that index, and
+ * would take the node for an older copy of itself after a crash (protocols.md R4), so it is capped
+ * here.
  *
  * <p>Thread safety: safe for use by several threads.
  */
@@ -59,7 +62,7 @@ final class FlushedAnswers implements ServerInterceptor {
                 "entry " + answer.getMatchIndex() + " is not on disk yet"),
             new Metadata());
       } else {
-        super.sendMessage(message);
+        super.sendMessage(withDurableCommit(message));
       }
     }
 
@@ -73,8 +76,23 @@ final class FlushedAnswers implements ServerInterceptor {
   }
 
   private boolean ahead(AppendEntriesReplyProto answer) {
-    ByteString group = answer.getServerReply().getRaftGroupId().getId();
     return answer.getResult() == AppendResult.SUCCESS
-        && answer.getMatchIndex() > flushed.applyAsLong(RaftGroupId.valueOf(group));
+        && answer.getMatchIndex() > flushedIndex(answer);
+  }
+
+  @SuppressWarnings("unchecked") // the result has the argument's class
+  private <P> P withDurableCommit(P message) {
+    if (!(message instanceof AppendEntriesReplyProto answer)) {
+      return message;
+    }
+    long durable = flushedIndex(answer);
+    return answer.getFollowerCommit() <= durable
+        ? message
+        : (P) answer.toBuilder().setFollowerCommit(durable).build();
+  }
+
+  private long flushedIndex(AppendEntriesReplyProto answer) {
+    return flushed.applyAsLong(
+        RaftGroupId.valueOf(answer.getServerReply().getRaftGroupId().getId()));
   }
 }

@@ -39,12 +39,15 @@ record GuardedServer(
         Optional.ofNullable(parameters.get(RaftTransport.ADDRESSES, VoterAddresses.class));
     EarlyElections elections =
         new EarlyElections(open, peerId -> book.flatMap(each -> each.of(peerId)));
-    ServerInterceptor inner = new TermTurns(new FlushedAnswers(this::flushedIndex));
+    ServerInterceptor inner =
+        new TermTurns(new VoteRequests(groups, new FlushedAnswers(this::flushedIndex)));
+    ServerInterceptor peers =
+        new PeerCalls(elections, new RequestGuard(self, this::runs, this::term, inner));
     GrpcConfigKeys.Server.setServicesCustomizer(
         parameters,
         new PeersOnly(
             Optional.ofNullable(parameters.get(RaftTransport.SERVER_TLS, SslContext.class)),
-            new PeerCalls(elections, new RequestGuard(self, this::runs, inner))));
+            transport.around(peers)));
     return RaftServer.newBuilder()
         .setServerId(self)
         .setProperties(properties)
@@ -61,6 +64,10 @@ record GuardedServer(
 
   private boolean runs(RaftGroupId id) {
     return groups.apply(id).filter(group -> group.running() || group.isJoining()).isPresent();
+  }
+
+  private long term(RaftGroupId id) {
+    return groups.apply(id).map(RaftGroup::term).orElse(0L);
   }
 
   private long flushedIndex(RaftGroupId id) {

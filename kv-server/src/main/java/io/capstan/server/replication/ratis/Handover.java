@@ -71,6 +71,26 @@ final class Handover {
             .until(TRANSFER_MAX, () -> led.stream().allMatch(Handover::hasCommittedInItsTerm));
   }
 
+  /** Makes a leader step down without naming a successor. Returns at once. */
+  static void stepDown(RaftServer.Division leader) {
+    RaftGroupId group = leader.getMemberId().getGroupId();
+    try {
+      var unused =
+          leader
+              .getRaftServer()
+              .transferLeadershipAsync(
+                  new TransferLeadershipRequest(
+                      ClientId.randomId(),
+                      leader.getId(),
+                      group,
+                      0,
+                      null,
+                      TRANSFER_MAX.toMillis()));
+    } catch (IOException e) {
+      LOG.info("The replica of {} is closing, and need not step down", group, e);
+    }
+  }
+
   private static boolean hasCommittedInItsTerm(RaftServer.Division replica) {
     RaftLog log = replica.getRaftLog();
     TermIndex committed = log.getTermIndex(log.getLastCommittedIndex());

@@ -41,9 +41,9 @@ final class LogPurge {
       throws IOException {
     List<Segment> segments = Segment.in(log);
     // Not the last entry that all have: the leader names it before it sends the next one.
-    long wanted =
-        Math.max(committedByAll(division) - 1, Math.min(lastBeyond(segments, kept), held));
-    long last = Math.min(wanted, durable.index() - 1);
+    long unneeded = Math.max(committedByAll(division) - 1, lastBeyond(segments, kept));
+    // A replica that is being added is no voter yet, so only the hold protects its entries.
+    long last = Math.min(unneeded, Math.min(held, durable.index()) - 1);
     if (!segments.isEmpty() && !segments.get(0).isOpen() && segments.get(0).end() <= last) {
       var unused = division.getRaftLog().purge(last);
     }

@@ -27,7 +27,7 @@ import org.apache.ratis.proto.RaftProtos.RaftConfigurationProto;
  * <p>Not for use by several threads.
  */
 public final class LoneVoter {
-  /** More entries than any log gets, so that no version of a row comes twice. */
+  /** More entries than any log gets, so that no index is used twice. */
   private static final long INDEX_GAP = 1L << 40;
 
   private static final long TERM_GAP = 1L << 20;

@@ -129,6 +129,14 @@ record RaftDirectory(Path root, long clusterFingerprint) {
     }
   }
 
+  /**
+   * Returns the last index of the log that this node deleted when it left the group: -1 if it never
+   * did, and {@link Long#MAX_VALUE} if that index is unknown.
+   */
+  long deletedLogEnd(long lineage) throws IOException {
+    return ended(group(lineage).resolve(ENDED));
+  }
+
   /** Whether this node has left the group, and has not come back. */
   boolean hasLeft(long lineage) {
     return Files.isDirectory(left(lineage));
@@ -182,7 +190,7 @@ record RaftDirectory(Path root, long clusterFingerprint) {
     }
     if (last < had && had > before) {
       throw new IOException(
-          "the log in %s ends at entry %d, and other nodes know that this one had entry %d. This directory is an older copy of itself: put back the latest one, or replace this node; see 'A node is lost' in docs/operations.md"
+          "the log in %s ends at entry %d, and other nodes know that this one had entry %d. This directory is an older copy of itself: put back the latest one, or let the node rejoin with an empty one; see 'A node is lost' in docs/operations.md"
               .formatted(group(lineage), last, had));
     }
   }

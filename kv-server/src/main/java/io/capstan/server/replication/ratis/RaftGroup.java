@@ -7,6 +7,7 @@ import io.capstan.server.replication.EntryLog;
 import io.capstan.server.replication.LogPosition;
 import io.capstan.server.replication.LogSize;
 import java.io.IOException;
+import java.time.Duration;
 import java.util.Collection;
 import java.util.List;
 import java.util.Optional;
@@ -50,6 +51,7 @@ public final class RaftGroup implements EntryLog {
   private final RaftServer.Division division;
   private final RatisStateMachine machine;
   private final RaftDirectory directory;
+  private final long deletedLogEnd;
   private final int entryBytesMax;
   private final RaftClientAsynchronousProtocol submitter;
   private final ClientId clientId = ClientId.randomId();
@@ -62,8 +64,10 @@ public final class RaftGroup implements EntryLog {
       RaftServer.Division division,
       RatisStateMachine machine,
       RaftDirectory directory,
-      int entryBytesMax) {
+      int entryBytesMax)
+      throws IOException {
     this.lineage = lineage;
+    this.deletedLogEnd = directory.deletedLogEnd(lineage);
     this.division = division;
     this.machine = machine;
     this.directory = directory;
@@ -93,6 +97,17 @@ public final class RaftGroup implements EntryLog {
   /** Up to where this replica has applied the log: rows read after this call reflect it. */
   public LogPosition applied() {
     return machine.applied().get();
+  }
+
+  /** Returns the last entry of the log, or of the snapshot if the log is empty. */
+  LogPosition lastEntry() {
+    TermIndex last = division.getRaftLog().getLastEntryTermIndex();
+    return last == null ? applied() : new LogPosition(last.getTerm(), last.getIndex());
+  }
+
+  /** See {@link RaftDirectory#deletedLogEnd}. */
+  long deletedLogEnd() {
+    return deletedLogEnd;
   }
 
   /** Whether this replica votes, and has applied all that it knows to be committed. */
@@ -152,6 +167,11 @@ public final class RaftGroup implements EntryLog {
       return CompletableFuture.failedFuture(refusal);
     }
     return machine.submissions().watch(() -> handOver(entry));
+  }
+
+  @Override
+  public Duration leaderAge() {
+    return machine.leaderAge();
   }
 
   private CompletionStage<Object> handOver(byte[] entry) {
@@ -300,46 +320,34 @@ public final class RaftGroup implements EntryLog {
     return division.getRaftConf().getAllPeers();
   }
 
-  /**
-   * Changes who votes, if this replica leads. A new voter must have been opened with {@link
-   * RaftHost#openToJoin}, and may take long to catch up; meanwhile the others serve.
-   *
-   * @param now who votes until now: otherwise nothing is changed
-   * @return fails with NOT_LEADER, or with OUTCOME_UNKNOWN when it can be tried again
-   */
-  public CompletionStage<Void> changeVoters(
-      Collection<RaftPeerSpec> now, Collection<RaftPeerSpec> wanted) {
-    return VoterChange.of(division, now, wanted);
+  /** Returns whether this replica knows of a voter on the node. */
+  public boolean hasVoterOn(String nodeId) {
+    return ids(peers()).stream().map(RaftPeerSpec::nodeIdOf).anyMatch(nodeId::equals);
   }
 
-  /** Nodes that follow this leader, and have not answered it for an election timeout. */
-  public Set<String> silentFollowers() {
-    return division.getInfo().getRoleInfoProto().getLeaderInfo().getFollowerInfoList().stream()
-        .filter(
-            follower ->
-                follower.getLastRpcElapsedTimeMs() >= division.properties().minRpcTimeoutMs())
-        .map(follower -> RaftPeerSpec.nodeIdOf(follower.getId().getId().toStringUtf8()))
-        .collect(Collectors.toSet());
+  /** Returns the operations on the group's voters, which only a leader can carry out. */
+  public Voters voters() {
+    return new Voters(division, machine.appenders());
   }
 
   /** Whether a follower of this leader has almost all that is committed. */
   public boolean isCurrent(String nodeId) {
     long committed = division.getRaftLog().getLastCommittedIndex();
-    return committedBy(peerId -> RaftPeerSpec.nodeIdOf(peerId).equals(nodeId))
-        .filter(index -> index >= committed - CURRENT_ENTRIES)
-        .isPresent();
+    return committedOn(nodeId).filter(index -> index >= committed - CURRENT_ENTRIES).isPresent();
+  }
+
+  /** Returns the last entry that a node's replica is known to have committed. */
+  public Optional<Long> committedOn(String nodeId) {
+    return division.getCommitInfos().stream()
+        .filter(
+            info -> RaftPeerSpec.nodeIdOf(info.getServer().getId().toStringUtf8()).equals(nodeId))
+        .map(CommitInfoProto::getCommitIndex)
+        .max(Long::compare);
   }
 
   /** The last entry that this node knows a voter to have had as committed. */
   public Optional<Long> committedBy(String peerId) {
-    return committedBy(peerId::equals);
-  }
-
-  private Optional<Long> committedBy(Predicate<String> peerId) {
-    return division.getCommitInfos().stream()
-        .filter(info -> peerId.test(info.getServer().getId().toStringUtf8()))
-        .map(CommitInfoProto::getCommitIndex)
-        .findFirst();
+    return voters().committedBy(peerId);
   }
 
   /**

@@ -6,6 +6,7 @@ import javax.net.ssl.X509ExtendedTrustManager;
 import org.apache.ratis.conf.Parameters;
 import org.apache.ratis.grpc.GrpcConfigKeys;
 import org.apache.ratis.grpc.GrpcTlsConfig;
+import org.apache.ratis.thirdparty.io.grpc.ServerInterceptor;
 import org.apache.ratis.thirdparty.io.grpc.netty.GrpcSslContexts;
 import org.apache.ratis.thirdparty.io.netty.handler.ssl.ClientAuth;
 import org.apache.ratis.thirdparty.io.netty.handler.ssl.SslContext;
@@ -23,6 +24,11 @@ public interface RaftTransport {
   String ADDRESSES = "capstan.voter-addresses";
 
   void customise(Parameters parameters);
+
+  /** Returns the interceptor that calls from peers pass through, given the node's own. */
+  default ServerInterceptor around(ServerInterceptor own) {
+    return own;
+  }
 
   /** The parameter with the server's TLS context, for {@link PeersOnly}. */
   String SERVER_TLS = "capstan.server-tls";
@@ -48,9 +54,18 @@ public interface RaftTransport {
 
   /** The same, with voters where this book has them. */
   default RaftTransport to(VoterAddresses book) {
-    return parameters -> {
-      customise(parameters);
-      parameters.put(ADDRESSES, book, VoterAddresses.class);
+    RaftTransport secured = this;
+    return new RaftTransport() {
+      @Override
+      public void customise(Parameters parameters) {
+        secured.customise(parameters);
+        parameters.put(ADDRESSES, book, VoterAddresses.class);
+      }
+
+      @Override
+      public ServerInterceptor around(ServerInterceptor own) {
+        return secured.around(own);
+      }
     };
   }
 

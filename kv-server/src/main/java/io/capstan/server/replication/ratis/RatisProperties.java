@@ -64,7 +64,9 @@ final class RatisProperties {
     RaftServerConfigKeys.Rpc.setFirstElectionTimeoutMax(properties, duration(timeouts.firstMax()));
     // Whoever comes back asks first, without a new term that would depose a working leader.
     RaftServerConfigKeys.LeaderElection.setPreVote(properties, true);
-    RaftServerConfigKeys.setStagingTimeout(properties, SILENCE_MAX);
+    // The addition of a voter fails when the new replica is silent for this long, and is retried.
+    // A snapshot transfer continues across retries, so a short timeout costs nothing.
+    RaftServerConfigKeys.setStagingTimeout(properties, duration(timeouts.max().multipliedBy(5)));
     // A leader that hears nobody, but is heard, steps down, and its requests for votes would hold
     // up the others: it leaves them the time that a follower needs at most to stand. The default of
     // 10 s leaves two of three nodes without a leader for that long. A leader whose JVM was paused
@@ -73,9 +75,6 @@ final class RatisProperties {
     RaftServerConfigKeys.LeaderElection.setLeaderStepDownWaitTime(
         properties, duration(timeouts.max().multipliedBy(2)));
   }
-
-  /** How long a node that is to vote may be silent: it installs its copy of the rows meanwhile. */
-  private static final TimeDuration SILENCE_MAX = TimeDuration.valueOf(5, TimeUnit.MINUTES);
 
   private static void log(RaftProperties properties, RaftSettings.Log limits) {
     // A new term begins a new segment, too.

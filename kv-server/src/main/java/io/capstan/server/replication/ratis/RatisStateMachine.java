@@ -3,6 +3,7 @@ package io.capstan.server.replication.ratis;
 import io.capstan.error.CapstanException;
 import io.capstan.error.Failure;
 import io.capstan.runtime.Threads;
+import io.capstan.runtime.Ticker;
 import io.capstan.server.replication.LogApplier;
 import io.capstan.server.replication.LogDisk;
 import io.capstan.server.replication.LogPosition;
@@ -11,11 +12,14 @@ import io.capstan.server.replication.ReplicaRuntime;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.nio.file.Path;
+import java.time.Duration;
 import java.util.Collection;
 import java.util.List;
 import java.util.Objects;
 import java.util.Optional;
+import java.util.Set;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.ConcurrentHashMap;
 import java.util.function.Supplier;
 import org.apache.ratis.proto.RaftProtos.LogEntryProto;
 import org.apache.ratis.proto.RaftProtos.RaftPeerRole;
@@ -65,6 +69,9 @@ final class RatisStateMachine extends BaseStateMachine {
   private final Truncations truncations = new Truncations();
   private final Submissions submissions;
   private final DurableRows rows;
+  private final Set<CommitAppender> appenders = ConcurrentHashMap.newKeySet();
+  private final Ticker ticker;
+  private volatile long leaderSinceNanos;
   private volatile @Nullable CopyWanted copyWanted;
   private volatile @Nullable String failure;
   private volatile @Nullable Throwable cause;
@@ -80,6 +87,8 @@ final class RatisStateMachine extends BaseStateMachine {
     this.applied = applied;
     this.logDisk = runtime.logDisk();
     this.events = runtime.events();
+    this.ticker = runtime.ticker();
+    this.leaderSinceNanos = ticker.nanos();
     this.submissions = new Submissions(lineage);
     this.rows = new DurableRows(applier);
   }
@@ -118,6 +127,16 @@ final class RatisStateMachine extends BaseStateMachine {
 
   Submissions submissions() {
     return submissions;
+  }
+
+  /** Returns the live set of running log appenders, which is empty unless this replica leads. */
+  Set<CommitAppender> appenders() {
+    return appenders;
+  }
+
+  /** Returns how long ago the current leader was elected or, if later, became ready. */
+  Duration leaderAge() {
+    return Duration.ofNanos(ticker.nanos() - leaderSinceNanos);
   }
 
   /**
@@ -180,12 +199,14 @@ final class RatisStateMachine extends BaseStateMachine {
 
   @Override
   public void notifyLeaderChanged(RaftGroupMemberId self, RaftPeerId leader) {
+    leaderSinceNanos = ticker.nanos();
     LOG.info("{} leads {} now", RaftPeerSpec.nodeIdOf(leader.toString()), applier.name());
     events.availabilityChanged();
   }
 
   @Override
   public void notifyLeaderReady() {
+    leaderSinceNanos = ticker.nanos();
     events.availabilityChanged();
   }
 

@@ -1,6 +1,7 @@
 package io.capstan.server.replication.ratis;
 
 import java.util.function.Predicate;
+import java.util.function.ToLongFunction;
 import org.apache.ratis.proto.RaftProtos.AppendEntriesRequestProto;
 import org.apache.ratis.proto.RaftProtos.InstallSnapshotRequestProto;
 import org.apache.ratis.proto.RaftProtos.RaftRpcRequestProto;
@@ -25,6 +26,8 @@ import org.jspecify.annotations.Nullable;
  *       a cluster that was formed anew has the same groups.
  *   <li>Those of a leader to a replica that is still starting. Ratis makes one that is told that it
  *       needs a snapshot a follower, and cannot start it any more. Leaders try again.
+ *   <li>Snapshot notifications of a deposed leader. Ratis rejects them, but first replaces the
+ *       replica's configuration with the stale one that they carry.
  * </ul>
  *
  * <p>Thread safety: safe for use by several threads.
@@ -32,15 +35,22 @@ import org.jspecify.annotations.Nullable;
 final class RequestGuard implements ServerInterceptor {
   private final RaftPeerId self;
   private final Predicate<RaftGroupId> started;
+  private final ToLongFunction<RaftGroupId> term;
   private final ServerInterceptor inner;
 
   /**
    * Makes the guard of one server.
    *
    * @param started whether a group runs here
+   * @param term the current term of a group here
    * @param inner what the calls go through next
    */
-  RequestGuard(RaftPeerId self, Predicate<RaftGroupId> started, ServerInterceptor inner) {
+  RequestGuard(
+      RaftPeerId self,
+      Predicate<RaftGroupId> started,
+      ToLongFunction<RaftGroupId> term,
+      ServerInterceptor inner) {
+    this.term = term;
     this.self = self;
     this.started = started;
     this.inner = inner;
@@ -77,7 +87,11 @@ final class RequestGuard implements ServerInterceptor {
       return ofLeader(append.getServerRequest());
     }
     if (request instanceof InstallSnapshotRequestProto install) {
-      return ofLeader(install.getServerRequest());
+      RaftRpcRequestProto header = install.getServerRequest();
+      return install.getLeaderTerm()
+              < term.applyAsLong(RaftGroupId.valueOf(header.getRaftGroupId().getId()))
+          ? Status.FAILED_PRECONDITION.withDescription("the sender's term is over")
+          : ofLeader(header);
     }
     if (request instanceof RequestVoteRequestProto vote) {
       return misdirected(vote.getServerRequest());

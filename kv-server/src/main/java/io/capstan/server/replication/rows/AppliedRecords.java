@@ -8,11 +8,11 @@ import io.capstan.server.storage.ShardKeys;
 import java.util.Optional;
 
 /** A shard's record of how far it has applied its log, as a view of the store has it. */
-final class AppliedRecords {
+public final class AppliedRecords {
   private AppliedRecords() {}
 
   /** Empty: the shard has applied nothing. */
-  static Optional<AppliedRecord> read(RowStore.View view, ShardKeys keys) {
+  public static Optional<AppliedRecord> read(RowStore.View view, ShardKeys keys) {
     byte[] key = keys.applied().toBytes();
     return Optional.ofNullable(view.get(key))
         .map(value -> RecordCodec.decode(key, value, AppliedRecord.parser()));

@@ -106,6 +106,12 @@ public final class ChangeWaiters {
     synchronized (this) {
       OfKeyspace of = keyspaces.computeIfAbsent(keyspace, unused -> new OfKeyspace());
       of.revision = added.lastRevision();
+      if (added.skipped()) { // they read again from where they are, and find that compacted
+        Stream.concat(of.byKey.values().stream(), of.byRange.values().stream())
+            .forEach(woken::addAll);
+        of.byKey.clear();
+        of.byRange.clear();
+      }
       for (ByteString key : added.keys()) {
         Set<Waiter> waiting = of.byKey.remove(key);
         woken.addAll(waiting == null ? Set.of() : waiting);
@@ -113,7 +119,7 @@ public final class ChangeWaiters {
       if (!of.byRange.isEmpty()) {
         takeOfRanges(of, added.keys(), woken);
       }
-      woken.forEach(waiter -> waiter.wokenBy = added.firstRevision());
+      woken.forEach(waiter -> waiter.wokenBy = added.skipped() ? 1 : added.firstRevision());
     }
     woken.forEach(waiter -> waiter.ended.complete(true));
   }

@@ -16,5 +16,8 @@ public interface HistoryReader {
    */
   <T> T read(int keyspaceIncarnation, Function<HistoryView, T> reading);
 
+  /** Converts a wall-clock time to the shard's lease time. */
+  long leaseTime(long wallMillis);
+
   ChangeWaiters waiters();
 }

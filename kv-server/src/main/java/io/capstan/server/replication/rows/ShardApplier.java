@@ -7,6 +7,7 @@ import io.capstan.log.v1.ShardEntry;
 import io.capstan.log.v1.WriteOutcome;
 import io.capstan.server.core.EntryCodec;
 import io.capstan.server.core.ShardState;
+import io.capstan.server.core.ShardTime;
 import io.capstan.server.core.history.HistoryView;
 import io.capstan.server.replication.LogApplier;
 import io.capstan.server.replication.LogPosition;
@@ -17,6 +18,7 @@ import io.capstan.server.storage.RowStore.Entry;
 import io.capstan.server.storage.RowStore.PageLimit;
 import io.capstan.server.storage.ShardKeys;
 import java.nio.ByteBuffer;
+import java.util.Collection;
 import java.util.List;
 import java.util.Optional;
 import java.util.Set;
@@ -55,6 +57,7 @@ public final class ShardApplier implements LogApplier {
   private volatile boolean complete;
   // Guards the note on disk: one that was taken back in memory alone may still be there.
   private boolean flushedSinceRestore;
+  // These two are in wall-clock time.
   private volatile long timeMillis;
   private volatile long expiryMillis = ExpiryIndex.NEVER;
   private final LongAdder entries = new LongAdder();
@@ -145,15 +148,14 @@ public final class ShardApplier implements LogApplier {
     position = to;
   }
 
-  /** Has the rows stand at a later position than their log, which is about to go on from there. */
-  public void moveTo(LogPosition later) {
-    requireRunning(later);
-    byte[] key = keys.applied().toBytes();
-    AppliedRecord applied = state.toRecord(later.term(), later.index());
-    store.write(new RowStore.Batch().put(key, RecordCodec.encode(key, applied)));
+  /**
+   * Moves the rows to a later position, from which the log continues after a recovery. Raises the
+   * versions, and the revisions of these keyspaces, in the same atomic write.
+   */
+  public void moveTo(LogPosition later, Collection<Integer> historyKeyspaces, long wallMillis) {
+    ShardEntry raise = state.skipTo(position.index(), later.index(), historyKeyspaces, wallMillis);
+    var unused = apply(later, ByteBuffer.wrap(EntryCodec.encode(raise)));
     store.flush();
-    position = later;
-    recorded = later;
   }
 
   @Override
@@ -203,6 +205,11 @@ public final class ShardApplier implements LogApplier {
     return expiryMillis <= Math.max(clockMillis, timeMillis);
   }
 
+  /** Returns how far shard time is ahead of a clock, or 0. */
+  public long timeAheadMillis(long clockMillis) {
+    return Math.max(0, timeMillis - clockMillis);
+  }
+
   /** Those who wait for this replica to change a history. */
   public ChangeWaiters waiters() {
     return waiters;
@@ -219,8 +226,9 @@ public final class ShardApplier implements LogApplier {
   }
 
   private void publishTimes() {
-    timeMillis = state.timeMillis();
-    expiryMillis = Math.min(expiries.earliestMillis(), state.historyDueMillis());
+    ShardTime time = state.time();
+    timeMillis = time.toWall(time.millis());
+    expiryMillis = Math.min(time.toWall(expiries.earliestMillis()), state.historyDueMillis());
   }
 
   private void requireRunning(LogPosition next) {

@@ -6,6 +6,7 @@ import io.capstan.error.Failure;
 import io.capstan.limits.Limits;
 import io.capstan.log.v1.AppliedRecord;
 import io.capstan.server.core.Row;
+import io.capstan.server.core.ShardTime;
 import io.capstan.server.core.history.HistoryView;
 import io.capstan.server.replication.LogPosition;
 import io.capstan.server.storage.RowCodec;
@@ -28,7 +29,8 @@ import org.jspecify.annotations.Nullable;
  *
  * <p>The rows of a keyspace that this replica has dropped are refused with KEYSPACE_GONE, and never
  * taken for absent (protocols.md R8). Rows that have expired by the shard time of the very entry
- * that they are read at are taken for absent, also while they are on disk (R9).
+ * that they are read at are taken for absent, also while they are on disk (R9). The others are
+ * returned with their expiry in wall-clock time.
  *
  * <p>Thread safety: safe for use by several threads, while {@link ShardApplier} writes.
  */
@@ -79,6 +81,7 @@ public final class ShardRows implements RowReader, HistoryReader {
   public At<List<Optional<Row>>> getAll(int keyspaceIncarnation, List<ByteString> userKeys) {
     try (RowStore.View view = store.snapshot()) {
       AppliedRecord applied = applied(view);
+      ShardTime time = ShardTime.of(applied);
       List<Optional<Row>> rows = new ArrayList<>(userKeys.size());
       long bytes = 0;
       for (ByteString key : userKeys) {
@@ -89,7 +92,8 @@ public final class ShardRows implements RowReader, HistoryReader {
         rows.add(
             Optional.ofNullable(value)
                 .map(row -> RowCodec.decode(diskKey, row))
-                .filter(row -> row.isLiveAt(applied.getShardTimeMillis())));
+                .filter(row -> row.isLiveAt(time.millis()))
+                .map(time::withWallExpiry));
       }
       requireKept(keyspaceIncarnation);
       return new At<>(List.copyOf(rows), position(applied));
@@ -100,7 +104,7 @@ public final class ShardRows implements RowReader, HistoryReader {
   public At<Page> scan(ScanRange range, ScanLimit limit) {
     try (RowStore.View view = store.snapshot()) {
       AppliedRecord applied = applied(view);
-      Page page = scan(view, range, limit, applied.getShardTimeMillis());
+      Page page = scan(view, range, limit, ShardTime.of(applied));
       requireKept(range.keyspaceIncarnation());
       return new At<>(page, position(applied));
     }
@@ -116,6 +120,13 @@ public final class ShardRows implements RowReader, HistoryReader {
     try (RowStore.View view = store.snapshot()) {
       requireKept(keyspaceIncarnation); // what it does not refuse now is whole in the view
       return reading.apply(HistoryView.of(new StoredRecords(view, keys, keyspaceIncarnation)));
+    }
+  }
+
+  @Override
+  public long leaseTime(long wallMillis) {
+    try (RowStore.View view = store.snapshot()) {
+      return ShardTime.of(applied(view)).wallToLease(wallMillis);
     }
   }
 
@@ -142,7 +153,7 @@ public final class ShardRows implements RowReader, HistoryReader {
     }
   }
 
-  private Page scan(RowStore.View view, ScanRange range, ScanLimit limit, long shardTimeMillis) {
+  private Page scan(RowStore.View view, ScanRange range, ScanLimit limit, ShardTime time) {
     List<KeyedRow> rows = new ArrayList<>();
     long bytes = 0;
     int expired = 0;
@@ -152,8 +163,8 @@ public final class ShardRows implements RowReader, HistoryReader {
         return new Page(rows, userKey(entry));
       }
       KeyedRow row = row(entry, limit.keysOnly());
-      if (row.row().isLiveAt(shardTimeMillis)) {
-        rows.add(row);
+      if (row.row().isLiveAt(time.millis())) {
+        rows.add(new KeyedRow(row.key(), time.withWallExpiry(row.row())));
         bytes += row.key().size() + row.row().payload().size();
       } else {
         expired++;

@@ -25,15 +25,12 @@ import java.util.random.RandomGenerator;
  * Snapshots of this node's STRONG shards, from which other nodes copy a part at a time.
  *
  * <p>A snapshot ends when nobody has asked for a part of it for {@link #IDLE_MAX}. What follows it
- * in its shard's log is kept for longer: see {@link #first}.
+ * in its shard's log is kept for longer: see {@link LogHolds}.
  *
  * <p>Thread safety: safe for use by several threads.
  */
 public final class ShardSnapshots {
   static final Duration IDLE_MAX = Duration.ofSeconds(30);
-
-  /** How long the log is kept after that: the copy has to be installed, and to catch up. */
-  private static final Duration HELD_MAX = Duration.ofMinutes(10);
 
   private static final long PART_BYTES = 1 << 20;
   private static final int ENTRY_OVERHEAD_BYTES = 16;
@@ -41,6 +38,7 @@ public final class ShardSnapshots {
 
   private final Supplier<RowStore> rows;
   private final UnaryOperator<List<RowKey>> copied;
+  private final LogHolds holds;
   private final Ticker ticker;
   private final RandomGenerator random;
   private final Map<Long, Open> open = new ConcurrentHashMap<>();
@@ -52,7 +50,6 @@ public final class ShardSnapshots {
     private final List<RowKey> prefixes;
     private final long index;
     private volatile long usedNanos;
-    private volatile boolean ended;
 
     Open(ShardKeys keys, RowStore.View view, List<RowKey> prefixes, long usedNanos) {
       this.shard = keys.shard();
@@ -77,6 +74,7 @@ public final class ShardSnapshots {
     this.rows = rows;
     this.copied = copied;
     this.ticker = ticker;
+    this.holds = new LogHolds(ticker);
     this.random = random;
   }
 
@@ -84,24 +82,31 @@ public final class ShardSnapshots {
   public CopyShardResponse answer(CopyShardRequest request) {
     long id = request.getSnapshot();
     if (id == 0) {
-      id = begin(request.getShard());
+      id = random.nextLong() | 1; // never 0
+      begin(id, request);
     }
     Open snapshot = open.get(id);
-    if (snapshot == null || snapshot.ended) {
+    if (snapshot == null) {
       return CopyShardResponse.getDefaultInstance();
     }
     snapshot.usedNanos = ticker.nanos();
+    holds.renew(snapshot.shard, request.getReceiver());
     return part(snapshot, request.getFrom().toByteArray()).setSnapshot(id).build();
   }
 
-  private long begin(int shard) {
+  private void begin(long id, CopyShardRequest request) {
+    holds.begin(
+        request.getShard(), request.getReceiver(), () -> open(id, request.getShard()).index);
+  }
+
+  private Open open(long id, int shard) {
     RowStore.View view = rows.get().uncachedSnapshot();
     try {
-      long id = random.nextLong() | 1; // never 0
       ShardKeys keys = new ShardKeys(shard);
-      List<RowKey> prefixes = copied.apply(ShardContents.prefixes(view, keys));
-      open.put(id, new Open(keys, view, prefixes, ticker.nanos()));
-      return id;
+      Open snapshot =
+          new Open(keys, view, copied.apply(ShardContents.prefixes(view, keys)), ticker.nanos());
+      open.put(id, snapshot);
+      return snapshot;
     } catch (RuntimeException e) {
       view.close();
       throw e;
@@ -127,22 +132,15 @@ public final class ShardSnapshots {
     return part;
   }
 
-  /**
-   * The lowest index that a snapshot of a shard stood at lately; {@link Long#MAX_VALUE} for none.
-   */
-  public long first(int shard) {
-    return open.values().stream()
-        .filter(snapshot -> snapshot.shard == shard)
-        .mapToLong(snapshot -> snapshot.index)
-        .min()
-        .orElse(Long.MAX_VALUE);
+  /** Returns the log entries that the receivers of snapshots still need. */
+  public LogHolds holds() {
+    return holds;
   }
 
   /** Ends what nobody has used for long. Called at intervals. */
   public void endIdle() {
     long now = ticker.nanos();
     end(snapshot -> now - snapshot.usedNanos > IDLE_MAX.toNanos());
-    open.values().removeIf(snapshot -> now - snapshot.usedNanos > HELD_MAX.toNanos());
   }
 
   /** Ends those of a shard whose rows are about to be replaced. */
@@ -151,11 +149,11 @@ public final class ShardSnapshots {
   }
 
   private void end(Predicate<Open> which) {
-    for (Open snapshot : open.values()) {
-      if (which.test(snapshot)) {
-        snapshot.ended = true;
-        snapshot.view.close(); // again does nothing
-      }
-    }
+    open.forEach(
+        (id, snapshot) -> {
+          if (which.test(snapshot) && open.remove(id, snapshot)) {
+            snapshot.view.close();
+          }
+        });
   }
 }

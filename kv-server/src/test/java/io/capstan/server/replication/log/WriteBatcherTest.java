@@ -237,6 +237,11 @@ class WriteBatcherTest {
 
   /** A log whose entries wait to be answered by the test. */
   private static final class FakeLog implements EntryLog {
+    @Override
+    public Duration leaderAge() {
+      return Duration.ZERO;
+    }
+
     private final BlockingQueue<Handed> handed = new LinkedBlockingQueue<>();
 
     @Override

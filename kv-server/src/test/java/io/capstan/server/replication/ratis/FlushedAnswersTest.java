@@ -64,6 +64,14 @@ class FlushedAnswersTest {
     assertEquals(List.of("UNAVAILABLE"), call.said);
   }
 
+  @Test
+  void theReportedCommitIndexIsNeverAheadOfTheDisk() {
+    send(answer(AppendResult.SUCCESS, -1).toBuilder().setFollowerCommit(9).build());
+    send(answer(AppendResult.SUCCESS, -1).toBuilder().setFollowerCommit(4).build());
+
+    assertEquals(List.of(5L, 4L), call.commits);
+  }
+
   private void send(AppendEntriesReplyProto answer) {
     guarded.get(0).sendMessage(answer);
   }
@@ -81,6 +89,7 @@ class FlushedAnswersTest {
   private static final class Call
       extends ServerCall<AppendEntriesRequestProto, AppendEntriesReplyProto> {
     final List<String> said = new ArrayList<>();
+    final List<Long> commits = new ArrayList<>();
 
     @Override
     public void request(int messages) {}
@@ -91,6 +100,7 @@ class FlushedAnswersTest {
     @Override
     public void sendMessage(AppendEntriesReplyProto answer) {
       said.add(answer.getResult() + " " + answer.getMatchIndex());
+      commits.add(answer.getFollowerCommit());
     }
 
     @Override

@@ -2,14 +2,18 @@ package io.capstan.server.replication.ratis;
 
 import static java.nio.charset.StandardCharsets.UTF_8;
 
+import io.capstan.server.replication.LogPosition;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.net.InetSocketAddress;
 import java.net.ServerSocket;
+import java.util.List;
 import java.util.UUID;
 import java.util.concurrent.CompletableFuture;
 import org.apache.ratis.proto.RaftProtos.AppendEntriesReplyProto;
 import org.apache.ratis.proto.RaftProtos.AppendEntriesRequestProto;
+import org.apache.ratis.proto.RaftProtos.InstallSnapshotReplyProto;
+import org.apache.ratis.proto.RaftProtos.InstallSnapshotRequestProto;
 import org.apache.ratis.proto.RaftProtos.LogEntryProto;
 import org.apache.ratis.proto.RaftProtos.RaftGroupIdProto;
 import org.apache.ratis.proto.RaftProtos.RaftRpcRequestProto;
@@ -74,12 +78,18 @@ final class PlayedVoter implements AutoCloseable {
 
   /** Asks for the replica's vote, with an empty log. */
   CompletableFuture<RequestVoteReplyProto> stand(long term) {
+    return stand(term, new LogPosition(0, 0));
+  }
+
+  /** Asks for the replica's vote, with a log that ends at a position. */
+  CompletableFuture<RequestVoteReplyProto> stand(long term, LogPosition last) {
     Answer<RequestVoteReplyProto> answer = new Answer<>();
     replica.requestVote(
         RequestVoteRequestProto.newBuilder()
             .setServerRequest(header())
             .setCandidateTerm(term)
-            .setCandidateLastEntry(TermIndexProto.getDefaultInstance())
+            .setCandidateLastEntry(
+                TermIndexProto.newBuilder().setTerm(last.term()).setIndex(last.index()))
             .build(),
         answer);
     return answer.future;
@@ -98,6 +108,46 @@ final class PlayedVoter implements AutoCloseable {
                 .addEntries(entry(term, 0))
                 .build());
     return answer.future;
+  }
+
+  /** Sends entries from index 0 on, as the leader of term 1. The replica is not a voter yet. */
+  CompletableFuture<AppendEntriesReplyProto> stage(List<LogEntryProto> entries) {
+    Answer<AppendEntriesReplyProto> answer = new Answer<>();
+    replica
+        .appendEntries(answer)
+        .onNext(
+            AppendEntriesRequestProto.newBuilder()
+                .setServerRequest(header())
+                .setLeaderTerm(1)
+                .setLeaderCommit(-1)
+                .setInitializing(true)
+                .addAllEntries(entries)
+                .build());
+    return answer.future;
+  }
+
+  /** Tells the replica to install a snapshot, and that this voter is the only one. */
+  CompletableFuture<InstallSnapshotReplyProto> notifyOfSnapshot(long term) {
+    Answer<InstallSnapshotReplyProto> answer = new Answer<>();
+    InstallSnapshotRequestProto.Builder request =
+        InstallSnapshotRequestProto.newBuilder()
+            .setServerRequest(header())
+            .setLeaderTerm(term)
+            .setLastRaftConfigurationLogEntryProto(configuration(0, List.of(self), List.of()));
+    request.getNotificationBuilder().getFirstAvailableTermIndexBuilder().setTerm(term).setIndex(5);
+    replica.installSnapshot(answer).onNext(request.build());
+    return answer.future;
+  }
+
+  static LogEntryProto configuration(
+      long index, List<RaftPeerSpec> voters, List<RaftPeerSpec> previous) {
+    LogEntryProto.Builder entry = LogEntryProto.newBuilder().setTerm(1).setIndex(index);
+    voters.forEach(
+        peer -> entry.getConfigurationEntryBuilder().addPeers(peer.toRatis().getRaftPeerProto()));
+    previous.forEach(
+        peer ->
+            entry.getConfigurationEntryBuilder().addOldPeers(peer.toRatis().getRaftPeerProto()));
+    return entry.build();
   }
 
   static LogEntryProto entry(long term, long index) {

@@ -8,9 +8,9 @@ import io.capstan.error.Failure;
 import io.capstan.server.replication.Await;
 import java.io.IOException;
 import java.nio.file.Path;
-import java.util.ArrayList;
 import java.util.List;
-import java.util.concurrent.CompletableFuture;
+import java.util.Set;
+import java.util.stream.Collectors;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
@@ -44,7 +44,7 @@ class VoterChangeTest {
     cluster.stop(others.get(0));
     cluster.startNewcomer("n4");
 
-    change(List.of(leader, others.get(1), "n4"));
+    replace(others.get(0));
 
     // The majority needs the new one now.
     cluster.stop(others.get(1));
@@ -56,8 +56,9 @@ class VoterChangeTest {
   @Test
   void aLeaderIsReplacedByTheOneThatItHandsOverTo() throws IOException {
     RaftCluster.Node leader = cluster.awaitLeader();
-    List<RaftPeerSpec> others = specs(others(leader.spec.nodeId()));
-    assertThrows(IllegalArgumentException.class, () -> leader.group().changeVoters(others, others));
+    assertThrows(
+        IllegalArgumentException.class,
+        () -> leader.group().voters().remove(peers("n1", "n2", "n3"), leader.spec.peerId()));
     cluster.startNewcomer("n4");
 
     Await.until(
@@ -66,9 +67,7 @@ class VoterChangeTest {
           leader.group().handOver(node -> true);
           return !leader.group().leads();
         });
-    List<String> wanted = new ArrayList<>(others(leader.spec.nodeId()));
-    wanted.add("n4");
-    change(wanted);
+    replace(leader.spec.nodeId());
     cluster.stop(leader.spec.nodeId());
 
     cluster.submit("last");
@@ -79,10 +78,8 @@ class VoterChangeTest {
   void whoeverIsWrongAboutTheVotersChangesNothing() throws IOException {
     RaftCluster.Node leader = cluster.awaitLeader();
     cluster.startNewcomer("n4");
-    List<RaftPeerSpec> wrong = specs(List.of("n1", "n4"));
-    String id = leader.spec.nodeId();
-    List<RaftPeerSpec> wanted = specs(List.of(id, others(id).get(0), "n4"));
-    CapstanException refusal = Await.failure(leader.group().changeVoters(wrong, wanted));
+    CapstanException refusal =
+        Await.failure(leader.group().voters().add(peers("n1", "n4"), cluster.node("n4").spec));
     assertEquals(Failure.OUTCOME_UNKNOWN, refusal.failure());
     assertEquals(3, leader.group().peers().size());
     assertEquals(21, cluster.submit("last"));
@@ -92,18 +89,17 @@ class VoterChangeTest {
     return Stream.of("n1", "n2", "n3").filter(id -> !id.equals(leader)).toList();
   }
 
-  private void change(List<String> wanted) {
-    CompletableFuture<Void> change =
-        cluster
-            .awaitLeader()
-            .group()
-            .changeVoters(specs(List.of("n1", "n2", "n3")), specs(wanted))
-            .toCompletableFuture();
-    Await.until("the voters are changed", change::isDone);
-    change.join();
+  private void replace(String leaving) {
+    Voters voters = cluster.awaitLeader().group().voters();
+    Await.result(
+        voters.add(peers("n1", "n2", "n3"), cluster.node("n4").spec).thenApply(done -> true));
+    Await.result(
+        voters
+            .remove(peers("n1", "n2", "n3", "n4"), cluster.node(leaving).spec.peerId())
+            .thenApply(done -> true));
   }
 
-  private List<RaftPeerSpec> specs(List<String> nodes) {
-    return nodes.stream().map(id -> cluster.node(id).spec).toList();
+  private Set<String> peers(String... nodes) {
+    return Stream.of(nodes).map(id -> cluster.node(id).spec.peerId()).collect(Collectors.toSet());
   }
 }

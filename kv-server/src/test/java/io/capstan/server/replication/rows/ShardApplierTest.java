@@ -22,6 +22,7 @@ import io.capstan.limits.Limits;
 import io.capstan.log.v1.Command;
 import io.capstan.log.v1.Write;
 import io.capstan.log.v1.WriteOutcome;
+import io.capstan.server.core.EntryCodec;
 import io.capstan.server.core.Row;
 import io.capstan.server.core.SessionTable;
 import io.capstan.server.core.UnknownCommandException;
@@ -323,7 +324,7 @@ class ShardApplierTest {
 
     assertThrows(
         UnknownCommandException.class,
-        () -> replica.applier.apply(next, ByteBuffer.wrap(new byte[] {2})));
+        () -> replica.applier.apply(next, ByteBuffer.wrap(new byte[] {EntryCodec.FORMAT_MAX + 1})));
     replica.applier.restore();
     assertThrows(UnknownCommandException.class, () -> replica.apply(unknown));
     replica.applier.restore();

@@ -1,0 +1,99 @@
+package io.capstan.backup;
+
+import io.capstan.client.CapstanClient;
+import io.capstan.client.ScanPage;
+import io.capstan.client.ScanRange;
+import io.capstan.client.Scanner;
+import io.capstan.v1.AlterKeyspaceRequest;
+import io.capstan.v1.Keyspace;
+import io.capstan.v1.KeyspaceOptions;
+
+/** The administration of the keyspaces that a restore writes to. All methods block. */
+final class TargetKeyspaces {
+  private TargetKeyspaces() {}
+
+  /** Returns whether rows of one keyspace have the same meaning in the other. */
+  static boolean areOfOneKind(Keyspace a, Keyspace b) {
+    return a.getMode() == b.getMode()
+        && a.getHashTags() == b.getHashTags()
+        && a.getLinearizableRegister() == b.getLinearizableRegister()
+        && a.hasHistory() == b.hasHistory()
+        && a.getSiblings() == b.getSiblings();
+  }
+
+  static boolean hasRows(CapstanClient client, String name) {
+    Scanner scanner = client.keyspaceAsync(name).scan(ScanRange.all().keysOnly(true).limit(1));
+    ScanPage page = scanner.nextPage().toCompletableFuture().join();
+    while (page.rows().isEmpty() && !page.last()) {
+      page = scanner.nextPage().toCompletableFuture().join();
+    }
+    return !page.rows().isEmpty();
+  }
+
+  /**
+   * Creates a keyspace like the one in the backup, unless it exists. It has no value limit yet,
+   * because that may be lower than when the rows were written, and no conflict journal, which no
+   * keyspace begins with.
+   */
+  static void make(CapstanClient client, Keyspace keyspace, String name) {
+    KeyspaceOptions unlimited =
+        keyspace.getOptions().toBuilder().clearMaxValueBytes().clearConflictJournal().build();
+    if (client.cluster().toCompletableFuture().join().keyspace(name).isPresent()) {
+      alter(client, name, unlimited);
+      return;
+    }
+    if (keyspace.hasHistory()) {
+      var made =
+          client
+              .admin()
+              .createHistoryKeyspace(
+                  name, keyspace.getHistory(), keyspace.getHashTags(), unlimited);
+      var unused = made.toCompletableFuture().join();
+      return;
+    }
+    if (keyspace.getLinearizableRegister() || keyspace.getSiblings()) {
+      var special =
+          keyspace.getSiblings()
+              ? client.admin().createSiblingsKeyspace(name, unlimited)
+              : client.admin().createRegisterKeyspace(name, unlimited);
+      var unused = special.toCompletableFuture().join();
+      return;
+    }
+    var made =
+        keyspace.getHashTags()
+            ? client.admin().createTaggedKeyspace(name, unlimited)
+            : client.admin().createKeyspace(name, keyspace.getMode(), unlimited);
+    var unused = made.toCompletableFuture().join();
+  }
+
+  /** Gives a keyspace options that it does not have yet. */
+  static void alter(CapstanClient client, String name, KeyspaceOptions wanted) {
+    KeyspaceOptions now =
+        client.cluster().toCompletableFuture().join().keyspace(name).orElseThrow().getOptions();
+    AlterKeyspaceRequest.Builder request = AlterKeyspaceRequest.newBuilder().setName(name);
+    if (now.getDefaultLevel() != wanted.getDefaultLevel()) {
+      request.setDefaultLevel(wanted.getDefaultLevel());
+    }
+    if (now.getMaxValueBytes() != wanted.getMaxValueBytes()) {
+      request.setMaxValueBytes(wanted.getMaxValueBytes());
+    }
+    if (now.getReadQuorum() != wanted.getReadQuorum()) {
+      request.setReadQuorum(wanted.getReadQuorum());
+    }
+    if (now.getWriteQuorum() != wanted.getWriteQuorum()) {
+      request.setWriteQuorum(wanted.getWriteQuorum());
+    }
+    if (now.getMinWrite() != wanted.getMinWrite()) {
+      request.setMinWrite(wanted.getMinWrite());
+    }
+    if (now.getSyncIntervalMillis() != wanted.getSyncIntervalMillis()) {
+      request.setSyncIntervalMillis(wanted.getSyncIntervalMillis());
+    }
+    if (now.getConflictJournal() != wanted.getConflictJournal()) {
+      request.setConflictJournal(wanted.getConflictJournal());
+    }
+    if (!now.equals(wanted)) {
+      var unused = client.admin().alterKeyspace(request.build()).toCompletableFuture().join();
+    }
+  }
+}

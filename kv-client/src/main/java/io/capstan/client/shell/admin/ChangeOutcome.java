@@ -1,0 +1,63 @@
+package io.capstan.client.shell.admin;
+
+import io.capstan.client.routing.ClusterView;
+import io.capstan.client.shell.CommandFailed;
+import io.capstan.v1.ChangeNodesRequest.Change;
+import io.capstan.v1.Duty;
+import io.capstan.v1.GetClusterResponse;
+import io.capstan.v1.Node;
+import java.util.Optional;
+
+/**
+ * The check that a change of a member has taken effect once nothing moves any more. A later change,
+ * by another operator or by {@code replace-after}, can override it before its moves end.
+ */
+final class ChangeOutcome {
+  private ChangeOutcome() {}
+
+  /**
+   * Checks that the cluster is as the change asked.
+   *
+   * @throws CommandFailed if it is not
+   */
+  static void require(Change change, ClusterView cluster) {
+    Optional<Node> member = cluster.node(change.getId());
+    if (!member
+        .map(node -> hasTakenEffect(change, node, cluster))
+        .orElse(change.getDuty() == Duty.DUTY_LEAVES)) {
+      throw CommandFailed.refused(
+          "the change of %s was overridden by a later one before it was complete"
+              .formatted(change.getId()),
+          "see kv admin node list, and run the command again if it is still wanted");
+    }
+  }
+
+  private static boolean hasTakenEffect(Change change, Node node, ClusterView cluster) {
+    return (!change.hasDuty() || change.getDuty() == node.getDuty())
+        && (!change.hasWeight() || change.getWeight() == node.getWeight())
+        && (!change.hasZone() || change.getZone().equals(node.getZone()))
+        && !(change.getDuty() == Duty.DUTY_LEAVES && holdsAnything(node.getId(), cluster));
+  }
+
+  /** Returns a warning if the change was recorded, but has no effect on what the node holds. */
+  static Optional<String> caveat(Change change, ClusterView cluster) {
+    String id = change.getId();
+    if (change.getDuty() == Duty.DUTY_LEAVES || holdsAnything(id, cluster)) {
+      return Optional.empty();
+    }
+    return Optional.of(
+        change.hasDuty()
+            ? id + " holds nothing: its weight is too low for a single replica"
+            : "%s holds nothing, so this takes effect only with: kv admin node add %s"
+                .formatted(id, id));
+  }
+
+  private static boolean holdsAnything(String node, ClusterView cluster) {
+    GetClusterResponse placement = cluster.toProto();
+    return placement.getMetadataGroup().getReplicasList().contains(node)
+        || placement.getShardsList().stream()
+            .anyMatch(shard -> shard.getReplicasList().contains(node))
+        || placement.getSliceReplicasList().stream()
+            .anyMatch(slice -> slice.getReplicasList().contains(node));
+  }
+}

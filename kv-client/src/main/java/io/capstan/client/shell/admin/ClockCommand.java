@@ -1,0 +1,80 @@
+package io.capstan.client.shell.admin;
+
+import io.capstan.client.shell.Exit;
+import io.capstan.client.shell.Terminal;
+import io.capstan.client.shell.output.Json;
+import io.capstan.client.shell.output.Table;
+import io.capstan.v1.GetNodeStatusResponse;
+import io.capstan.v1.ShardStatus;
+import java.util.Locale;
+import java.util.Map;
+import java.util.TreeMap;
+import java.util.concurrent.Callable;
+import picocli.CommandLine.Command;
+import picocli.CommandLine.Mixin;
+import picocli.CommandLine.Option;
+
+/** {@code kv admin clock}: shows and resets shard time that a wrong clock has moved ahead. */
+@Command(
+    name = "clock",
+    description = {
+      "Shows how far the time of each STRONG shard is ahead of the clocks.",
+      "",
+      "TTLs and leases go by shard time, which never goes back. After a wrong clock has moved it into",
+      "the future, nothing expires until the clocks catch up. Correct the clocks, then use --reset."
+    },
+    footer = {"%nExamples:", "  kv admin clock", "  kv admin clock --reset"})
+final class ClockCommand implements Callable<Integer> {
+  @Mixin private AdminFlags flags = new AdminFlags();
+
+  @Option(
+      names = "--reset",
+      description = "Lets TTLs and leases run again. Nothing that has expired comes back.")
+  private boolean reset;
+
+  private final Terminal terminal;
+
+  ClockCommand(Terminal terminal) {
+    this.terminal = terminal;
+  }
+
+  @Override
+  public Integer call() {
+    if (reset) {
+      flags.ask(terminal, client -> client.admin().resetShardTime());
+      terminal.say("shard time advances with the clocks again");
+    }
+    NodeAnswers<GetNodeStatusResponse> nodes =
+        flags.ask(terminal, client -> NodeAnswers.ask(client, client.admin()::nodeStatus));
+    nodes.reportSilent(terminal);
+    Map<Integer, ShardStatus> latest = new TreeMap<>();
+    nodes.said().values().stream()
+        .flatMap(node -> node.getShardsList().stream())
+        .forEach(
+            shard ->
+                latest.merge(
+                    shard.getShard(),
+                    shard,
+                    (a, b) -> a.getAppliedIndex() >= b.getAppliedIndex() ? a : b));
+    if (flags.json()) {
+      latest.values().forEach(this::printJson);
+    } else {
+      Table table = new Table("SHARD", "AHEAD BY");
+      latest.forEach(
+          (id, shard) ->
+              table.row(
+                  id, String.format(Locale.ROOT, "%,d s", shard.getTimeAheadMillis() / 1000)));
+      table.print(terminal.out());
+    }
+    return Exit.OK.code();
+  }
+
+  private void printJson(ShardStatus shard) {
+    Json.print(
+        terminal.out(),
+        json -> {
+          json.writeNumberField("shard", shard.getShard());
+          json.writeNumberField("ahead_millis", shard.getTimeAheadMillis());
+        });
+  }
+}

@@ -1,0 +1,47 @@
+package io.capstan.client.shell.admin;
+
+import io.capstan.client.shell.Exit;
+import io.capstan.client.shell.Terminal;
+import io.capstan.client.shell.output.Json;
+import java.util.concurrent.Callable;
+import picocli.CommandLine.Command;
+import picocli.CommandLine.Mixin;
+import picocli.CommandLine.Parameters;
+
+/** {@code kv admin node rejoin}: lets a member that has lost its disk come back under its name. */
+@Command(
+    name = "rejoin",
+    description = {
+      "Lets a node that has lost its data directory come back once with an empty one.",
+      "",
+      "Start the node afterwards with its usual command. It fetches its data from the other nodes,",
+      "and is ready when it has all of it. Its old directory can never be used again."
+    },
+    footer = {"%nExamples:", "  kv admin node rejoin n3"})
+final class NodeRejoinCommand implements Callable<Integer> {
+  @Mixin private AdminFlags flags = new AdminFlags();
+
+  @Parameters(index = "0", paramLabel = "NODE", description = "The id of the node.")
+  private String node = "";
+
+  private final Terminal terminal;
+
+  NodeRejoinCommand(Terminal terminal) {
+    this.terminal = terminal;
+  }
+
+  @Override
+  public Integer call() {
+    flags.ask(terminal, client -> client.admin().allowRejoin(node));
+    if (flags.json()) {
+      Json.print(terminal.out(), json -> json.writeStringField("may_rejoin", node));
+    } else {
+      terminal
+          .out()
+          .println(
+              "%s may rejoin: start it with an empty directory, and watch kv admin node list"
+                  .formatted(node));
+    }
+    return Exit.OK.code();
+  }
+}

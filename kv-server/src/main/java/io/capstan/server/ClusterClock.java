@@ -1,0 +1,66 @@
+package io.capstan.server;
+
+import io.capstan.log.v1.ShardEntry;
+import io.capstan.runtime.Poll;
+import io.capstan.runtime.Ticker;
+import io.capstan.server.membership.ClusterState;
+import io.capstan.server.replication.ShardClock;
+import io.capstan.server.replication.quorum.PeerClocks;
+import java.time.Duration;
+import java.time.InstantSource;
+import java.util.function.Supplier;
+
+/**
+ * The wall clock that a majority of the nodes agrees on (protocols.md R9): the local clock if it is
+ * close to theirs, and otherwise theirs. One wrong clock therefore neither moves shard time nor
+ * stops writes.
+ *
+ * <p>Thread safety: safe for use by several threads.
+ */
+final class ClusterClock implements ShardClock {
+  private static final long TOLERANCE_MILLIS = 500;
+
+  /** How long the first entry waits for a peer's clock. A leader normally has one long before. */
+  private static final Duration FIRST_READING_MAX = Duration.ofSeconds(2);
+
+  private static final Duration POLL = Duration.ofMillis(10);
+
+  private final InstantSource local;
+  private final PeerClocks peers;
+  private final Supplier<ClusterState> cluster;
+  private final Ticker ticker;
+  private volatile boolean waited;
+
+  ClusterClock(
+      InstantSource local, PeerClocks peers, Supplier<ClusterState> cluster, Ticker ticker) {
+    this.local = local;
+    this.peers = peers;
+    this.cluster = cluster;
+    this.ticker = ticker;
+  }
+
+  @Override
+  public long millis() {
+    long own = local.millis();
+    long majority = peers.majorityMillis().orElse(own);
+    return Math.abs(own - majority) <= TOLERANCE_MILLIS ? own : majority;
+  }
+
+  @Override
+  public boolean isConfirmed() {
+    return cluster.get().nodes().size() == 1 || peers.mostAgreeOn(millis(), 2 * TOLERANCE_MILLIS);
+  }
+
+  @Override
+  public void stamp(ShardEntry.Builder entry, Supplier<Duration> leaderAge) {
+    if (!waited && cluster.get().nodes().size() > 1 && peers.majorityMillis().isEmpty()) {
+      var unused =
+          new Poll(ticker, POLL).until(FIRST_READING_MAX, () -> peers.majorityMillis().isPresent());
+      waited = true;
+    }
+    entry.setTimeMillis(millis());
+    if (cluster.get().hasFormat9()) {
+      entry.setLeaderAgeMillis(leaderAge.get().toMillis());
+    }
+  }
+}

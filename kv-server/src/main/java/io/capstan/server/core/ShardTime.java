@@ -1,0 +1,70 @@
+package io.capstan.server.core;
+
+import io.capstan.log.v1.AppliedRecord;
+import io.capstan.log.v1.ShardEntry;
+
+/**
+ * The replicated clock of a shard (protocols.md R9), in milliseconds. Immutable.
+ *
+ * <p>Shard time decides when rows expire, and lease time when leases end. Neither ever goes back,
+ * so nothing that has expired comes back, whatever the wall clocks do.
+ *
+ * @param millis shard time
+ * @param offsetMillis what is added to wall-clock time to get shard time; zero until a {@link
+ *     #reset}
+ * @param leasePauseMillis what is subtracted from shard time to get lease time
+ */
+public record ShardTime(long millis, long offsetMillis, long leasePauseMillis) {
+  public static final ShardTime ZERO = new ShardTime(0, 0, 0);
+
+  public static ShardTime of(AppliedRecord applied) {
+    return new ShardTime(
+        applied.getShardTimeMillis(), applied.getTimeOffsetMillis(), applied.getLeasePauseMillis());
+  }
+
+  /**
+   * Returns the time as of an entry. If there are leases, lease time skips the period between the
+   * previous entry and the moment at which the entry's leader began to serve.
+   */
+  ShardTime advance(ShardEntry entry, boolean hasLeases) {
+    long now = Math.max(millis, entry.getTimeMillis() + offsetMillis);
+    long leaderless =
+        hasLeases && entry.hasLeaderAgeMillis()
+            ? Math.max(0, now - entry.getLeaderAgeMillis() - millis)
+            : 0;
+    return new ShardTime(now, offsetMillis, leasePauseMillis + leaderless);
+  }
+
+  /**
+   * Returns the same shard time, which from now on advances with a wall clock that is behind it.
+   */
+  ShardTime reset(long wallMillis) {
+    return new ShardTime(millis, Math.max(0, millis - wallMillis), leasePauseMillis);
+  }
+
+  long leaseMillis() {
+    return millis - leasePauseMillis;
+  }
+
+  /** Converts a shard time to wall-clock time. {@link Long#MAX_VALUE} stays "never". */
+  public long toWall(long shardMillis) {
+    return shardMillis == Long.MAX_VALUE ? shardMillis : shardMillis - offsetMillis;
+  }
+
+  /** Converts a lease time to wall-clock time. {@link Long#MAX_VALUE} stays "never". */
+  long leaseToWall(long leaseMillis) {
+    return leaseMillis == Long.MAX_VALUE ? leaseMillis : toWall(leaseMillis + leasePauseMillis);
+  }
+
+  /** Converts a wall-clock time to lease time, which is never before that of the last entry. */
+  public long wallToLease(long wallMillis) {
+    return Math.max(millis, wallMillis + offsetMillis) - leasePauseMillis;
+  }
+
+  /** Returns a row that is live in shard time with its expiry in wall-clock time. */
+  public Row withWallExpiry(Row row) {
+    return offsetMillis == 0 || row.expiryMillis() == 0
+        ? row
+        : new Row(row.flags(), toWall(row.expiryMillis()), row.version(), row.payload());
+  }
+}

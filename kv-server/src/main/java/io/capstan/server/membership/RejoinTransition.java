@@ -1,0 +1,123 @@
+package io.capstan.server.membership;
+
+import io.capstan.error.CapstanException;
+import io.capstan.error.Failure;
+import io.capstan.log.v1.ClusterMetadata;
+import io.capstan.log.v1.MetadataResult;
+import io.capstan.log.v1.RejoinNode;
+import io.capstan.v1.Node;
+import io.capstan.v1.Shard;
+import java.util.List;
+
+/**
+ * The metadata transitions that bring a member back with an empty disk (protocols.md R4). Pure.
+ *
+ * <p>The member gets a new incarnation, and so is a new Raft peer. It leaves each of its groups and
+ * is planned back in, which makes the leaders replace the lost voter as in any move. It keeps its
+ * slices, and counts in no quorum until it has merged their rows (protocols.md Q5).
+ */
+public final class RejoinTransition {
+  private RejoinTransition() {}
+
+  static MetadataResult allow(ClusterMetadata metadata, String id) {
+    try {
+      ClusterState state = new ClusterState(metadata);
+      Node member = member(state, id);
+      requireRecoverable(state, id);
+      return MetadataTransition.done(
+          with(metadata, member.toBuilder().setMayRejoin(true).build()).build());
+    } catch (CapstanException refusal) {
+      return MetadataTransition.refused(metadata, refusal.failure(), refusal.error().getMessage());
+    }
+  }
+
+  static MetadataResult rejoin(ClusterMetadata metadata, RejoinNode command) {
+    ClusterState state = new ClusterState(metadata);
+    try {
+      check(state, command);
+    } catch (CapstanException refusal) {
+      return MetadataTransition.refused(metadata, refusal.failure(), refusal.error().getMessage());
+    }
+    Node node = command.getNode();
+    Node member = member(state, node.getId());
+    if (member.getIncarnation().equals(node.getIncarnation())) {
+      return MetadataTransition.done(metadata);
+    }
+    Node rejoined =
+        Newcomers.withAddressesOf(member, node).toBuilder()
+            .setIncarnation(node.getIncarnation())
+            .setMayRejoin(false)
+            .setRejoined(true)
+            .build();
+    ClusterMetadata.Builder after =
+        with(metadata, rejoined).setMetadataGroup(state.metadataGroup());
+    GroupTransition.groups(after).forEach(group -> replan(group, node.getId()));
+    // Voids what the lost disk has promised in a move or in a round of tombstone GC.
+    after.getSlicesBuilderList().stream()
+        .filter(slice -> new SliceHolders(slice.build()).include(node.getId()))
+        .forEach(slice -> slice.setChangedEpoch(after.getEpoch()));
+    return MetadataTransition.done(after.build());
+  }
+
+  /**
+   * Checks that a node may take the place of the member with its name.
+   *
+   * @throws CapstanException DISK_REPLACED or NODE_ID_TAKEN without permission; VERSION_UNSUPPORTED
+   *     or INVALID_ARGUMENT if the cluster cannot take the node back
+   */
+  public static void check(ClusterState state, RejoinNode command) {
+    Node node = command.getNode();
+    Node member = member(state, node.getId());
+    if (member.getIncarnation().equals(node.getIncarnation())) {
+      return;
+    }
+    // At another address, the member itself may still be running.
+    boolean optedIn = command.getOptedIn() && member.getAddress().equals(node.getAddress());
+    if (!optedIn && !member.getMayRejoin()) {
+      throw Newcomers.taken(member, node);
+    }
+    requireRecoverable(state, node.getId());
+  }
+
+  private static void requireRecoverable(ClusterState state, String id) {
+    state.requireFormat9("rejoining with an empty disk");
+    for (Shard group : state.groups()) {
+      if (group.getReplicasList().contains(id) && group.getReplicasCount() < 3) {
+        throw CapstanException.of(
+            Failure.INVALID_ARGUMENT,
+            "node '%s' cannot rejoin: %s has no majority without its lost disk. See 'Most nodes are lost' in docs/operations.md"
+                .formatted(
+                    id, group.getSlices() == 0 ? "the metadata group" : "shard " + group.getId()));
+      }
+    }
+  }
+
+  private static void replan(Shard.Builder group, String id) {
+    List<String> replicas = List.copyOf(group.getReplicasList());
+    if (replicas.contains(id)) {
+      group
+          .clearReplicas()
+          .addAllReplicas(replicas.stream().filter(node -> !node.equals(id)).toList());
+      if (group.getPlannedReplicasCount() == 0) {
+        group.addAllPlannedReplicas(replicas);
+      }
+    }
+  }
+
+  private static Node member(ClusterState state, String id) {
+    return state
+        .node(id)
+        .orElseThrow(
+            () ->
+                CapstanException.of(
+                    Failure.INVALID_ARGUMENT, ClusterState.unknownNode(id, state.nodes())));
+  }
+
+  private static ClusterMetadata.Builder with(ClusterMetadata state, Node member) {
+    List<Node> nodes =
+        state.getNodesList().stream()
+            .map(node -> node.getId().equals(member.getId()) ? member : node)
+            .toList();
+    return MetadataTransition.nextEpoch(state).clearNodes().addAllNodes(nodes);
+  }
+}

@@ -1,0 +1,34 @@
+package io.capstan.server.replication;
+
+import io.capstan.log.v1.ShardEntry;
+import java.time.Duration;
+import java.time.InstantSource;
+import java.util.function.Supplier;
+
+/**
+ * The wall clock that STRONG shards go by (protocols.md R9).
+ *
+ * <p>Thread safety: implementations are safe for use by several threads.
+ */
+public interface ShardClock {
+  /** Returns a clock that trusts its source, and stamps entries as release 2 does. */
+  static ShardClock unchecked(InstantSource source) {
+    return source::millis;
+  }
+
+  /** Returns the time in milliseconds since 1970. Never blocks. */
+  long millis();
+
+  /**
+   * Returns whether most clocks agree, so that {@link #millis} is more than the safer of two
+   * guesses.
+   */
+  default boolean isConfirmed() {
+    return true;
+  }
+
+  /** Sets the times of a log entry. May block briefly, until this clock has been checked. */
+  default void stamp(ShardEntry.Builder entry, Supplier<Duration> leaderAge) {
+    entry.setTimeMillis(millis());
+  }
+}
