@@ -114,6 +114,12 @@ public final class Members {
                     .join());
   }
 
+  /** Lets a node come back with an empty disk. */
+  public void allowRejoin(String node) {
+    var unused =
+        tried(node + " may rejoin", () -> client.admin().allowRejoin(node).thenApply(done -> node));
+  }
+
   private static <T> T tried(String what, Supplier<CompletionStage<T>> call) {
     return Retried.get(what, LONGEST, () -> call.get().toCompletableFuture().join());
   }

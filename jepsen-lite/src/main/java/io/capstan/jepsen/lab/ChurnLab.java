@@ -6,13 +6,14 @@ import java.util.List;
 
 /**
  * Nodes are drained, replaced, weighed anew and moved to other addresses while clients write, and a
- * backup is restored. Links and nodes fail while replicas are still on their way.
+ * backup is restored. Links and nodes fail while replicas are still on their way, and one is killed
+ * just as the voters of a large shard change.
  */
 final class ChurnLab extends JudgedLab {
   private static final int NODES = 3;
   private static final int PROCESSES = 10;
   private static final List<String> CHANGES =
-      List.of("drain", "disk-lost", "weight", "address", "restore");
+      List.of("drain", "disk-lost", "weight", "address", "restore", "rejoin");
   private static final List<String> FAULTS =
       List.of(
           "partition-leader", "kill-leader", "partition-one", "pause-leader", "partition-one-way");
@@ -37,7 +38,7 @@ final class ChurnLab extends JudgedLab {
     return LabRuns.plan(
         WORKLOADS.get((int) (seed / 2 % WORKLOADS.size())),
         LANES,
-        brief ? List.of(change) : List.of(change, fault, "drain", fault),
+        brief ? List.of(change) : List.of("switch", change, fault, "drain"),
         NODES,
         PROCESSES,
         60,

@@ -22,6 +22,7 @@ record Labs(List<Lab> each) {
             new BackupLab(),
             new CrashLab(),
             new MovesLab(),
+            new LargeMoveLab(),
             new ExpansionLab(),
             new GrowthLab(),
             new RebuildLab(),

@@ -57,6 +57,8 @@ public final class Faults {
               Map.entry("disk-lost", "a node loses its disk, and a spare takes its place"),
               Map.entry(
                   "weight", "a spare takes a share, most of it from one node, and gives it back"),
+              Map.entry("switch", "a large shard moves, and a node is killed as the voters change"),
+              Map.entry("rejoin", "a node loses its disk, and rejoins under its own name"),
               Map.entry("address", "a node comes back at other ports, and later at its own"),
               Map.entry("restore", "the cluster is backed up, and the backup restored beside it"),
               Map.entry("name-lost", "a node starts while the name of another does not resolve"),
@@ -150,6 +152,11 @@ public final class Faults {
   /** Whether a fault is one of logs, after which servers look for what they have lost. */
   public static boolean isOfLogs(String fault) {
     return NodeFaults.isOfLogs(fault);
+  }
+
+  /** Returns whether a fault needs a shard whose snapshot transfer outlasts a purge of the log. */
+  public static boolean wantsLargeShard(String fault) {
+    return NodeChange.Kind.of(fault).equals(Optional.of(NodeChange.Kind.SWITCH));
   }
 
   /** Whether a fault wants a spare node. */

@@ -15,6 +15,10 @@ public interface NodeChange {
     DRAIN("drain", true),
     /** The same for a node that has lost its disk, and comes back as a new one. */
     DISK_LOST("disk-lost", true),
+    /** A drain of a large shard, during which a node is killed just as the voters change. */
+    SWITCH("switch", true),
+    /** The node loses its disk, and rejoins under its own name. */
+    REJOIN("rejoin", false),
     /** A spare takes a share, most of it from the node, and gives it back. */
     WEIGHT("weight", true),
     /** The node comes back at other ports, and later at its own. */

@@ -56,11 +56,12 @@ record NodeFaults(FaultyNetwork network, Target target, Ticker ticker, RandomGen
 
   /** Whether a fault takes from one replica what that one alone may have. */
   static boolean isOfLoss(String fault) {
-    return fault.equals(LOG) || Kind.of(fault).equals(Optional.of(Kind.DISK_LOST));
+    return fault.equals(LOG)
+        || Kind.of(fault).filter(kind -> kind == Kind.DISK_LOST || kind == Kind.REJOIN).isPresent();
   }
 
   static boolean isOfLogs(String fault) {
-    return fault.equals(LOG);
+    return fault.equals(LOG) || Kind.of(fault).equals(Optional.of(Kind.REJOIN));
   }
 
   static boolean isOfChanges(String fault) {

@@ -29,6 +29,8 @@ record Topology(List<String> nodes) {
           Map.entry("drain", 3),
           Map.entry("disk-lost", 3),
           Map.entry("weight", 3),
+          Map.entry("switch", 3),
+          Map.entry("rejoin", 3),
           Map.entry("address", 2));
 
   Topology {

@@ -169,6 +169,7 @@ public record Stores(ServerJvm jvm, Map<String, String> settings, Duration timeo
     ProcessCluster cluster =
         new ProcessCluster(directory, "jepsen", plan.nodes(), jvm, all, network);
     boolean spare = plan.steps().stream().anyMatch(step -> Faults.wantsSpare(step.fault()));
-    return new CapstanTarget(cluster, network, timeout, spare);
+    boolean large = plan.steps().stream().anyMatch(step -> Faults.wantsLargeShard(step.fault()));
+    return new CapstanTarget(cluster, network, timeout, spare, large);
   }
 }

@@ -2,6 +2,7 @@ package io.capstan.jepsen.store.capstan;
 
 import io.capstan.client.CapstanClient;
 import io.capstan.client.NodeDigest;
+import io.capstan.jepsen.cluster.Ballast;
 import io.capstan.jepsen.cluster.Keyspaces;
 import io.capstan.jepsen.cluster.Members;
 import io.capstan.jepsen.cluster.Node;
@@ -42,6 +43,7 @@ import java.util.TreeMap;
 import java.util.concurrent.CompletionException;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.TimeUnit;
+import java.util.concurrent.atomic.AtomicInteger;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
@@ -75,6 +77,9 @@ public final class CapstanTarget implements Target {
   /** The keyspaces' rows are in one Raft group, whose leader is what partitions are about. */
   private static final int SHARD = 0;
 
+  /** Takes over a second to transfer; the log is purged every second. */
+  private static final long LARGE_SHARD_BYTES = 96 << 20;
+
   private static final Duration DIGEST_MAX = Duration.ofSeconds(10);
   private static final long STATUS_MILLIS_MAX = 1_000;
 
@@ -82,6 +87,8 @@ public final class CapstanTarget implements Target {
   private final FaultyNetwork network;
   private final Duration timeout;
   private final boolean spare;
+  private final boolean large;
+  private final AtomicInteger switches = new AtomicInteger();
   private final CapstanClient everywhere;
   private final Members members;
 
@@ -100,9 +107,15 @@ public final class CapstanTarget implements Target {
    *
    * @param timeout of each request of a client
    * @param spare whether there is to be one more node, which holds nothing unless a fault says so
+   * @param large whether the STRONG shard is filled with rows that no workload uses
    */
   public CapstanTarget(
-      ProcessCluster cluster, FaultyNetwork network, Duration timeout, boolean spare) {
+      ProcessCluster cluster,
+      FaultyNetwork network,
+      Duration timeout,
+      boolean spare,
+      boolean large) {
+    this.large = large;
     this.cluster = cluster;
     this.network = network;
     this.timeout = timeout;
@@ -113,6 +126,12 @@ public final class CapstanTarget implements Target {
             .build();
     this.spare = spare;
     this.members = new Members(everywhere);
+  }
+
+  /** Takes over a cluster that needs no large shard. */
+  public CapstanTarget(
+      ProcessCluster cluster, FaultyNetwork network, Duration timeout, boolean spare) {
+    this(cluster, network, timeout, spare, false);
   }
 
   @Override
@@ -128,6 +147,9 @@ public final class CapstanTarget implements Target {
           .add(cluster.joining(SpareChange.SPARE).with("weight", SpareChange.SPARE_WEIGHT))
           .start();
       cluster.awaitReady(SpareChange.SPARE);
+    }
+    if (large) {
+      Ballast.load(everywhere, LARGE_SHARD_BYTES);
     }
   }
 
@@ -311,6 +333,12 @@ public final class CapstanTarget implements Target {
     return switch (kind) {
       case ADDRESS -> Optional.of(new AddressChange(everywhere, cluster, id));
       case RESTORE -> Optional.of(new RestoredCopy(everywhere, cluster, id));
+      case REJOIN -> Optional.of(new Rejoin(everywhere, cluster, id));
+      case SWITCH ->
+          withSpare(
+              () ->
+                  new KillAtSwitch(
+                      everywhere, members, cluster, id, this::leader, switches.getAndIncrement()));
       case DRAIN -> withSpare(() -> SpareChange.drain(everywhere, members, id));
       case WEIGHT -> withSpare(() -> SpareChange.weight(everywhere, members, id));
       case DISK_LOST -> withSpare(() -> SpareChange.diskLost(everywhere, members, id, cluster));
