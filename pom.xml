@@ -20,14 +20,14 @@
   <modules>
     <module>kv-proto</module>
     <module>kv-client</module>
-    <module>capstan-client</module>
-    <module>capstan-bom</module>
+    <module>sdk/capstan-client</module>
+    <module>sdk/capstan-bom</module>
     <module>kv-server</module>
-    <module>kv-server-faults</module>
-    <module>kv-sim</module>
-    <module>kv-backup</module>
-    <module>kv-etcd</module>
-    <module>capstan-ycsb</module>
+    <module>testing/kv-server-faults</module>
+    <module>testing/kv-sim</module>
+    <module>extensions/kv-backup</module>
+    <module>extensions/kv-etcd</module>
+    <module>sdk/capstan-ycsb</module>
     <module>jepsen-lite</module>
     <module>deploy</module>
     <module>deploy/bench/harness</module>

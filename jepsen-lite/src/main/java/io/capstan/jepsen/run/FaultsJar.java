@@ -17,7 +17,7 @@ public final class FaultsJar {
   private static final String PATTERN = "kv-server-faults-*.jar";
 
   /** From a jar of the distribution in a checkout to where the checkout builds the faults. */
-  private static final Path BUILT = Path.of("../../../../kv-server-faults/target");
+  private static final Path BUILT = Path.of("../../../../testing/kv-server-faults/target");
 
   private FaultsJar() {}
 

@@ -8,38 +8,26 @@
     <groupId>io.capstan</groupId>
     <artifactId>capstan</artifactId>
     <version>0.1.0-SNAPSHOT</version>
+    <relativePath>../../pom.xml</relativePath>
   </parent>
 
-  <artifactId>kv-sim</artifactId>
-  <name>Capstan simulator</name>
-  <description>Runs whole clusters of EVENTUAL replicas in one thread, under a seed</description>
-
-  <properties>
-    <!-- Thousands of runs, one after the other: the optimizing compiler pays here. -->
-    <test.jvm>-XX:+UseParallelGC -Xmx1g -Djava.awt.headless=true</test.jvm>
-  </properties>
+  <artifactId>kv-etcd</artifactId>
+  <name>Capstan etcd API</name>
+  <description>The etcd v3 API, served by a node through Capstan's own client</description>
 
   <dependencies>
     <dependency>
       <groupId>io.capstan</groupId>
       <artifactId>kv-client</artifactId>
     </dependency>
+    <!-- Starts it. -->
     <dependency>
       <groupId>io.capstan</groupId>
       <artifactId>kv-server</artifactId>
     </dependency>
     <dependency>
-      <groupId>info.picocli</groupId>
-      <artifactId>picocli</artifactId>
-    </dependency>
-    <dependency>
-      <groupId>com.fasterxml.jackson.core</groupId>
-      <artifactId>jackson-core</artifactId>
-    </dependency>
-    <dependency>
-      <groupId>io.capstan</groupId>
-      <artifactId>kv-server-faults</artifactId>
-      <scope>test</scope>
+      <groupId>io.etcd</groupId>
+      <artifactId>jetcd-grpc</artifactId>
     </dependency>
   </dependencies>
 </project>

@@ -8,6 +8,7 @@
     <groupId>io.capstan</groupId>
     <artifactId>capstan</artifactId>
     <version>0.1.0-SNAPSHOT</version>
+    <relativePath>../../pom.xml</relativePath>
   </parent>
 
   <artifactId>capstan-ycsb</artifactId>
