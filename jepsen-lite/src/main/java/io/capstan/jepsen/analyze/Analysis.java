@@ -11,7 +11,7 @@ import java.io.IOException;
 import java.io.PrintStream;
 import java.util.List;
 
-/** What was found in a history whose keys are all used in one way. */
+/** The result of checking a history in which all keys use the same model. */
 record Analysis(History history, Format format, String model, List<KeyFinding> keys)
     implements Found {
   @Override
@@ -26,14 +26,14 @@ record Analysis(History history, Format format, String model, List<KeyFinding> k
     out.println(verdict().kind());
   }
 
-  /** How much was judged, and how. */
+  /** Returns a summary of the operation count, key count, format and model. */
   String subject() {
     int operations = keys.stream().mapToInt(KeyFinding::operations).sum();
     return "%d operations on %d keys, format %s, model %s"
         .formatted(operations, keys.size(), format.word(), model);
   }
 
-  /** Prints only what is not VALID. */
+  /** Prints only the keys that are not VALID. */
   void printExceptions(PrintStream out) {
     print(out, keys.stream().filter(key -> !key.verdict().isValid()).toList());
   }

@@ -28,7 +28,7 @@ import picocli.CommandLine.Command;
 import picocli.CommandLine.Option;
 import picocli.CommandLine.Parameters;
 
-/** {@code kv jepsen analyze}: what a stored run or history shows. */
+/** The {@code kv jepsen analyze} command, which checks a stored run or history. */
 @Command(
     name = "analyze",
     description = {

@@ -16,9 +16,9 @@ import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.List;
 
-/** A guarantee that a lane promises and a run has broken. */
+/** A guarantee that a lane promises and that a run violated. */
 record BrokenPromise(Lane lane, Guarantee guarantee) {
-  /** All of a run, by lanes in order and the strongest guarantees first. */
+  /** Returns all violations of a run, in lane order and with the strongest guarantee first. */
   static List<BrokenPromise> of(RunResult result) {
     List<BrokenPromise> broken = new ArrayList<>();
     for (LaneResult one : result.lanes()) {
@@ -30,14 +30,14 @@ record BrokenPromise(Lane lane, Guarantee guarantee) {
     return broken;
   }
 
-  /** Whether another run has broken it too. */
+  /** Returns true if the given run violates the same guarantee on the same lane. */
   boolean isBrokenIn(RunResult result) {
     return result.lanes().stream()
         .filter(one -> one.lane().name().equals(lane.name()))
         .anyMatch(one -> isBroken(one.judgement(), guarantee));
   }
 
-  /** What is needed of a run's history to break it. */
+  /** Shrinks the run's history to a subset that still violates the guarantee. */
   Shrink.Witness witness(StoredRun run, Bounds bounds, int triesMax) {
     Judge judge = run.judge(bounds);
     LaneHistory whole = Judge.history(run.recorded(), lane);
@@ -48,7 +48,7 @@ record BrokenPromise(Lane lane, Guarantee guarantee) {
     return isBroken(judge.workload().judge(part, judge.bounds()), guarantee);
   }
 
-  /** How many operations a run has on the lane. */
+  /** Returns the number of operations that the run has on this lane. */
   int operations(StoredRun run) {
     History history = Judge.history(run.recorded(), lane).history();
     return history.operations().size();

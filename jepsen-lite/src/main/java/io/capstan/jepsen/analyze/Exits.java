@@ -3,7 +3,7 @@ package io.capstan.jepsen.analyze;
 import io.capstan.client.shell.Exit;
 import io.capstan.jepsen.checker.Verdict;
 
-/** What exit codes say of verdicts; scripts rely on the numbers. */
+/** The mapping from verdicts to exit codes. Scripts rely on these numbers. */
 final class Exits {
   private static final int INVALID = 1;
 

@@ -10,7 +10,7 @@ import java.util.concurrent.Callable;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Option;
 
-/** {@code kv jepsen faults}: what --nemesis takes. */
+/** The {@code kv jepsen faults} command, which lists the available faults and workloads. */
 @Command(
     name = "faults",
     description = "Lists the faults that --nemesis takes, and the workloads.",

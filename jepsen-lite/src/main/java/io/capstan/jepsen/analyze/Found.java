@@ -5,12 +5,12 @@ import io.capstan.jepsen.checker.Verdict;
 import java.io.IOException;
 import java.io.PrintStream;
 
-/** What was found in a history, ready to print. */
+/** The printable result of checking a history. */
 sealed interface Found permits Analysis, LaneAnalyses {
   Verdict verdict();
 
   void print(PrintStream out);
 
-  /** Writes the fields of an object. */
+  /** Writes the result as the fields of a JSON object. */
   void write(JsonGenerator json) throws IOException;
 }

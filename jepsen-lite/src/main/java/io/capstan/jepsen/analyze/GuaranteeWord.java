@@ -3,14 +3,14 @@ package io.capstan.jepsen.analyze;
 import io.capstan.client.shell.CommandFailed;
 import io.capstan.jepsen.workload.Guarantee;
 
-/** Guarantees as they are named on the command line. */
+/** A parser for guarantee names on the command line. */
 final class GuaranteeWord {
   private GuaranteeWord() {}
 
   /**
-   * Finds one.
+   * Returns the guarantee with the given name.
    *
-   * @throws CommandFailed when there is none
+   * @throws CommandFailed if there is no such guarantee
    */
   static Guarantee of(String word) {
     try {

@@ -10,21 +10,21 @@ import java.nio.file.Files;
 import java.nio.file.NoSuchFileException;
 import java.nio.file.Path;
 
-/** Reads files that somebody named. */
+/** A helper that reads user-specified files and reports failures as usage errors. */
 final class InputFile {
   private InputFile() {}
 
-  /** Makes something of a text. */
+  /** A parser of text input. */
   @FunctionalInterface
   interface Reading<T> {
     T read(BufferedReader in) throws IOException;
   }
 
   /**
-   * Reads a file.
+   * Reads and parses a UTF-8 file.
    *
-   * @param hint what to name instead
-   * @throws CommandFailed with the file's name, and the place of what is wrong in it
+   * @param hint the advice to show if reading fails
+   * @throws CommandFailed on failure, with the file name and the position of any malformed content
    */
   static <T> T read(Path file, String hint, Reading<T> reading) {
     try (BufferedReader in = Files.newBufferedReader(file, StandardCharsets.UTF_8)) {

@@ -8,7 +8,7 @@ import picocli.CommandLine.Command;
 import picocli.CommandLine.Model.CommandSpec;
 import picocli.CommandLine.Spec;
 
-/** {@code kv jepsen}: the group of commands that judge stores by what clients were told. */
+/** The {@code kv jepsen} command group, which tests stores by checking client histories. */
 @Command(
     name = "jepsen",
     description = "Tests stores under faults, and judges them by what clients were told.",
@@ -27,7 +27,7 @@ final class JepsenCommand implements Callable<Integer> {
     this.spec = CommandSpec.create();
   }
 
-  /** The group with its commands. */
+  /** Creates the command with its subcommands. */
   static CommandLine create(Terminal terminal) {
     return new CommandLine(new JepsenCommand())
         .addSubcommand(new RunCommand(terminal))

@@ -12,9 +12,9 @@ import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 
-/** What was found in a history of several lanes, each of which has keys of its own. */
+/** The result of checking a history with several lanes, each of which has its own keys. */
 record LaneAnalyses(Map<String, Analysis> lanes) implements Found {
-  /** The parts of a history by lane, in the order in which these begin. */
+  /** Splits a history by lane, in order of each lane's first event. */
   static Map<String, History> lanes(History history) {
     Map<String, List<Integer>> places = new LinkedHashMap<>();
     for (int i = 0; i < history.events().size(); i++) {

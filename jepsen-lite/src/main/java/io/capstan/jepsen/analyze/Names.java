@@ -4,11 +4,10 @@ import io.capstan.jepsen.run.Stores;
 import io.capstan.jepsen.workload.Workloads;
 import java.util.Iterator;
 
-/** Words that options take, for help and completion. */
+/** The candidate values of options, for help text and shell completion. */
 final class Names {
   private Names() {}
 
-  /** Of workloads. */
   static final class WorkloadNames implements Iterable<String> {
     @Override
     public Iterator<String> iterator() {
@@ -16,7 +15,6 @@ final class Names {
     }
   }
 
-  /** Of stores. */
   static final class Targets implements Iterable<String> {
     @Override
     public Iterator<String> iterator() {
@@ -24,7 +22,6 @@ final class Names {
     }
   }
 
-  /** Of networks. */
   static final class Backends implements Iterable<String> {
     @Override
     public Iterator<String> iterator() {

@@ -8,7 +8,7 @@ import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Parameters;
 
-/** {@code kv jepsen replay}: does once more what a plan says. */
+/** The {@code kv jepsen replay} command, which runs a stored plan again. */
 @Command(
     name = "replay",
     description = {

@@ -9,7 +9,9 @@ import java.util.Optional;
 import java.util.function.Predicate;
 import java.util.stream.Collectors;
 
-/** Makes a run with other faults, and tells whether it breaks a promise. */
+/**
+ * A predicate that reruns a plan with different faults and tests whether a given violation recurs.
+ */
 final class Rerun implements Predicate<List<Plan.Step>> {
   private final Terminal terminal;
   private final StoreFlags store;
@@ -20,8 +22,10 @@ final class Rerun implements Predicate<List<Plan.Step>> {
   private int made;
 
   /**
-   * @param plan all but the faults
-   * @param runs how many will be made at most, for progress
+   * Creates the predicate.
+   *
+   * @param plan the plan whose faults are replaced
+   * @param runs the maximum number of runs, used in progress messages
    */
   Rerun(
       Terminal terminal,
@@ -56,7 +60,7 @@ final class Rerun implements Predicate<List<Plan.Step>> {
     return again;
   }
 
-  /** Faults for a person. */
+  /** Returns a human-readable description of a fault schedule. */
   static String words(List<Plan.Step> steps) {
     return steps.isEmpty()
         ? "no fault"

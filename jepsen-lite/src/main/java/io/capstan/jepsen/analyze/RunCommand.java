@@ -19,7 +19,10 @@ import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Option;
 
-/** {@code kv jepsen run}: starts a store, uses it under faults, and judges what it answered. */
+/**
+ * The {@code kv jepsen run} command, which starts a store, runs a workload under faults and checks
+ * the history.
+ */
 @Command(
     name = "run",
     description = "Starts a store, uses it under faults, and judges what its clients were told.",
@@ -116,7 +119,7 @@ final class RunCommand implements Callable<Integer> {
     return flags.run(terminal, longEnough(plan()), /* needsVerdict= */ true);
   }
 
-  /** Stretches a plan that is too short for a verdict, or refuses it. */
+  /** Extends a plan that is too short for a verdict, or rejects it if that is not possible. */
   private Plan longEnough(Plan plan) {
     Plan fitted =
         new Planner(plan, laneCount(), flags.enough())
@@ -158,7 +161,10 @@ final class RunCommand implements Callable<Integer> {
         Schedule.of(faults(), length, Randoms.seeded(chosen)));
   }
 
-  /** The nodes of etcd need no JIT compiler, so the full cluster fits on any machine. */
+  /**
+   * Returns the default node count. etcd needs no JIT compiler, so a full cluster fits on any
+   * machine.
+   */
   private int defaultNodes() {
     return isEtcd() ? Sizing.NODES_MAX : sizing.nodes(faults());
   }
@@ -167,7 +173,9 @@ final class RunCommand implements Callable<Integer> {
     return isEtcd() ? Sizing.PROCESSES_MAX : sizing.processes(laneCount(), nodeCount);
   }
 
-  /** An unknown workload counts as one lane here. The harness refuses it. */
+  /**
+   * Returns the number of lanes. An unknown workload counts as one; the harness rejects it later.
+   */
   private int laneCount() {
     if (!lanes.isEmpty()) {
       return lanes.size();
@@ -187,7 +195,7 @@ final class RunCommand implements Callable<Integer> {
     return nemesis.stream().filter(name -> !name.equals("none")).toList();
   }
 
-  /** A fault that is asked for is done. */
+  /** Rejects a run that is too short for all requested faults, so that none is silently skipped. */
   private static void requireRoom(List<String> faults, Duration length) {
     int room = Schedule.room(length);
     if (faults.size() > room) {

@@ -20,16 +20,16 @@ import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
 
-/** Reads what {@code kv jepsen run} has left in a directory. */
+/** A reader of the files that {@code kv jepsen run} writes to a run directory. */
 final class RunFiles {
   private static final String PLAN_HINT = "give a plan.json of a run";
 
   private RunFiles() {}
 
   /**
-   * The directory of a run.
+   * Returns the run directory at the given path.
    *
-   * @throws CommandFailed when it is none
+   * @throws CommandFailed if the path is not a directory
    */
   static RunDirectory directory(Path path) {
     if (!Files.isDirectory(path)) {
@@ -40,10 +40,10 @@ final class RunFiles {
   }
 
   /**
-   * The newest run that had a seed.
+   * Returns the latest run with the given seed.
    *
-   * @param out where runs are kept
-   * @throws CommandFailed when there is none
+   * @param out the directory in which runs are stored
+   * @throws CommandFailed if there is no such run
    */
   static RunDirectory newest(Path out, long seed) {
     try {
@@ -61,7 +61,7 @@ final class RunFiles {
   /**
    * Reads a run.
    *
-   * @throws CommandFailed for files that are missing, or that are not as a run leaves them
+   * @throws CommandFailed if a file is missing or malformed
    */
   static StoredRun read(RunDirectory directory) {
     Plan plan = plan(directory.plan());
@@ -76,7 +76,7 @@ final class RunFiles {
     return new StoredRun(plan, facts, facts.recorded(history.events()));
   }
 
-  /** Also that its events can be paired is seen here, where a refusal names the file. */
+  /** Reads a history and pairs its events immediately, so that a pairing error names the file. */
   private static History history(BufferedReader in) throws IOException {
     History history = HistoryReader.read(in, Format.CAPSTAN);
     var unused = history.operations();
@@ -84,9 +84,9 @@ final class RunFiles {
   }
 
   /**
-   * Reads a plan whose workload and faults there are.
+   * Reads a plan and validates its workload and fault names.
    *
-   * @throws CommandFailed for a file that is none
+   * @throws CommandFailed if the file is not a valid plan
    */
   static Plan plan(Path file) {
     Plan plan = InputFile.read(file, PLAN_HINT, PlanFile::read);
@@ -100,8 +100,8 @@ final class RunFiles {
   }
 
   /**
-   * The faults of a run as they are best done again: those that go by who leads as planned, all
-   * others to the same nodes and links as they hit.
+   * Returns the fault schedule that best reproduces a run. Faults that target the leader stay as
+   * planned; all others target the nodes and links that they hit in that run.
    */
   static List<Plan.Step> stepsToRepeat(StoredRun run, RunDirectory directory) {
     List<Plan.Step> planned = run.plan().steps();

@@ -16,7 +16,7 @@ import java.util.Set;
 import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Option;
 
-/** What commands share that carry out a plan and print what it shows. */
+/** Options shared by the commands that execute a plan and print its result. */
 final class RunFlags {
   @Mixin private StoreFlags store = new StoreFlags();
 
@@ -44,7 +44,7 @@ final class RunFlags {
   @Option(names = "--json", description = "Prints the result as one JSON object.")
   private boolean json;
 
-  /** Where runs are kept. */
+  /** Returns the directory in which runs are stored. */
   Path out() {
     return store.out();
   }
@@ -54,7 +54,7 @@ final class RunFlags {
     return new Sufficiency(minOk, minOkUnderFault, 1);
   }
 
-  /** Carries out a plan, and prints what it shows; the exit code. */
+  /** Executes a plan, prints the result and returns the exit code. */
   int run(Terminal terminal, Plan plan, boolean needsVerdict) {
     StoreFlags.Carried carried =
         store.carryOut(

@@ -25,7 +25,7 @@ import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Option;
 import picocli.CommandLine.Parameters;
 
-/** {@code kv jepsen shrink}: how little of a run is needed to break what it broke. */
+/** The {@code kv jepsen shrink} command, which reduces an invalid run to a small counterexample. */
 @Command(
     name = "shrink",
     description = {
@@ -85,7 +85,7 @@ final class ShrinkCommand implements Callable<Integer> {
     if (runs < 0) {
       throw CommandFailed.usage("--runs is " + runs, "give 0 or more");
     }
-    // As the name may be that of a link, which leads elsewhere when there is another run.
+    // Resolve symbolic links now, because a new run would redirect a link such as "latest".
     RunDirectory files = new RunDirectory(real(RunFiles.directory(directory).root()));
     StoredRun run = RunFiles.read(files);
     Bounds bounds =

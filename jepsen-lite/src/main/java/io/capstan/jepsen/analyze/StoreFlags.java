@@ -26,7 +26,7 @@ import java.util.Set;
 import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Option;
 
-/** Where runs are kept, and how the store under test is served. */
+/** Options for the output directory and for the configuration of the store under test. */
 final class StoreFlags {
   @Option(
       names = "--out",
@@ -61,25 +61,26 @@ final class StoreFlags {
     return out;
   }
 
-  /** A run that was carried out. */
+  /** A completed run. */
   record Carried(RunDirectory directory, RunResult result) {
-    /** The command line that does the same again. */
+    /** Returns the command line that replays this run. */
     String replay() {
       return replay(directory);
     }
 
-    /** The command line that does again what a run did. */
+    /** Returns the command line that replays the run in the given directory. */
     static String replay(RunDirectory directory) {
       return "kv jepsen replay " + directory.plan();
     }
   }
 
   /**
-   * Carries out a plan in a new directory, and writes its report there.
+   * Executes a plan in a new directory and writes its report there.
    *
-   * @param promised what is taken for promised of every lane; empty: what the store promises
+   * @param promised the guarantees required of every lane, or empty for those that the store
+   *     promises
    * @param needsVerdict see {@link Harness#needsVerdict}
-   * @throws CommandFailed when that cannot be done here
+   * @throws CommandFailed if the plan cannot be run on this machine or its files cannot be written
    */
   Carried carryOut(
       Terminal terminal,

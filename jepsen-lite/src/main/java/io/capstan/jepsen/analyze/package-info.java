@@ -1,4 +1,4 @@
-/** {@code kv jepsen}: what this module adds to the {@code kv} command. */
+/** The {@code kv jepsen} command and its subcommands. */
 @NullMarked
 package io.capstan.jepsen.analyze;
 

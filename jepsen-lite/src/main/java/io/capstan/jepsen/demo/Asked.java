@@ -10,9 +10,9 @@ import java.util.Set;
 import java.util.TreeSet;
 
 /**
- * A request, and what came of it.
+ * A request and its result.
  *
- * @param took from the request to its end
+ * @param took the latency of the request
  */
 record Asked(Scene scene, Question question, Result result, Duration took) implements Observation {
   @Override
@@ -28,14 +28,14 @@ record Asked(Scene scene, Question question, Result result, Duration took) imple
     return verdict() == Result.Verdict.OK;
   }
 
-  /** Of an answer; empty: there was none. */
+  /** Returns the receipt of the response, or empty if the request failed. */
   Optional<io.capstan.v1.Receipt> receipt() {
     return result instanceof Result.Served served
         ? Optional.of(served.receipt().served())
         : Optional.empty();
   }
 
-  /** What a read showed, for a person. */
+  /** Returns the value read, formatted for display. */
   String shown() {
     return result instanceof Result.Served served ? shown(served.value()) : "nothing";
   }
@@ -44,7 +44,7 @@ record Asked(Scene scene, Question question, Result result, Duration took) imple
     return value.map(v -> "'" + v + "'").orElse("no row");
   }
 
-  /** How the closing table shows it. */
+  /** Returns the text of this request's cell in the summary table. */
   String cell() {
     return contradiction().isEmpty() ? outcome() : outcome() + " (unexpected)";
   }

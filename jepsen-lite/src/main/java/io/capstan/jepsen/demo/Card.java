@@ -23,9 +23,9 @@ import java.util.Map;
 import java.util.Optional;
 
 /**
- * The last act: a short run of {@code kv jepsen run} and its report card.
+ * The last act of the demo: a short {@code kv jepsen run} and its report card.
  *
- * @param out where runs are kept
+ * @param out the directory in which runs are stored
  */
 record Card(Terminal terminal, Telling telling, Path out) {
   private static final Duration LENGTH = Duration.ofSeconds(14);
@@ -65,7 +65,7 @@ record Card(Terminal terminal, Telling telling, Path out) {
       TextReport.print(result, terminal.out(), terminal.colours());
     }
     if (result.verdict().isValid()) {
-      Directories.remove(directory.nodes()); // hundreds of megabytes that nobody will look at
+      Directories.remove(directory.nodes()); // hundreds of megabytes, not needed for a valid run
     }
     return new Shown(result.verdict(), directory.root().resolve(Report.PAGE));
   }

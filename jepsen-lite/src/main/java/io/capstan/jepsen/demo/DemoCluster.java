@@ -28,8 +28,8 @@ import java.util.TreeSet;
 import java.util.stream.Collectors;
 
 /**
- * Some nodes in a temporary directory, whose links can be cut. Nothing of it outlives this process
- * however that ends, but for the directory after a kill -9.
+ * A cluster in a temporary directory whose links can be cut. The nodes and the directory are
+ * removed however this process exits, except that the directory remains after SIGKILL.
  *
  * <p>Thread safety: confined to one thread.
  */
@@ -56,15 +56,15 @@ final class DemoCluster implements AutoCloseable {
     Runtime.getRuntime().addShutdownHook(atTheEnd);
   }
 
-  /** Starts three nodes, and waits until they serve. */
+  /** Starts three nodes and waits until they are ready. */
   static DemoCluster start(Terminal terminal) throws IOException {
     return start(terminal, NODES, Map.of());
   }
 
   /**
-   * Starts nodes, and waits until they serve.
+   * Starts the nodes and waits until they are ready.
    *
-   * @param settings of each of them
+   * @param settings the settings of every node
    */
   static DemoCluster start(Terminal terminal, int nodes, Map<String, String> settings)
       throws IOException {
@@ -84,7 +84,7 @@ final class DemoCluster implements AutoCloseable {
     }
   }
 
-  /** Each playground can ask the other nodes, too. */
+  /** Configures each node's playground with the console addresses of all nodes. */
   private void introduceConsoles() {
     String all =
         consoles().entrySet().stream()
@@ -95,7 +95,10 @@ final class DemoCluster implements AutoCloseable {
     }
   }
 
-  /** {@code host:port} of each node's console, which no link leads to. */
+  /**
+   * Returns the {@code host:port} of each node's console. Link faults do not affect these
+   * addresses.
+   */
   Map<String, String> consoles() {
     Map<String, String> consoles = new TreeMap<>();
     for (ServerProcess node : cluster.nodes()) {
@@ -104,7 +107,7 @@ final class DemoCluster implements AutoCloseable {
     return consoles;
   }
 
-  /** Lets the nodes take this cluster apart. */
+  /** Starts the cutter, through which the nodes' playgrounds inject faults into this cluster. */
   void serve(LinkCutter cutter) {
     cutter.serve(network, cluster.nodes());
   }
@@ -121,13 +124,13 @@ final class DemoCluster implements AutoCloseable {
     return target;
   }
 
-  /** A client beside a node; the caller closes it. */
+  /** Creates a client with the same connectivity as the given node. The caller must close it. */
   Side side(String node, Set<String> others, String strongRow) {
     List<String> seeds = cluster.addresses();
     return new Side(node, others, strongRow, seeds, network.channelsBeside(node));
   }
 
-  /** What cuts these links, and shows whether they are cut. */
+  /** Returns an action that cuts the given links and observes whether they are cut. */
   LinkAction cut(Set<Link> links) {
     return new LinkAction(
         network, Ticker.system(), List.copyOf(nodes()), links, new Disturbance.Cut());
@@ -139,7 +142,7 @@ final class DemoCluster implements AutoCloseable {
     remove();
   }
 
-  /** Again, while a node that was just being started still makes files. */
+  /** Removes the directory, retrying because a node that is starting may still create files. */
   private void remove() {
     for (int attempt = 1; Files.exists(directory); attempt++) {
       try {
@@ -159,7 +162,7 @@ final class DemoCluster implements AutoCloseable {
     try {
       Runtime.getRuntime().removeShutdownHook(atTheEnd);
     } catch (IllegalStateException ending) {
-      return; // which does the same
+      return; // the shutdown hook does the same cleanup
     }
     target.close();
     network.close();

@@ -10,7 +10,7 @@ import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Option;
 
-/** {@code kv demo}: what CAP means, shown on a cluster of its own. */
+/** The {@code kv demo} command, which demonstrates the CAP trade-off on a temporary cluster. */
 @Command(
     name = "demo",
     description = "Shows what each level answers while the leader is cut off from the others.",
@@ -34,7 +34,7 @@ final class DemoCommand implements Callable<Integer> {
   private static final Path RUNS = Path.of("jepsen-runs");
   private static final int NODES_MIN = 3;
 
-  /** As many replicas as a row can have. */
+  /** The maximum replication factor. */
   private static final int NODES_MAX = 7;
 
   @Option(

@@ -7,7 +7,8 @@ import java.util.List;
 import java.util.Optional;
 
 /**
- * Why answers came out as they did: each line is there only if what it explains was observed. Pure.
+ * Explanations of the demo's results. A line is included only if the behavior that it explains was
+ * observed. Has no side effects.
  */
 final class Explanations {
   private final Stage stage;

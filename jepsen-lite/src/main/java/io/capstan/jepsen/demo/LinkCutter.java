@@ -20,20 +20,20 @@ import java.util.TreeSet;
 import java.util.stream.Collectors;
 
 /**
- * Has the nodes of a cluster take it apart, as the playgrounds of their consoles ask:
+ * An HTTP server through which the playgrounds of the nodes' consoles inject faults.
  *
  * <pre>
  *   GET  /           {"cut": ["n2"], "paused": []}
- *   POST /cut/ID     cuts every link between a node and the others, both ways
+ *   POST /cut/ID     cuts all links between a node and the others, in both directions
  *   POST /heal       heals all links
- *   POST /pause/ID   stops a node's process
- *   POST /resume/ID  lets it go on
+ *   POST /pause/ID   suspends a node's process
+ *   POST /resume/ID  resumes the process
  * </pre>
  *
- * <p>It listens on a loopback address. Browsers say from which page a request comes, nodes do not:
- * so no page gets here but through a node.
+ * <p>The server listens on a loopback address and rejects requests with an {@code Origin} header.
+ * Browsers send that header and nodes do not, so a web page can inject faults only through a node.
  *
- * <p>Thread safety: requests are served one after the other, on one thread of the server's own.
+ * <p>Thread safety: requests are handled sequentially on the server's own thread.
  */
 final class LinkCutter implements AutoCloseable {
   private static final JsonFactory JSON = new JsonFactory();
@@ -41,20 +41,20 @@ final class LinkCutter implements AutoCloseable {
   private final HttpServer http;
   private final Set<String> cut = new TreeSet<>();
 
-  /** Has an address from now on, and answers after {@link #serve}. */
+  /** Binds the address. Requests are not handled until {@link #serve} is called. */
   LinkCutter() throws IOException {
     http = HttpServer.create(new InetSocketAddress(InetAddress.getLoopbackAddress(), 0), 0);
   }
 
-  /** {@code host:port}. */
+  /** Returns the address as {@code host:port}. */
   String address() {
     return http.getAddress().getAddress().getHostAddress() + ":" + http.getAddress().getPort();
   }
 
   /**
-   * Answers from now on.
+   * Starts handling requests.
    *
-   * @param nodes of the network, all of them
+   * @param nodes all nodes of the network
    */
   void serve(FaultyNetwork network, Collection<? extends Node> nodes) {
     http.createContext("/", exchange -> answer(exchange, network, nodes));
@@ -76,7 +76,7 @@ final class LinkCutter implements AutoCloseable {
     }
   }
 
-  /** Does what a path says; false: it says nothing that can be done. */
+  /** Performs the action named by a path. Returns false if the action or node is unknown. */
   private boolean change(String path, FaultyNetwork network, Collection<? extends Node> nodes) {
     if (path.equals("/heal")) {
       network.heal();

@@ -6,18 +6,18 @@ import java.time.Duration;
 import java.util.Locale;
 import java.util.Optional;
 
-/** Something that was seen, and whether that is what should be. */
+/** An event observed by the demo, together with whether it matched the expectation. */
 interface Observation {
-  /** Number of the act, from 1. */
+  /** Returns the number of the act, starting at 1. */
   int act();
 
-  /** For people. */
+  /** Returns a human-readable description. */
   String line();
 
-  /** What should have been and was not; empty: all is as it should be. */
+  /** Returns a description of the unmet expectation, or empty if the observation is as expected. */
   Optional<String> contradiction();
 
-  /** For programs. */
+  /** Writes the observation as JSON fields. */
   void writeTo(JsonGenerator json) throws IOException;
 
   static String millis(Duration took) {

@@ -5,7 +5,7 @@ import java.io.IOException;
 import java.util.Map;
 import java.util.concurrent.CountDownLatch;
 
-/** A cluster to take apart by hand, from the consoles of its nodes. */
+/** An interactive cluster in which the user injects faults from the nodes' consoles. */
 final class OpenCluster {
   private final Terminal terminal;
   private final int nodes;
@@ -15,7 +15,7 @@ final class OpenCluster {
     this.nodes = nodes;
   }
 
-  /** Runs until this process is told to end. */
+  /** Runs until the process is terminated. */
   void run() throws IOException {
     tell(nodes + " nodes start in a temporary directory.");
     try (LinkCutter cutter = new LinkCutter();

@@ -6,15 +6,15 @@ import io.capstan.client.Quorum;
 import java.time.Duration;
 import java.util.Optional;
 
-/** A request that is made on both sides of the partition: a row of the closing table. */
+/** A request that is made on both sides of the partition. Each is a row of the summary table. */
 enum Question {
   STRONG_PUT("put", 2),
   STRONG_GET_STRONG("get STRONG", 2, Kind.STRONG),
   STRONG_GET_SESSION("get SESSION", 1, Kind.SESSION),
-  /** What proves the bound is a leader that has a majority. */
+  /** Needs two replicas because only a leader with a majority can prove the staleness bound. */
   STRONG_GET_BOUNDED("get BOUNDED 1s", 2, Kind.BOUNDED),
   STRONG_GET_EVENTUAL("get EVENTUAL", 1, Kind.EVENTUAL),
-  /** With the token of a session that has seen what the majority wrote. */
+  /** A read with the token of a session that has seen the majority's write. */
   STRONG_GET_CARRIED("get SESSION that saw more", 2, Kind.SESSION),
   PUT_ONE("one", "put ONE", 1, Quorum.ONE, Optional.empty()),
   PUT_MAJORITY("majority", "put MAJORITY", 2, Quorum.MAJORITY, Optional.empty()),
@@ -56,7 +56,7 @@ enum Question {
     return label;
   }
 
-  /** How many of the three replicas must be in reach so that it is served. */
+  /** Returns how many of the three replicas must be reachable to serve the request. */
   int needs() {
     return needs;
   }
@@ -65,7 +65,7 @@ enum Question {
     return quorum;
   }
 
-  /** Of a read; empty: it is a put. */
+  /** Returns the consistency level of a read, or empty for a put. */
   Optional<Level> level() {
     return kind.map(
         of -> of == Kind.BOUNDED ? Level.bounded(BOUND) : new Level(of, Optional.empty()));
@@ -75,17 +75,17 @@ enum Question {
     return kind.isEmpty();
   }
 
-  /** In the STRONG keyspace, or else in the EVENTUAL one. */
+  /** Returns true for the STRONG keyspace and false for the EVENTUAL keyspace. */
   boolean isStrong() {
     return key.equals(REGISTER);
   }
 
-  /** The mode of its keyspace. */
+  /** Returns the mode of the request's keyspace. */
   String mode() {
     return isStrong() ? "STRONG" : "EVENTUAL";
   }
 
-  /** May a read miss the last write that its session knows of? */
+  /** Returns true if this read may miss the last write that its session has seen. */
   boolean mayLag() {
     return this == STRONG_GET_BOUNDED || this == STRONG_GET_EVENTUAL || this == GET_ONE;
   }

@@ -2,7 +2,9 @@ package io.capstan.jepsen.demo;
 
 import io.capstan.v1.Receipt;
 
-/** A receipt in a few words: who answered, and what the answer rests on. Pure. */
+/**
+ * A one-line summary of a receipt: which node responded, and on what basis. Has no side effects.
+ */
 final class ReceiptLine {
   private ReceiptLine() {}
 
@@ -37,7 +39,7 @@ final class ReceiptLine {
         : "no bound known";
   }
 
-  /** For the log entries that a session has seen. */
+  /** Describes the time spent waiting to apply the log entries that the session has seen. */
   private static String waited(Receipt receipt) {
     long millis = receipt.getWaitedMicros() / 1_000;
     return millis == 0 ? "" : ", waited %,d ms to catch up".formatted(millis);

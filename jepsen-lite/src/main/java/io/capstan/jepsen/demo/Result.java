@@ -8,9 +8,12 @@ import java.util.Set;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 
-/** What a client was told. */
+/** The result of a request, as seen by the client. */
 sealed interface Result {
-  /** How a request ended; a write of unknown outcome may have happened, or may yet. */
+  /**
+   * The outcome of a request. A write with an unknown outcome may have taken effect or may still do
+   * so.
+   */
   enum Verdict {
     OK,
     REFUSED,
@@ -22,13 +25,13 @@ sealed interface Result {
   }
 
   /**
-   * An answer.
+   * A successful response.
    *
-   * @param value of the row that was read; empty: there is no row, or it was a put
+   * @param value the value read; empty if the row does not exist or the request was a put
    */
   record Served(Optional<String> value, Receipt receipt) implements Result {}
 
-  /** No answer, after all that the client tried. */
+  /** A failure that remained after all of the client's retries. */
   record Failed(Failure failure, String message) implements Result {
     private static final Pattern TIME_IS_UP =
         Pattern.compile("not served within \\d+ ms, after (\\d+) attempts");
@@ -41,7 +44,10 @@ sealed interface Result {
             Failure.OUTCOME_UNKNOWN,
             Failure.DEADLINE_EXCEEDED);
 
-    /** The message in a few words: how often the client tried, or else its first sentence. */
+    /**
+     * Returns a short reason: the number of attempts for a timeout, or else the message's first
+     * sentence.
+     */
     String reason() {
       Matcher timeIsUp = TIME_IS_UP.matcher(message);
       return timeIsUp.find()
@@ -49,7 +55,7 @@ sealed interface Result {
           : message.lines().findFirst().orElse("").replaceFirst("\\. .*", "");
     }
 
-    /** Is it what nodes say that do not reach enough others? */
+    /** Returns true if this failure is expected from a node that cannot reach enough peers. */
     boolean isOfPartition() {
       return BY_PARTITION.contains(failure);
     }

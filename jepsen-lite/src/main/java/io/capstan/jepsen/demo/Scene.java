@@ -3,10 +3,10 @@ package io.capstan.jepsen.demo;
 import java.util.Set;
 
 /**
- * Where one client stands.
+ * The position of a client in the network during a stage.
  *
- * @param beside the node that it reaches whatever is cut
- * @param unreachable nodes that must have no part in its answers
+ * @param beside the node that the client can always reach
+ * @param unreachable the nodes that must not be involved in its responses
  */
 record Scene(Stage stage, String beside, Set<String> unreachable) {
   Scene {

@@ -12,10 +12,10 @@ import java.util.TreeMap;
 import java.util.stream.Collectors;
 
 /**
- * Something that was seen of the cluster as a whole.
+ * An observation about the cluster as a whole.
  *
- * @param what it is, in a word
- * @param facts for programs: numbers, truth values and texts
+ * @param what a short name for the kind of observation
+ * @param facts the fields for JSON output: numbers, booleans and strings
  */
 record Seen(
     int act, String what, String line, Optional<String> contradiction, Map<String, Object> facts)
@@ -31,10 +31,10 @@ record Seen(
   }
 
   /**
-   * The links that were to be cut.
+   * Creates an observation of whether the links were cut.
    *
-   * @param open those of them on which canaries went on to arrive
-   * @param took until the last canary arrived; of no meaning when some are open
+   * @param open the links on which canaries still arrive
+   * @param took the time until the last canary arrived; meaningless if any link is open
    */
   static Seen bite(Collection<Link> links, Collection<Link> open, Duration took) {
     return of(
@@ -50,7 +50,7 @@ record Seen(
         Map.of("links", names(links), "open", names(open), "last_canary_millis", took.toMillis()));
   }
 
-  /** The same links, which were to be healed. */
+  /** Creates an observation of whether the links have healed. */
   static Seen healing(Collection<Link> links, Collection<Link> silent, Duration took) {
     return of(
         3,
@@ -69,9 +69,9 @@ record Seen(
   }
 
   /**
-   * Who serves STRONG puts after the cut.
+   * Creates an observation of which node serves STRONG puts after the partition.
    *
-   * @param before who led
+   * @param before the previous leader
    */
   static Seen successor(String before, Asked put) {
     String by = put.receipt().map(receipt -> receipt.getServedBy()).orElse("nobody");
@@ -89,7 +89,7 @@ record Seen(
         Map.of("before", before, "leader", by, "term", term, "millis", put.took().toMillis()));
   }
 
-  /** The same row as reads on both sides show it. */
+  /** Creates an observation of how reads of one row differ between the two sides. */
   static Seen difference(Asked here, Asked there) {
     String both =
         "the row '%s' of the %s keyspace: %s beside %s (%s), %s beside %s (%s)"
@@ -113,10 +113,10 @@ record Seen(
   }
 
   /**
-   * What became of the STRONG put on the minority's side.
+   * Creates an observation of whether the STRONG put on the minority side took effect.
    *
-   * @param told how it ended
-   * @param read of its row, at level STRONG, after the healing
+   * @param told the put and the result that its client received
+   * @param read a STRONG read of its row after the partition healed
    */
   static Seen fate(Asked told, Result read) {
     String value = told.scene().stage().value();
@@ -140,7 +140,7 @@ record Seen(
         Map.of("told", told.verdict().word(), "happened", happened));
   }
 
-  /** Whether all replicas became equal, by their digests. */
+  /** Creates an observation of whether the digests of all replicas became equal. */
   static Seen equality(boolean equal, Duration took) {
     return of(
         3,
@@ -152,7 +152,7 @@ record Seen(
         Map.of("equal", equal, "millis", took.toMillis()));
   }
 
-  /** The verdict on the run of the report card. */
+  /** Creates an observation of the verdict of the report card run. */
   static Seen card(String verdict, String reason, String report) {
     return of(
         4,

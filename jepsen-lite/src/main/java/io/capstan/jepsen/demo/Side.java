@@ -18,7 +18,7 @@ import java.util.Set;
 import java.util.concurrent.CompletionStage;
 
 /**
- * A client beside one node, with a session of its own: it reaches what that node reaches.
+ * A client with its own session and the same connectivity as one node.
  *
  * <p>Thread safety: confined to one thread.
  */
@@ -31,9 +31,11 @@ final class Side implements AutoCloseable {
   private final Ticker ticker = Ticker.system();
 
   /**
-   * @param others nodes that are out of reach while links are cut
-   * @param strongRow what its STRONG puts write
-   * @param channels beside the node; closed with this
+   * Creates the client.
+   *
+   * @param others the nodes that are unreachable during the partition
+   * @param strongRow the key that this client's STRONG puts write
+   * @param channels channels with the node's connectivity, closed by {@link #close}
    */
   Side(
       String beside,
@@ -49,12 +51,14 @@ final class Side implements AutoCloseable {
         CapstanClient.builder().seeds(seeds).prefer(beside).clientChannels(channels).build();
   }
 
-  /** From now on this session has seen what the other one has. */
+  /** Merges the other client's session token into this client's session. */
   void carryTokenOf(Side other) {
     client.session().merge(other.client.session().token());
   }
 
-  /** Makes one request; it never fails. */
+  /**
+   * Sends one request. A failure is reported in the result; the stage always completes normally.
+   */
   CompletionStage<Asked> ask(Stage stage, Question question, Duration deadline) {
     boolean cut = stage == Stage.CUT_OFF || stage == Stage.OTHERS;
     Scene scene = new Scene(stage, beside, cut ? others : Set.of());
@@ -74,7 +78,7 @@ final class Side implements AutoCloseable {
     return question == Question.STRONG_PUT ? strongRow : question.key();
   }
 
-  /** What this side's STRONG puts have written. */
+  /** Reads the row that this side's STRONG puts write, at level STRONG. */
   CompletionStage<Result> ownRow(Duration deadline) {
     RequestOptions options = options(deadline).withLevel(Level.STRONG);
     return get(client.keyspaceAsync("strong").with(options), strongRow);

@@ -4,7 +4,10 @@ import java.util.HashSet;
 import java.util.Optional;
 import java.util.Set;
 
-/** Where the demo's requests are made: a column of its closing table. Pure. */
+/**
+ * The network state, and side of the partition, in which requests are made. Each is a column of the
+ * summary table.
+ */
 enum Stage {
   TOGETHER(1, "together", 3, "before"),
   CUT_OFF(2, "cut off", 1, "minority"),
@@ -31,17 +34,20 @@ enum Stage {
     return column;
   }
 
-  /** What puts write here. */
+  /** Returns the value that puts write in this stage. */
   String value() {
     return value;
   }
 
-  /** Are enough of the three replicas in reach for it? */
+  /** Returns true if enough of the three replicas are reachable to serve the request. */
   boolean serves(Question question) {
     return replicas >= question.needs();
   }
 
-  /** What a read may show here; empty: no row. After the healing all replicas are equal. */
+  /**
+   * Returns the values that a read may return in this stage, where empty means no row. After the
+   * partition heals, all replicas are equal.
+   */
   Set<Optional<String>> mayShow(Question question) {
     Set<Optional<String>> values = new HashSet<>(Set.of(Optional.of(newest(question))));
     if (question.mayLag() && this != HEALED) {
@@ -54,7 +60,7 @@ enum Stage {
     return switch (this) {
       case TOGETHER -> TOGETHER.value;
       case CUT_OFF -> question.isStrong() ? TOGETHER.value : CUT_OFF.value;
-      case OTHERS, HEALED -> OTHERS.value; // which had the last word
+      case OTHERS, HEALED -> OTHERS.value; // the majority wrote last
     };
   }
 }

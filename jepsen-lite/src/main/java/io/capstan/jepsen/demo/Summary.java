@@ -9,9 +9,9 @@ import java.util.stream.Collectors;
 import java.util.stream.Stream;
 
 /**
- * All that was seen so far. Pure.
+ * An immutable record of all observations so far.
  *
- * @param observations in order
+ * @param observations the observations in order
  */
 record Summary(List<Observation> observations) {
   private static final String NOT_ASKED = "-";
@@ -20,12 +20,12 @@ record Summary(List<Observation> observations) {
     observations = List.copyOf(observations);
   }
 
-  /** What was expected and not seen, in order; empty: all was as expected. */
+  /** Returns the unmet expectations in order. */
   List<String> contradictions() {
     return observations.stream().flatMap(seen -> seen.contradiction().stream()).toList();
   }
 
-  /** How a question was answered last; empty: it was not asked there. */
+  /** Returns the last result of a request in a stage, or empty if it was not made there. */
   Optional<Asked> last(Stage stage, Question question) {
     return asked(stage, question).reduce((earlier, later) -> later);
   }
@@ -37,14 +37,14 @@ record Summary(List<Observation> observations) {
         .filter(asked -> asked.scene().stage() == stage && asked.question() == question);
   }
 
-  /** How a question was answered; different answers side by side. */
+  /** Returns the table cell for a request in a stage, listing each distinct outcome. */
   String cell(Question question, Stage stage) {
     String cells =
         asked(stage, question).map(Asked::cell).distinct().collect(Collectors.joining(" / "));
     return cells.isEmpty() ? NOT_ASKED : cells;
   }
 
-  /** Rows: what was asked; columns: where. */
+  /** Returns a table with one row per request and one column per stage. */
   Table table() {
     Stream<String> stages = Arrays.stream(Stage.values()).map(Stage::column);
     var table =

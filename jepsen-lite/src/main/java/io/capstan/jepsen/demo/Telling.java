@@ -11,8 +11,8 @@ import java.util.List;
 import java.util.Locale;
 
 /**
- * Tells what is seen while it is seen, for people or as JSON lines, and at the end whether all was
- * as expected.
+ * The demo's output. It prints each observation as it happens, as text or JSON lines, and finally
+ * whether all expectations were met.
  *
  * <p>Thread safety: confined to one thread.
  */
@@ -32,7 +32,7 @@ final class Telling {
     return !json;
   }
 
-  /** Something that is no observation, for people only. */
+  /** Prints a line of commentary, unless the output is JSON. */
   void note(String line) {
     if (!json) {
       terminal.out().println(line);
@@ -78,7 +78,7 @@ final class Telling {
     return !summary().contradictions().isEmpty();
   }
 
-  /** Shows the answers side by side. */
+  /** Prints the summary table, unless the output is JSON. */
   void table() {
     note("");
     if (!json) {
@@ -87,7 +87,7 @@ final class Telling {
     }
   }
 
-  /** Says what did not happen; gives the command's exit. */
+  /** Prints the unmet expectations and returns the command's exit status. */
   Exit close() {
     List<String> missing = summary().contradictions();
     if (json) {

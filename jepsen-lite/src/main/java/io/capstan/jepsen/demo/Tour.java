@@ -14,15 +14,15 @@ import java.util.function.BooleanSupplier;
 import java.util.function.Predicate;
 
 /**
- * The acts that ask, one after the other, as long as all is as expected: a later act builds on what
- * the earlier ones showed.
+ * The first three acts of the demo: before, during and after the partition. The tour stops after an
+ * act with an unexpected result, because each act depends on the previous ones.
  *
  * <p>Thread safety: confined to one thread.
  */
 final class Tour implements AutoCloseable {
   private static final Duration SERVED = Duration.ofSeconds(10);
 
-  /** For what is to be refused: long enough for an attempt at each node. */
+  /** The deadline for requests that are expected to fail, long enough to try each node once. */
   private static final Duration NOT_SERVED = Duration.ofSeconds(1);
 
   private static final Duration SERVICE_MAX = Duration.ofSeconds(20);
@@ -43,7 +43,9 @@ final class Tour implements AutoCloseable {
   private long cutNanos;
 
   /**
-   * @param cutting false: the links are left alone, so that the tour must fail
+   * Creates the tour.
+   *
+   * @param cutting whether to cut the links; if false, the tour is expected to fail
    */
   Tour(DemoCluster cluster, Telling telling, boolean cutting) {
     this.cluster = cluster;
@@ -73,7 +75,8 @@ final class Tour implements AutoCloseable {
   private void together() {
     telling.begin(1, "All nodes reach each other; %s leads".formatted(leader));
     ask(there, Stage.TOGETHER, Question.STRONG_PUT::equals);
-    ask(here, Stage.TOGETHER, Question.STRONG_PUT::equals); // later: its session must see the other
+    // second, so its session sees the other put
+    ask(here, Stage.TOGETHER, Question.STRONG_PUT::equals);
     ask(there, Stage.TOGETHER, Tour::isForBothSides);
     telling.explain(Stage.TOGETHER);
   }
@@ -129,7 +132,7 @@ final class Tour implements AutoCloseable {
     }
   }
 
-  /** Asked on each side after its STRONG put. */
+  /** Returns true for the requests that each side makes after its STRONG put. */
   private static boolean isForBothSides(Question question) {
     return question != Question.STRONG_PUT && question != Question.STRONG_GET_CARRIED;
   }

@@ -1,7 +1,6 @@
 /**
- * {@code kv demo}: a cluster of its own whose leader is cut off, told while it happens. What comes
- * to pass is judged against what docs/guarantees.md promises; a report card of a short run closes
- * it.
+ * The {@code kv demo} command, which isolates the leader of a temporary cluster and narrates the
+ * results. It checks them against docs/guarantees.md and ends with the report card of a short run.
  */
 @NullMarked
 package io.capstan.jepsen.demo;

@@ -15,7 +15,7 @@ import java.util.concurrent.Callable;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Option;
 
-/** {@code kv lab failover}: how long writes wait for a new leader. */
+/** The {@code kv lab failover} command, which measures how long writes wait for a new leader. */
 @Command(
     name = "failover",
     description =

@@ -12,10 +12,10 @@ import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicLong;
 
 /**
- * Puts one row after another at a steady pace, whether or not the earlier ones are answered, so
- * that a pause of the cluster is met by as many writes as fall into it.
+ * An open-loop writer that puts rows at a fixed rate without waiting for responses, so that a
+ * cluster stall affects every write scheduled during it.
  *
- * <p>Thread safety: safe for use by several threads.
+ * <p>Thread safety: safe for concurrent use.
  */
 final class SteadyWrites implements AutoCloseable {
   static final int MILLIS_BETWEEN = 10;
@@ -28,9 +28,9 @@ final class SteadyWrites implements AutoCloseable {
   private final Queue<Write> ended = new ConcurrentLinkedQueue<>();
 
   /**
-   * A write that has ended, its times by the ticker.
+   * A completed write, with times read from the ticker.
    *
-   * @param failed whether its caller was told a failure
+   * @param failed whether the caller received an error
    */
   record Write(long sentNanos, long endedNanos, boolean failed) {
     long nanos() {
@@ -56,12 +56,12 @@ final class SteadyWrites implements AutoCloseable {
                 (answer, failure) -> ended.add(new Write(sent, ticker.nanos(), failure != null)));
   }
 
-  /** Those that were sent at that time or later, and have ended. */
+  /** Returns the completed writes that were sent at or after the given time. */
   List<Write> since(long nanos) {
     return ended.stream().filter(write -> write.sentNanos() - nanos >= 0).toList();
   }
 
-  /** Sends no more. */
+  /** Stops sending writes. */
   @Override
   public void close() {
     pace.shutdownNow();

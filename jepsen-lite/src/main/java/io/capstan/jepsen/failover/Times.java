@@ -8,10 +8,10 @@ import java.math.BigDecimal;
 import java.util.Locale;
 
 /**
- * What one thing took, again and again.
+ * A named series of latency measurements.
  *
- * @param what for a person
- * @param name in JSON
+ * @param what the human-readable label
+ * @param name the JSON field name
  */
 record Times(String what, String name, LatencyRecorder recorder) {
   Times(String what, String name) {

@@ -21,8 +21,7 @@ import java.util.Map;
 import java.util.OptionalLong;
 
 /**
- * Three nodes in a temporary directory, to which rows of a STRONG keyspace are written all the
- * time.
+ * A three-node cluster in a temporary directory, with a constant write load on a STRONG keyspace.
  *
  * <p>Thread safety: confined to one thread.
  */
@@ -52,7 +51,7 @@ final class WrittenCluster implements AutoCloseable {
     this.writes = new SteadyWrites(client.keyspaceAsync("strong"), ticker);
   }
 
-  /** Starts the nodes, waits until they serve, and begins to write. */
+  /** Starts the nodes, waits until they are ready, starts the load and waits for the warm-up. */
   static WrittenCluster start(Duration warmUp) throws IOException {
     WrittenCluster started = new WrittenCluster(Files.createTempDirectory("kv-lab-failover-"));
     try {
@@ -71,7 +70,7 @@ final class WrittenCluster implements AutoCloseable {
     return cluster.nodes();
   }
 
-  /** The node that leads the shard just now. */
+  /** Returns the shard's current leader. */
   ServerProcess leader() {
     return cluster.node(
         rows.with(RequestOptions.DEFAULT.withReceipt(true))
@@ -83,16 +82,16 @@ final class WrittenCluster implements AutoCloseable {
   }
 
   /**
-   * What the writes met when a node was killed.
+   * The effect of killing a node on the writes.
    *
-   * @param firstNanos from the signal to the first answer to a write that was sent when the process
-   *     was gone
-   * @param slowestNanos the longest that any write took
-   * @param failed writes whose caller was told a failure
+   * @param firstNanos the time from the signal to the first acknowledgment of a write sent after
+   *     the process exited
+   * @param slowestNanos the maximum write latency
+   * @param failed the number of writes that returned an error
    */
   record Outage(long firstNanos, long slowestNanos, long failed) {}
 
-  /** Kills a node, and starts it again when the others have served for a while. */
+  /** Kills a node and restarts it after the other nodes have served writes for a while. */
   Outage kill(ServerProcess node) {
     long before = ticker.nanos();
     node.kill();
@@ -117,7 +116,7 @@ final class WrittenCluster implements AutoCloseable {
     return writes.stream().filter(Write::failed).count();
   }
 
-  /** Stops a node with SIGTERM, and starts it again; returns what was written meanwhile. */
+  /** Stops a node with SIGTERM, restarts it, and returns the writes made in the meantime. */
   List<Write> stop(ServerProcess node) {
     long before = ticker.nanos();
     node.stop();

@@ -1,5 +1,6 @@
 /**
- * {@code kv lab failover}: how long writes wait when a leader is killed, or nodes are restarted.
+ * The {@code kv lab failover} command, which measures write latency when the leader is killed or
+ * nodes are restarted.
  */
 @NullMarked
 package io.capstan.jepsen.failover;

@@ -9,9 +9,9 @@ import java.time.temporal.ChronoUnit;
 import java.util.Map;
 
 /**
- * Carries out seeds, and measures them.
+ * A runner that executes and times individual seeds of a lab.
  *
- * @param err where a seed's exception is shown whole
+ * @param err receives the stack trace if a seed throws
  */
 record Attempt(Lab lab, String commit, Ticker ticker, InstantSource clock, PrintStream err) {
   private static final String ERROR = "ERROR";

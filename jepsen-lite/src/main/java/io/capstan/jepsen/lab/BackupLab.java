@@ -18,8 +18,9 @@ import java.util.concurrent.TimeUnit;
 import java.util.function.LongFunction;
 
 /**
- * A backup is taken while clients write to a STRONG and an EVENTUAL keyspace. How long does a write
- * take at most, and for how long is none answered, with the backup and without?
+ * A lab that takes backups while clients write to a STRONG and an EVENTUAL keyspace. It measures
+ * the maximum write latency and the longest interval without an acknowledged write, before and
+ * during each backup.
  */
 final class BackupLab implements Lab {
   private static final int WRITES_PER_SECOND = 500;
@@ -107,7 +108,7 @@ final class BackupLab implements Lab {
 
   private record Noted(long writes, long stallMillis) {}
 
-  /** What has happened since the last call. */
+  /** Records and returns the measurements taken since the previous call. */
   private static Noted note(
       String when,
       SteadyLoad load,
@@ -127,7 +128,9 @@ final class BackupLab implements Lab {
     return new Noted(latencies.count(), stall);
   }
 
-  /** The longest time in which no write of one keyspace was answered. Safe for several threads. */
+  /**
+   * A tracker of the longest interval without an acknowledged write in one keyspace. Thread-safe.
+   */
   private final class Stalls {
     private long lastNanos = ticker.nanos();
     private long longestNanos;

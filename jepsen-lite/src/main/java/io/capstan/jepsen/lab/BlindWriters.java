@@ -12,11 +12,10 @@ import java.util.function.LongFunction;
 import java.util.stream.IntStream;
 
 /**
- * Clients on one side of a partition that write unique values to a few keys, at a steady rate. Each
- * write has a session of its own, so no writer has seen the row that it replaces (protocols.md
- * Q11).
+ * Clients on one side of a partition that write unique values to a few keys at a fixed rate. Each
+ * write uses a new session, so no writer has seen the row that it replaces (protocols.md Q11).
  *
- * <p>Thread safety: for one thread.
+ * <p>Thread safety: not thread-safe.
  */
 final class BlindWriters implements AutoCloseable {
   static final List<String> KEYS = IntStream.range(0, 7).mapToObj(i -> "key-" + i).toList();
@@ -29,11 +28,11 @@ final class BlindWriters implements AutoCloseable {
   private SteadyLoad.Stretch counted;
 
   /**
-   * Starts them.
+   * Starts the writers.
    *
-   * @param name begins each value; other writers have other names
-   * @param clients are closed with this
-   * @param acknowledged gets the writes that were, from any thread
+   * @param name the prefix of each value; must be unique among writers
+   * @param clients the clients to use, closed by {@link #close}
+   * @param acknowledged receives the acknowledged writes; must be thread-safe
    */
   BlindWriters(String name, SideClients clients, Set<Losers.Write> acknowledged) {
     this.clients = clients;
@@ -53,17 +52,17 @@ final class BlindWriters implements AutoCloseable {
     };
   }
 
-  /** Counts anew, from now on. */
+  /** Starts a new measurement window. */
   void begin() {
     counted = load.begin();
   }
 
-  /** How many of the counted writes were acknowledged. */
+  /** Returns the number of acknowledged writes in the current measurement window. */
   long served() {
     return counted.served();
   }
 
-  /** Sends no more, and waits for the answers. */
+  /** Stops sending and waits for the outstanding responses. */
   @Override
   public void close() throws InterruptedException {
     load.close();

@@ -19,18 +19,20 @@ import java.util.TreeSet;
 import java.util.stream.Collectors;
 
 /**
- * Capstan broken on purpose, in one way after the other: each must be found by nine of ten seeds,
- * within a minute. The seeds of one way are as far apart as there are ways; each is brief as it is.
+ * A lab that verifies that the harness detects deliberately injected server bugs. Each bug must be
+ * detected within a minute by nine out of ten seeds. Seeds cycle through the bugs. A seed is
+ * already short, so brief mode changes nothing.
  */
 final class BrokenLab implements Lab {
   /**
-   * One way to be broken, and what shows it.
+   * An injected bug and the test configuration that exposes it.
    *
-   * @param name the server's fault
-   * @param lane the only one that is used
-   * @param processes clients; where one must be beside the right node at the right time, many
-   * @param faults that show it; none: it shows without
-   * @param length of the time in which clients ask
+   * @param name the name of the server fault
+   * @param lane the only lane that is used
+   * @param processes the number of clients; high if a client must be at the right node at the right
+   *     time
+   * @param faults the faults that expose the bug; empty if none are needed
+   * @param length the duration of the workload
    */
   private record Mode(
       String name,
@@ -46,13 +48,13 @@ final class BrokenLab implements Lab {
 
   private static final Duration LENGTH = Duration.ofSeconds(16);
 
-  /** For what shows only after a node that was away has come back. */
+  /** Workload duration for bugs that appear only after a node has been down and has rejoined. */
   private static final Duration LONGER = Duration.ofSeconds(21);
 
-  /** For what shows as soon as a node is started again. */
+  /** Workload duration for bugs that appear as soon as a node restarts. */
   private static final Duration SHORTER = Duration.ofSeconds(10);
 
-  /** The one way whose nodes find it out themselves: killed once, they refuse to start. */
+  /** The only bug that the nodes detect themselves: a killed node refuses to restart. */
   private static final String STAYS_DOWN = "purge-before-flush";
 
   private static final List<Mode> MODES =
@@ -74,8 +76,9 @@ final class BrokenLab implements Lab {
   private static final int RATE = 300;
 
   /**
-   * A violation counts however few requests were served. The minimum only makes the run longer on a
-   * slow machine, where the planned time would hold too few requests to show the defect.
+   * The minimum number of served requests. A violation counts regardless; the minimum only extends
+   * the run on a slow machine, where the planned duration would yield too few requests to expose
+   * the bug.
    */
   private static final Sufficiency ENOUGH = new Sufficiency(1_000, 0, 0);
 
@@ -141,7 +144,7 @@ final class BrokenLab implements Lab {
         .anyMatch(each -> each.bitNanos().isPresent() && each.healedNanos().isEmpty());
   }
 
-  /** The promises that were seen broken. */
+  /** Returns the names of the promised guarantees that were violated. */
   private static Set<String> found(RunResult result) {
     return result.lanes().stream()
         .flatMap(lane -> broken(lane).stream())

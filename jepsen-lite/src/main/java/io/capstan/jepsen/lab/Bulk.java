@@ -13,17 +13,17 @@ import java.util.stream.IntStream;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Many writes, as fast as the nodes answer. They end with an {@link IllegalStateException} when one
- * is refused for good, or when the time is over.
+ * A bulk loader that writes as fast as the nodes respond. Its methods throw {@link
+ * IllegalStateException} if a write fails permanently or the time limit expires.
  *
- * @param inFlight how many are under way at a time
- * @param limit for all of them together
+ * @param inFlight the maximum number of concurrent writes
+ * @param limit the time limit for all writes together
  */
 record Bulk(int inFlight, Duration limit) {
   /**
-   * Tries each write once.
+   * Attempts each write once.
    *
-   * @param writes starts the next one; null when there are no more
+   * @param writes starts the next write, or returns null if there are no more
    */
   void attempt(Supplier<@Nullable CompletionStage<?>> writes) throws InterruptedException {
     ClosedLoop loop = new ClosedLoop(writes, inFlight, Ticker.system());
@@ -37,7 +37,7 @@ record Bulk(int inFlight, Duration limit) {
     }
   }
 
-  /** Tries the write of each number below the count until it is acknowledged. */
+  /** Performs writes 0 to {@code count - 1}, retrying each until it is acknowledged. */
   void complete(int count, IntFunction<CompletionStage<?>> write) throws InterruptedException {
     Queue<Integer> left = new ConcurrentLinkedQueue<>(IntStream.range(0, count).boxed().toList());
     attempt(() -> next(left, write));

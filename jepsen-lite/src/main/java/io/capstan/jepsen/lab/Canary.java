@@ -11,14 +11,13 @@ import io.capstan.jepsen.nemesis.ProxyNetwork;
 import java.util.List;
 
 /**
- * A row that is written on the smaller side of a partition. It proves that the partition was one,
- * and that what this side wrote survives. Each check throws an {@link IllegalStateException} when
- * it fails.
+ * A row written on the minority side of a partition, to verify that the partition was effective and
+ * that the minority's writes survive. Each check throws {@link IllegalStateException} on failure.
  */
 record Canary(Sides sides, LabCluster cluster, ProxyNetwork network) {
   private static final byte[] KEY = "canary".getBytes(UTF_8);
 
-  /** Writes it, after the cut. */
+  /** Writes the row. Call after the partition has started. */
   void write() {
     try (SideClients clients = beside(sides.two())) {
       Keyspace rows = rows(clients, Quorum.ONE);
@@ -26,14 +25,14 @@ record Canary(Sides sides, LabCluster cluster, ProxyNetwork network) {
     }
   }
 
-  /** Checks that no node of the larger side has it, before the partition heals. */
+  /** Checks that the majority side cannot see the row. Call before the partition heals. */
   void requireCutOff() {
     if (isSeenByLargerSide()) {
       throw new IllegalStateException("the partition has let a write through");
     }
   }
 
-  /** Checks that the larger side has it, once all replicas are the same. */
+  /** Checks that the majority side sees the row. Call after the replicas have converged. */
   void requireArrived() {
     if (!isSeenByLargerSide()) {
       throw new IllegalStateException("a write of the smaller side is lost");

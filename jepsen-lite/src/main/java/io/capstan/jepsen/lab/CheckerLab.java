@@ -20,8 +20,9 @@ import java.util.random.RandomGenerator;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Random histories of a linearizable store, as they are and spoilt, judged in every way there is:
- * all ways agree, and nobody accuses the store.
+ * A lab that cross-checks the linearizability checkers on random histories of a simulated
+ * linearizable store, both intact and mutated. All checkers must agree, and none may reject an
+ * intact history.
  */
 final class CheckerLab implements Lab {
   private static final int ROUNDS = 1_500;
@@ -30,16 +31,18 @@ final class CheckerLab implements Lab {
   private static final int AT_ONCE = 5;
   private static final int OPERATIONS = 40;
 
-  /** Of each search; no clock, so that a seed does the same on every machine. */
+  /**
+   * Limits for each search. There is no time limit, so a seed gives the same result on any machine.
+   */
   private static final Bounds BOUNDS = new Bounds(200_000, 1 << 20, () -> 0, Duration.ofDays(1));
 
-  /** One history in so many may be beyond the bounds. */
+  /** At most one in this many histories may exceed the search limits. */
   private static final int HISTORIES_PER_GIVEN_UP = 100;
 
-  /** Few enough to try every order. */
+  /** A history length small enough for a brute-force check of every order. */
   private static final int OPERATIONS_SMALL = 7;
 
-  /** What the store holds, and what it is judged by. */
+  /** A data model, with the initial values used by the checker and by the simulated store. */
   private record Kind(String model, @Nullable String judged, String held, int values) {
     SimulatedStore.Behaviour behaviour() {
       return switch (model) {
@@ -91,7 +94,7 @@ final class CheckerLab implements Lab {
     return run.outcome();
   }
 
-  /** One seed. Confined to one thread. */
+  /** The state of one seed. Not thread-safe. */
   private static final class Run {
     private final RandomGenerator random;
     private final Path directory;

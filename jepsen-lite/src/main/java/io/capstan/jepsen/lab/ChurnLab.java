@@ -5,9 +5,9 @@ import java.time.Duration;
 import java.util.List;
 
 /**
- * Nodes are drained, replaced, weighed anew and moved to other addresses while clients write, and a
- * backup is restored. Links and nodes fail while replicas are still on their way, and one is killed
- * just as the voters of a large shard change.
+ * A lab that drains, replaces, reweights and readdresses nodes, and restores a backup, while
+ * clients write. Links and nodes fail during replica moves, and a node is killed just as the voters
+ * of a large shard change.
  */
 final class ChurnLab extends JudgedLab {
   private static final int NODES = 3;

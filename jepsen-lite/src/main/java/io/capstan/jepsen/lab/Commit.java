@@ -9,18 +9,20 @@ import java.util.Arrays;
 import java.util.List;
 import java.util.Optional;
 
-/** Says which code runs, as results name it. */
+/** The identifier of the running code, as recorded in lab results. */
 final class Commit {
   static final String DIRTY = "-dirty";
 
   private Commit() {}
 
-  /** The commit of a checkout, or the release of a distribution. */
+  /** Returns the commit of a checkout, or the release name of a distribution. */
   static String of(Installation installation) {
     return installation.checkout().map(Commit::of).orElseGet(Commit::release);
   }
 
-  /** The id, and {@value #DIRTY} when anything differs from it that git does not ignore. */
+  /**
+   * Returns the commit id, followed by {@value #DIRTY} if there are modified or untracked files.
+   */
   private static String of(Path checkout) {
     String id = git(checkout, "rev-parse", "HEAD").strip();
     String changes = git(checkout, "status", "--porcelain");

@@ -5,8 +5,8 @@ import java.time.Duration;
 import java.util.List;
 
 /**
- * The alternatives to last write wins, on five nodes under faults: siblings, sets and counters that
- * merge, and linearizable registers.
+ * A lab that tests the alternatives to last-write-wins on five nodes under faults: siblings, CRDT
+ * sets and counters, and linearizable registers.
  */
 final class ConflictsLab extends JudgedLab {
   private static final int NODES = 5;

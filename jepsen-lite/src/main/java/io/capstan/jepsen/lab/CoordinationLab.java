@@ -7,8 +7,8 @@ import java.util.Collections;
 import java.util.List;
 
 /**
- * Watches, locks and leases, by Capstan's client and through the etcd API, while nodes and links
- * fail.
+ * A lab that tests watches, locks and leases, through both the Capstan client and the etcd API,
+ * while nodes and links fail.
  */
 final class CoordinationLab extends JudgedLab {
   private static final int NODES = 3;

@@ -8,8 +8,8 @@ import java.util.Map;
 import java.util.random.RandomGenerator;
 
 /**
- * Nodes are killed at any moment while Raft logs are purged and shards are copied all the time, and
- * all nodes at once: no acknowledged write may be missing, and all replicas must be equal.
+ * A lab that kills nodes at random times, singly and all at once, during constant Raft log purging
+ * and snapshot transfers. No acknowledged write may be lost, and all replicas must converge.
  */
 final class CrashLab implements Lab {
   private static final Map<String, String> SHORT_LOGS =
@@ -17,7 +17,7 @@ final class CrashLab implements Lab {
 
   private static final int CLIENTS = 16;
 
-  /** Long enough that a node which is away misses more than the others keep. */
+  /** A downtime long enough for the other nodes to purge log entries that the killed node needs. */
   private static final int AWAY_MILLIS = 4_000;
 
   private static final int UP_MILLIS = 3_000;
@@ -64,7 +64,7 @@ final class CrashLab implements Lab {
     }
   }
 
-  /** Kills a node, and again soon after it was started: it is being copied to, or has just been. */
+  /** Kills a node, restarts it, and kills it again during or just after its snapshot transfer. */
   private static void killOne(LabCluster cluster, RandomGenerator random) {
     String id = "n" + (1 + random.nextInt(3));
     cluster.nodes().node(id).kill();

@@ -16,10 +16,10 @@ import java.util.TreeMap;
 import java.util.random.RandomGenerator;
 
 /**
- * Clients delete, write again and read the same few hundred keys, while nodes miss deletions in all
- * ways there are and deleted rows are purged. No deleted row may come back, no acknowledged write
- * may be lost, and in the end all deleted rows must be purged; then a node starts on a copy of its
- * rows from before the first delete, and must bring none back either.
+ * A lab in which clients delete, rewrite and read a few hundred keys while tombstone GC runs and
+ * each {@link Mishap} makes a node miss deletes. No deleted row may be resurrected, no acknowledged
+ * write may be lost, and all tombstones must eventually be collected. Finally, a node restarts from
+ * a copy of its data taken before the first delete, which must not resurrect any row either.
  */
 final class DeletesLab implements Lab {
   private static final List<Mishap> MISHAPS = List.of(Mishap.values());
@@ -62,13 +62,14 @@ final class DeletesLab implements Lab {
       restored.keepCopy(FIRST_COPY);
       clients.start();
       try {
-        List<Mishap> left = new ArrayList<>(MISHAPS); // each once, in the order of the seed
+        // each fault once, in an order chosen by the seed
+        List<Mishap> left = new ArrayList<>(MISHAPS);
         for (int i = 0; i < (brief ? 1 : MISHAPS.size()); i++) {
           Mishap mishap = left.remove(random.nextInt(left.size()));
           String node = "n" + (1 + random.nextInt(3));
           Duration length = Duration.ofMillis(1_000 + random.nextInt(brief ? 3_000 : 15_000));
           disturb(new Mishap.Place(cluster, network, node, length), mishap, clients, course);
-          pause(random.nextInt(brief ? 3_000 : 20_000)); // sometimes long enough for a purge
+          pause(random.nextInt(brief ? 3_000 : 20_000)); // sometimes long enough for tombstone GC
         }
       } finally {
         clients.stop();
@@ -86,7 +87,10 @@ final class DeletesLab implements Lab {
     course.tell(clients, place.node() + " is back");
   }
 
-  /** Waits until all is settled, brings an old copy back, and reads all keys after each. */
+  /**
+   * Verifies all keys once the replicas have converged, waits for tombstone GC, then restarts a
+   * node from its old copy and verifies all keys again.
+   */
   private static Outcome judge(Mishap.Place restored, DeletingClients clients, Course course)
       throws IOException {
     LabCluster cluster = restored.cluster();
@@ -132,7 +136,7 @@ final class DeletesLab implements Lab {
     return new Outcome(clients.acknowledged(), verdict, verdict.equals("whole"), results);
   }
 
-  /** What happened, for a person who looks for the cause. */
+  /** The event log of a run, for diagnosing failures. */
   private record Course(List<String> events, LabContext context) {
     void tell(DeletingClients clients, String event) {
       String line = String.format(Locale.ROOT, "%.3f s: %s", clients.seconds(), event);

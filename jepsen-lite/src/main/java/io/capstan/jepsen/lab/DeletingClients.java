@@ -26,16 +26,19 @@ import java.util.random.RandomGenerator;
 import java.util.stream.Stream;
 
 /**
- * Clients that put, delete and read the keys of an EVENTUAL keyspace, with majorities. Each has
- * keys of its own, so that it knows what may be there.
+ * Clients that put, delete and get keys of an EVENTUAL keyspace at quorum MAJORITY. Each client
+ * owns its keys, so it knows which values a read may return.
  *
- * <p>Thread safety: for one thread.
+ * <p>Thread safety: not thread-safe.
  */
 final class DeletingClients {
   private static final int CLIENTS = 6;
   private static final int KEYS_EACH = 50;
 
-  /** So slow that many tombstones get old enough for a purge before their key is written again. */
+  /**
+   * The pause between requests, long enough for many tombstones to become eligible for GC before
+   * their key is rewritten.
+   */
   private static final Await BETWEEN = new Await(Ticker.system(), Duration.ofMillis(150));
 
   private static final int FAULTS_MAX = 1_000;
@@ -56,7 +59,7 @@ final class DeletingClients {
   private final AtomicLong acknowledged = new AtomicLong();
   private volatile boolean stopped;
 
-  /** They wait for {@link #start}. */
+  /** Creates the clients, which are idle until {@link #start} is called. */
   DeletingClients(CapstanClient client, long seed) {
     rows = client.keyspace("eventual").with(MAJORITY);
     for (int i = 0; i < CLIENTS; i++) {
@@ -64,7 +67,7 @@ final class DeletingClients {
     }
   }
 
-  /** Gives every key a value on all replicas, before these clients start. */
+  /** Writes an initial value for every key to all replicas. Call before {@link #start}. */
   void fill() throws InterruptedException {
     List<KnownKey> keys = keys().toList();
     AsyncKeyspace all = rows.with(MAJORITY.withQuorum(Quorum.ALL)).async();
@@ -84,7 +87,6 @@ final class DeletingClients {
     return clients.stream().flatMap(client -> client.keys.stream());
   }
 
-  /** One client and its keys. */
   private final class Client implements Runnable {
     private final RandomGenerator random;
     private final List<KnownKey> keys = new ArrayList<>();
@@ -164,17 +166,17 @@ final class DeletingClients {
     key.tell(String.format(Locale.ROOT, "%.3f to %.3f s: %s %s", at, seconds(), value, outcome));
   }
 
-  /** Since these clients were started. */
+  /** Returns the seconds elapsed since this object was created. */
   double seconds() {
     return (Ticker.system().nanos() - begun) / 1e9;
   }
 
-  /** How many writes were acknowledged. */
+  /** Returns the number of acknowledged writes. */
   long acknowledged() {
     return acknowledged.get();
   }
 
-  /** Ends all, and waits for it. */
+  /** Stops all clients and waits for them to exit. */
   void stop() throws InterruptedException {
     stopped = true;
     for (Thread thread : threads) {
@@ -183,9 +185,9 @@ final class DeletingClients {
   }
 
   /**
-   * Reads every key, once these clients have ended.
+   * Reads and checks every key. Call after {@link #stop}.
    *
-   * @throws IllegalStateException when one cannot be read
+   * @throws IllegalStateException if a key cannot be read
    */
   void readAll() {
     keys()
@@ -193,17 +195,17 @@ final class DeletingClients {
             key -> check(key, seconds(), Retried.get(key.name() + " is read", () -> held(key))));
   }
 
-  /** How many keys are certain to have no row, once these clients have ended. */
+  /** Returns the number of keys that are definitely deleted. Call after {@link #stop}. */
   long deletedKeys() {
     return keys().filter(KnownKey::isDeleted).count();
   }
 
-  /** What was read and cannot be, with the time. */
+  /** Returns a timestamped description of each anomaly. */
   Collection<String> faults() {
     return List.copyOf(faults);
   }
 
-  /** What happened to the keys that something is wrong with. */
+  /** Returns the recent history of each key that has an anomaly. */
   String stories() {
     StringBuilder stories = new StringBuilder();
     for (Client client : clients) {

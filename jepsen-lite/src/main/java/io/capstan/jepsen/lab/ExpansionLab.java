@@ -17,20 +17,20 @@ import java.util.concurrent.atomic.AtomicLong;
 import java.util.stream.Collectors;
 
 /**
- * Members change while clients send half of what the cluster can do: two nodes are added, one is
- * drained, one that was killed is replaced, and one is drained and removed. What do clients notice?
+ * A lab that measures the impact of membership changes on clients at half of the maximum
+ * throughput. It adds two nodes, drains one, replaces a killed one, and drains and removes one.
  *
- * <p>What a move costs is measured against the same load without one, in the half minutes before
- * and after it together: the nodes share their processors, and whatever else slows them down comes
- * and goes. A rehearsal comes first, so that the code of all nodes is compiled.
+ * <p>The baseline for each step is the same load in the 30 seconds before and the 30 seconds after
+ * it, because the nodes share CPUs and background noise varies. A rehearsal runs first to warm up
+ * the JIT compiler on all nodes.
  *
- * <p>On shared processors five nodes may do less than three. The load is half of the lower rate, so
- * that it is half of what the cluster can do, or less, in every step.
+ * <p>On shared CPUs, five nodes may have a lower throughput than three. The load is half of the
+ * lower of the two, so it is at most half of the cluster's capacity in every step.
  */
 final class ExpansionLab implements Lab {
   /**
-   * Enough to saturate the nodes, which batch what waits: with 64 in flight they answer a third as
-   * many requests a second, and with 4,096 no more.
+   * Enough concurrent requests to saturate the nodes, which batch queued requests. Throughput is a
+   * third of this with 64 in flight, and no higher with 4,096.
    */
   private static final int IN_FLIGHT = 1_024;
 
@@ -38,16 +38,16 @@ final class ExpansionLab implements Lab {
   private static final int PUT_PERCENT = 50;
   private static final int REPLICAS = 3;
 
-  /** How long all five nodes serve before anything is measured. */
+  /** How long all five nodes serve load before measurements start. */
   private static final Duration WARM_UP = Duration.ofSeconds(90);
 
-  /** More than the usual: nodes with so much have both compilers, as those of {@code kv up}. */
+  /** Larger than the default, so that the nodes use both JIT compilers, as in {@code kv up}. */
   private static final int HEAP_MEBIBYTES = 512;
 
   private static final double PERCENTILE = 99;
   private static final double MILLIS = 1e6;
 
-  /** Longer than a failover takes, for a request that waits for a new leader. */
+  /** The latency limit. It exceeds the failover time, since a request may wait for a new leader. */
   private static final long REFUSED_MILLIS_MAX = 5_000;
 
   private final Ticker ticker = Ticker.system();
@@ -88,7 +88,7 @@ final class ExpansionLab implements Lab {
       for (Workload workload : workloads) {
         fill(workload);
       }
-      for (String spare : List.of("n4", "n5")) { // first: to start them takes a processor
+      for (String spare : List.of("n4", "n5")) { // started up front, because startup occupies a CPU
         cluster.nodes().add(cluster.nodes().joining(spare)).start();
         cluster.nodes().awaitReady(spare);
       }
@@ -139,14 +139,14 @@ final class ExpansionLab implements Lab {
   }
 
   /**
-   * One change of the members.
+   * A membership change.
    *
-   * @param holders how many nodes hold replicas, with the one that comes or goes: so large is the
-   *     part of all bytes that has to move
+   * @param holders the number of nodes with replicas, including the one that joins or leaves;
+   *     ideally {@code 1 / holders} of all bytes move
    */
   private record Step(String name, int holders, Runnable run) {}
 
-  /** What each node that runs has copied so far. */
+  /** Returns the number of bytes that each running node has copied so far. */
   private static Map<String, Long> copiedBytes(LabCluster cluster) {
     return cluster.nodes().nodes().stream()
         .filter(ServerProcess::isAlive)
@@ -192,7 +192,7 @@ final class ExpansionLab implements Lab {
               cluster
                   .nodes()
                   .node("n3")
-                  .kill(); // it is stopping, and must not be asked for metrics
+                  .kill(); // the node is shutting down and must not be queried for metrics
             }));
   }
 
@@ -215,10 +215,10 @@ final class ExpansionLab implements Lab {
   }
 
   /**
-   * Moves replicas to the new nodes, has all nodes serve, and moves the replicas back: so the code
-   * of all is compiled before anything is measured, for they share the processors.
+   * Moves replicas to the new nodes, runs load on all five, and moves the replicas back. This
+   * finishes JIT compilation, which competes for the shared CPUs, before anything is measured.
    *
-   * @return the highest rate of five nodes
+   * @return the maximum throughput of five nodes, in requests per second
    */
   private double rehearse(Members members, List<Workload> workloads, Duration measured)
       throws InterruptedException {
@@ -231,7 +231,7 @@ final class ExpansionLab implements Lab {
     return highest;
   }
 
-  /** What a closed loop gets once the servers' code is compiled. */
+  /** Returns the closed-loop throughput after a warm-up, in requests per second. */
   private double highestRate(List<Workload> workloads, Duration warmUp, Duration measured)
       throws InterruptedException {
     ClosedLoop loop = closedLoop(workloads);

@@ -8,9 +8,9 @@ import java.util.LinkedHashMap;
 import java.util.Map;
 
 /**
- * An object of JSON whose values are scalars, or objects of scalars, as texts.
+ * A JSON object of scalars and nested objects, flattened to a map of strings.
  *
- * @param values by name; of an inner object {@code outer/inner}
+ * @param values the values by field name; a nested field is named {@code outer/inner}
  */
 record FlatJson(Map<String, String> values) {
   private static final JsonFactory JSON = new JsonFactory();
@@ -20,9 +20,9 @@ record FlatJson(Map<String, String> values) {
   }
 
   /**
-   * Reads one whole object.
+   * Parses exactly one JSON object.
    *
-   * @throws IOException when the text is no such object, or goes on behind it
+   * @throws IOException if the text is not such an object or has trailing content
    */
   static FlatJson parse(String text) throws IOException {
     Map<String, String> values = new LinkedHashMap<>();
@@ -54,9 +54,9 @@ record FlatJson(Map<String, String> values) {
   }
 
   /**
-   * The value of a field.
+   * Returns the value of a field.
    *
-   * @throws IOException when there is none
+   * @throws IOException if the field is missing
    */
   String text(String name) throws IOException {
     String value = values.get(name);
@@ -66,7 +66,7 @@ record FlatJson(Map<String, String> values) {
     return value;
   }
 
-  /** The fields of an inner object. */
+  /** Returns the fields of a nested object. */
   Map<String, String> under(String name) {
     Map<String, String> inner = new LinkedHashMap<>();
     values.forEach(

@@ -7,7 +7,7 @@ import java.nio.file.Path;
 import java.util.List;
 import java.util.stream.Stream;
 
-/** What a process of this machine holds, as Linux says. */
+/** The resource usage of a local process, read from Linux's {@code /proc}. */
 record Footprint(long residentMebibytes, long threads, long files) {
   static Footprint of(ProcessHandle process) {
     Path directory = Path.of("/proc", Long.toString(process.pid()));

@@ -7,11 +7,11 @@ import java.util.Map;
 import java.util.TreeMap;
 
 /**
- * Tells from samples whether a process holds more and more. It compares the highest sample of the
- * last quarter with the highest of the second: caches fill during the first, and a single sample
- * may fall just before or after a flush.
+ * A leak detector based on periodic samples of a process's resource usage. It compares the maximum
+ * of the last quarter of the samples with the maximum of the second quarter, because caches fill
+ * during the first quarter and a single sample may fall just before or after a flush.
  *
- * <p>Thread safety: for one thread.
+ * <p>Thread safety: not thread-safe.
  */
 final class Growth {
   private static final double FACTOR_MAX = 1.25;
@@ -24,12 +24,12 @@ final class Growth {
         (name, value) -> samples.computeIfAbsent(name, any -> new ArrayList<>()).add(value));
   }
 
-  /** Whether any quantity has grown by more than a quarter. */
+  /** Returns true if any quantity has grown by more than 25%. */
   boolean isTooMuch() {
     return samples.values().stream().anyMatch(series -> late(series) > FACTOR_MAX * early(series));
   }
 
-  /** The two values that are compared, for each quantity. */
+  /** Returns the two compared values for each quantity. */
   Map<String, String> summary() {
     Map<String, String> summary = new TreeMap<>();
     samples.forEach((name, series) -> summary.put(name, early(series) + " to " + late(series)));
@@ -44,7 +44,7 @@ final class Growth {
     return highest(series, 3);
   }
 
-  /** Quarters count from 0. */
+  /** Returns the maximum of the given zero-based quarter of the series. */
   private static long highest(List<Long> series, int quarter) {
     int from = quarter * series.size() / 4;
     return Collections.max(

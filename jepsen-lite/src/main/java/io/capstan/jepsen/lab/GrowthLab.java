@@ -15,9 +15,9 @@ import java.util.concurrent.atomic.AtomicLong;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The same few rows of a STRONG keyspace are overwritten again and again, while one of three nodes
- * is away: disk, memory and start-up time must not grow with the writes, and the node that was away
- * must come back while the others serve.
+ * A lab that repeatedly overwrites a fixed set of rows in a STRONG keyspace while one of three
+ * nodes is down. Disk usage, memory and startup time must not grow with the number of writes, and
+ * the node must rejoin while the others keep serving.
  */
 final class GrowthLab implements Lab {
   private static final int KEYS = 10_000;
@@ -90,7 +90,10 @@ final class GrowthLab implements Lab {
     return cluster.start(RESTARTED);
   }
 
-  /** What was seen of the nodes that run, in bytes; the heap is the least, right after a GC. */
+  /**
+   * The peak disk usage of any running node, and the minimum (post-GC) heap usage in the first and
+   * last quarter of the writes, in bytes.
+   */
   private static final class Peaks {
     private long disk;
     private long early = Long.MAX_VALUE;
@@ -136,7 +139,7 @@ final class GrowthLab implements Lab {
     if (number >= writes) {
       return null;
     }
-    // Every row in turn, but not in the order of the keys.
+    // Visit every row, but not in key order.
     long key = number * 7919 % KEYS;
     String value = "%0" + VALUE_BYTES + "d";
     return rows.put(("row-" + key).getBytes(UTF_8), value.formatted(number).getBytes(UTF_8));

@@ -6,7 +6,7 @@ import java.time.Duration;
 import java.util.List;
 import java.util.Set;
 
-/** Every workload and every fault in turn. */
+/** A lab that cycles through every workload and every fault on unmodified servers. */
 final class HonestLab extends JudgedLab {
   private static final int NODES = 5;
   private static final int PROCESSES = 10;
@@ -33,18 +33,19 @@ final class HonestLab extends JudgedLab {
           "disk-slow",
           "fsync-fails");
 
-  /** Each run has one of these too, in turn: of twenty seeds each has at least six. */
+  /** Additional faults, one per run. Each occurs at least six times in twenty seeds. */
   private static final List<String> MORE_FAULTS = List.of("pause-long", "log-damage", "name-lost");
 
-  /** Where sessions may see more keys than they can keep apart, they do. */
+  /**
+   * Replaces the session workload on EVENTUAL lanes, so that sessions see more keys than they can
+   * track individually.
+   */
   private static final String MANY_KEYS = "session-keys";
 
   private static final List<String> WORKLOADS =
       Workloads.OF_ROWS.stream().filter(name -> !name.equals(MANY_KEYS)).toList();
 
-  /**
-   * Workloads that every lane can be used by: at once they would be too much for two processors.
-   */
+  /** Workloads that support every lane. Running all lanes at once would overload two CPUs. */
   private static final Set<String> FOR_ALL = Set.of("register", "set", "session", "delete");
 
   private static final List<String> STRONG_LANES =
@@ -78,17 +79,20 @@ final class HonestLab extends JudgedLab {
         seed);
   }
 
-  /** While no node runs nobody is served: under that alone too little would be. */
+  /**
+   * Returns the faults of a seed. {@code kill-all} is combined with partitions because it serves no
+   * requests, so on its own too few would be served under a fault.
+   */
   private static List<String> faults(long seed) {
     String fault = FAULTS.get((int) (seed % FAULTS.size()));
-    // By two, so that every workload meets every one.
+    // Advance every second seed, so that every workload meets each of these faults.
     String another = MORE_FAULTS.get((int) (seed / 2 % MORE_FAULTS.size()));
     return fault.equals("kill-all")
         ? List.of("partition-leader", fault, "partition-leader", another)
         : List.of(fault, another);
   }
 
-  /** Empty: all that the workload can be run on. */
+  /** Returns the lanes of a seed; an empty list selects all lanes that the workload supports. */
   private static List<String> lanes(String workload, long seed) {
     if (!FOR_ALL.contains(workload)) {
       return List.of();

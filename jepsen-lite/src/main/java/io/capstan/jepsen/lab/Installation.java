@@ -14,9 +14,9 @@ import java.util.Optional;
 import java.util.stream.Stream;
 
 /**
- * A copy of Capstan that can run: of a checkout, or an unpacked distribution.
+ * A runnable Capstan installation: a built checkout or an unpacked distribution.
  *
- * @param lib the directory of its jars, {@code kv.jar} among them
+ * @param lib the directory that contains its jars, including {@code kv.jar}
  */
 record Installation(Path lib) {
   private static final Path LIB_IN_CHECKOUT = Path.of("deploy", "target", "dist", "lib");
@@ -26,13 +26,13 @@ record Installation(Path lib) {
     lib = lib.toAbsolutePath().normalize();
   }
 
-  /** The one whose jars this process runs. */
+  /** Returns the installation that this process runs from. */
   static Installation ofThisProcess() {
     String jar = System.getProperty("java.class.path").split(File.pathSeparator, -1)[0];
     return new Installation(Path.of(jar).toAbsolutePath().resolveSibling(""));
   }
 
-  /** The root of the checkout; empty: it is a distribution. */
+  /** Returns the root of the checkout, or empty for a distribution. */
   Optional<Path> checkout() {
     if (!lib.endsWith(LIB_IN_CHECKOUT)) {
       return Optional.empty();
@@ -41,7 +41,7 @@ record Installation(Path lib) {
     return Optional.of(root).filter(path -> Files.exists(path.resolve(".git")));
   }
 
-  /** The program {@code kv}. */
+  /** Returns the path of the {@code kv} launcher. */
   Path launcher() {
     Path launcher = checkout().orElseGet(() -> lib.resolveSibling("")).resolve(LAUNCHER);
     if (!Files.isExecutable(launcher)) {
@@ -53,9 +53,9 @@ record Installation(Path lib) {
   }
 
   /**
-   * Makes a distribution of it that later builds do not change.
+   * Copies this installation to a distribution that later builds do not affect.
    *
-   * @param directory is emptied first
+   * @param directory the destination, which is emptied first
    */
   Installation copyTo(Path directory) {
     try {
@@ -72,7 +72,7 @@ record Installation(Path lib) {
     }
   }
 
-  /** Those of the distribution, and the servers' faults where there are any. */
+  /** Returns the jars of the distribution, plus the server fault-injection jar if present. */
   private List<Path> jars() throws IOException {
     try (Stream<Path> files = Files.list(lib)) {
       Stream<Path> faults = FaultsJar.find(lib.resolve("kv.jar").toString()).stream();

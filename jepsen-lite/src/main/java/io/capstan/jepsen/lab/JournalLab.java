@@ -20,18 +20,19 @@ import java.util.concurrent.ConcurrentHashMap;
 import java.util.random.RandomGenerator;
 
 /**
- * Clients on both sides of a partition of five nodes overwrite the same few keys at quorum ONE,
- * without having seen them. Afterwards each acknowledged value must be the final one, or in a
- * journal of conflicts, or counted as evicted from one. No disk is lost: its journal would be too.
+ * A lab in which clients on both sides of a five-node partition blindly overwrite a few keys at
+ * quorum ONE. Afterwards, each acknowledged value must be the final value, be in a conflict
+ * journal, or be counted as evicted from one. Disk loss is not injected, since it would lose the
+ * journal too.
  */
 final class JournalLab implements Lab {
   private static final int SMALL_JOURNAL = 40;
   private static final Duration LONGEST = Duration.ofMinutes(2);
 
-  /** How long the clients write before the cut, and before and after the fault within it. */
+  /** How long clients write before the partition, and before and after the fault during it. */
   private static final Duration PHASE = Duration.ofSeconds(2);
 
-  /** What befalls one node during the partition. */
+  /** The fault injected into one node during the partition. */
   private enum Fault {
     NONE,
     KILLED,
@@ -39,11 +40,11 @@ final class JournalLab implements Lab {
   }
 
   /**
-   * What a seed does. Seeds take turns with the fault; one in four has small journals, and two in
-   * five have no hints, so that comparisons bring the writes of the other side.
+   * The configuration of a seed. Seeds cycle through the faults. One in four uses small journals,
+   * and two in five disable hinted handoff, so that anti-entropy delivers the other side's writes.
    *
-   * @param node whom the fault befalls
-   * @param length of the fault
+   * @param node the target of the fault
+   * @param length the duration of the fault
    */
   private record Plan(
       Sides sides, Journal journal, boolean hints, Fault fault, String node, Duration length) {
@@ -125,10 +126,10 @@ final class JournalLab implements Lab {
   }
 
   /**
-   * Writes before and during the partition. The clients end first, so that it is hints and
-   * comparisons that replace the last values of a side.
+   * Writes before and during the partition. The clients stop before it heals, so that each side's
+   * last values are replaced by hinted handoff and anti-entropy rather than by new writes.
    *
-   * @return how many writes were acknowledged during the partition, on the side with fewer
+   * @return the lower of the two sides' counts of writes acknowledged during the partition
    */
   private static long write(
       Plan plan, LabCluster cluster, ProxyNetwork network, Journals journals, Set<Write> into)
@@ -156,7 +157,7 @@ final class JournalLab implements Lab {
       case PAUSED ->
           Mishap.PAUSED.happen(new Mishap.Place(cluster, network, plan.node(), plan.length()));
       case KILLED -> {
-        // Unlike Mishap.KILLED this does not wait until it is ready: its side may lack a majority.
+        // Unlike Mishap.KILLED, do not wait for readiness: the node's side may lack a majority.
         ServerProcess node = cluster.nodes().node(plan.node());
         journals.kill(node);
         pause(plan.length());

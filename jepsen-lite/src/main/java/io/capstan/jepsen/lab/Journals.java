@@ -17,9 +17,9 @@ import java.util.List;
 import java.util.Set;
 
 /**
- * The journals of conflicts that a cluster's nodes keep of the EVENTUAL keyspace.
+ * The conflict journals of the EVENTUAL keyspace on all nodes of a cluster.
  *
- * <p>Thread safety: for one thread.
+ * <p>Thread safety: not thread-safe.
  */
 final class Journals {
   private static final String KEYSPACE = "eventual";
@@ -32,7 +32,7 @@ final class Journals {
     this.cluster = cluster;
   }
 
-  /** Has each node keep so many lost writes, and waits until all know of it. */
+  /** Enables a journal of the given capacity on each node and waits until all nodes have it. */
   void begin(int writes) {
     var request = AlterKeyspaceRequest.newBuilder().setName(KEYSPACE).setConflictJournal(writes);
     Admin admin = cluster.client().admin();
@@ -40,12 +40,12 @@ final class Journals {
         Retried.get(
             "the journal is on",
             () -> admin.alterKeyspace(request.build()).toCompletableFuture().join());
-    var unusedToo = journalled(); // a node that knows of no journal refuses
+    var unusedToo = journalled(); // a node refuses to list until it knows of the journal
   }
 
   /**
-   * Kills a node, and keeps its count of evictions, which starts at 0 with each process. What it
-   * evicts in the last moment is not counted, which can only make the judgement stricter.
+   * Kills a node after saving its eviction count, which resets on restart. Evictions just before
+   * the kill are missed, which can only make the check stricter.
    */
   void kill(ServerProcess node) {
     evictedByKilled += cluster.metric(node, EVICTED);
@@ -53,8 +53,9 @@ final class Journals {
   }
 
   /**
-   * Finds what became of writes, once all nodes have the same rows. It reads in the order in which
-   * a write moves, from row to journal to eviction, so that a late hint hides none.
+   * Returns the writes that lost a conflict. Call after the replicas have converged. Reads rows,
+   * journals and eviction counts in that order, which is the order in which a write moves, so that
+   * a late hint cannot hide a write.
    */
   Losers losers(Set<Write> acknowledged, List<String> keys) {
     Set<Write> holding = holding(keys);
@@ -74,7 +75,7 @@ final class Journals {
     return holding;
   }
 
-  /** What any node has, as soon as all of them answer. */
+  /** Returns the union of all journals, retrying until every node responds. */
   private Set<Write> journalled() {
     return Retried.get("all nodes list their journals", this::list);
   }

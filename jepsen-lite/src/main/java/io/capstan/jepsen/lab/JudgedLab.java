@@ -15,8 +15,8 @@ import java.util.Locale;
 import java.util.Map;
 
 /**
- * Capstan as it is, under faults: nothing may be INVALID, and one run of twenty may be UNKNOWN, for
- * a busy machine serves too little.
+ * A base class for labs that run the Jepsen harness against unmodified servers under faults. No run
+ * may be INVALID. One in twenty may be UNKNOWN, because a busy machine can serve too few requests.
  */
 abstract class JudgedLab implements Lab {
   private static final int SEEDS_PER_UNKNOWN = 20;
@@ -24,7 +24,7 @@ abstract class JudgedLab implements Lab {
   private static final Sufficiency ENOUGH = new Sufficiency(2_000, 200, 1);
   private static final Sufficiency ENOUGH_BRIEFLY = new Sufficiency(300, 30, 1);
 
-  /** What a seed runs; when it is brief there is time for one fault. */
+  /** Returns the plan for a seed. A brief run has time for only one fault. */
   abstract Plan plan(long seed, boolean brief);
 
   @Override

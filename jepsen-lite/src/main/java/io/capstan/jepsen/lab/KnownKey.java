@@ -7,13 +7,13 @@ import java.util.Optional;
 import java.util.Set;
 
 /**
- * A key with one writer, and what that writer knows of it: the latest value or deletion that was
- * acknowledged, and those since whose outcome is unknown. One of them must be there.
+ * The model of a key with a single writer. A read must return the last acknowledged value or
+ * delete, or a later write whose outcome is unknown.
  *
- * <p>Thread safety: for one thread.
+ * <p>Thread safety: not thread-safe.
  */
 final class KnownKey {
-  /** What stands for no row. */
+  /** The value that represents an absent row. */
   static final String NONE = "no row";
 
   private static final int REMEMBERED = 40;
@@ -31,24 +31,26 @@ final class KnownKey {
     return name;
   }
 
-  /** A write was acknowledged: it holds, whatever became of those before. */
+  /**
+   * Records an acknowledged write, which supersedes all earlier writes regardless of their outcome.
+   */
   void acknowledged(String value) {
     deleted.addAll(possible);
     possible.clear();
     possible.add(value);
   }
 
-  /** A write may have happened, or may yet. */
+  /** Records a write with an unknown outcome, which may have taken effect or may still do so. */
   void unknown(String value) {
     possible.add(value);
   }
 
-  /** Whether the key is certain to have no row. */
+  /** Returns true if the key is definitely absent. */
   boolean isDeleted() {
     return possible.equals(Set.of(NONE));
   }
 
-  /** Remembers the latest things that happened to the key, for a person. */
+  /** Appends an event to the key's bounded history, which is kept for diagnostics. */
   void tell(String event) {
     story.add(event);
     if (story.size() > REMEMBERED) {
@@ -56,7 +58,7 @@ final class KnownKey {
     }
   }
 
-  /** What is wrong with what was read; empty: nothing. */
+  /** Returns a description of the anomaly if the value read is impossible, or empty otherwise. */
   Optional<String> fault(String read) {
     if (possible.contains(read)) {
       return Optional.empty();
@@ -65,7 +67,7 @@ final class KnownKey {
     return Optional.of("%s: '%s' %s instead of %s".formatted(name, read, how, possible));
   }
 
-  /** The latest things that happened to it, a line each. */
+  /** Returns the key's recent events, one per line. */
   String story() {
     return name + "\n  " + String.join("\n  ", story) + "\n";
   }

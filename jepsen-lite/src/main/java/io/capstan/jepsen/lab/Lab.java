@@ -5,46 +5,47 @@ import java.util.Collection;
 import java.util.List;
 
 /**
- * Something that is tried with many seeds, and takes too long for every build.
+ * A seeded test that takes too long to run in every build.
  *
- * <p>Seeds have nothing to do with each other: they may run in any order, again, or in another
- * process. Thread safety: implementations are immutable.
+ * <p>Seeds are independent: they may run in any order, repeatedly, or in another process.
+ *
+ * <p>Thread safety: implementations are immutable.
  */
 interface Lab {
   /**
-   * One word of lower-case letters, digits and hyphens; neither {@code status} nor {@code stop}.
+   * Returns the name: lowercase letters, digits and hyphens, and not that of a subcommand such as
+   * {@code status} or {@code stop}.
    */
   String name();
 
-  /** What it shows, in one line. */
+  /** Returns a one-line description of what the lab tests. */
   String description();
 
-  /** How long one seed takes on a machine of a few processors; for people, it binds nobody. */
+  /** Returns the typical duration of one seed on a machine with a few CPUs. Informational only. */
   Duration typical();
 
-  /** The seeds when none are asked for. */
+  /** Returns the default seeds. */
   Seeds usual();
 
   /**
-   * Runs one seed to its end. When this returns or throws, nothing of it goes on: no process, no
-   * thread.
+   * Runs one seed to completion. No process or thread that it started remains when this method
+   * returns or throws.
    *
-   * @param brief do less, so that it ends within a minute
-   * @throws Exception when it could not be carried out, which counts as not expected
+   * @param brief whether to do less work, so as to finish within a minute
+   * @throws Exception if the seed could not be run, which counts as an unexpected outcome
    */
   Outcome run(long seed, boolean brief, LabContext context) throws Exception;
 
-  /** Whether a seed's files are kept to be looked at. */
+  /** Returns true if the seed's files should be kept for inspection. */
   default boolean keepsFiles(ResultLine line) {
     return !line.outcome().asExpected();
   }
 
   /**
-   * What is to be said against all seeds together; unless it is told otherwise, each must be as
-   * expected.
+   * Evaluates all seeds together. By default, every seed must have the expected outcome.
    *
-   * @param lines the newest of each seed
-   * @return empty: all is well
+   * @param lines the latest result of each seed
+   * @return the reasons why the lab failed, or an empty list if it passed
    */
   default List<String> objections(Collection<ResultLine> lines) {
     long unexpected = lines.stream().filter(line -> !line.outcome().asExpected()).count();

@@ -31,9 +31,9 @@ import java.util.function.LongPredicate;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Three nodes on this machine with a client, and what can be measured of them.
+ * A local cluster, of three nodes by default, with a client and measurement helpers.
  *
- * <p>Thread safety: for one thread, but for the client.
+ * <p>Thread safety: not thread-safe, except for the client.
  */
 final class LabCluster implements AutoCloseable {
   private static final int REPLICAS = 3;
@@ -46,15 +46,15 @@ final class LabCluster implements AutoCloseable {
   private final CapstanClient client;
 
   /**
-   * Starts the nodes, and waits until they serve.
+   * Starts the nodes and waits until they are ready.
    *
-   * @param settings of every node
+   * @param settings the settings of every node
    */
   LabCluster(Path directory, String name, Map<String, String> settings) {
     this(directory, name, ServerJvm.ofThisProcess(), settings);
   }
 
-  /** The same, with this JVM for the servers. */
+  /** Starts the nodes with the given JVM and waits until they are ready. */
   LabCluster(Path directory, String name, ServerJvm jvm, Map<String, String> settings) {
     cluster = new ProcessCluster(directory, name, REPLICAS, jvm, settings, new LoopbackNetwork());
     client = CapstanClient.builder().seeds(cluster.addresses()).build();
@@ -69,7 +69,7 @@ final class LabCluster implements AutoCloseable {
     return cluster;
   }
 
-  /** Starts a node that does not run; answers with the time until it serves. */
+  /** Starts a stopped node and returns the time that it took to become ready. */
   Duration start(String id) {
     long begun = ticker.nanos();
     cluster.node(id).start();
@@ -78,9 +78,9 @@ final class LabCluster implements AutoCloseable {
   }
 
   /**
-   * Waits until all replicas are equal. There are three of each, whichever nodes hold them.
+   * Waits until the three replicas have equal digests, on whichever nodes they are.
    *
-   * @throws IllegalStateException when they are not in time
+   * @throws IllegalStateException on timeout
    */
   void awaitEqual() {
     var unused = Await.system().until(() -> "the replicas differ", EQUAL_WITHIN, this::areEqual);
@@ -100,7 +100,7 @@ final class LabCluster implements AutoCloseable {
     }
   }
 
-  /** What a node keeps on its disk. */
+  /** Returns the size of a node's data directory in bytes. */
   static long diskBytes(ServerProcess node) {
     long[] bytes = {0};
     try {
@@ -129,7 +129,7 @@ final class LabCluster implements AutoCloseable {
     return bytes[0];
   }
 
-  /** What a node says of itself now. */
+  /** Returns the current value of one of a node's metrics. */
   long metric(ServerProcess node, String name) {
     URI page = URI.create("http://127.0.0.1:" + node.plan().ports().admin() + "/metrics");
     try {
@@ -155,17 +155,17 @@ final class LabCluster implements AutoCloseable {
   }
 
   /**
-   * Starts nodes over another network, and waits until they serve. Nothing that happens to its
-   * links concerns the client.
+   * Starts nodes on the given network and waits until they are ready. Link faults do not affect the
+   * client.
    *
-   * @param network the caller closes it, after this
+   * @param network the network, which the caller must close after closing this cluster
    */
   LabCluster(
       Path directory, String name, int nodes, Map<String, String> settings, Network network) {
     this(directory, name, nodes, ServerJvm.ofThisProcess(), settings, network);
   }
 
-  /** The same, with this JVM for the servers. */
+  /** Starts nodes on the given network with the given JVM and waits until they are ready. */
   LabCluster(
       Path directory,
       String name,
@@ -182,15 +182,15 @@ final class LabCluster implements AutoCloseable {
     cluster.start();
   }
 
-  /** Each step of a look at all nodes' rows; what takes longer is tried again. */
+  /** The timeout for each step of collecting the nodes' digests. A timed-out attempt is retried. */
   private static final Duration LOOK_MAX = Duration.ofSeconds(5);
 
   /**
-   * Waits until all nodes have the same rows of EVENTUAL keyspaces, for clusters in which each node
-   * holds all of them.
+   * Waits until all nodes have the same EVENTUAL rows. Requires that every node replicates all
+   * rows.
    *
-   * @return how long it took, to the end of the comparison that found them the same
-   * @throws IllegalStateException when they are not in time
+   * @return the time until the end of the first check that found them equal
+   * @throws IllegalStateException on timeout
    */
   Duration awaitSameRows(Duration limit) {
     AtomicReference<String> seen = new AtomicReference<>("nothing");
@@ -205,7 +205,10 @@ final class LabCluster implements AutoCloseable {
             });
   }
 
-  /** In how many slices the nodes' rows differ, or why that is not known; empty: in none. */
+  /**
+   * Returns a description of how many slices differ or why the check failed, or an empty string if
+   * the nodes agree.
+   */
   private String differingRows() {
     try {
       List<NodeDigest> digests = client.admin().digest(LOOK_MAX).toCompletableFuture().join();
@@ -221,26 +224,26 @@ final class LabCluster implements AutoCloseable {
     }
   }
 
-  /** Removes the EVENTUAL rows of a node that does not run, as if their disk were lost. */
+  /** Deletes the EVENTUAL rows of a stopped node to simulate disk loss. */
   void loseRows(String id) throws IOException {
     Directories.remove(eventualRows(id));
   }
 
-  /** Where a node keeps the rows of EVENTUAL keyspaces. */
+  /** Returns the directory of a node's EVENTUAL rows. */
   Path eventualRows(String id) {
     return cluster.node(id).plan().data().resolve("eventual");
   }
 
   /**
-   * Waits until a node that was started has all EVENTUAL rows that it had answered for.
+   * Waits until a started node again has all the EVENTUAL rows that it had acknowledged.
    *
-   * @throws IllegalStateException when it has not in time
+   * @throws IllegalStateException on timeout
    */
   void awaitComplete(String id, Duration limit) {
     awaitMetric(id, "capstan_eventual_incomplete_boolean", value -> value == 0, limit);
   }
 
-  /** Waits until a metric of a node that was started has a wanted value. */
+  /** Waits until a metric of a started node satisfies the predicate. */
   void awaitMetric(String id, String name, LongPredicate wanted, Duration limit) {
     var unused =
         new Await(ticker, Duration.ofMillis(250))
@@ -255,7 +258,7 @@ final class LabCluster implements AutoCloseable {
     }
   }
 
-  /** What the nodes that run say of themselves now, added up. */
+  /** Returns the sum of a metric over all running nodes. */
   long total(String name) {
     return cluster.nodes().stream()
         .filter(ServerProcess::isAlive)
@@ -263,7 +266,7 @@ final class LabCluster implements AutoCloseable {
         .sum();
   }
 
-  /** Stops all nodes, and has them go on with these settings beside their own. */
+  /** Stops all nodes and restarts them with these additional settings. */
   void restart(Map<String, String> settings) {
     for (ServerProcess node : List.copyOf(cluster.nodes())) {
       var unused = node.stop();

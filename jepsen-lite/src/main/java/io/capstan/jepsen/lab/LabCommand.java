@@ -19,7 +19,7 @@ import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Option;
 import picocli.CommandLine.Parameters;
 
-/** {@code kv lab}: lists the labs, or runs one. */
+/** The {@code kv lab} command, which lists the labs or runs one. */
 @Command(
     name = "lab",
     description =
@@ -90,7 +90,7 @@ final class LabCommand implements Callable<Integer> {
     this.installation = installation;
   }
 
-  /** The command with those below it. */
+  /** Creates the command with its subcommands. */
   static CommandLine create(Terminal terminal, Labs labs, Installation installation) {
     return new CommandLine(new LabCommand(terminal, labs, installation))
         .addSubcommand(new LabStatusCommand(terminal, labs, installation))

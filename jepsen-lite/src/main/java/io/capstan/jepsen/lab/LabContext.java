@@ -4,9 +4,10 @@ import java.nio.file.Path;
 import java.util.function.Consumer;
 
 /**
- * What a seed is given to run with.
+ * The environment in which a seed runs.
  *
- * @param directory empty, and its own; removed when all was as expected, kept otherwise
- * @param progress is told a line for a person, now and then while it takes long
+ * @param directory an empty directory for this seed; by default removed if the outcome is as
+ *     expected, and kept otherwise
+ * @param progress receives occasional human-readable progress lines
  */
 record LabContext(Path directory, Consumer<String> progress) {}

@@ -5,11 +5,11 @@ import java.nio.file.Path;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Where a lab writes.
+ * The output locations of a lab.
  *
- * @param lab its name
- * @param results the lines
- * @param work directory of all else
+ * @param lab the name of the lab
+ * @param results the results file
+ * @param work the directory for all other files
  */
 record LabFiles(String lab, Path results, Path work) {
   LabFiles {
@@ -18,11 +18,11 @@ record LabFiles(String lab, Path results, Path work) {
   }
 
   /**
-   * In a checkout {@code lab-results/NAME.jsonl} and {@code target/lab}, and for other results a
-   * directory beside them.
+   * Returns the locations for a lab. The defaults are {@code lab-results/NAME.jsonl} and {@code
+   * target/lab} in the checkout. An explicit results file gets a sibling working directory.
    *
-   * @param given the results; null: the checkout's
-   * @throws CommandFailed when none are given and there is no checkout
+   * @param given the results file, or null for the default
+   * @throws CommandFailed if no file is given and the installation is not a checkout
    */
   static LabFiles choose(String lab, @Nullable Path given, Installation installation) {
     if (given != null) {
@@ -40,17 +40,17 @@ record LabFiles(String lab, Path results, Path work) {
     return new LabFiles(lab, results, root.resolve("target").resolve("lab"));
   }
 
-  /** What a detached run prints. */
+  /** Returns the file that captures the output of a background run. */
   Path log() {
     return work.resolve(lab + ".log");
   }
 
-  /** A {@link RunState}. */
+  /** Returns the file that stores the {@link RunState}. */
   Path state() {
     return work.resolve(lab + ".run");
   }
 
-  /** The distribution that a detached run uses. */
+  /** Returns the directory of the distribution that a background run uses. */
   Path copy() {
     return work.resolve(lab + ".dist");
   }

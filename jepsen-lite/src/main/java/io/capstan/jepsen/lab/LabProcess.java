@@ -16,16 +16,16 @@ import java.util.Map;
 import java.util.Optional;
 
 /**
- * The process of a detached run. It is a session of its own, so that no terminal ends it, and runs
- * a copy of Capstan, so that no build changes what it runs.
+ * The process of a background run. It runs in its own session, so closing the terminal does not
+ * stop it, and from a copy of Capstan, so rebuilding does not affect it.
  *
- * @param environment of this process
+ * @param environment the environment variables of the current process
  */
 record LabProcess(LabFiles files, Await await, Map<String, String> environment) {
   private static final Duration START_MAX = Duration.ofMinutes(1);
   private static final Duration END_MAX = Duration.ofSeconds(10);
 
-  /** The words for a run in the foreground that does the same. */
+  /** Returns the arguments of the equivalent foreground run. */
   private static List<String> words(LabFiles files, Seeds seeds, boolean resume, String commit) {
     List<String> words = new ArrayList<>(List.of("lab", files.lab(), "--foreground"));
     words.addAll(List.of("--seeds", seeds.toString()));
@@ -38,10 +38,11 @@ record LabProcess(LabFiles files, Await await, Map<String, String> environment) 
   }
 
   /**
-   * Starts one, and waits until it has begun.
+   * Launches the process and waits until the run has started.
    *
-   * @return its process id
-   * @throws CommandFailed when another writes to the same results, or it ends at once
+   * @return the process id
+   * @throws CommandFailed if another lab is writing to the same results file, or the process exits
+   *     immediately
    */
   long start(Installation installation, Seeds seeds, boolean resume, String commit) {
     if (ResultsFile.isOpen(files.results())) {
@@ -86,9 +87,9 @@ record LabProcess(LabFiles files, Await await, Map<String, String> environment) 
   }
 
   /**
-   * Ends it, and the processes that it started, with SIGTERM, and with SIGKILL what is left.
+   * Stops the process with SIGTERM, or with SIGKILL after a timeout, then kills its descendants.
    *
-   * @return its process id; empty when none ran
+   * @return the process id, or empty if no run was in progress
    */
   Optional<Long> stop() {
     Optional<Long> pid =

@@ -3,7 +3,7 @@ package io.capstan.jepsen.lab;
 import io.capstan.client.shell.KvCommand;
 import io.capstan.client.shell.Terminal;
 
-/** Adds {@code kv lab}. Thread safety: stateless. */
+/** The provider of the {@code kv lab} command. Thread safety: stateless. */
 public final class LabProvider implements KvCommand {
   @Override
   public String name() {

@@ -9,17 +9,17 @@ import java.util.List;
 import java.util.Map;
 
 /**
- * Runs seeds one after another in this process, and keeps a line of each as soon as it has ended.
+ * A foreground run that executes seeds sequentially and saves each result as soon as its seed ends.
  *
- * @param json whether the lines are printed as they are kept, not for a person
+ * @param json whether to print results as JSON, as stored, instead of as human-readable summaries
  */
 record LabRun(Attempt attempt, LabFiles files, Terminal terminal, boolean json) {
 
   /**
-   * Runs them.
+   * Runs the given seeds.
    *
-   * @param resume leaves out those that have a line of this commit
-   * @return whether all seeds, those left out too, were as expected
+   * @param resume whether to skip seeds that already have a result for this commit
+   * @return true if the lab passed, taking skipped seeds into account
    */
   boolean run(Seeds seeds, boolean resume) {
     try (ResultsFile results = ResultsFile.open(files.results())) {

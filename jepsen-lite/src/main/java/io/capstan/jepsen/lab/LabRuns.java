@@ -17,16 +17,16 @@ import java.time.Instant;
 import java.util.List;
 import java.util.Optional;
 
-/** Whole runs of {@code kv jepsen run}, as seeds of a lab. */
+/** Helpers for labs whose seeds are complete {@code kv jepsen run} tests. */
 final class LabRuns {
   private static final Duration TIMEOUT = Duration.ofSeconds(2);
 
   private LabRuns() {}
 
   /**
-   * A plan on Capstan over the proxy network.
+   * Returns a plan that tests Capstan over the proxy network.
    *
-   * @param lanes names; empty: all that the workload can be run on
+   * @param lanes the lane names, or empty for all lanes that the workload supports
    */
   static Plan plan(
       String workload,
@@ -51,9 +51,9 @@ final class LabRuns {
   }
 
   /**
-   * Carries out a plan, with its report in the seed's directory.
+   * Executes a plan and writes its report to the seed's directory.
    *
-   * @param serverFaults that the servers are served with; the judges never see them
+   * @param serverFaults the bugs to enable in the servers; the checkers are not told about them
    */
   static RunResult run(Plan plan, List<String> serverFaults, Sufficiency enough, LabContext context)
       throws IOException {
@@ -72,14 +72,14 @@ final class LabRuns {
     return result;
   }
 
-  /** With which codes requests failed, on all lanes together. */
+  /** Returns a summary of the error codes of failed requests across all lanes. */
   static String failures(RunResult result) {
     return FailureCodes.of(
             result.lanes().stream().flatMap(lane -> lane.operations().stream()).toList())
         .toString();
   }
 
-  /** How many requests were acknowledged. */
+  /** Returns the number of acknowledged requests. */
   static long acknowledged(RunResult result) {
     return result.lanes().stream()
         .flatMap(lane -> lane.operations().stream())

@@ -13,7 +13,7 @@ import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Option;
 import picocli.CommandLine.Parameters;
 
-/** {@code kv lab status}: how far the latest run of each lab is. */
+/** The {@code kv lab status} command, which shows the progress of each lab's latest run. */
 @Command(
     name = "status",
     description = "Shows how far the latest run of each lab is.",

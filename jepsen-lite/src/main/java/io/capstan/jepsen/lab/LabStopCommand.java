@@ -11,7 +11,7 @@ import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Option;
 import picocli.CommandLine.Parameters;
 
-/** {@code kv lab stop}: ends a run. */
+/** The {@code kv lab stop} command, which stops a run. */
 @Command(
     name = "stop",
     description = "Ends the run of a lab; the seed under way is lost, --resume does it again.",

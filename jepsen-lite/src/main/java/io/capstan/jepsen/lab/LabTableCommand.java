@@ -16,7 +16,7 @@ import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Option;
 import picocli.CommandLine.Parameters;
 
-/** {@code kv lab table}: results as a table for a page of documentation. */
+/** The {@code kv lab table} command, which formats results as a Markdown table for the docs. */
 @Command(
     name = "table",
     description = "Prints the newest result of each seed as a table of Markdown.",
@@ -56,9 +56,9 @@ final class LabTableCommand implements Callable<Integer> {
   }
 
   /**
-   * The lines of the table.
+   * Returns the lines of the table.
    *
-   * @param lines in the order in which they were kept: of a seed the last counts
+   * @param lines the results in the order saved; only the last result of each seed is used
    */
   static List<String> text(String by, List<ResultLine> lines) {
     Map<Long, ResultLine> newest = new TreeMap<>();

@@ -4,7 +4,7 @@ import io.capstan.client.shell.CommandFailed;
 import io.capstan.client.shell.Spelling;
 import java.util.List;
 
-/** The labs there are, in the order in which they are listed. */
+/** The available labs, in display order. */
 record Labs(List<Lab> each) {
   Labs {
     each = List.copyOf(each);
@@ -35,9 +35,9 @@ record Labs(List<Lab> each) {
   }
 
   /**
-   * Finds one.
+   * Returns the lab with the given name.
    *
-   * @throws CommandFailed when there is none of that name
+   * @throws CommandFailed if there is no such lab
    */
   Lab named(String name) {
     return each.stream()

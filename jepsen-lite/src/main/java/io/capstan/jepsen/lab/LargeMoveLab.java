@@ -11,9 +11,9 @@ import java.time.Duration;
 import java.util.Map;
 
 /**
- * The move of a large shard under writes, with default settings. It must take one snapshot
- * transfer, and no request may fail. Odd seeds move a follower's replica, and even seeds the
- * leader's.
+ * A lab that moves a large shard under write load, with default settings. The move must take
+ * exactly one snapshot transfer, and no request may fail. Odd seeds move a follower's replica, and
+ * even seeds the leader's.
  */
 final class LargeMoveLab implements Lab {
   private static final long SHARD_BYTES = 2L << 30;

@@ -13,15 +13,16 @@ import java.util.concurrent.CompletionStage;
 import java.util.concurrent.ConcurrentHashMap;
 
 /**
- * Writes rows round after round, and finds the acknowledged ones that are not there. Each round
- * writes the same keys, so the data does not grow.
+ * A writer that detects lost acknowledged writes, in rounds. Each round writes the same keys, so
+ * the data set does not grow.
  *
- * <p>Thread safety: {@link #write} for one thread at a time; between rounds nothing is under way.
+ * <p>Thread safety: only one thread at a time may call {@link #write}, and no write may be in
+ * flight between rounds.
  */
 final class Ledger {
   private static final int KEYS_AT_ONCE = 100;
 
-  /** A read that fails ends the lab, so it outlasts a stall and an election. */
+  /** Long enough to outlast a stall and an election, because a failed read aborts the lab. */
   private static final Duration CHECK_DEADLINE = Duration.ofMinutes(1);
 
   private final Keyspace rows;
@@ -31,9 +32,9 @@ final class Ledger {
   private int written;
 
   /**
-   * Has written nothing yet.
+   * Creates a ledger.
    *
-   * @param rows whose reads see every acknowledged write
+   * @param rows a keyspace whose reads see every acknowledged write
    */
   Ledger(Keyspace rows) {
     this.rows = rows;
@@ -49,7 +50,7 @@ final class Ledger {
     return acknowledged.size();
   }
 
-  /** Ends the round; answers with the number of its writes that are lost. */
+  /** Ends the round and returns the number of its acknowledged writes that were lost. */
   int endRound() {
     List<byte[]> keys = acknowledged.stream().map(Ledger::key).toList();
     int lost = 0;

@@ -5,41 +5,40 @@ import java.util.List;
 import java.util.Set;
 
 /**
- * The acknowledged writes that do not hold in the end, judged against the journals of conflicts.
- * Pure. Values must be unique, and no writer may have seen the row that it replaced.
+ * The acknowledged writes that lost a conflict, checked against the conflict journals. Values must
+ * be unique, and no writer may have seen the row that it replaced. Has no side effects.
  *
- * @param count how many there are
- * @param missing those that no journal has, by key and value
- * @param evicted what the nodes have counted, added up. A write that several nodes evicted counts
- *     several times, so this is an upper bound
+ * @param count the number of losing writes
+ * @param missing the losing writes that are not in any journal, sorted by key and value
+ * @param evicted the sum of the nodes' eviction counts; an upper bound, because a write evicted by
+ *     several nodes counts once for each
  */
 record Losers(long count, List<Write> missing, long evicted) {
-  /** A value under its key. */
   record Write(String key, String value) {}
 
-  /** How large the journals are meant to be. */
+  /** The intended size of the journals. */
   enum Journal {
-    /** It has room for all writes, so an eviction excuses nothing. */
+    /** Large enough for all writes, so evictions do not account for missing ones. */
     AMPLE,
     SMALL
   }
 
   enum Verdict {
-    /** Each loser is in a journal, or may be one of the evicted. */
+    /** Every losing write is in a journal or may have been evicted. */
     ACCOUNTED,
-    /** A loser is gone without a trace. */
+    /** A losing write is neither in a journal nor accounted for by evictions. */
     LOST,
-    /** No write has lost, so nothing was shown. */
+    /** Inconclusive: no write lost a conflict. */
     UNCONTESTED,
-    /** Small journals have all losers, so nothing was shown of evictions. */
+    /** Inconclusive: the small journals contain every losing write, so eviction was not tested. */
     UNFILLED
   }
 
   /**
-   * Finds them.
+   * Determines the losing writes.
    *
    * @param holding the final value of each key
-   * @param journalled what any node has in its journal
+   * @param journalled the union of all nodes' journals
    */
   static Losers of(
       Set<Write> acknowledged, Set<Write> holding, Set<Write> journalled, long evicted) {

@@ -16,7 +16,7 @@ import java.time.Duration;
 import java.util.List;
 import java.util.stream.Stream;
 
-/** What may bring a deleted row back: each keeps a node from hearing of deletions for a while. */
+/** Faults that could resurrect a deleted row. Each makes a node miss deletes for a while. */
 enum Mishap {
   CUT_OFF {
     @Override
@@ -34,7 +34,7 @@ enum Mishap {
       place.start(place.node);
     }
   },
-  /** It stands still with requests that it has received, and then goes on with them. */
+  /** The node is suspended (SIGSTOP) with requests in flight, then resumed. */
   PAUSED {
     @Override
     void happen(Place place) {
@@ -43,7 +43,7 @@ enum Mishap {
       place.process().resume();
     }
   },
-  /** Another node has hints for it, and is down when it is back. */
+  /** The node is isolated, and another node that holds hints for it is down when it rejoins. */
   LATE_HINTS {
     @Override
     void happen(Place place) {
@@ -56,7 +56,7 @@ enum Mishap {
       place.start(other.id());
     }
   },
-  /** Its EVENTUAL rows are replaced by those that it had a while ago. */
+  /** The node's EVENTUAL rows are replaced by an earlier copy. */
   OLD_COPY {
     @Override
     void happen(Place place) throws IOException {
@@ -68,14 +68,14 @@ enum Mishap {
     }
   };
 
-  /** Carries it out, to the end. */
+  /** Injects the fault and returns when it has ended. */
   abstract void happen(Place place) throws IOException;
 
   /**
-   * Where it happens.
+   * The target of a fault.
    *
-   * @param node whom it befalls
-   * @param length of each part of it
+   * @param node the id of the affected node
+   * @param length the duration of each phase of the fault
    */
   record Place(LabCluster cluster, FaultyNetwork network, String node, Duration length) {
     private static final Duration STOPS_WITHIN = Duration.ofSeconds(10);
@@ -105,7 +105,7 @@ enum Mishap {
       return process().plan().directory().resolve(name + "-eventual");
     }
 
-    /** Copies the EVENTUAL rows of the node as they are at one moment. */
+    /** Suspends the node to save a point-in-time copy of its EVENTUAL rows. */
     void keepCopy(String name) throws IOException {
       Directories.remove(copy(name));
       process().pause();
@@ -118,7 +118,7 @@ enum Mishap {
       }
     }
 
-    /** Replaces the EVENTUAL rows of the node, which does not run, by the copy of that name. */
+    /** Replaces the node's EVENTUAL rows with the named copy. The node must be stopped. */
     void putCopyBack(String name) throws IOException {
       cluster.loseRows(node);
       copy(copy(name), cluster.eventualRows(node));

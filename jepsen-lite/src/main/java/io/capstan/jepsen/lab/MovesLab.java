@@ -13,14 +13,14 @@ import java.util.Optional;
 import java.util.random.RandomGenerator;
 
 /**
- * Replicas go from one node to another while clients write, and at a random moment one is killed
- * that takes part: the node that coordinates the move, that gives, or that receives. Each move must
- * go on and end, no acknowledged write may be missing, and all replicas must be equal.
+ * A lab that moves replicas between nodes under write load and kills the coordinator, source or
+ * destination of each move at a random time. Every move must resume and complete, no acknowledged
+ * write may be lost, and all replicas must converge.
  */
 final class MovesLab implements Lab {
   private static final int CLIENTS = 8;
 
-  /** An idle cluster of a few rows moves everything in about this time. */
+  /** The approximate duration of a move in an idle cluster with few rows. */
   private static final int MOVE_MILLIS = 8_000;
 
   @Override
@@ -86,7 +86,7 @@ final class MovesLab implements Lab {
     };
   }
 
-  /** The node that leads the metadata group. */
+  /** Returns the leader of the metadata group, if known. */
   private static Optional<String> coordinator(CapstanClient client) {
     String holder =
         client.cluster().toCompletableFuture().join().toProto().getMetadataGroup().getReplicas(0);

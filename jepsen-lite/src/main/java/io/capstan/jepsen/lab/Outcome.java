@@ -5,12 +5,13 @@ import java.util.SortedMap;
 import java.util.TreeMap;
 
 /**
- * What a seed showed.
+ * The result of one seed.
  *
- * @param operations how many requests or judgements it rests on
- * @param verdict one word
- * @param asExpected whether it is what it should be: of a store that is broken on purpose, INVALID
- * @param details more, by name
+ * @param operations the number of requests or checked operations that the verdict is based on
+ * @param verdict the verdict, as a single word
+ * @param asExpected whether the verdict is the expected one, which is INVALID for a deliberately
+ *     broken store
+ * @param details additional values by name
  */
 record Outcome(
     long operations, String verdict, boolean asExpected, SortedMap<String, String> details) {

@@ -17,9 +17,10 @@ import java.util.Optional;
 import java.util.TreeMap;
 
 /**
- * Five nodes that each have all rows of an EVENTUAL keyspace are cut into two and three: both sides
- * must serve at quorum ONE, and after the cut all replicas must become the same. The seeds take
- * turns with what has to bring the missed writes; briefly, no node is started again.
+ * A lab that partitions five nodes, each with a full replica of an EVENTUAL keyspace, into two and
+ * three. Both sides must serve requests at quorum ONE, and all replicas must converge after the
+ * partition heals. Seeds cycle through the repair mechanisms; brief runs skip the one that restarts
+ * a node.
  */
 final class PartitionLab implements Lab {
   private static final int VALUE_BYTES = 200;
@@ -27,18 +28,18 @@ final class PartitionLab implements Lab {
   private static final Duration LONGEST = Duration.ofMinutes(5);
   private static final Duration SAME_WITHIN_BRIEFLY = Duration.ofSeconds(35);
 
-  /** From then on after the cut each side must serve. */
+  /** The grace period after the start of the partition, after which both sides must serve. */
   private static final Duration SERVED_AFTER = Duration.ofSeconds(2);
 
   private static final double SERVED_MIN = 0.999;
 
-  /** What brings the writes that a side has missed. */
+  /** The mechanism that delivers the writes that a side has missed. */
   private enum Repair {
-    /** Comparisons are off, where the servers' faults are there to do that. */
+    /** Hinted handoff. Anti-entropy is disabled if the server fault-injection jar is available. */
     HINTS,
-    /** Without hints, comparisons have to find them. */
+    /** Anti-entropy, with hinted handoff disabled. */
     COMPARISONS,
-    /** One node lost its rows during the cut, too. */
+    /** A rebuild: one node also loses its rows during the partition. */
     REBUILD;
 
     Map<String, String> settings(boolean brief) {
@@ -124,7 +125,7 @@ final class PartitionLab implements Lab {
     return new LabCluster(context.directory(), name(), Sides.NODES.size(), jvm, settings, network);
   }
 
-  /** Cuts two nodes off from three; answers with what was served on both sides. */
+  /** Partitions two nodes from the other three and returns the load results of both sides. */
   private static List<SideLoad> cut(
       LabCluster cluster, ProxyNetwork network, Sides nodes, int rows, boolean brief)
       throws InterruptedException {
@@ -132,7 +133,7 @@ final class PartitionLab implements Lab {
     int perSecond = brief ? 25 : 50;
     try (SideLoad few = new SideLoad("two", nodes.two(), cluster, network, rows, perSecond);
         SideLoad many = new SideLoad("three", nodes.three(), cluster, network, rows, perSecond)) {
-      pause(length.dividedBy(3)); // until the code of all is compiled
+      pause(length.dividedBy(3)); // JIT warm-up
       nodes.cut(network);
       pause(SERVED_AFTER);
       few.begin();
@@ -143,7 +144,7 @@ final class PartitionLab implements Lab {
     }
   }
 
-  /** Ends the cut; answers with the time until all nodes have the same rows. */
+  /** Heals the partition and returns the time until all nodes have the same rows. */
   private static Duration heal(
       LabCluster cluster, ProxyNetwork network, Repair repair, String loses, Duration limit)
       throws IOException {

@@ -16,9 +16,10 @@ import java.util.TreeMap;
 import java.util.concurrent.atomic.AtomicInteger;
 
 /**
- * One of three nodes loses its EVENTUAL rows and gets them back from the others, while clients go
- * on. Then, without clients, what comparisons cost: of rows that are the same everywhere, and where
- * one in a hundred differs. Briefly, odd seeds do the first and even ones the second.
+ * A lab that measures rebuild and anti-entropy costs. First, one of three nodes loses its EVENTUAL
+ * rows and rebuilds them from the others under client load. Then, without load, the lab measures
+ * anti-entropy traffic for identical replicas and for replicas in which 1% of the rows differ. In
+ * brief mode, odd seeds run the first part and even seeds the second.
  */
 final class RebuildLab implements Lab {
   private static final int IN_FLIGHT = 128;
@@ -33,29 +34,29 @@ final class RebuildLab implements Lab {
 
   private static final String COMPARED = "capstan_eventual_compared_bytes_total";
 
-  /** For a million equal rows, and so for fewer. */
+  /** The limit on anti-entropy traffic for up to a million identical rows. */
   private static final long EQUAL_BYTES_MAX = 1_000_000;
 
-  /** So many times the bytes of the rows that differ. */
+  /** The limit on anti-entropy traffic, as a multiple of the size of the differing rows. */
   private static final double DIFFERING_FACTOR_MAX = 2;
 
-  /** Low enough to hold the rebuild back. */
+  /** A repair rate, in bytes per second, that is low enough to throttle the rebuild. */
   private static final long BUDGET_PER_SECOND = 2 << 20;
 
-  /** What a budget saves up, and the pages under way when the time is taken. */
+  /** An allowance for the rate limiter's burst and for pages in flight when timing starts. */
   private static final double BUDGET_SLACK_SECONDS = 3;
 
-  /** As of a node in production. */
+  /** The heap size of a production node. */
   private static final int HEAP_MEBIBYTES = 768;
 
   /**
-   * How much a seed does.
+   * The parameters of a seed.
    *
-   * @param differing how many rows differ later; of few rows more than one in a hundred, for the
-   *     comparisons of equal ones cost as much as ever
-   * @param perSecond requests of clients
-   * @param interval between two comparisons, when they are measured
-   * @param settings of the nodes from the beginning
+   * @param differing the number of rows made to differ; more than 1% for a small data set, because
+   *     the fixed cost of comparing identical rows does not shrink
+   * @param perSecond the client request rate
+   * @param interval the anti-entropy interval during the measurement
+   * @param settings the initial node settings
    */
   private record Size(
       int rows,
@@ -68,7 +69,8 @@ final class RebuildLab implements Lab {
     static Size of(boolean brief) {
       ServerJvm jvm = ServerJvm.ofThisProcess();
       Duration interval = Duration.ofSeconds(5);
-      Map<String, String> atOnce = new TreeMap<>(comparing(interval)); // without another restart
+      // applied up front to avoid a restart
+      Map<String, String> atOnce = new TreeMap<>(comparing(interval));
       atOnce.put("timeout-request-max", "3s");
       return brief
           ? new Size(20_000, 2_000, 50, Duration.ofSeconds(3), interval, jvm, atOnce)
@@ -82,7 +84,7 @@ final class RebuildLab implements Lab {
               Map.of("eventual-repair-rate", BUDGET_PER_SECOND + "B"));
     }
 
-    /** What the nodes need for the comparisons that are measured. */
+    /** Returns the node settings for the anti-entropy measurement. */
     Map<String, String> comparing() {
       return comparing(interval);
     }
@@ -95,9 +97,9 @@ final class RebuildLab implements Lab {
 
   private enum Verdict {
     REBUILT,
-    /** The rebuild or the comparisons moved more bytes than they may. */
+    /** The rebuild or anti-entropy transferred more bytes than allowed. */
     EXPENSIVE,
-    /** Requests of clients failed during the rebuild. */
+    /** Client requests failed during the rebuild. */
     INTERRUPTED
   }
 
@@ -149,14 +151,14 @@ final class RebuildLab implements Lab {
     }
   }
 
-  /** Writes the first rows, each once. */
+  /** Writes the first {@code count} rows once each. */
   private static void write(Workload rows, int count) throws InterruptedException {
     AtomicInteger begun = new AtomicInteger();
     new Bulk(IN_FLIGHT, LONGEST)
         .attempt(() -> begun.getAndIncrement() < count ? rows.fillNext() : null);
   }
 
-  /** Has a node lose its rows and get them back, while clients go on. */
+  /** Deletes a node's rows and measures its rebuild under client load. */
   private Verdict rebuild(
       LabCluster cluster,
       String lost,
@@ -168,7 +170,7 @@ final class RebuildLab implements Lab {
     SteadyLoad.Stretch during;
     boolean cheap;
     try (SteadyLoad load = new SteadyLoad(List.of(rows), size.perSecond(), ticker)) {
-      pause(size.measured()); // until the code of all is compiled
+      pause(size.measured()); // JIT warm-up
       var unused = load.take();
       pause(size.measured());
       note("before", load.take(), results, context);
@@ -197,7 +199,7 @@ final class RebuildLab implements Lab {
     return cheap ? Verdict.REBUILT : Verdict.EXPENSIVE;
   }
 
-  /** Whether no request failed, not even one that was under way when the rebuild ended. */
+  /** Returns true if no request failed, including those in flight when the rebuild ended. */
   private static boolean allServed(
       SteadyLoad.Stretch during, Map<String, String> results, LabContext context) {
     during.awaitAnswers(ANSWERED_WITHIN);
@@ -212,7 +214,7 @@ final class RebuildLab implements Lab {
     return failed == 0;
   }
 
-  /** Waits for the end of a rebuild; answers with the time from its first bytes. */
+  /** Waits for a rebuild to finish and returns the seconds since its first bytes arrived. */
   private double copySeconds(LabCluster cluster, String node) {
     cluster.awaitMetric(node, COMPARED, bytes -> bytes > 0, LONGEST);
     long begun = ticker.nanos();
@@ -220,7 +222,7 @@ final class RebuildLab implements Lab {
     return (ticker.nanos() - begun) / 1e9;
   }
 
-  /** Whether comparisons cost no more than they may. */
+  /** Measures anti-entropy traffic and returns true if it is within the limits. */
   private boolean compare(
       LabCluster cluster,
       String away,
@@ -233,7 +235,7 @@ final class RebuildLab implements Lab {
       cluster.restart(size.comparing());
       cluster.awaitEqual();
     }
-    pause(size.interval()); // the first comparisons after a start read the rows
+    pause(size.interval()); // the first anti-entropy round after startup reads the rows
     long before = cluster.total(COMPARED);
     pause(size.interval());
     long equal = cluster.total(COMPARED) - before;
@@ -246,7 +248,7 @@ final class RebuildLab implements Lab {
     write(new Workload(keyspace, size.rows(), PUT_PERCENT, VALUE_BYTES), differing);
     var unused = cluster.start(away);
     cluster.awaitEqual();
-    // With the comparisons of equal rows that went on meanwhile.
+    // Includes the anti-entropy traffic for identical rows during the same period.
     double factor = (double) (cluster.total(COMPARED) - before) / ((long) differing * ROW_BYTES);
     results.put("differing_factor", String.format(Locale.ROOT, "%.2f", factor));
     context

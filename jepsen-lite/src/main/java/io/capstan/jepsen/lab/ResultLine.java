@@ -9,12 +9,13 @@ import java.time.Instant;
 import java.util.Map;
 
 /**
- * What is kept of one seed: a line of JSON.
+ * The stored result of one seed, as a line of JSON.
  *
- * @param commit of the code; ends in {@value Commit#DIRTY} when it is not quite that one
- * @param elapsed to the millisecond
- * @param java the version that ran it
- * @param begun to the second
+ * @param commit the commit under test; ends in {@value Commit#DIRTY} if there were uncommitted
+ *     changes
+ * @param elapsed the duration, stored with millisecond precision
+ * @param java the Java version that ran the seed
+ * @param begun the start time, with second precision
  */
 record ResultLine(
     String lab,
@@ -47,9 +48,9 @@ record ResultLine(
   }
 
   /**
-   * Reads what {@link #json} wrote; fields that it does not know are left out.
+   * Parses the output of {@link #json}, ignoring unknown fields.
    *
-   * @throws IOException when it is something else
+   * @throws IOException if the line is malformed
    */
   static ResultLine parse(String line) throws IOException {
     FlatJson fields = FlatJson.parse(line);
@@ -73,7 +74,7 @@ record ResultLine(
     }
   }
 
-  /** For a person. */
+  /** Returns a human-readable summary. */
   String summary() {
     return "%s seed %d: %s%s, %,d operations in %.1f s"
         .formatted(

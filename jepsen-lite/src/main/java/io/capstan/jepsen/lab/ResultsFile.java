@@ -15,14 +15,14 @@ import java.util.ArrayList;
 import java.util.List;
 
 /**
- * The results of a lab, one {@link ResultLine} a line, open for this process alone to append to.
+ * A lab's results file, with one {@link ResultLine} per line, locked for appending by this process.
  *
- * <p>The lock is on the file itself and ends with the process, however that ends. On POSIX it also
- * ends when the process closes any other descriptor of the file, so whoever holds one reads through
- * it. Each line is forced to the disk; a last line that a killed writer left unfinished does not
- * count, and is cut off when the file is opened.
+ * <p>The lock is on the file itself and is released when the process exits for any reason. POSIX
+ * also releases it when the process closes any other descriptor of the file, so the lock holder
+ * must read through this object. Each line is synced to disk. A partial last line left by a killed
+ * writer is ignored, and is truncated when the file is opened.
  *
- * <p>Thread safety: for one thread.
+ * <p>Thread safety: not thread-safe.
  */
 final class ResultsFile implements AutoCloseable {
   private final Path file;
@@ -34,9 +34,9 @@ final class ResultsFile implements AutoCloseable {
   }
 
   /**
-   * Opens it, and makes it when it is not there.
+   * Opens and locks the file, creating it if necessary.
    *
-   * @throws CommandFailed when another process, or this one, has it open
+   * @throws CommandFailed if this or another process already has it open
    */
   static ResultsFile open(Path file) {
     try {
@@ -54,7 +54,7 @@ final class ResultsFile implements AutoCloseable {
     }
   }
 
-  /** Whether somebody has it open at the moment. */
+  /** Returns true if any process currently holds the file's lock. */
   static boolean isOpen(Path file) {
     if (!Files.exists(file)) {
       return false;
@@ -66,7 +66,10 @@ final class ResultsFile implements AutoCloseable {
     }
   }
 
-  /** Its whole lines, of a file that this process has not open; none when it is not there. */
+  /**
+   * Returns the complete lines of a file, or an empty list if it does not exist. This process must
+   * not have the file open.
+   */
   static List<ResultLine> read(Path file) {
     try {
       return Files.exists(file)
@@ -110,7 +113,10 @@ final class ResultsFile implements AutoCloseable {
     }
   }
 
-  /** Makes it end with a whole line. */
+  /**
+   * Ends the file at a line boundary by terminating a complete last line or truncating a partial
+   * one.
+   */
   private void mend() throws IOException {
     byte[] bytes = bytes();
     int end = bytes.length;

@@ -4,7 +4,7 @@ import java.nio.file.Path;
 import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Option;
 
-/** Where the lines of a lab are. */
+/** The {@code --results} option, which locates a lab's results file. */
 final class ResultsFlag {
   @Option(
       names = "--results",

@@ -11,10 +11,10 @@ import java.util.Map;
 import java.util.concurrent.atomic.AtomicLong;
 
 /**
- * Clients that each overwrite a row of their own with growing numbers: what was acknowledged must
- * be there at the end.
+ * Clients that each overwrite their own row with increasing numbers, to detect lost acknowledged
+ * writes.
  *
- * <p>Thread safety: for one thread.
+ * <p>Thread safety: not thread-safe.
  */
 final class RowWriters {
   private static final String PADDING = " ".repeat(1_000);
@@ -22,7 +22,7 @@ final class RowWriters {
   private final List<Writer> writers = new ArrayList<>();
   private final List<Thread> threads = new ArrayList<>();
 
-  /** One row and its client. */
+  /** The writer of one row. */
   private static final class Writer implements Runnable {
     private final Keyspace rows;
     private final byte[] key;
@@ -43,12 +43,12 @@ final class RowWriters {
           var unused = rows.put(key, (number + PADDING).getBytes(UTF_8));
           acknowledged.set(number);
         } catch (CapstanException lost) {
-          // It may have happened, or not.
+          // The write may or may not have taken effect.
         }
       }
     }
 
-    /** What is wrong with the row; empty: nothing. */
+    /** Returns a description of the anomaly in the row, or an empty string if there is none. */
     String fault() {
       long held =
           rows.get(key)
@@ -62,7 +62,7 @@ final class RowWriters {
     }
   }
 
-  /** Starts clients of a keyspace; call it once for each. */
+  /** Starts the clients for a keyspace. Call once per keyspace. */
   void start(Keyspace rows, int clients) {
     for (int i = 0; i < clients; i++) {
       Writer writer = new Writer(rows, i);
@@ -71,7 +71,7 @@ final class RowWriters {
     }
   }
 
-  /** Ends all, and waits for it. */
+  /** Stops all clients and waits for them to exit. */
   void stop() throws InterruptedException {
     writers.forEach(writer -> writer.stopped = true);
     for (Thread thread : threads) {
@@ -79,7 +79,7 @@ final class RowWriters {
     }
   }
 
-  /** Reads every row once more, and judges. */
+  /** Reads every row and returns the verdict. */
   Outcome outcome() {
     List<String> faults =
         writers.stream().map(Writer::fault).filter(fault -> !fault.isEmpty()).toList();

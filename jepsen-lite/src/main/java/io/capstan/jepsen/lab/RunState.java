@@ -13,9 +13,9 @@ import java.util.Optional;
 import java.util.TreeMap;
 
 /**
- * What the latest run of a lab set out to do; it stays when the run has ended.
+ * The parameters of a lab's latest run. The file remains after the run ends.
  *
- * @param from how many of the lines of the results do not count; 0 for one that goes on
+ * @param from the number of leading result lines to ignore; 0 for a resumed run
  */
 record RunState(long pid, Seeds seeds, String commit, int from) {
   void write(Path file) {
@@ -37,7 +37,7 @@ record RunState(long pid, Seeds seeds, String commit, int from) {
     }
   }
 
-  /** Empty when no run left one. */
+  /** Reads the state, or returns empty if the file does not exist. */
   static Optional<RunState> read(Path file) {
     if (!Files.exists(file)) {
       return Optional.empty();
@@ -55,7 +55,7 @@ record RunState(long pid, Seeds seeds, String commit, int from) {
     }
   }
 
-  /** The newest line of each seed of this run, by seed. */
+  /** Returns the latest result of each seed of this run, keyed by seed. */
   Map<Long, ResultLine> done(String lab, List<ResultLine> lines) {
     Map<Long, ResultLine> done = new TreeMap<>();
     lines.stream()

@@ -6,10 +6,10 @@ import java.util.regex.Pattern;
 import java.util.stream.LongStream;
 
 /**
- * A range of seeds.
+ * An inclusive range of seeds.
  *
- * @param first at least 0
- * @param last not below the first, and less than {@value #COUNT_MAX} above it
+ * @param first the first seed, at least 0
+ * @param last the last seed, at least {@code first} and less than {@value #COUNT_MAX} above it
  */
 record Seeds(long first, long last) {
   static final long COUNT_MAX = 1_000_000;
@@ -25,9 +25,9 @@ record Seeds(long first, long last) {
   }
 
   /**
-   * Reads {@code A..B}, both ends included.
+   * Parses an inclusive range of the form {@code A..B}.
    *
-   * @throws CommandFailed when the text is none
+   * @throws CommandFailed if the text is not a valid range
    */
   static Seeds parse(String text) {
     Matcher matcher = FORM.matcher(text);

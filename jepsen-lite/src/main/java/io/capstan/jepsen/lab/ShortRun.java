@@ -14,14 +14,14 @@ import java.util.concurrent.TimeUnit;
 import java.util.concurrent.TimeoutException;
 
 /**
- * One brief seed here and now, of which no line is kept.
+ * A foreground run of one brief seed whose result is not saved.
  *
- * @param limit when it takes longer, it failed
+ * @param limit the time after which the run fails
  */
 record ShortRun(Attempt attempt, Terminal terminal, boolean json, Duration limit) {
   static final Duration LIMIT = Duration.ofMinutes(3);
 
-  /** Runs it; true when it was as expected, and in time. */
+  /** Runs the seed and returns true if it finished in time with the expected outcome. */
   boolean run(long seed) {
     String lab = attempt.lab().name();
     terminal.say("%s seed %d; again with: kv lab %1$s --short --seed %2$d".formatted(lab, seed));
@@ -40,7 +40,10 @@ record ShortRun(Attempt attempt, Terminal terminal, boolean json, Duration limit
     }
   }
 
-  /** Its thread ends with this process, which is about to end; what it started would not. */
+  /**
+   * Kills the processes of a seed that timed out. Unlike the seed's thread, they would outlive this
+   * process, which is about to exit.
+   */
   private boolean giveUp(long seed, Path directory) {
     ProcessHandle.current().descendants().forEach(ProcessHandle::destroyForcibly);
     String lab = attempt.lab().name();

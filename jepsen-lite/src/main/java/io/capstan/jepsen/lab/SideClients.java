@@ -11,9 +11,9 @@ import java.util.ArrayList;
 import java.util.List;
 
 /**
- * Clients on one side of a partition, one beside each node: each reaches what its node reaches.
+ * Clients on one side of a partition, one per node, each with the same connectivity as its node.
  *
- * <p>Thread safety: any thread may use the clients; one closes them.
+ * <p>Thread safety: any thread may use the clients; only one may close them.
  */
 final class SideClients implements AutoCloseable {
   private static final RequestOptions ONE =
@@ -39,7 +39,7 @@ final class SideClients implements AutoCloseable {
     return List.copyOf(clients);
   }
 
-  /** The EVENTUAL keyspace, as a client uses it at quorum ONE. */
+  /** Returns the client's EVENTUAL keyspace at quorum ONE. */
   static AsyncKeyspace atOne(CapstanClient client) {
     return client.keyspaceAsync("eventual").with(ONE);
   }

@@ -9,10 +9,10 @@ import java.util.Locale;
 import java.util.Map;
 
 /**
- * Clients on one side of a partition, one beside each node: they read and write an EVENTUAL
- * keyspace at quorum ONE, at a steady rate.
+ * A fixed-rate load of reads and writes at quorum ONE on an EVENTUAL keyspace, from one client per
+ * node on one side of a partition.
  *
- * <p>Thread safety: for one thread.
+ * <p>Thread safety: not thread-safe.
  */
 final class SideLoad implements AutoCloseable {
   private static final int VALUE_BYTES = 200;
@@ -26,11 +26,11 @@ final class SideLoad implements AutoCloseable {
   private SteadyLoad.Stretch ofWrites;
 
   /**
-   * Starts it.
+   * Starts the load.
    *
-   * @param nodes of this side
-   * @param rows how many there are
-   * @param perSecond of reads, and as many writes
+   * @param nodes the nodes on this side
+   * @param rows the number of rows
+   * @param perSecond the rate of reads, and also of writes
    */
   SideLoad(
       String name,
@@ -53,18 +53,18 @@ final class SideLoad implements AutoCloseable {
         .toList();
   }
 
-  /** Counts anew, from now on. */
+  /** Starts a new measurement window. */
   void begin() {
     ofReads = reads.begin();
     ofWrites = writes.begin();
   }
 
-  /** How many requests were counted. */
+  /** Returns the number of requests in the current measurement window. */
   long requests() {
     return ofReads.due() + ofWrites.due();
   }
 
-  /** The share of reads that were served or that of writes, whichever is smaller. */
+  /** Returns the lower of the success ratios of reads and writes. */
   double leastServed() {
     return Math.min(served(ofReads), served(ofWrites));
   }
@@ -73,7 +73,7 @@ final class SideLoad implements AutoCloseable {
     return stretch.due() == 0 ? 0 : (double) stretch.served() / stretch.due();
   }
 
-  /** Tells what was served. */
+  /** Adds the success ratios to the results and reports them as progress. */
   void note(Map<String, String> results, LabContext context) {
     note("reads", ofReads, results, context);
     note("writes", ofWrites, results, context);
@@ -91,7 +91,7 @@ final class SideLoad implements AutoCloseable {
                 .formatted(name, percent, stretch.due(), what, why.isEmpty() ? "" : "; " + why));
   }
 
-  /** Sends no more, and waits for the answers. */
+  /** Stops sending and waits for the outstanding responses. */
   @Override
   public void close() throws InterruptedException {
     reads.close();

@@ -24,7 +24,7 @@ record Sides(List<String> two, List<String> three) {
     return new Sides(nodes.subList(0, SMALLER_SIDE), nodes.subList(SMALLER_SIDE, nodes.size()));
   }
 
-  /** Cuts all links between the sides, until the network is healed. */
+  /** Cuts all links between the two sides until the network is healed. */
   void cut(FaultyNetwork network) {
     Set<Link> links = new HashSet<>();
     two.forEach(one -> links.addAll(Link.around(one, three)));

@@ -22,28 +22,28 @@ import java.util.concurrent.CompletionStage;
 import java.util.function.Supplier;
 
 /**
- * Hours of puts and gets in both modes, while n2 and n3 are killed in turn, one each minute. No
- * acknowledged write may be lost, and all replicas must be equal at the end. What n1 holds, which
- * runs all the time, must not grow; see {@link Growth}.
+ * A soak test that runs puts and gets in both modes for hours while killing n2 and n3 alternately,
+ * one per minute. No acknowledged write may be lost, and all replicas must converge. The resource
+ * usage of n1, which is never restarted, must not grow; see {@link Growth}.
  */
 final class SoakLab implements Lab {
-  /** Says for how long it runs. */
+  /** The environment variable that sets the duration. */
   private static final String MINUTES = "KV_SOAK_MINUTES";
 
   private static final int MINUTES_USUAL = 240;
 
-  /** In shorter runs the caches still fill, so growth is told and not judged. */
+  /** In shorter runs caches are still filling, so growth is reported but does not fail the lab. */
   private static final int MINUTES_JUDGED_MIN = 60;
 
   /**
-   * Leaves two processors enough time to restart a node within a minute. At 1,000 it does not, and
-   * a node that starts gets too little of them to keep up.
+   * Leaves enough of two CPUs to restart a node within a minute. At 1,000, a starting node gets too
+   * little CPU time to catch up.
    */
   private static final int REQUESTS_PER_SECOND = 400;
 
   /**
-   * So small that caches are full within minutes, and that flushes, compactions and purges of the
-   * log happen all the time. With the defaults, a cache that fills for hours would look like a
+   * Storage limits small enough that caches fill within minutes and that flushes, compactions and
+   * log purges happen constantly. With the defaults, a cache that fills for hours would look like a
    * leak.
    */
   private static final Map<String, String> SMALL_STORES =
@@ -91,7 +91,10 @@ final class SoakLab implements Lab {
     }
   }
 
-  /** A round takes longer than {@code each} when its node starts slowly; then there are fewer. */
+  /**
+   * Runs rounds until {@code length} has elapsed. A slow restart makes a round longer than {@code
+   * each}, so fewer rounds run.
+   */
   private Outcome run(LabCluster cluster, Duration length, Duration each, LabContext context)
       throws IOException, InterruptedException {
     List<Ledger> ledgers = new ArrayList<>();
@@ -141,7 +144,7 @@ final class SoakLab implements Lab {
             .with(RequestOptions.DEFAULT.withLevel(Level.EVENTUAL).withQuorum(Quorum.MAJORITY)));
   }
 
-  /** Answers with the number of requests that failed. */
+  /** Kills and restarts one node under load, and returns the number of failed requests. */
   private long round(
       LabCluster cluster, String victim, List<Supplier<CompletionStage<?>>> requests, Duration each)
       throws InterruptedException {
@@ -164,7 +167,7 @@ final class SoakLab implements Lab {
     return load.failures();
   }
 
-  /** What n1 holds after a full garbage collection. */
+  /** Returns the resource usage of n1 after a full garbage collection. */
   private static Map<String, Long> held(LabCluster cluster)
       throws IOException, InterruptedException {
     ServerProcess node = cluster.nodes().node("n1");

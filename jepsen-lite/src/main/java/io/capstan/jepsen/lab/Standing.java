@@ -11,11 +11,11 @@ import java.util.stream.Collectors;
 import java.util.stream.Stream;
 
 /**
- * How far the latest run of a lab is.
+ * The status of a lab's latest run.
  *
- * @param running whether it goes on
- * @param done the newest line of each of its seeds
- * @param objections what is to be said against them
+ * @param running whether the run is in progress
+ * @param done the latest result of each completed seed
+ * @param objections the reasons why those results fail the lab
  */
 record Standing(
     String lab, RunState run, boolean running, List<ResultLine> done, List<String> objections) {
@@ -24,20 +24,20 @@ record Standing(
     objections = List.copyOf(objections);
   }
 
-  /** Empty when it never ran, or its files are gone. */
+  /** Returns the status, or empty if the lab has never run or its files were removed. */
   static Optional<Standing> of(Lab lab, LabFiles files) {
     return RunState.read(files.state()).map(run -> of(lab, files, run));
   }
 
   private static Standing of(Lab lab, LabFiles files, RunState run) {
-    // Asked first: of a run that ends meanwhile all lines are seen.
+    // Check this first, so that all results are seen if the run ends concurrently.
     boolean running = ResultsFile.isOpen(files.results());
     List<ResultLine> lines = ResultsFile.read(files.results());
     List<ResultLine> done = List.copyOf(run.done(lab.name(), lines).values());
     return new Standing(lab.name(), run, running, done, lab.objections(done));
   }
 
-  /** Whether nothing is to be said against it, and no seed is left that nobody works at. */
+  /** Returns true if the lab has not failed and the run is in progress or complete. */
   boolean isWell() {
     return objections.isEmpty() && (running || done.size() == run.seeds().count());
   }
@@ -57,7 +57,7 @@ record Standing(
     return verdicts(done, objections);
   }
 
-  /** How many of each verdict, and what is to be said against them. */
+  /** Returns the count of each verdict, followed by the reasons for failure. */
   static String verdicts(Collection<ResultLine> lines, List<String> objections) {
     String counts =
         counts(lines).entrySet().stream()

@@ -13,10 +13,10 @@ import java.util.function.LongFunction;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Requests at a fixed rate, however slow the answers are: each is due at its time, and its latency
- * counts from then. So the clients that would have waited are not forgotten.
+ * An open-loop load generator that sends requests at a fixed rate regardless of response times.
+ * Latency is measured from each request's scheduled time, which avoids coordinated omission.
  *
- * <p>Thread safety: for one thread.
+ * <p>Thread safety: not thread-safe.
  */
 final class SteadyLoad implements AutoCloseable {
   private static final Duration STEP = Duration.ofMillis(1);
@@ -31,12 +31,12 @@ final class SteadyLoad implements AutoCloseable {
   private volatile Stretch stretch = new Stretch();
   private volatile boolean stopped;
 
-  /** The requests that are due in one stretch of time. */
+  /** The counters for the requests sent during one measurement window. */
   static final class Stretch {
     private final AtomicLong due = new AtomicLong();
     private final AtomicLong served = new AtomicLong();
     private final AtomicLong failed = new AtomicLong();
-    private volatile String firstFailure = ""; // of several at a time, any
+    private volatile String firstFailure = ""; // any one of concurrent failures
 
     private void ended(@Nullable Throwable failure) {
       if (failure == null) {
@@ -47,40 +47,43 @@ final class SteadyLoad implements AutoCloseable {
       }
     }
 
-    /** How many there were. */
+    /** Returns the number of requests sent. */
     long due() {
       return due.get();
     }
 
-    /** How many were carried out, of those that have ended. */
+    /** Returns the number of requests that have succeeded so far. */
     long served() {
       return served.get();
     }
 
-    /** Why the first failed that did; empty: none did. */
+    /** Returns the message of the first failure, or an empty string if none failed. */
     String firstFailure() {
       return firstFailure;
     }
 
-    /** Waits until all have ended; who has not by then counts as not served. */
+    /**
+     * Waits until all requests have completed. Those still in flight at the limit count as not
+     * served.
+     */
     void awaitAnswers(Duration limit) {
       boolean unused = Poll.system().until(limit, () -> served.get() + failed.get() == due.get());
     }
   }
 
   /**
-   * Starts it.
+   * Starts the load.
    *
-   * @param workloads take turns
+   * @param workloads the workloads, used round-robin
    */
   SteadyLoad(List<Workload> workloads, double perSecond, Ticker ticker) {
     this(number -> workloads.get((int) (number % workloads.size())).next(), perSecond, ticker);
   }
 
   /**
-   * The same with other requests.
+   * Starts a load of arbitrary requests.
    *
-   * @param requests starts the one of a number, from 0 on
+   * @param requests starts the request with the given zero-based sequence number
    */
   SteadyLoad(LongFunction<CompletionStage<?>> requests, double perSecond, Ticker ticker) {
     this.requests = requests;
@@ -117,21 +120,21 @@ final class SteadyLoad implements AutoCloseable {
                 });
   }
 
-  /** Begins another stretch of time. */
+  /** Starts a new measurement window and returns its counters. */
   Stretch begin() {
     Stretch begun = new Stretch();
     stretch = begun;
     return begun;
   }
 
-  /** The latencies since the last call. */
+  /** Returns the latencies recorded since the previous call. */
   LatencyRecorder take() {
     LatencyRecorder taken = latencies;
     latencies = new LatencyRecorder();
     return taken;
   }
 
-  /** Requests that were refused, or whose outcome is unknown. */
+  /** Returns the number of requests that were refused or whose outcome is unknown. */
   long failures() {
     return failures.get();
   }

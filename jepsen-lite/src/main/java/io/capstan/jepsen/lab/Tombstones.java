@@ -6,9 +6,12 @@ import java.time.Duration;
 import java.util.Map;
 import java.util.function.BooleanSupplier;
 
-/** The deleted EVENTUAL rows of a cluster, as the metrics of its nodes show them. */
+/** The tombstones in a cluster's EVENTUAL keyspaces, as reported by the nodes' metrics. */
 record Tombstones(LabCluster cluster) {
-  /** The least that a node takes: its longest request and twice the skew. */
+  /**
+   * Settings for fast tombstone GC. The retention is the minimum that a node accepts: the maximum
+   * request timeout plus twice the clock skew.
+   */
   static final Map<String, String> PURGED_SOON =
       Map.of(
           "eventual-purge-after", "5s",
@@ -21,25 +24,28 @@ record Tombstones(LabCluster cluster) {
   private static final String PURGED = "capstan_eventual_purged_rows_total";
   private static final Duration BETWEEN_LOOKS = Duration.ofMillis(250);
 
-  /** How many the nodes that run have, added up. */
+  /** Returns the total number of tombstones on the running nodes. */
   long left() {
     return cluster.total(DELETED);
   }
 
-  /** How many the nodes that run have removed since their start, added up. */
+  /**
+   * Returns the total number of tombstones that the running nodes have collected since they
+   * started.
+   */
   long purged() {
     return cluster.total(PURGED);
   }
 
-  /** Whether every node runs, and has removed at least so many. */
+  /** Returns true if every node is running and has collected at least {@code rows} tombstones. */
   boolean arePurgedByAll(long rows) {
     return cluster.nodes().nodes().stream()
         .allMatch(node -> node.isAlive() && cluster.metric(node, PURGED) >= rows);
   }
 
   /**
-   * Waits until every node shows so many, less those that it has removed already, and at least one.
-   * False when the time is over first.
+   * Waits until every node reports at least one tombstone, and at least {@code rows} including
+   * those already collected. Returns false on timeout.
    */
   boolean awaitShown(long rows, Duration limit) {
     return await(limit, () -> areShown(rows));
@@ -54,7 +60,7 @@ record Tombstones(LabCluster cluster) {
             });
   }
 
-  /** Waits until none is left; false when the time is over first. */
+  /** Waits until no tombstones remain. Returns false on timeout. */
   boolean awaitGone(Duration limit) {
     return await(limit, () -> left() == 0);
   }

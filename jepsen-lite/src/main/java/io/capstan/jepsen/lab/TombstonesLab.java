@@ -11,9 +11,9 @@ import java.util.Map;
 import java.util.TreeMap;
 
 /**
- * All rows of an EVENTUAL keyspace are deleted while its three nodes are up: five minutes after the
- * last delete, no node may have a tombstone. The settings are the defaults, so the deletes begin
- * once the nodes have run for long enough to purge. Briefly, the settings are shortened.
+ * A lab that deletes all rows of an EVENTUAL keyspace while its three nodes are up. No tombstone
+ * may remain five minutes after the last delete. The lab uses default settings, so the deletes
+ * start only after the nodes' startup delay for tombstone GC. Brief runs use shorter settings.
  */
 final class TombstonesLab implements Lab {
   private static final int VALUE_BYTES = 200;
@@ -23,10 +23,10 @@ final class TombstonesLab implements Lab {
   private final Ticker ticker = Ticker.system();
 
   /**
-   * How much a seed does.
+   * The parameters of a seed.
    *
-   * @param startDelay the {@code eventual-purge-start-delay} of nodes with these settings
-   * @param limit from the last acknowledged delete until no tombstone is left
+   * @param startDelay the {@code eventual-purge-start-delay} under these settings
+   * @param limit the maximum time from the last acknowledged delete until no tombstone remains
    */
   private record Size(int rows, Map<String, String> settings, Duration startDelay, Duration limit) {
     static Size of(boolean brief) {
@@ -81,7 +81,7 @@ final class TombstonesLab implements Lab {
     }
   }
 
-  /** Follows the tombstones from the last acknowledged delete on; answers with the verdict. */
+  /** Monitors the tombstones after the last acknowledged delete and returns the verdict. */
   private String watch(
       Tombstones tombstones, Size size, Map<String, String> results, LabContext context) {
     long deleted = ticker.nanos();
@@ -115,7 +115,10 @@ final class TombstonesLab implements Lab {
     return Duration.ofNanos(ticker.nanos() - nanos);
   }
 
-  /** What is left of a time that began then. */
+  /**
+   * Returns the remainder of a duration that started at {@code begunNanos}, or zero if it has
+   * elapsed.
+   */
   private Duration left(Duration whole, long begunNanos) {
     Duration left = whole.minus(since(begunNanos));
     return left.isNegative() ? Duration.ZERO : left;

@@ -32,8 +32,8 @@ import java.util.concurrent.TimeUnit;
 import java.util.function.LongFunction;
 
 /**
- * Ten thousand watchers of one prefix, in twenty clients, while a thousand rows a second are
- * written. Each must be told every revision once and in order. What does that cost?
+ * A lab that measures the cost of 10,000 watchers of one prefix, in 20 clients, at 1,000 writes per
+ * second. Each watcher must receive every revision exactly once and in order.
  */
 final class WatchersLab implements Lab {
   private static final String KEYSPACE = "watched";
@@ -103,7 +103,7 @@ final class WatchersLab implements Lab {
   private static List<Watcher> watch(
       List<CapstanClient> clients, int each, long after, Executor signals) {
     List<Watcher> watchers = new ArrayList<>();
-    PageCheck check = new PageCheck(); // for the one thread of the signals
+    PageCheck check = new PageCheck(); // confined to the single callback thread
     for (CapstanClient client : clients) {
       Watches watches = client.keyspaceAsync(KEYSPACE).watches();
       for (int i = 0; i < each; i++) {
@@ -124,9 +124,9 @@ final class WatchersLab implements Lab {
   }
 
   /**
-   * Three equal times: the nodes warm up, the watchers begin, and the cost is measured.
+   * Runs three phases of equal length: node warm-up, watcher startup and measurement.
    *
-   * @param watch begins the watchers behind a revision
+   * @param watch starts the watchers after the given revision
    */
   private Outcome measure(LabCluster cluster, LongFunction<List<Watcher>> watch, Duration measured)
       throws InterruptedException {
@@ -202,8 +202,9 @@ final class WatchersLab implements Lab {
   }
 
   /**
-   * Says whether the changes of a page have revisions in a row. Watchers share pages, and each list
-   * is looked through once: ten million looks a second would measure this lab, not the client.
+   * A check that the changes in a page have consecutive revisions. Watchers share pages, so each
+   * list is checked only once; ten million checks per second would measure this lab instead of the
+   * client.
    */
   private static final class PageCheck {
     private final Set<List<Change>> inARow = Collections.newSetFromMap(new IdentityHashMap<>());
@@ -224,7 +225,9 @@ final class WatchersLab implements Lab {
     }
   }
 
-  /** Every write of the keyspace is one of its keys, so it must see each revision. */
+  /**
+   * A subscriber that expects every revision, since all writes to the keyspace match its prefix.
+   */
   private static final class Watcher implements Flow.Subscriber<Watches.Page> {
     private final PageCheck check;
     private volatile long revision;

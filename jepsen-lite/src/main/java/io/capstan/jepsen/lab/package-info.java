@@ -1,4 +1,4 @@
-/** {@code kv lab}: long runs in the background, a seed at a time, with a line of results each. */
+/** The {@code kv lab} command: long-running background tests that save one result line per seed. */
 @NullMarked
 package io.capstan.jepsen.lab;
 

@@ -10,7 +10,7 @@ import java.util.List;
 import java.util.Set;
 import java.util.stream.Collectors;
 
-/** The CAP report card: for each lane what was consistent, and what was available. */
+/** The CAP report card section, which shows the consistency and availability of each lane. */
 final class CardSection {
   private final Markup html;
   private final List<LaneFacts> lanes;

@@ -3,7 +3,7 @@ package io.capstan.jepsen.report;
 import io.capstan.jepsen.history.Operation;
 import java.util.List;
 
-/** The operations of one conflict, from request to answer, close up. */
+/** A zoomed-in timeline of the operations in one conflict, from invocation to completion. */
 final class ConflictChart {
   private static final int LABELS = 290;
   private static final int ROW = 26;
@@ -15,7 +15,7 @@ final class ConflictChart {
   private final double from;
   private final double until;
 
-  /** Of at least one operation, in the order of their starts. */
+  /** Creates a chart of one or more operations, which must be sorted by start time. */
   ConflictChart(Markup html, RunClock clock, List<Operation> conflict) {
     this.html = html;
     this.clock = clock;

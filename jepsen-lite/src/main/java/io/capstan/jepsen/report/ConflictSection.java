@@ -7,9 +7,9 @@ import io.capstan.jepsen.workload.Guarantee;
 import java.util.Comparator;
 import java.util.List;
 
-/** The operations that show that keys of a lane are not linearizable, to be read. */
+/** The section that lists the counterexample for each non-linearizable key of a lane. */
 final class ConflictSection {
-  /** So many keys get a drawing and a table; the operations of the others are listed in lines. */
+  /** The maximum number of keys shown with a chart and a table. The others get a plain list. */
   private static final int DETAILED_MAX = 5;
 
   private static final int DRAWN_MAX = 24;

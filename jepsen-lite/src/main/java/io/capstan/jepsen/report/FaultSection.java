@@ -6,7 +6,7 @@ import io.capstan.jepsen.run.RunResult;
 import java.util.List;
 import java.util.OptionalLong;
 
-/** The faults, and when each link was seen to be disturbed and well again. */
+/** The section that lists the faults and when each link was observed to fail and recover. */
 final class FaultSection {
   private final Markup html;
   private final RunResult result;
@@ -61,7 +61,10 @@ final class FaultSection {
         fault.evidence());
   }
 
-  /** How long after one time another was; it may be before. */
+  /**
+   * Formats the time from {@code from} to {@code until}, which may be negative. Returns {@code
+   * never} if {@code until} is empty.
+   */
   static String after(long from, OptionalLong until, String never) {
     if (until.isEmpty()) {
       return never;
@@ -70,7 +73,7 @@ final class FaultSection {
     return nanos < 0 ? Numbers.nanos(-nanos) + " before" : Numbers.nanos(nanos);
   }
 
-  /** Who led before and after. */
+  /** Describes the leader before and after a fault. */
   static String leader(Injection fault) {
     String before = fault.leaderBefore().orElse("?");
     String after = fault.leaderAfter().orElse("?");

@@ -9,12 +9,13 @@ import java.util.OptionalLong;
 import java.util.Set;
 
 /**
- * A fault on the clock of a run, in seconds.
+ * The time span of a fault, in seconds on the run's clock.
  *
- * @param label its number, from 1, and name
- * @param bit when it was seen to bite; later than {@code until} when it never was
- * @param until when it was seen to have healed, or else the end of the run
- * @param hit the nodes that it hit, or cut off from a majority
+ * @param label the fault's number, starting at 1, and name
+ * @param bit when the fault was observed to take effect; later than {@code until} if it never was
+ * @param until when recovery was observed; failing that, the end of the run, or the end of the
+ *     fault if it never took effect
+ * @param hit the nodes that the fault targeted or cut off from a majority
  */
 record FaultSpan(String label, double injected, double bit, double until, Set<String> hit) {
   FaultSpan {
@@ -56,12 +57,12 @@ record FaultSpan(String label, double injected, double bit, double until, Set<St
     return bit <= until;
   }
 
-  /** When its asked-for part ends: at its bite, or at its end when it never bit. */
+  /** Returns when the fault took effect, or the end of the span if it never did. */
   double waitedUntil() {
     return Math.min(bit, until);
   }
 
-  /** In words. */
+  /** Returns the tooltip text. */
   String title() {
     String begun = "fault " + label + ": injected at " + Numbers.seconds(injected);
     return didBite()

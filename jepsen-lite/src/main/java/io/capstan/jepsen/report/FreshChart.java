@@ -3,7 +3,7 @@ package io.capstan.jepsen.report;
 import java.time.Duration;
 
 /**
- * Which part of the reads was fresh, by the time since the last acknowledged write of their key.
+ * A chart of the fraction of fresh reads by time since the last acknowledged write to their key.
  */
 final class FreshChart {
   private static final int TOP = 14;
@@ -59,7 +59,7 @@ final class FreshChart {
     return label(step) + " since the acknowledgement: " + counts + part + ")";
   }
 
-  /** The time of a step. */
+  /** Returns the label of a bucket's time range. */
   static String label(FreshCurve.Step step) {
     if (step.last()) {
       return "≥ " + unit(step.from());

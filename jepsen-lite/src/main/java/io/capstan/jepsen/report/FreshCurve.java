@@ -7,9 +7,9 @@ import java.util.List;
 import java.util.stream.Stream;
 
 /**
- * How many reads were fresh, by the time since the last acknowledged write of their key.
+ * A histogram of fresh reads by time since the last acknowledged write to their key.
  *
- * @param steps in order of time
+ * @param steps the buckets in ascending order of time
  */
 record FreshCurve(List<Step> steps) {
   private static final Duration END = Duration.ofDays(36_500);
@@ -21,9 +21,10 @@ record FreshCurve(List<Step> steps) {
           .toList();
 
   /**
-   * The reads that began at least one time and less than another after the acknowledgement.
+   * A bucket of the reads that started between {@code from} (inclusive) and {@code until}
+   * (exclusive) after the acknowledgment.
    *
-   * @param until later than any read where it is the last step
+   * @param until the upper bound, which is later than any read in the last bucket
    */
   record Step(Duration from, Duration until, int reads, int fresh) {
     boolean last() {

@@ -2,7 +2,7 @@ package io.capstan.jepsen.report;
 
 import io.capstan.jepsen.workload.Guarantee;
 
-/** What each guarantee means, in one sentence. */
+/** One-sentence definitions of the guarantees. */
 final class Glossary {
   private Glossary() {}
 

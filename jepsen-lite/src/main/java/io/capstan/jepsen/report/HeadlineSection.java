@@ -7,7 +7,7 @@ import io.capstan.jepsen.run.RunResult;
 import io.capstan.jepsen.workload.Guarantee;
 import java.util.List;
 
-/** The verdict on the whole run, what it rests on, and the verdict on each lane. */
+/** The section with the overall verdict, its supporting counts, and the verdict of each lane. */
 final class HeadlineSection {
   private final Markup html;
   private final RunResult result;
@@ -19,7 +19,7 @@ final class HeadlineSection {
     this.lanes = lanes;
   }
 
-  /** What was run, in a few words. */
+  /** Returns a short description of the run: target, workload and seed. */
   static String subject(Plan plan) {
     return PlainText.brief(plan.target() + " · " + plan.workload() + " · seed " + plan.seed());
   }
@@ -53,7 +53,7 @@ final class HeadlineSection {
     };
   }
 
-  /** Says, lane by lane, why the verdict is not VALID. */
+  /** Lists for each lane why the verdict is not VALID. */
   private void faulted(Verdict.Kind kind) {
     if (kind == Verdict.Kind.VALID) {
       return;

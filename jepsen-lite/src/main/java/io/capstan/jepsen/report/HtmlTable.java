@@ -3,18 +3,17 @@ package io.capstan.jepsen.report;
 import java.util.List;
 
 /**
- * A table that is being written into a page.
+ * A writer for one HTML table.
  *
- * <p>Thread safety: for one thread.
+ * <p>Thread safety: not thread-safe.
  */
 final class HtmlTable implements AutoCloseable {
   private final Markup html;
 
   /**
-   * Begins a table, which can be pushed sideways where the screen is narrow.
+   * Opens a table that scrolls horizontally on narrow screens.
    *
-   * @param tag {@code table} with its classes
-   * @param caption what it shows
+   * @param tag {@code table} followed by its CSS classes
    */
   HtmlTable(Markup html, String tag, String caption, List<String> headings) {
     this.html = html;
@@ -24,12 +23,12 @@ final class HtmlTable implements AutoCloseable {
     html.close().close().open("tbody");
   }
 
-  /** A row of texts; the first is its head. */
+  /** Writes a row of text cells, the first of which is the row header. */
   void row(String... cells) {
     row(() -> cell(cells));
   }
 
-  /** A row of what is written meanwhile. */
+  /** Writes a row whose cells are written by the callback. */
   void row(Runnable cells) {
     html.open("tr");
     cells.run();
@@ -46,7 +45,7 @@ final class HtmlTable implements AutoCloseable {
     }
   }
 
-  /** The head of a row. */
+  /** Writes a row header cell. */
   void head(String text) {
     html.element("th", text, "scope", "row");
   }

@@ -15,13 +15,13 @@ import java.util.Map;
 import java.util.Set;
 
 /**
- * What follows from the result of one lane.
+ * Values derived from the result of one lane.
  *
- * @param number of the lane, from 0
- * @param ok how many operations were acknowledged
- * @param fail how many certainly did not happen
- * @param info how many are unknown
- * @param conflicting requests of the operations that show that a key is not linearizable
+ * @param number the zero-based index of the lane
+ * @param ok the number of acknowledged operations
+ * @param fail the number of operations that definitely failed
+ * @param info the number of operations with an unknown outcome
+ * @param conflicting the invocations of the operations that prove a key non-linearizable
  */
 record LaneFacts(
     int number, RunResult.LaneResult result, int ok, int fail, int info, Set<Event> conflicting) {
@@ -55,12 +55,12 @@ record LaneFacts(
         conflicting);
   }
 
-  /** With which codes requests failed. */
+  /** Returns the error codes of the failed requests. */
   FailureCodes failures() {
     return FailureCodes.of(result.operations());
   }
 
-  /** As the page names its part. */
+  /** Returns the HTML id of this lane's section. */
   String anchor() {
     return "lane-" + number;
   }
@@ -77,21 +77,21 @@ record LaneFacts(
     return conflicting.contains(operation.invoke());
   }
 
-  /** The keys that have a witness against them. */
+  /** Returns the findings for the keys that have a counterexample. */
   List<KeyFinding> broken() {
     return result.judgement().findings().stream()
         .filter(finding -> finding.witness().isPresent())
         .toList();
   }
 
-  /** How many of the promises have such a verdict; those not judged have none. */
+  /** Returns the number of promised guarantees with the given verdict, excluding unchecked ones. */
   long promised(Verdict.Kind kind) {
     return result.judgement().verdicts().entrySet().stream()
         .filter(entry -> promises(entry.getKey()) && entry.getValue().kind() == kind)
         .count();
   }
 
-  /** What became of the promises, such as {@code 4 kept, 1 broken}. */
+  /** Summarizes the promised guarantees, for example {@code 4 kept, 1 broken}. */
   String promises() {
     List<String> parts = new ArrayList<>();
     add(parts, promised(Verdict.Kind.VALID), "kept");

@@ -12,7 +12,7 @@ import java.io.IOException;
 import java.util.Map;
 import java.util.TreeMap;
 
-/** A lane as a JSON object. */
+/** A writer of one lane's result as a JSON object. */
 final class LaneJson {
   private final LaneFacts facts;
   private final RunClock clock;

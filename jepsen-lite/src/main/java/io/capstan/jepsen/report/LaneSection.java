@@ -7,7 +7,9 @@ import io.capstan.jepsen.workload.Lane;
 import java.util.List;
 import java.util.TreeMap;
 
-/** One lane: its verdicts with their reasons, what is in conflict, and its operations over time. */
+/**
+ * The section for one lane: verdicts with reasons, conflicts, and charts of operations over time.
+ */
 final class LaneSection {
   private final Markup html;
   private final Plot plot;

@@ -8,12 +8,12 @@ import java.util.List;
 import java.util.Set;
 import java.util.function.Predicate;
 
-/** How long each operation of a lane took, on a logarithmic scale, by what became of it. */
+/** A log-scale chart of the latency of each operation of a lane, marked by outcome. */
 final class LatencyChart {
   private static final int TOP = 8;
   private static final int BOTTOM = 188;
 
-  /** A median of fewer says little. */
+  /** The minimum number of samples for a meaningful median. */
   private static final int MEDIAN_MIN = 5;
 
   private static final Duration LEAST = Duration.ofNanos(10_000);
@@ -58,7 +58,7 @@ final class LatencyChart {
     return operation -> operation.end().type() == type;
   }
 
-  /** The power of ten of a latency in ms. */
+  /** Returns the base-10 logarithm of a latency in milliseconds. */
   private static double power(Duration latency) {
     Duration drawn = latency.compareTo(LEAST) < 0 ? LEAST : latency;
     return Math.log10(Numbers.millis(drawn));
@@ -69,9 +69,9 @@ final class LatencyChart {
   }
 
   /**
-   * Marks at the starts of operations.
+   * Returns SVG path data with a mark at the start time and latency of each selected operation.
    *
-   * @param cell those that fall into one square of this side share a mark; 0: none do
+   * @param cell the side of the grid squares within which marks are merged; 0 disables merging
    */
   private CharSequence marks(
       List<Operation> operations, Predicate<Operation> drawn, double cell, String shape) {

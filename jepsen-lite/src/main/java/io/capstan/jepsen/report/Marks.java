@@ -6,16 +6,16 @@ import io.capstan.jepsen.history.Operation;
 import java.util.Locale;
 import java.util.Objects;
 
-/** Verdicts and operations in words and shapes, so that none depends on a colour. */
+/** Text and symbols for verdicts and operations, so that no information depends on color alone. */
 final class Marks {
   private Marks() {}
 
-  /** In files: {@code valid}, {@code unknown}, {@code invalid}. */
+  /** Returns the name used in files: {@code valid}, {@code unknown} or {@code invalid}. */
   static String word(Verdict.Kind kind) {
     return kind.name().toLowerCase(Locale.ROOT);
   }
 
-  /** In files: {@code ok}, {@code fail}, {@code info}. */
+  /** Returns the name used in files: {@code ok}, {@code fail} or {@code info}. */
   static String word(Event.Type type) {
     return type.name().toLowerCase(Locale.ROOT);
   }
@@ -28,13 +28,13 @@ final class Marks {
     };
   }
 
-  /** A word with its shape. */
+  /** Writes a verdict's name with its symbol. */
   static void badge(Markup html, Verdict.Kind kind) {
     html.open("span.badge." + word(kind)).element("b", shape(kind), "aria-hidden", "true");
     html.text(" " + kind.name()).close();
   }
 
-  /** What was asked and answered, such as {@code read → 5}. */
+  /** Formats a request and its response, for example {@code read → 5}. */
   static String asked(Operation operation) {
     Event invoke = operation.invoke();
     String value = invoke.value();
@@ -44,7 +44,7 @@ final class Marks {
     return PlainText.brief(tells ? request + " → " + (told == null ? "nil" : told) : request);
   }
 
-  /** One operation in a line. */
+  /** Formats an operation as a single line. */
   static String line(Operation operation, RunClock clock) {
     Event invoke = operation.invoke();
     String node = invoke.node().isEmpty() ? "" : " at " + PlainText.brief(invoke.node());

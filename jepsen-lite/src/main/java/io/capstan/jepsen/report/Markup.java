@@ -4,19 +4,19 @@ import java.util.ArrayDeque;
 import java.util.Deque;
 
 /**
- * A page that is being written, as HTML that is also well-formed XML. All text and every attribute
- * is escaped. A tag may name classes: {@code td.number} is {@code <td class="number">}.
+ * A builder of HTML that is also well-formed XML. All text and attribute values are escaped. A tag
+ * may include CSS classes: {@code td.number} produces {@code <td class="number">}.
  *
- * <p>Thread safety: for one thread.
+ * <p>Thread safety: not thread-safe.
  */
 final class Markup {
   private final StringBuilder out = new StringBuilder();
   private final Deque<String> open = new ArrayDeque<>();
 
   /**
-   * Begins an element.
+   * Opens an element.
    *
-   * @param attributes names, each followed by its value
+   * @param attributes alternating names and values
    */
   Markup open(String tag, String... attributes) {
     String[] words = tag.split("\\.", -1);
@@ -26,20 +26,20 @@ final class Markup {
     return this;
   }
 
-  /** Ends the element that was begun last. */
+  /** Closes the innermost open element. */
   Markup close() {
     out.append("</").append(open.pop()).append('>');
     return this;
   }
 
-  /** An element with nothing in it: for HTML's void elements and for shapes. */
+  /** Writes a self-closing element, such as an HTML void element or an SVG shape. */
   Markup empty(String tag, String... attributes) {
     begin(tag.split("\\.", -1), attributes);
     out.append("/>");
     return this;
   }
 
-  /** An element with text in it. */
+  /** Writes an element that contains only text. */
   Markup element(String tag, String text, String... attributes) {
     return open(tag, attributes).text(text).close();
   }
@@ -49,13 +49,13 @@ final class Markup {
     return this;
   }
 
-  /** A new line, for those who read the source. */
+  /** Writes a newline to make the page source readable. */
   Markup line() {
     out.append('\n');
     return this;
   }
 
-  /** The style sheet, which must not hold what XML would read. */
+  /** Writes a style sheet without escaping. It must not contain XML markup characters. */
   Markup style(String css) {
     out.append("<style>\n").append(css).append("</style>");
     return this;
@@ -83,9 +83,9 @@ final class Markup {
   }
 
   /**
-   * All that was written.
+   * Returns the markup written so far.
    *
-   * @throws IllegalStateException while an element is open
+   * @throws IllegalStateException if an element is still open
    */
   String page() {
     if (!open.isEmpty()) {

@@ -4,9 +4,9 @@ import io.capstan.jepsen.checker.run.Service;
 import java.time.Duration;
 import java.util.Locale;
 
-/** Numbers as a person reads them, the same in every locale. */
+/** Human-readable, locale-independent number formatting. */
 final class Numbers {
-  /** Where there is no number. */
+  /** The placeholder for a missing number. */
   static final String NONE = "–";
 
   private static final double NANOS_PER_MILLI = 1e6;
@@ -18,7 +18,10 @@ final class Numbers {
     return String.format(Locale.ROOT, "%,d", number);
   }
 
-  /** Rounded down, so that 100 % is all; {@link #NONE} of nothing. */
+  /**
+   * Formats a percentage, rounded down so that 100% means all. Returns {@link #NONE} if {@code all}
+   * is zero.
+   */
   static String percent(long part, long all) {
     if (all == 0) {
       return NONE;
@@ -32,12 +35,12 @@ final class Numbers {
         : String.format(Locale.ROOT, "%d.%d %%", thousandths / 10, thousandths % 10);
   }
 
-  /** The part of the requests that were served. */
+  /** Formats the percentage of requests that were served. */
   static String served(Service service) {
     return percent(service.ok(), service.ok() + service.fail() + service.info());
   }
 
-  /** In ms below a second, else in s. */
+  /** Formats a duration in milliseconds if it is below one second, and in seconds otherwise. */
   static String duration(Duration duration) {
     double millis = duration.toNanos() / NANOS_PER_MILLI;
     if (duration.isZero()) {
@@ -54,12 +57,12 @@ final class Numbers {
     return duration(Duration.ofNanos(nanos));
   }
 
-  /** A time on the clock of a run. */
+  /** Formats a time on the run's clock. */
   static String seconds(double seconds) {
     return String.format(Locale.ROOT, "%.3f s", seconds);
   }
 
-  /** With as few digits as it needs, at most three behind the point. */
+  /** Formats a number with at most three decimal places and no trailing zeros. */
   static String plain(double number) {
     String text = String.format(Locale.ROOT, "%.3f", number);
     return text.replaceAll("\\.?0+$", "");

@@ -9,7 +9,7 @@ import java.nio.charset.StandardCharsets;
 import java.util.List;
 import java.util.Objects;
 
-/** The report as one HTML page, which is also well-formed XML and asks for nothing else. */
+/** The report as a single self-contained HTML page that is also well-formed XML. */
 final class Page {
   private static final String POLICY = "default-src 'none'; style-src 'unsafe-inline'";
 
@@ -29,7 +29,7 @@ final class Page {
   /**
    * Renders a result.
    *
-   * @param replay the command line that does the same run again
+   * @param replay the command line that replays the run
    */
   static String of(RunResult result, String replay) {
     Page page = new Page(result, replay);
@@ -65,7 +65,7 @@ final class Page {
     html.style(css()).close().line();
   }
 
-  /** What areas are filled with, so that colour is not all that tells them apart. */
+  /** Defines fill patterns, so that areas can be distinguished without color. */
   private void patterns() {
     html.open("svg.patterns", "width", "0", "height", "0", "aria-hidden", "true").open("defs");
     pattern("hatched", "M-1 1l2-2M0 6l6-6M5 7l2-2");

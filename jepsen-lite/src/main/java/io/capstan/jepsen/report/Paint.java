@@ -3,8 +3,8 @@ package io.capstan.jepsen.report;
 import io.capstan.jepsen.checker.Verdict;
 
 /**
- * Verdicts as a terminal shows them, in colour or plain. Everything painted is longer than its text
- * by the same number of characters, so that columns of it stay aligned.
+ * A formatter of verdicts for a terminal, with optional color. The escape codes add the same number
+ * of characters to every string, so columns stay aligned.
  */
 record Paint(boolean colours) {
   private static final String PLAIN = "39";

@@ -3,10 +3,10 @@ package io.capstan.jepsen.report;
 import java.util.List;
 
 /**
- * A period of a run, and the side on which a client stood meanwhile.
+ * A category of requests, by whether a fault was active and which side the client was on.
  *
- * @param key as in the services of a lane
- * @param label for a person
+ * @param key the key in a lane's service map
+ * @param label the human-readable name
  */
 record Period(String key, String label) {
   private static final List<Period> ALL =
@@ -16,7 +16,7 @@ record Period(String key, String label) {
           new Period("minority", "minority side"),
           new Period("fault", "fault without sides"));
 
-  /** Those in which something was asked on any lane. */
+  /** Returns the periods in which any lane made a request. */
   static List<Period> of(List<LaneFacts> lanes) {
     return ALL.stream()
         .filter(

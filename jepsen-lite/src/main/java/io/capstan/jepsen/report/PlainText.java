@@ -2,15 +2,15 @@ package io.capstan.jepsen.report;
 
 import java.util.Locale;
 
-/** Text of others, such as keys, values and receipts, made safe to show. */
+/** Escaping that makes untrusted text, such as keys, values and receipts, safe to display. */
 final class PlainText {
   private static final int SHOWN_MAX = 120;
 
   private PlainText() {}
 
   /**
-   * The text with every character that a terminal obeys, that turns the direction of writing, that
-   * shows nothing or that no file can hold as {@code \}{@code u} and its number.
+   * Replaces control, bidirectional, invisible and unencodable characters with {@code \}{@code u}
+   * followed by the hexadecimal code point.
    */
   static String visible(String text) {
     StringBuilder shown = new StringBuilder(text.length());
@@ -26,7 +26,7 @@ final class PlainText {
     return shown.toString();
   }
 
-  /** The same, without the middle of what is long. */
+  /** Escapes text like {@link #visible} and elides the middle if it is long. */
   static String brief(String text) {
     if (text.length() <= SHOWN_MAX) {
       return visible(text);

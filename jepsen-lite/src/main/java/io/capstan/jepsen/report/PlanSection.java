@@ -5,7 +5,7 @@ import io.capstan.jepsen.run.RunResult;
 import java.time.temporal.ChronoUnit;
 import java.util.List;
 
-/** What was planned, and how to do it again. */
+/** The section that shows the run's plan and how to replay it. */
 final class PlanSection {
   private final Markup html;
   private final RunResult result;

@@ -3,9 +3,9 @@ package io.capstan.jepsen.report;
 import java.util.List;
 
 /**
- * A drawing over the time of a run: its frame, its time axis, and the faults as shades behind it.
+ * The common parts of a chart over the time of a run: frame, time axis and fault shading.
  *
- * <p>Thread safety: for one thread.
+ * <p>Thread safety: not thread-safe.
  */
 final class Plot {
   static final int WIDTH = 900;
@@ -36,12 +36,12 @@ final class Plot {
     return clock;
   }
 
-  /** Begins a drawing. */
+  /** Opens an SVG element. */
   static void begin(Markup html, int height, String label) {
     html.open("svg", "viewBox", "0 0 " + WIDTH + " " + height, "role", "img", "aria-label", label);
   }
 
-  /** Where a time lies; what is outside of the run lies at its edge. */
+  /** Returns the x coordinate of a time, clamped to the duration of the run. */
   double x(double seconds) {
     double part = Math.min(1, Math.max(0, seconds / clock.seconds()));
     return LEFT + part * (RIGHT - LEFT);
@@ -51,12 +51,12 @@ final class Plot {
     return x(clock.seconds(nanos));
   }
 
-  /** The time that one unit of width stands for, in ns. */
+  /** Returns the nanoseconds per unit of width. */
   long unitNanos() {
     return Math.round(clock.seconds() * 1e9 / (RIGHT - LEFT));
   }
 
-  /** Shades the faults: hatched until the bite, then plain. */
+  /** Shades each fault: hatched until it takes effect, then solid. */
   void shades(double top, double bottom) {
     for (FaultSpan fault : faults) {
       html.open("g").element("title", fault.title());
@@ -68,7 +68,7 @@ final class Plot {
     }
   }
 
-  /** Shades more darkly the part of the drawing that belongs to a node while it was hit. */
+  /** Shades a node's band darker for the periods in which a fault affected that node. */
   void hit(String node, double top, double bottom) {
     for (FaultSpan fault : faults) {
       if (fault.didBite() && fault.hit().contains(node)) {
@@ -77,7 +77,7 @@ final class Plot {
     }
   }
 
-  /** Names the faults above the drawing; of many only their numbers. */
+  /** Labels the faults above the chart, with only their numbers if there are many. */
   void faultNames(double baseline) {
     for (FaultSpan fault : faults) {
       boolean late = x(fault.injected()) > WIDTH * 0.75;
@@ -88,7 +88,7 @@ final class Plot {
     }
   }
 
-  /** Draws the axis below the drawing, with lines up through it. */
+  /** Draws the time axis below the chart, with vertical grid lines. */
   void timeAxis(double top, double bottom) {
     double step = STEPS[STEPS.length - 1];
     for (int i = STEPS.length - 1; i >= 0 && clock.seconds() / STEPS[i] <= TICKS_MAX; i--) {
@@ -101,7 +101,7 @@ final class Plot {
     line("axis", LEFT, bottom, RIGHT, bottom);
   }
 
-  /** A horizontal line of the grid, and its number. */
+  /** Draws a labeled horizontal grid line. */
   void level(double y, String label) {
     line("grid", LEFT, y, RIGHT, y);
     text("text.tick.end", LEFT - 6, y + 4, label);
@@ -111,7 +111,10 @@ final class Plot {
     html.empty("line." + kind, "x1", at(fromX), "y1", at(fromY), "x2", at(toX), "y2", at(toY));
   }
 
-  /** Text with its baseline at a height; a class {@code end} or {@code mid} says what is at x. */
+  /**
+   * Draws text with its baseline at y. The CSS class {@code end} or {@code mid} sets its anchor at
+   * x.
+   */
   void text(String tag, double x, double y, String text) {
     html.element(tag, text, "x", at(x), "y", at(y));
   }
@@ -136,7 +139,7 @@ final class Plot {
         at(bottom - top));
   }
 
-  /** A coordinate. */
+  /** Formats a coordinate, rounded to one decimal place. */
   static String at(double coordinate) {
     return Numbers.plain(Math.round(coordinate * 10) / 10.0);
   }

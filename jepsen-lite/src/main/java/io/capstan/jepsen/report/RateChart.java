@@ -1,6 +1,6 @@
 package io.capstan.jepsen.report;
 
-/** How many operations of a lane ended each second, stacked by what became of them. */
+/** A chart of a lane's completed operations per second, stacked by outcome. */
 final class RateChart {
   private static final int TOP = 8;
   private static final int BOTTOM = 138;
@@ -18,7 +18,7 @@ final class RateChart {
     this.most = roundUp(Math.max(1, all) / slots.seconds());
   }
 
-  /** What ended in a slot, in words. */
+  /** Returns the tooltip text with the outcome counts of a slot. */
   static String title(Slots slots, int at) {
     Slots.Slot slot = slots.slots().get(at);
     String from = Numbers.plain(at * slots.seconds());
@@ -82,7 +82,7 @@ final class RateChart {
     return BOTTOM - rate / most * (BOTTOM - TOP);
   }
 
-  /** To 1, 2 or 5 times a power of ten. */
+  /** Rounds up to 1, 2 or 5 times a power of ten. */
   private static double roundUp(double rate) {
     double power = Math.pow(10, Math.floor(Math.log10(rate)));
     for (double step : new double[] {1, 2, 5}) {

@@ -7,30 +7,29 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.nio.file.StandardOpenOption;
 
-/** The files that say what a run showed. Thread safety: stateless. */
+/** The writer of a run's report files. Thread safety: stateless. */
 public final class Report {
-  /** The page for people. */
+  /** The file name of the HTML report. */
   public static final String PAGE = "report.html";
 
-  /** The same for programs; {@code docs/checker.md} says what is in it. */
+  /** The file name of the JSON report, whose format is described in {@code docs/checker.md}. */
   public static final String NUMBERS = "result.json";
 
   private Report() {}
 
   /**
-   * Writes both files.
+   * Writes the HTML and JSON reports.
    *
-   * @param replay the command line that does the same run again
-   * @param directory exists
-   * @throws java.nio.file.FileAlreadyExistsException when one of them is there: nothing is
-   *     overwritten
+   * @param replay the command line that replays the run
+   * @param directory an existing directory
+   * @throws java.nio.file.FileAlreadyExistsException if either file exists; nothing is overwritten
    */
   public static void write(RunResult result, String replay, Path directory) throws IOException {
     writeNew(directory.resolve(NUMBERS), json(result, replay));
     writeNew(directory.resolve(PAGE), Page.of(result, replay));
   }
 
-  /** What {@link #NUMBERS} holds. */
+  /** Returns the content of the {@link #NUMBERS} file. */
   public static String json(RunResult result, String replay) {
     return Json.text(new ResultJson(result, replay)::write) + "\n";
   }

@@ -12,7 +12,9 @@ import java.util.Collection;
 import java.util.OptionalLong;
 import java.util.Set;
 
-/** A result as the fields of a JSON object; times in ms from the beginning of the run. */
+/**
+ * A writer of a run's result as JSON fields. Times are in milliseconds since the start of the run.
+ */
 final class ResultJson {
   private static final int FORMAT = 1;
 

@@ -7,10 +7,10 @@ import java.util.List;
 import java.util.Map;
 
 /**
- * The operations that clients beside one node asked for, in as many rows as were under way at once.
- * Beyond {@link #MOST} the last row takes what is left, one over the other.
+ * The operations of the clients at one node, packed into timeline rows so that they do not overlap.
+ * With more than {@link #MOST} concurrent operations, the excess overlaps in the last row.
  *
- * @param node its id; empty: not known
+ * @param node the node id, or an empty string if unknown
  */
 record Rows(String node, List<List<Operation>> rows) {
   private static final int MOST = 10;
@@ -20,10 +20,10 @@ record Rows(String node, List<List<Operation>> rows) {
   }
 
   /**
-   * Rows by node.
+   * Groups operations by node and packs them into rows.
    *
-   * @param nodes those that come first; one without operations has no rows
-   * @param operations in the order of their starts
+   * @param nodes the nodes to list first; those without operations are omitted
+   * @param operations the operations, sorted by start time
    */
   static List<Rows> of(List<String> nodes, List<Operation> operations) {
     Map<String, List<Operation>> byNode = new LinkedHashMap<>();

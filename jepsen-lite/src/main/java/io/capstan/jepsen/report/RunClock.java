@@ -6,10 +6,11 @@ import io.capstan.jepsen.run.RunResult;
 import java.util.LongSummaryStatistics;
 
 /**
- * The time of a run, in seconds from its first request, or its first fault if that came before.
+ * The clock of a run, in seconds since its first request or first fault, whichever is earlier.
  *
- * @param originNanos of the history's clock
- * @param seconds how long it took until the last answer, or the last healing
+ * @param originNanos the start of the run on the history's clock
+ * @param seconds the duration until the last response or the end of the last fault, including
+ *     recovery
  */
 record RunClock(long originNanos, double seconds) {
   private static final double SHORTEST_SECONDS = 0.001;

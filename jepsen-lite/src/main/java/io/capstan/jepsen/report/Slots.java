@@ -8,10 +8,10 @@ import java.util.Collections;
 import java.util.List;
 
 /**
- * What ended in each piece of a run's time.
+ * A run's operations, grouped into equal time intervals by completion time.
  *
- * @param seconds length of a piece
- * @param slots in order of time, from the beginning of the run
+ * @param seconds the length of an interval
+ * @param slots the intervals in order, from the start of the run
  */
 record Slots(double seconds, List<Slot> slots) {
   private static final int MOST = 120;
@@ -19,9 +19,9 @@ record Slots(double seconds, List<Slot> slots) {
   private static final int FEW = 30;
 
   /**
-   * One piece.
+   * The outcome counts of one interval.
    *
-   * @param latencies of the acknowledged ones, sorted
+   * @param latencies the sorted latencies of the acknowledged operations
    */
   record Slot(int ok, int fail, int info, List<Duration> latencies) {
     Slot {
@@ -32,7 +32,7 @@ record Slots(double seconds, List<Slot> slots) {
       return ok + fail + info;
     }
 
-    /** The median of the latencies; zero when there are none. */
+    /** Returns the median latency, or zero if there are no samples. */
     Duration median() {
       return latencies.isEmpty() ? Duration.ZERO : latencies.get((latencies.size() - 1) / 2);
     }
@@ -55,7 +55,10 @@ record Slots(double seconds, List<Slot> slots) {
     return new Slots(seconds, groups.stream().map(Slots::slot).toList());
   }
 
-  /** A second, unless that gives very few or very many. */
+  /**
+   * Returns the interval length: one second, unless that would give very few or very many
+   * intervals.
+   */
   private static double length(double runSeconds) {
     for (double length : LENGTHS) {
       boolean enough = runSeconds / length <= (length < 1 ? FEW : MOST);

@@ -15,7 +15,7 @@ import java.util.Locale;
 import java.util.TreeMap;
 import org.jspecify.annotations.Nullable;
 
-/** What a run showed, as lines for a terminal. Thread safety: stateless. */
+/** The result of a run as text for a terminal. Thread safety: stateless. */
 public final class TextReport {
   private final RunResult result;
   private final PrintStream out;
@@ -32,9 +32,9 @@ public final class TextReport {
   }
 
   /**
-   * Prints the summary; its last line begins with the verdict.
+   * Prints the summary, whose last line begins with the verdict.
    *
-   * @param colours whether verdicts may be coloured
+   * @param colours whether to print verdicts in color
    */
   public static void print(RunResult result, PrintStream out, boolean colours) {
     new TextReport(result, out, colours).print();
@@ -128,7 +128,7 @@ public final class TextReport {
     return List.of(Numbers.NONE, Numbers.NONE, Numbers.NONE, Numbers.NONE);
   }
 
-  /** What was not served on a lane, what did not hold, and why. */
+  /** Prints a lane's failed requests and the guarantees that are not VALID, with reasons. */
   private void reasons(LaneFacts lane) {
     List<String> lines = new ArrayList<>();
     String failures = lane.failures().toString();

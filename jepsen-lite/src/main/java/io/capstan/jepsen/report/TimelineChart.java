@@ -4,9 +4,11 @@ import io.capstan.jepsen.history.Event;
 import io.capstan.jepsen.history.Operation;
 import java.util.List;
 
-/** When each operation of a lane was under way, beside which node, and what became of it. */
+/**
+ * A chart of when each operation of a lane was in flight, grouped by node and marked by outcome.
+ */
 final class TimelineChart {
-  /** Of so many operations in conflict each has a title of its own. */
+  /** The maximum number of conflicting operations that get their own tooltip. */
   private static final int TITLES_MAX = 200;
 
   private static final int TOP = 22;
@@ -46,7 +48,9 @@ final class TimelineChart {
     plot.html().close();
   }
 
-  /** The time of one mark, in ns: operations of one outcome that are closer than that share one. */
+  /**
+   * Returns the resolution in nanoseconds. Closer operations with the same outcome share a mark.
+   */
   long markNanos() {
     return plot.unitNanos();
   }

@@ -9,14 +9,14 @@ import java.io.PrintStream;
 import java.util.List;
 import java.util.stream.Collectors;
 
-/** Some operations of a run, as lines for a terminal. Thread safety: stateless. */
+/** A table of selected operations of a run, for a terminal. Thread safety: stateless. */
 public final class WitnessText {
   private WitnessText() {}
 
   /**
-   * Prints who asked what, when, beside which node, what it was told, and under which faults.
+   * Prints each operation's times, process, node, key, request, response and concurrent faults.
    *
-   * @param run gives the clock and the faults
+   * @param run the run that supplies the clock and the faults
    */
   public static void print(List<Operation> operations, RunResult run, PrintStream out) {
     RunClock clock = RunClock.of(run);

@@ -1,4 +1,4 @@
-/** What a run showed, for people and for machines. */
+/** HTML, JSON and terminal reports of a run's results. */
 @NullMarked
 package io.capstan.jepsen.report;
 

@@ -18,9 +18,9 @@ import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.ConcurrentLinkedQueue;
 
 /**
- * Clients that write rows to one keyspace, each row once, and read them again.
+ * Clients that write each row of a keyspace once and then read it back.
  *
- * <p>Thread safety: for one thread.
+ * <p>Thread safety: not thread-safe.
  */
 final class RowTraffic {
   private static final int CLIENTS = 2;
@@ -37,9 +37,9 @@ final class RowTraffic {
   }
 
   /**
-   * Begins.
+   * Starts the clients.
    *
-   * @param reads how rows are read
+   * @param reads the request options, which set the consistency level of reads
    */
   static RowTraffic start(CapstanClient client, String keyspace, RequestOptions reads) {
     RowTraffic traffic = new RowTraffic(client.keyspace(keyspace).with(reads));
@@ -71,17 +71,20 @@ final class RowTraffic {
     return rows.name();
   }
 
-  /** Rows whose writes were acknowledged so far. */
+  /** Returns the number of acknowledged writes so far. */
   int size() {
     return acknowledged.size();
   }
 
-  /** Requests that failed, and rows that were not there right after they were written. */
+  /**
+   * Returns descriptions of failed requests and of rows that were missing right after being
+   * written.
+   */
   List<String> faults() {
     return List.copyOf(faults);
   }
 
-  /** Ends the clients, and waits for that. */
+  /** Stops the clients and waits for them to exit. */
   void stop() throws InterruptedException {
     stopped = true;
     for (Thread thread : threads) {
@@ -89,7 +92,7 @@ final class RowTraffic {
     }
   }
 
-  /** Which acknowledged rows are not among these. */
+  /** Returns the acknowledged keys that are not in {@code found}. */
   List<String> missing(Set<String> found) {
     return acknowledged.stream().filter(key -> !found.contains(key)).sorted().toList();
   }

@@ -29,20 +29,20 @@ import java.util.Set;
 import java.util.concurrent.CompletionException;
 
 /**
- * Three nodes, each of which runs one of two releases, and this release's clients that use them all
- * the time.
+ * A three-node cluster in which each node runs one of two releases, under constant load from
+ * clients of the current release.
  *
- * <p>Thread safety: for one thread.
+ * <p>Thread safety: not thread-safe.
  */
 final class TwoReleases implements AutoCloseable {
   private static final int NODES = 3;
 
-  /** Longer than a busy machine takes for a new leader. */
+  /** Longer than a leader election takes on a busy machine. */
   private static final Duration ANSWER_MAX = Duration.ofSeconds(30);
 
   private static final Duration AGREEMENT_MAX = Duration.ofMinutes(1);
 
-  /** So little that the present release would purge its logs, if it might. */
+  /** Small enough that the current release would purge its logs if it were allowed to. */
   private static final String LOG_FLUSH_BYTES = "16KiB";
 
   private final ServerJvm earlier;
@@ -54,7 +54,7 @@ final class TwoReleases implements AutoCloseable {
   private final List<RowTraffic> traffic = new ArrayList<>();
   private final boolean startedWithRelease1;
 
-  /** Starts the nodes with the earlier release, and waits until they serve. */
+  /** Starts the nodes with the earlier release and waits until they are ready. */
   TwoReleases(Path directory, ServerJvm earlier, ServerJvm present) {
     this.earlier = earlier;
     this.present = present;
@@ -87,7 +87,7 @@ final class TwoReleases implements AutoCloseable {
     return client;
   }
 
-  /** How the nodes run the earlier release. */
+  /** Returns the node configurations for the earlier release. */
   List<NodePlan> plans() {
     return plans;
   }
@@ -98,12 +98,14 @@ final class TwoReleases implements AutoCloseable {
     traffic.add(RowTraffic.start(client, "eventual", usual));
   }
 
-  /** Lets the clients go on for a while. */
+  /** Sleeps for the given time while the clients keep running. */
   void use(Duration time) {
     new Await(Ticker.system(), time).pauseOnce();
   }
 
-  /** Stops a node with SIGTERM, and starts the other release on its data. */
+  /**
+   * Stops a node with SIGTERM and restarts it on the same data with the current or earlier release.
+   */
   void replace(NodePlan plan, boolean byPresent) {
     cluster.node(plan.id()).stop();
     ServerProcess next =
@@ -114,7 +116,7 @@ final class TwoReleases implements AutoCloseable {
     cluster.awaitReady();
   }
 
-  /** Runs the earlier release's {@code kv}, which must succeed. */
+  /** Runs the earlier release's {@code kv} against the given node. The command must succeed. */
   void earlierKv(String id, String... words) {
     List<String> all = new ArrayList<>(List.of(words));
     all.addAll(List.of("--server", cluster.node(id).address(), "--session", "none"));
@@ -122,7 +124,7 @@ final class TwoReleases implements AutoCloseable {
     cluster.kv(id, all);
   }
 
-  /** Ends the clients. What is wrong; empty: nothing. */
+  /** Stops the clients, checks every node for lost rows, and returns the problems found. */
   List<String> judge() throws InterruptedException {
     List<String> faults = new ArrayList<>();
     for (RowTraffic each : traffic) {
@@ -152,7 +154,7 @@ final class TwoReleases implements AutoCloseable {
         .toList();
   }
 
-  /** Waits until all replicas are equal: hints may be on their way. */
+  /** Waits until all replicas are equal, since hinted handoff may still be in progress. */
   private void awaitAgreement() {
     var unused = Await.system().until(() -> "the replicas are equal", AGREEMENT_MAX, this::agree);
   }
@@ -171,7 +173,7 @@ final class TwoReleases implements AutoCloseable {
     }
   }
 
-  /** Rows that were written and acknowledged. */
+  /** Returns the number of acknowledged writes. */
   int rows() {
     return traffic.stream().mapToInt(RowTraffic::size).sum();
   }

@@ -27,7 +27,7 @@ import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Option;
 
-/** {@code kv lab upgrade}: whether a cluster can be upgraded, and go back, while it is used. */
+/** The {@code kv lab upgrade} command, which tests a rolling upgrade and downgrade under load. */
 @Command(
     name = "upgrade",
     description =
@@ -50,7 +50,7 @@ public final class UpgradeCommand implements Callable<Integer> {
   private static final int FAULTS_SHOWN = 20;
   private static final int FAULTY_EXIT = 1;
 
-  /** Of a node that may go back, and of one that has not been upgraded. */
+  /** The errors expected from a node that can still be downgraded and from one not yet upgraded. */
   private static final Set<Failure> REFUSALS =
       Set.of(Failure.VERSION_UNSUPPORTED, Failure.INVALID_ARGUMENT);
 

@@ -1,4 +1,7 @@
-/** {@code kv lab upgrade}: a cluster goes to this release and back while clients use it. */
+/**
+ * The {@code kv lab upgrade} command, which upgrades a cluster to this release and downgrades it
+ * again under client load.
+ */
 @NullMarked
 package io.capstan.jepsen.upgrade;
 
