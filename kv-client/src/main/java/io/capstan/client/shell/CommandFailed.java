@@ -2,10 +2,7 @@ package io.capstan.client.shell;
 
 import io.capstan.error.Failure;
 
-/**
- * A command that could not do its work, with what to tell the user. Expected, so it has no stack
- * trace.
- */
+/** An expected command failure, with a message and a hint for the user. Has no stack trace. */
 public final class CommandFailed extends RuntimeException {
   private static final long serialVersionUID = 1;
 
@@ -20,29 +17,33 @@ public final class CommandFailed extends RuntimeException {
     this.hint = hint;
   }
 
-  /** Something in the command line, or in a file it names, is wrong. */
+  /**
+   * Creates a failure for an invalid command line, or an invalid file named on the command line.
+   */
   public static CommandFailed usage(String message, String hint) {
     return new CommandFailed(Exit.USAGE, Failure.INVALID_ARGUMENT, message, hint);
   }
 
-  /** Refuses a number outside of its range. */
+  /**
+   * Throws a usage error unless {@code value} is between {@code min} and {@code max}, inclusive.
+   */
   public static void requireRange(String option, long value, long min, long max, String hint) {
     if (value < min || value > max) {
       throw usage(option + " " + value + " is not between " + min + " and " + max, hint);
     }
   }
 
-  /** A node, a port or the cluster is not as the command needs it. */
+  /** Creates a failure for a node, port or cluster that is not in the required state. */
   public static CommandFailed unavailable(String message, String hint) {
     return new CommandFailed(Exit.UNAVAILABLE, Failure.UNAVAILABLE, message, hint);
   }
 
-  /** What was asked for has certainly not happened. */
+  /** Creates a failure for a request that definitely had no effect. */
   public static CommandFailed refused(String message, String hint) {
     return new CommandFailed(Exit.REFUSED, Failure.EPOCH_STALE, message, hint);
   }
 
-  /** Nobody can tell whether what was asked for has happened. */
+  /** Creates a failure for a request that may or may not have taken effect. */
   static CommandFailed unknown(String message, String hint) {
     return new CommandFailed(Exit.UNKNOWN, Failure.OUTCOME_UNKNOWN, message, hint);
   }
@@ -51,12 +52,12 @@ public final class CommandFailed extends RuntimeException {
     return exit;
   }
 
-  /** What {@code --json} reports. */
+  /** Returns the error code reported by {@code --json}. */
   public Failure failure() {
     return failure;
   }
 
-  /** What to do about it; one line. */
+  /** Returns a one-line suggestion for resolving the failure. */
   public String hint() {
     return hint;
   }

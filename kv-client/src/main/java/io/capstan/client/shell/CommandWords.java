@@ -13,9 +13,9 @@ import java.util.Map;
 import java.util.Optional;
 
 /**
- * The words of a command line as they were typed: UTF-8, whatever the locale. Java puts a
- * replacement character where it cannot read a byte, which would make one key of two; here such a
- * word is refused.
+ * Strict UTF-8 decoding of command-line arguments, regardless of the locale. The JVM substitutes
+ * U+FFFD for undecodable bytes, which could map two distinct keys to the same string, so such
+ * arguments are rejected.
  */
 final class CommandWords {
   private static final Path TYPED = Path.of("/proc/self/cmdline");
@@ -25,10 +25,10 @@ final class CommandWords {
   private CommandWords() {}
 
   /**
-   * The words of this process.
+   * Returns the arguments of this process, decoded as UTF-8.
    *
-   * @param decoded as Java has read them
-   * @throws CommandFailed when one, or a variable that kv reads, is not UTF-8
+   * @param decoded the arguments as decoded by the JVM
+   * @throws CommandFailed if an argument or a {@code KV_} environment variable is not valid UTF-8
    */
   static String[] ofProcess(String[] decoded, Map<String, String> environment) {
     environment.forEach(CommandWords::requireReadable);
@@ -49,7 +49,7 @@ final class CommandWords {
     return last(decoded.length, line).map(CommandWords::utf8).orElseGet(() -> readable(decoded));
   }
 
-  /** The last words of a line in which each ends with a zero byte; empty when it has fewer. */
+  /** Returns the last {@code count} NUL-terminated arguments, or empty if there are fewer. */
   static Optional<List<byte[]>> last(int count, byte[] line) {
     List<byte[]> words = new ArrayList<>();
     int begin = 0;
@@ -76,7 +76,7 @@ final class CommandWords {
     }
   }
 
-  /** Where only Java's reading is known, a replacement character counts as a byte it lost. */
+  /** Rejects arguments containing U+FFFD. Used when the raw bytes are unavailable. */
   private static String[] readable(String[] decoded) {
     for (String word : decoded) {
       if (word.indexOf(REPLACEMENT) >= 0) {

@@ -5,7 +5,7 @@ import picocli.AutoComplete;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Parameters;
 
-/** {@code kv completion}: what makes bash or zsh complete the words after {@code kv}. */
+/** The {@code kv completion} command, which prints a completion script for bash or zsh. */
 @Command(
     name = "completion",
     description = "Prints the completion of kv for a command interpreter.",
@@ -16,7 +16,7 @@ import picocli.CommandLine.Parameters;
       "  echo 'source <(kv completion zsh)' >> ~/.zshrc"
     })
 final class CompletionCommand implements Callable<Integer> {
-  /** Marks the file for zsh's own search; the script itself loads bash's completion into zsh. */
+  /** Lets zsh discover the file. The script itself enables zsh's bash completion emulation. */
   private static final String ZSH_HEADER = "#compdef kv";
 
   @Parameters(paramLabel = "bash|zsh", description = "The interpreter: ${COMPLETION-CANDIDATES}.")
@@ -24,7 +24,7 @@ final class CompletionCommand implements Callable<Integer> {
 
   private final Terminal terminal;
 
-  /** As they are called on the command line. */
+  /** Supported shells, spelled as on the command line. */
   private enum Interpreter {
     bash,
     zsh

@@ -6,16 +6,16 @@ import java.io.InputStreamReader;
 import java.nio.charset.StandardCharsets;
 import java.util.Locale;
 
-/** Asks whoever sits at the terminal before something is lost. */
+/** An interactive confirmation prompt for destructive operations. */
 public final class Confirmation {
   private Confirmation() {}
 
   /**
-   * Asks.
+   * Prompts the user and returns true if the answer is yes.
    *
-   * @param consequence what would happen, as the beginning of a sentence
-   * @param question answered with yes or no
-   * @throws CommandFailed when nobody can be asked
+   * @param consequence the effect of the operation, as a sentence without the final period
+   * @param question a yes-or-no question
+   * @throws CommandFailed if there is no interactive terminal, or the command runs in the kv shell
    */
   public static boolean given(Terminal terminal, String consequence, String question) {
     boolean canAsk =

@@ -16,8 +16,8 @@ import picocli.CommandLine.ParseResult;
 import picocli.CommandLine.UnmatchedArgumentException;
 
 /**
- * What a person, or with {@code --json} a program, reads when a command fails: {@code kv:} and the
- * message, then a line that says what to do.
+ * The error handler for all commands. Prints {@code kv:} and the message followed by a one-line
+ * hint, or a JSON object if {@code --json} is given.
  */
 final class ErrorReport implements IExecutionExceptionHandler, IParameterExceptionHandler {
   private static final String JSON = "--json";
@@ -29,9 +29,9 @@ final class ErrorReport implements IExecutionExceptionHandler, IParameterExcepti
   }
 
   /**
-   * One failure, ready to print.
+   * A failure to be printed.
    *
-   * @param requestId of a write whose outcome can be asked for
+   * @param requestId the request ID of a write whose outcome can be looked up
    */
   private record Report(
       int exitCode, Failure failure, String message, String hint, Optional<String> requestId) {
@@ -58,7 +58,7 @@ final class ErrorReport implements IExecutionExceptionHandler, IParameterExcepti
     return Exit.USAGE.code();
   }
 
-  /** The word that stands where a command should. */
+  /** Returns the unmatched argument found where a subcommand was expected, if any. */
   private static Optional<String> unknownCommand(ParameterException e) {
     if (e instanceof UnmatchedArgumentException unmatched
         && !e.getCommandLine().getSubcommands().isEmpty()) {
@@ -88,7 +88,7 @@ final class ErrorReport implements IExecutionExceptionHandler, IParameterExcepti
     return report.exitCode();
   }
 
-  /** What ends a command before its words are looked at; gives the exit code. */
+  /** Reports a failure raised outside picocli's exception handling and returns the exit code. */
   int refused(CommandFailed failed, String... args) {
     Report report = report(failed);
     print(Arrays.asList(args).contains(JSON), report);
@@ -117,7 +117,7 @@ final class ErrorReport implements IExecutionExceptionHandler, IParameterExcepti
 
   private static String message(Throwable thrown) {
     String message = thrown.getMessage();
-    // gRPC puts stack traces into the lines below the first.
+    // gRPC appends stack traces after the first line.
     return message == null ? thrown.toString() : message.lines().findFirst().orElse("");
   }
 

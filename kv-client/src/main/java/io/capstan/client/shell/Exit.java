@@ -1,6 +1,6 @@
 package io.capstan.client.shell;
 
-/** What the exit code of {@code kv} says; scripts rely on the numbers. */
+/** The exit codes of {@code kv}. Scripts depend on the numeric values. */
 public enum Exit {
   OK(0, "done"),
   NOT_FOUND(1, "no such row"),
@@ -9,7 +9,7 @@ public enum Exit {
   UNKNOWN(4, "outcome unknown: a write may have happened"),
   UNAVAILABLE(5, "the cluster or a node cannot serve now"),
   OUTPUT_LOST(6, "done, but what it prints could not be written"),
-  /** Given by the launcher: a command that runs never ends so. */
+  /** Returned only by the launcher, never by a running command. */
   NOT_STARTED(7, "Java did not start: nothing was done");
 
   private final int code;

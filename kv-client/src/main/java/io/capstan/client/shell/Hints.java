@@ -2,9 +2,9 @@ package io.capstan.client.shell;
 
 import io.capstan.error.Failure;
 
-/** What a user of {@code kv} can do about each failure; one line each. */
+/** One-line suggestions for resolving each kind of failure. */
 final class Hints {
-  /** For a write whose request id the message has. */
+  /** Hint for a write with an unknown outcome whose request ID is in the error message. */
   static final String ASK_FOR_THE_OUTCOME =
       "find out what became of it before you write again: kv outcome REQUEST-ID";
 

@@ -73,7 +73,7 @@ public final class Kv implements Callable<Integer> {
     this.spec = spec;
   }
 
-  /** Runs one command and ends the process with its exit code. */
+  /** Runs one command and exits the process with its exit code. */
   public static void main(String[] args) {
     Startup.begin(args.length == 0 ? "" : args[0]);
     Terminal terminal = Terminal.system();
@@ -87,7 +87,7 @@ public final class Kv implements Callable<Integer> {
     System.exit(code);
   }
 
-  /** Runs one command; gives its exit code, when all output is written. */
+  /** Runs one command, flushes its output, and returns its exit code. */
   public static int run(Terminal terminal, String... args) {
     boolean separated = args.length > 1 && args[0].equals("--");
     int code = execute(terminal, separated ? Arrays.copyOfRange(args, 1, args.length) : args);
@@ -102,7 +102,7 @@ public final class Kv implements Callable<Integer> {
     try {
       return commandLine(terminal, args.length == 0 ? "" : args[0]).execute(args);
     } catch (OutOfMemoryError | StackOverflowError e) {
-      // Java would end with 1, which means that there is no such row.
+      // The JVM would exit with code 1, which kv reserves for "no such row".
       return new ErrorReport(terminal).refused(tooLarge(e), args);
     } catch (Error e) {
       return new ErrorReport(terminal)
@@ -121,7 +121,10 @@ public final class Kv implements Callable<Integer> {
         "what was under way may have happened; give it more: KV_JAVA_OPTS=-Xmx2g");
   }
 
-  /** A reader that has gone away, such as head, wanted no more: that is no failure. */
+  /**
+   * Reports an output failure and returns the exit code. A broken pipe (as with {@code head}) is
+   * not an error.
+   */
   private static int withoutOutput(Terminal terminal, int code, IOException failure) {
     String reason = String.valueOf(failure.getMessage());
     if (reason.contains("Broken pipe")) {
@@ -132,7 +135,7 @@ public final class Kv implements Callable<Integer> {
     return code == Exit.OK.code() ? Exit.OUTPUT_LOST.code() : code;
   }
 
-  /** Without a command: shows what there is. */
+  /** Prints the usage help when no subcommand is given. */
   @Override
   public Integer call() {
     spec.commandLine().usage(spec.commandLine().getOut());
@@ -140,17 +143,17 @@ public final class Kv implements Callable<Integer> {
   }
 
   /**
-   * The parser for a command line that begins with this word. Only the one command is built when
-   * the word names a built-in: reflecting on all of them costs more than most commands do.
+   * Creates the parser for a command line. If {@code firstWord} names a built-in command, only that
+   * command is registered, because reflecting on all commands takes longer than most commands run.
    */
   static CommandLine commandLine(Terminal terminal, String firstWord) {
     return commandLine(terminal, firstWord, builtIns());
   }
 
   /**
-   * The same with other built-in commands.
+   * Creates the parser for a command line, using the given built-in commands.
    *
-   * @param builtIns by name, in the order of the help text
+   * @param builtIns command factories by name, in help order
    */
   public static CommandLine commandLine(
       Terminal terminal, String firstWord, Map<String, Function<Terminal, Object>> builtIns) {
@@ -170,7 +173,7 @@ public final class Kv implements Callable<Integer> {
     return configure(kv, terminal);
   }
 
-  /** What makes each command, in the order of the help text. */
+  /** Returns the factories of the built-in commands by name, in help order. */
   public static Map<String, Function<Terminal, Object>> builtIns() {
     Map<String, Function<Terminal, Object>> commands = new LinkedHashMap<>();
     commands.put("up", UpCommand::new);
@@ -212,7 +215,7 @@ public final class Kv implements Callable<Integer> {
     return kv.setOut(new PrintWriter(terminal.out(), true, StandardCharsets.UTF_8))
         .setErr(new PrintWriter(terminal.err(), true, StandardCharsets.UTF_8))
         .setColorScheme(Help.defaultColorScheme(ansi))
-        // A value may begin with @, which picocli would take for a file of arguments.
+        // A value may begin with @, which picocli would treat as an argument file.
         .setExpandAtFiles(false)
         .setCaseInsensitiveEnumValuesAllowed(true)
         .setUsageHelpWidth(HELP_WIDTH)
@@ -222,7 +225,8 @@ public final class Kv implements Callable<Integer> {
   }
 
   /**
-   * Help is for those who ask for it: a write that is given -h as its value is not done silently.
+   * Executes the parsed command. Rejects {@code -h} on a write command that also has positional
+   * arguments: it may be the intended value, and printing help would silently skip the write.
    */
   private static int execute(ParseResult parsed) {
     ParseResult command = parsed;
@@ -240,7 +244,7 @@ public final class Kv implements Callable<Integer> {
     return new CommandLine.RunLast().execute(parsed);
   }
 
-  /** Adds --help to every command, and the exit codes where a command has none of its own. */
+  /** Recursively adds {@code --help}, and the default exit code list to commands that have none. */
   private static void describe(CommandLine command) {
     CommandSpec spec = command.getCommandSpec();
     spec.addOption(
@@ -253,7 +257,7 @@ public final class Kv implements Callable<Integer> {
       spec.usageMessage().exitCodeListHeading("%nExit codes:%n").exitCodeList(exitCodes);
     }
     command.getSubcommands().values().stream()
-        .distinct() // a command with an alias is there twice
+        .distinct() // an aliased command is listed twice
         .filter(sub -> !(sub.getCommand() instanceof HelpCommand))
         .forEach(Kv::describe);
   }

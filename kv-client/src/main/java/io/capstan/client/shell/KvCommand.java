@@ -1,27 +1,27 @@
 package io.capstan.client.shell;
 
 /**
- * A sub-command of {@code kv} that another module adds.
+ * A service provider interface through which other modules add subcommands to {@code kv}.
  *
  * <p>List the implementing class in {@code META-INF/services/io.capstan.client.shell.KvCommand} of
- * a jar in the distribution's {@code lib/}. It needs a public constructor without parameters.
- * Providers are looked up only when the first word is not a built-in command, and for help, so that
- * the built-in ones start quickly; a provider of a built-in name is therefore never asked.
+ * a jar in the distribution's {@code lib/}. It needs a public no-argument constructor. To keep
+ * built-in commands fast, providers are loaded only for help and when the first argument is not a
+ * built-in command. A provider therefore cannot override a built-in command.
  */
 public interface KvCommand {
-  /** The word after {@code kv}, or after {@link #group}. */
+  /** Returns the command's name, which follows {@code kv} or the {@link #group}. */
   String name();
 
-  /** The built-in command that it is below, which can be {@code admin}; empty: none. */
+  /** Returns the parent command: {@code admin}, or the empty string for a top-level command. */
   default String group() {
     return "";
   }
 
   /**
-   * Makes the command.
+   * Creates the command.
    *
-   * @return an object annotated with picocli's {@code @Command} that is a {@code
-   *     Callable<Integer>}; what it returns is the exit code, one of {@link Exit}'s
+   * @return a {@code Callable<Integer>} annotated with picocli's {@code @Command}, whose result is
+   *     one of the {@link Exit} codes
    */
   Object command(Terminal terminal);
 }

@@ -9,19 +9,15 @@ import java.util.Optional;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Where answers are printed: a {@link PrintStream} in UTF-8 that keeps the reason why it could not
- * write, which print streams otherwise swallow.
+ * A UTF-8 {@link PrintStream} for command output that records the first I/O exception instead of
+ * swallowing it.
  *
- * <p>Thread safety: as a print stream.
+ * <p>Thread safety: same as {@code PrintStream}.
  */
 public final class Output extends PrintStream {
   private final Sink sink;
 
-  /**
-   * Flushes only when it is told.
-   *
-   * @param to receives the bytes
-   */
+  /** Creates a stream that writes to {@code to} and does not flush automatically. */
   public Output(OutputStream to) {
     this(new Sink(to));
   }
@@ -31,7 +27,7 @@ public final class Output extends PrintStream {
     this.sink = sink;
   }
 
-  /** Flushes; gives the first failure there was. */
+  /** Flushes the stream and returns the first I/O exception, if any. */
   public Optional<IOException> failure() {
     flush();
     return Optional.ofNullable(sink.failure);

@@ -4,20 +4,20 @@ import java.util.Collection;
 import java.util.Comparator;
 import java.util.Optional;
 
-/** What a mistyped word may have been meant to be. */
+/** Spelling suggestions for mistyped words. */
 public final class Spelling {
   private static final int DISTANCE_MAX = 2;
 
   private Spelling() {}
 
-  /** The nearest of the known words, when it is near. */
+  /** Returns the closest known word, or empty if none is within the maximum edit distance. */
   public static Optional<String> nearest(String word, Collection<String> known) {
     return known.stream()
         .filter(candidate -> distance(word, candidate) <= DISTANCE_MAX)
         .min(Comparator.comparingInt(candidate -> distance(word, candidate)));
   }
 
-  /** Levenshtein's distance, one row of the table at a time. */
+  /** Returns the Levenshtein distance, keeping only one row of the matrix. */
   static int distance(String from, String to) {
     int[] row = new int[to.length() + 1];
     for (int j = 0; j < row.length; j++) {

@@ -23,7 +23,7 @@ public final class Startup {
   private static final Set<String> CONNECTING =
       Set.of("put", "get", "del", "cas", "incr", "getset", "getdel", "touch", "scan", "outcome");
 
-  /** Never connected to: channels connect on their first call. */
+  /** A placeholder address. It is never contacted, because channels connect on their first call. */
   private static final String UNUSED_ADDRESS = "127.0.0.1:1";
 
   private static final CompletableFuture<Void> INITIALIZED = new CompletableFuture<>();
@@ -39,7 +39,8 @@ public final class Startup {
   /** Prepares this process to run a command. Call it once, before anything else. */
   public static void begin(String command) {
     Map<Object, Object> properties = System.getProperties();
-    properties.putIfAbsent("picocli.disable.closures", "true"); // searches every jar for Groovy
+    // closure support searches every jar for Groovy
+    properties.putIfAbsent("picocli.disable.closures", "true");
     properties.putIfAbsent("picocli.converters.excludes", "java\\.sql\\..*");
     properties.putIfAbsent("io.grpc.netty.shaded.io.netty.jfr.enabled", "false");
     properties.putIfAbsent("io.grpc.netty.shaded.io.netty.transport.noNative", "true");
@@ -75,7 +76,7 @@ public final class Startup {
         var unusedStream = KeyValueGrpc.getPipelineMethod();
       }
     } catch (RuntimeException | Error reportedLater) {
-      // The command meets the same problem, such as too few file descriptors, and reports it.
+      // The command will hit the same problem (such as too few file descriptors) and report it.
     } finally {
       INITIALIZED.complete(null);
     }

@@ -5,11 +5,11 @@ import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.TimeUnit;
 
 /**
- * Ctrl-C, and any other signal that ends the process in order, turned into a question that the work
- * asks now and then. Until the work has ended, for {@value #SECONDS_MAX} seconds at most, the
- * process goes on.
+ * A flag that is set on Ctrl-C or any other orderly JVM shutdown, for long-running commands to
+ * poll. Shutdown is delayed until {@link #close} is called, for at most {@value #SECONDS_MAX}
+ * seconds.
  *
- * <p>Thread safety: {@link #asked} may be called by any thread; closed once.
+ * <p>Thread safety: {@link #asked} may be called from any thread. Close only once.
  */
 public final class StopSignal implements AutoCloseable {
   private static final int SECONDS_MAX = 5;
@@ -22,7 +22,7 @@ public final class StopSignal implements AutoCloseable {
     Runtime.getRuntime().addShutdownHook(hook);
   }
 
-  /** Whether the work is to end. */
+  /** Returns true if shutdown has been requested. */
   public boolean asked() {
     return asked;
   }
@@ -36,14 +36,14 @@ public final class StopSignal implements AutoCloseable {
     }
   }
 
-  /** The work has ended. */
+  /** Signals that the command has finished, allowing shutdown to proceed. */
   @Override
   public void close() {
     ended.countDown();
     try {
       Runtime.getRuntime().removeShutdownHook(hook);
     } catch (IllegalStateException theProcessIsEnding) {
-      // The hook runs, and ends now.
+      // The hook is already running, and the latch has released it.
     }
   }
 }

@@ -14,11 +14,11 @@ import java.util.Map;
 import java.util.Optional;
 
 /**
- * What a command sees of the process it runs in. Text is UTF-8 whatever the locale.
+ * The standard streams and environment of a command. Text is UTF-8 regardless of the locale.
  *
- * @param interactive which of the three streams a person looks at
+ * @param interactive which of the standard streams are terminals
  * @param environment the environment variables
- * @param shared the client of the shell that the command runs in; empty: it runs by itself
+ * @param shared the client of the enclosing kv shell, or empty for a standalone command
  */
 public record Terminal(
     InputStream in,
@@ -28,16 +28,14 @@ public record Terminal(
     Map<String, String> environment,
     Optional<SharedClient> shared) {
 
-  /**
-   * Names the streams that are terminals, comma-separated; the launcher sets it. Unset: none is.
-   */
+  /** Comma-separated list of the streams that are terminals, set by the launcher. Default: none. */
   private static final String TERMINALS_PROPERTY = "capstan.terminals";
 
   public Terminal {
     environment = Map.copyOf(environment);
   }
 
-  /** Of a command that runs by itself. */
+  /** Creates a terminal for a standalone command. */
   public Terminal(
       InputStream in,
       Output out,
@@ -52,7 +50,7 @@ public record Terminal(
     public static final Interactive NONE = new Interactive(false, false, false);
 
     private static Interactive ofProcess() {
-      // Java itself cannot tell before release 22, and from then on only about all three together.
+      // Java cannot detect terminals before release 22, and even then not per stream.
       String given = System.getProperty(TERMINALS_PROPERTY, "");
       List<String> streams = Arrays.asList(given.split(",", -1));
       return new Interactive(
@@ -60,7 +58,7 @@ public record Terminal(
     }
   }
 
-  /** The terminal of this process. */
+  /** Returns a terminal for this process's standard streams and environment. */
   public static Terminal system() {
     var buffered = new BufferedOutputStream(new FileOutputStream(FileDescriptor.out), 1 << 16);
     return new Terminal(
@@ -71,14 +69,17 @@ public record Terminal(
         System.getenv());
   }
 
-  /** Whether answers may be coloured (no-color.org). */
+  /** Returns true if output may be colored (no-color.org). */
   public boolean colours() {
     return interactive.out()
         && environment.getOrDefault("NO_COLOR", "").isEmpty()
         && !environment.getOrDefault("TERM", "").equals("dumb");
   }
 
-  /** A directory by the XDG rules: the variable when it holds an absolute path, else under home. */
+  /**
+   * Returns Capstan's directory under an XDG base directory: {@code variable} if it holds an
+   * absolute path, otherwise {@code underHome} in the home directory.
+   */
   public Path xdgDirectory(String variable, String underHome) {
     String given = environment.getOrDefault(variable, "");
     if (given.startsWith("/")) {
@@ -90,13 +91,13 @@ public record Terminal(
         .resolve("capstan");
   }
 
-  /** Tells the user something that is not the answer. */
+  /** Flushes standard output, then prints a line to standard error. */
   public void say(String line) {
     out.flush();
     err.println(line);
   }
 
-  /** Warns without failing. */
+  /** Prints a warning to standard error. */
   public void warn(String line) {
     say("kv: warning: " + line);
   }

@@ -6,7 +6,7 @@ import picocli.CommandLine.Command;
 import picocli.CommandLine.IVersionProvider;
 import picocli.CommandLine.Option;
 
-/** {@code kv version}: which release this is, and which Java runs it. */
+/** The {@code kv version} command, which prints the Capstan and Java versions. */
 @Command(
     name = "version",
     description = "Shows the version of Capstan and of Java.",
@@ -41,7 +41,7 @@ final class VersionCommand implements Callable<Integer>, IVersionProvider {
     return new String[] {"capstan " + release() + " (Java " + Runtime.version() + ")"};
   }
 
-  /** From the manifest of the jar; classes that run outside a jar have no release. */
+  /** Returns the version from the jar manifest, or "development" when not run from a jar. */
   private static String release() {
     String version = VersionCommand.class.getPackage().getImplementationVersion();
     return version == null ? "development" : version;

@@ -1,4 +1,4 @@
 package io.capstan.client.shell;
 
-/** Marks a command whose words hold what users want to store, which may look like an option. */
+/** A marker for commands whose arguments include user data, which may look like an option. */
 public interface WritingCommand {}

@@ -1,7 +1,7 @@
 /**
- * The {@code kv} command: finds the sub-command, runs it, and turns what went wrong into one
- * message and one exit code. The sub-commands live in the packages below; other modules add theirs
- * through {@link io.capstan.client.shell.KvCommand}.
+ * The {@code kv} command-line entry point, which dispatches to a subcommand and maps failures to an
+ * error message and an exit code. Built-in subcommands are in the subpackages; other modules add
+ * theirs through {@link io.capstan.client.shell.KvCommand}.
  */
 @NullMarked
 package io.capstan.client.shell;

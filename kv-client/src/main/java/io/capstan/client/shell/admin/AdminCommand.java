@@ -10,7 +10,7 @@ import picocli.CommandLine.Command;
 import picocli.CommandLine.Model.CommandSpec;
 import picocli.CommandLine.Spec;
 
-/** {@code kv admin}: the group of commands that look into the cluster. */
+/** The {@code kv admin} command group for inspecting and operating a cluster. */
 @Command(
     name = "admin",
     description = "Looks into the cluster, changes its members, and repairs it.",
@@ -29,7 +29,7 @@ public final class AdminCommand implements Callable<Integer> {
     this.spec = CommandSpec.create();
   }
 
-  /** The group with its commands. */
+  /** Creates the command group with its subcommands, including those from service providers. */
   public static CommandLine create(Terminal terminal) {
     CommandLine admin =
         new CommandLine(new AdminCommand())

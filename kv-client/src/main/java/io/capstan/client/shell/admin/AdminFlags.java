@@ -10,14 +10,14 @@ import java.util.function.Function;
 import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Option;
 
-/** The options that every command for operators has, and the connection that they describe. */
+/** The connection and output options shared by all admin commands. */
 final class AdminFlags {
   @Mixin private ConnectionFlags connection = new ConnectionFlags();
 
   @Option(names = "--json", description = "Prints JSON, one object a line.")
   private boolean json;
 
-  /** How long one question may take; empty when it was not said. */
+  /** Returns the request timeout, or empty if {@code --timeout} was not given. */
   Optional<Duration> timeout() {
     return connection.timeout();
   }
@@ -26,7 +26,7 @@ final class AdminFlags {
     return json;
   }
 
-  /** Connects, asks, and waits for the answer. */
+  /** Sends a request with a client of the selected cluster and blocks for the response. */
   <T> T ask(Terminal terminal, Function<CapstanClient, CompletionStage<T>> question) {
     return connection.use(terminal, client -> question.apply(client).toCompletableFuture().join());
   }

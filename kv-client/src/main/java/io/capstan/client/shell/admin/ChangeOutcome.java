@@ -9,16 +9,16 @@ import io.capstan.v1.Node;
 import java.util.Optional;
 
 /**
- * The check that a change of a member has taken effect once nothing moves any more. A later change,
- * by another operator or by {@code replace-after}, can override it before its moves end.
+ * A check that a membership change has taken effect after all replica moves have finished. A later
+ * change, by another operator or by {@code replace-after}, can override it before then.
  */
 final class ChangeOutcome {
   private ChangeOutcome() {}
 
   /**
-   * Checks that the cluster is as the change asked.
+   * Verifies that the cluster reflects the change.
    *
-   * @throws CommandFailed if it is not
+   * @throws CommandFailed if the change was overridden
    */
   static void require(Change change, ClusterView cluster) {
     Optional<Node> member = cluster.node(change.getId());
@@ -39,7 +39,7 @@ final class ChangeOutcome {
         && !(change.getDuty() == Duty.DUTY_LEAVES && holdsAnything(node.getId(), cluster));
   }
 
-  /** Returns a warning if the change was recorded, but has no effect on what the node holds. */
+  /** Returns a warning if the change was recorded but the node still holds no replicas. */
   static Optional<String> caveat(Change change, ClusterView cluster) {
     String id = change.getId();
     if (change.getDuty() == Duty.DUTY_LEAVES || holdsAnything(id, cluster)) {

@@ -14,7 +14,10 @@ import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Option;
 
-/** {@code kv admin clock}: shows and resets shard time that a wrong clock has moved ahead. */
+/**
+ * The {@code kv admin clock} command, which shows and resets shard time that a faulty clock has
+ * advanced into the future.
+ */
 @Command(
     name = "clock",
     description = {

@@ -15,13 +15,13 @@ import java.io.IOException;
 import java.time.Instant;
 import java.util.List;
 
-/** Lost writes as the commands show them. */
+/** Text and JSON formatting of writes lost to last-write-wins conflicts. */
 final class ConflictText {
-  /** How much of a value a line of the list can need. */
+  /** The maximum number of value bytes needed for one row of the table. */
   static final int VALUE_BYTES_MAX = 128;
 
   /**
-   * The kind of the version and its time, which tell the writes of a key apart, but for rare ones.
+   * Hex digits of a version's type and timestamp, which almost always identify a write of a key.
    */
   private static final int STAMP_DIGITS = 2 * (1 + Long.BYTES);
 
@@ -35,7 +35,7 @@ final class ConflictText {
     this.terminal = terminal;
   }
 
-  /** As {@code kv put} prints it. */
+  /** Returns the write's version in hex, as {@code kv put} prints it. */
   static String version(ConflictingWrite write) {
     return Bytes.hex(write.getVersion().toByteArray());
   }
@@ -53,7 +53,7 @@ final class ConflictText {
     table.print(terminal.out());
   }
 
-  /** All of one key, with whole values. */
+  /** Prints the current write and all lost writes of one key, with untruncated values. */
   void printAllOf(List<Conflict> conflicts) {
     ConflictingWrite present = conflicts.get(0).getPresent();
     print("holds", present);
@@ -76,7 +76,7 @@ final class ConflictText {
     terminal.out().printf("%-14s%s%n", name, text);
   }
 
-  /** The beginning of the value, or what there is instead. */
+  /** Returns the truncated value, or a placeholder if the write is absent or a delete. */
   String shortened(ConflictingWrite write) {
     return value(write, cut(Bytes.visible(beginning(write))));
   }
@@ -92,7 +92,7 @@ final class ConflictText {
     return expired ? text + " (expired)" : text;
   }
 
-  /** Whole characters, of a value that was cut somewhere. */
+  /** Returns the value, without any partial UTF-8 character left at its end by truncation. */
   private static byte[] beginning(ConflictingWrite write) {
     ByteString value = write.getValue();
     if (value.size() < write.getValueBytes()) {

@@ -25,7 +25,10 @@ import picocli.CommandLine.Option;
 import picocli.CommandLine.Parameters;
 import picocli.CommandLine.Spec;
 
-/** {@code kv conflicts}: what last write wins has lost, and how to get it back. */
+/**
+ * The {@code kv conflicts} command group, which lists and restores writes lost to last-write-wins
+ * conflict resolution.
+ */
 @Command(
     name = "conflicts",
     description = "Lists writes of EVENTUAL keyspaces that were lost, and restores them.",
@@ -43,7 +46,7 @@ public final class ConflictsCommand implements Callable<Integer> {
 
   private ConflictsCommand() {}
 
-  /** The group with its commands. */
+  /** Creates the command group with its subcommands. */
   public static CommandLine create(Terminal terminal) {
     return new CommandLine(new ConflictsCommand())
         .addSubcommand(new ListAll(terminal))
@@ -70,7 +73,7 @@ public final class ConflictsCommand implements Callable<Integer> {
       this.terminal = terminal;
     }
 
-    /** What the nodes that answer have; warns of the others. */
+    /** Queries the nodes' conflict journals, and warns about nodes that did not respond. */
     Conflicts.Found find(Function<Conflicts, CompletionStage<Conflicts.Found>> question) {
       Conflicts.Found found =
           flags.ask(terminal, (CapstanClient client) -> question.apply(client.conflicts(keyspace)));

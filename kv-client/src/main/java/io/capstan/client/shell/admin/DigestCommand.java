@@ -16,8 +16,8 @@ import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
 
 /**
- * {@code kv admin digest}: hashes every replica of every shard as it is right after one and the
- * same entry of the shard's log, and compares.
+ * The {@code kv admin digest} command, which hashes all replicas of each shard at the same log
+ * index and compares the digests.
  */
 @Command(
     name = "digest",
@@ -72,7 +72,10 @@ final class DigestCommand implements Callable<Integer> {
     return comparison.equal() ? Exit.OK : Exit.UNAVAILABLE;
   }
 
-  /** Fails with the names of the nodes that do not answer: their replicas could not be compared. */
+  /**
+   * Collects the digests of all nodes. Fails, naming the unresponsive nodes, if any node does not
+   * respond.
+   */
   private CompletionStage<List<NodeDigest>> digest(CapstanClient client, List<Node> nodes) {
     CompletionStage<List<String>> silent = CompletableFuture.completedFuture(List.of());
     for (Node node : nodes) {

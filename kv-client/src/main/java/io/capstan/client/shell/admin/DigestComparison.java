@@ -16,21 +16,21 @@ import java.util.Map;
 import java.util.TreeMap;
 
 /**
- * The replicas of every shard side by side.
+ * A comparison of the replica digests of every shard.
  *
- * @param shards by shard id, the replicas in the order of the nodes
- * @param missing replicas of the placement that no node has hashed, in the order of the shards
- * @param slices the replicas of EVENTUAL keyspaces
+ * @param shards the replicas by shard ID, in node order
+ * @param missing replicas in the placement for which no digest was returned, in shard order
+ * @param slices the comparison for EVENTUAL keyspaces
  */
 record DigestComparison(
     Map<Integer, List<Replica>> shards, List<Missing> missing, SliceComparison slices) {
   private static final String NOT_COMPARED = "NOT COMPARED";
   private static final int SHOWN_HEX_DIGITS = 16;
 
-  /** What one node's replica of one shard hashes to. */
+  /** The digest of one node's replica of a shard. */
   record Replica(String node, ShardDigest digest) {}
 
-  /** A replica that the placement names and that was not compared. */
+  /** A replica in the placement for which no digest was returned. */
   record Missing(int shard, String node) {
     @Override
     public String toString() {
@@ -39,7 +39,9 @@ record DigestComparison(
   }
 
   /**
-   * @param view which nodes must have told of which shard and slice
+   * Groups the nodes' digests by shard and slice.
+   *
+   * @param view the placement, which determines the digests expected from each node
    */
   static DigestComparison of(List<NodeDigest> nodes, ClusterView view) {
     Map<Integer, List<Replica>> shards = new TreeMap<>();
@@ -67,12 +69,12 @@ record DigestComparison(
     return missing;
   }
 
-  /** Do all replicas of every shard hold the same, after the same entry? */
+  /** Returns true if every replica was compared and no differences were found. */
   boolean equal() {
     return missing.isEmpty() && slices.missing().isEmpty() && !different();
   }
 
-  /** Do two of the replicas that were compared differ? */
+  /** Returns true if any two compared replicas of a shard or slice differ. */
   boolean different() {
     return !slices.different().isEmpty()
         || !shards.values().stream().allMatch(DigestComparison::equal);

@@ -16,7 +16,7 @@ import java.util.concurrent.Callable;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
 
-/** {@code kv admin hot}: the keys that get the most requests. */
+/** The {@code kv admin hot} command, which shows the most frequently requested keys. */
 @Command(
     name = "hot",
     description = {
@@ -42,9 +42,9 @@ public final class HotCommand implements Callable<Integer> {
   }
 
   /**
-   * One key, with its requests a second by node.
+   * A hot key and its requests per second on each node.
    *
-   * @param key without a rate
+   * @param key the key, with its rate field cleared
    */
   private record Hot(HotKey key, Map<String, Long> byNode) {
     long total() {

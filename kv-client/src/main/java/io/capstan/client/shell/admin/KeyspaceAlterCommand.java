@@ -11,7 +11,7 @@ import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Parameters;
 
-/** {@code kv keyspace alter}: changes a keyspace. */
+/** The {@code kv keyspace alter} command. */
 @Command(
     name = "alter",
     description = "Changes what is said of a keyspace, and nothing else.",

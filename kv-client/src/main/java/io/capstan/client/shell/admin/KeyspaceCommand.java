@@ -8,7 +8,7 @@ import picocli.CommandLine.Command;
 import picocli.CommandLine.Model.CommandSpec;
 import picocli.CommandLine.Spec;
 
-/** {@code kv keyspace}: the group of commands on keyspaces. */
+/** The {@code kv keyspace} command group. */
 @Command(
     name = "keyspace",
     description = "Lists, makes, changes and drops keyspaces.",
@@ -26,7 +26,7 @@ public final class KeyspaceCommand implements Callable<Integer> {
     this.spec = CommandSpec.create();
   }
 
-  /** The group with its commands. */
+  /** Creates the command group with its subcommands. */
   public static CommandLine create(Terminal terminal) {
     return new CommandLine(new KeyspaceCommand())
         .addSubcommand(new KeyspaceListCommand(terminal))

@@ -16,7 +16,7 @@ import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Option;
 import picocli.CommandLine.Parameters;
 
-/** {@code kv keyspace create}: makes a keyspace. */
+/** The {@code kv keyspace create} command. */
 @Command(
     name = "create",
     description = "Makes a keyspace.",
@@ -78,7 +78,7 @@ final class KeyspaceCreateCommand implements Callable<Integer> {
 
   private final Terminal terminal;
 
-  /** What the command line calls the modes. */
+  /** Replication modes, spelled as on the command line. */
   private enum Replication {
     strong(Mode.MODE_STRONG),
     eventual(Mode.MODE_EVENTUAL);
@@ -185,7 +185,7 @@ final class KeyspaceCreateCommand implements Callable<Integer> {
     return print(made);
   }
 
-  /** Prints the new keyspace, once it has the journal that it is to have. */
+  /** Enables the conflict journal if requested, then prints the new keyspace. */
   private int print(Keyspace made) {
     Keyspace whole = options.journal(name).map(this::alter).orElse(made);
     KeyspaceText.print(terminal, flags.json(), List.of(whole));

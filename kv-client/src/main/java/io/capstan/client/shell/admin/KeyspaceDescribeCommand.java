@@ -11,7 +11,7 @@ import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Parameters;
 
-/** {@code kv keyspace describe}: one keyspace. */
+/** The {@code kv keyspace describe} command. */
 @Command(
     name = "describe",
     description = "Shows one keyspace.",

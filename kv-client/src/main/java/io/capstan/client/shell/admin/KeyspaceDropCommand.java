@@ -10,7 +10,7 @@ import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Option;
 import picocli.CommandLine.Parameters;
 
-/** {@code kv keyspace drop}: drops a keyspace. */
+/** The {@code kv keyspace drop} command. */
 @Command(
     name = "drop",
     description = "Permanently drops a keyspace with all its rows, and revokes all grants on it.",

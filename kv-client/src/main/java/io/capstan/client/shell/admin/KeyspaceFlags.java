@@ -14,7 +14,7 @@ import java.util.Optional;
 import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Option;
 
-/** What can be chosen for a keyspace; empty is what was not said. */
+/** The keyspace options shared by {@code create} and {@code alter}. Omitted options are null. */
 final class KeyspaceFlags {
   @Option(
       names = "--default-level",
@@ -64,7 +64,7 @@ final class KeyspaceFlags {
               + " conflicts; 0, which is the default, keeps none.")
   private @Nullable Integer conflictJournal;
 
-  /** The options that were said, for a new keyspace, but for {@link #journal}. */
+  /** Returns the given options for a new keyspace, except the {@link #journal} size. */
   KeyspaceOptions chosen() {
     var chosen = KeyspaceOptions.newBuilder();
     defaultLevel().ifPresent(chosen::setDefaultLevel);
@@ -77,8 +77,9 @@ final class KeyspaceFlags {
   }
 
   /**
-   * What a new keyspace is to be altered to once it is there: earlier releases would keep the
-   * option without knowing it, if it came with the others.
+   * Returns the request that enables the conflict journal of a new keyspace, if one was requested.
+   * It is sent separately because earlier releases would store the unknown option at creation
+   * without implementing it.
    */
   Optional<AlterKeyspaceRequest> journal(String name) {
     if (conflictJournal != null) {
@@ -92,9 +93,9 @@ final class KeyspaceFlags {
   }
 
   /**
-   * Refuses an answer by which nothing came of the journal that was asked for.
+   * Throws if the requested conflict journal size was not applied.
    *
-   * @param changed as the leader of the metadata has answered
+   * @param changed the keyspace as returned by the metadata leader
    */
   static void requireJournal(AlterKeyspaceRequest asked, Keyspace changed) {
     if (asked.hasConflictJournal()
@@ -107,7 +108,9 @@ final class KeyspaceFlags {
     }
   }
 
-  /** The options that were said, as a change; nothing but the name when there was none. */
+  /**
+   * Returns an alter request for the given options. It contains only the name if none was given.
+   */
   AlterKeyspaceRequest change(String name) {
     var change = AlterKeyspaceRequest.newBuilder().setName(name);
     defaultLevel().ifPresent(change::setDefaultLevel);

@@ -7,7 +7,7 @@ import java.util.concurrent.Callable;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
 
-/** {@code kv keyspace list}: every keyspace of the cluster. */
+/** The {@code kv keyspace list} command. */
 @Command(
     name = "list",
     description = "Lists the keyspaces.",

@@ -14,7 +14,7 @@ import io.capstan.v1.Quorum;
 import java.util.List;
 import java.util.Locale;
 
-/** Keyspaces as the commands show them. */
+/** Table and JSON formatting of keyspaces. */
 final class KeyspaceText {
   private KeyspaceText() {}
 
@@ -45,9 +45,10 @@ final class KeyspaceText {
   }
 
   /**
-   * The keyspace of a name.
+   * Returns the keyspace with the given name.
    *
-   * @throws CapstanException KEYSPACE_UNKNOWN, which names one that is spelt alike
+   * @throws CapstanException KEYSPACE_UNKNOWN if it does not exist; the message suggests a similar
+   *     name, if any
    */
   static Keyspace require(ClusterView view, String name) {
     return view.keyspace(name)

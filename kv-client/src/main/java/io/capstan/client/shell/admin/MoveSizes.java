@@ -15,18 +15,18 @@ import java.util.concurrent.CompletionStage;
 import java.util.concurrent.TimeUnit;
 
 /**
- * About how many bytes replicas are that are to move, by what the nodes say that answer.
+ * Size estimates for replica moves, based on the status of the nodes that respond.
  *
- * @param shards bytes by shard
- * @param slice bytes of a slice of the EVENTUAL keyspaces, on average
+ * @param shards the size in bytes of each shard
+ * @param slice the average size in bytes of a slice of the EVENTUAL keyspaces
  */
 record MoveSizes(Map<Integer, Long> shards, long slice) {
   private static final long ANSWER_SECONDS_MAX = 2;
 
-  /** Nodes copy no faster, to leave disks and networks to the requests of clients. */
+  /** The nodes' transfer rate limit, which leaves disk and network bandwidth for clients. */
   private static final long BYTES_PER_SECOND = 64 << 20;
 
-  /** Asks all members. Never fails. */
+  /** Queries all members for their sizes, ignoring those that fail or time out. */
   static CompletionStage<MoveSizes> ask(CapstanClient client) {
     return client.cluster().thenCompose(view -> ask(client, view));
   }
@@ -66,7 +66,7 @@ record MoveSizes(Map<Integer, Long> shards, long slice) {
     return new MoveSizes(shards, slice);
   }
 
-  /** What has to be copied for a move. */
+  /** Returns the estimated number of bytes to transfer for a move. */
   long of(ReplicaMove move) {
     if (move.getTo().isEmpty()) {
       return 0;
@@ -78,7 +78,7 @@ record MoveSizes(Map<Integer, Long> shards, long slice) {
     };
   }
 
-  /** How long it takes at least: nodes receive side by side. */
+  /** Returns a lower bound on the duration of the moves, assuming nodes receive in parallel. */
   long seconds(List<ReplicaMove> moves) {
     Map<String, Long> received = new HashMap<>();
     moves.forEach(move -> received.merge(move.getTo(), of(move), Long::sum));

@@ -7,7 +7,7 @@ import java.util.List;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Parameters;
 
-/** {@code kv admin node add}: gives a member its share. */
+/** The {@code kv admin node add} command, which assigns a member its share of the replicas. */
 @Command(
     name = "add",
     description = {

@@ -13,9 +13,9 @@ import java.util.concurrent.CompletionStage;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.function.Function;
 
-/** What the nodes say that answer a question, and why the others do not, by id. */
+/** The responses and failures of a request sent to every node, keyed by node ID. */
 record NodeAnswers<T>(ClusterView view, Map<String, T> said, Map<String, Throwable> silent) {
-  /** Asks all nodes at once. */
+  /** Sends the request to all nodes in parallel. */
   static <T> CompletionStage<NodeAnswers<T>> ask(
       CapstanClient client, Function<String, CompletionStage<T>> question) {
     return client.cluster().thenCompose(view -> ask(view, question));
@@ -42,9 +42,9 @@ record NodeAnswers<T>(ClusterView view, Map<String, T> said, Map<String, Throwab
   }
 
   /**
-   * Warns of the nodes whose counts are missing.
+   * Prints a warning for each node that did not respond.
    *
-   * @throws CapstanException when none has answered
+   * @throws CapstanException if no node responded
    */
   void reportSilent(Terminal terminal) {
     if (said.isEmpty()) {

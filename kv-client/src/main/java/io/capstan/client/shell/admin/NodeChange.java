@@ -21,9 +21,9 @@ import java.util.concurrent.Callable;
 import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Option;
 
-/** What every command has that changes members: the plan, and the wait for its end. */
+/** Base class for membership commands. Prints the planned moves and waits for them to finish. */
 abstract class NodeChange implements Callable<Integer> {
-  /** A view of the cluster costs a node as much as several requests. */
+  /** The poll interval. Serving a cluster view costs a node as much as several requests. */
   private static final Duration LOOK_EVERY = Duration.ofMillis(500);
 
   @Mixin private AdminFlags flags = new AdminFlags();
@@ -44,13 +44,13 @@ abstract class NodeChange implements Callable<Integer> {
     this.terminal = terminal;
   }
 
-  /** What is to change. */
+  /** Returns the membership changes to request. */
   abstract List<Change> changes();
 
   /**
-   * Does what is left once nothing moves any more.
+   * Performs any final step after all moves have finished.
    *
-   * @return what to tell about it
+   * @return the completion message
    */
   String finish() {
     return "done";
@@ -134,7 +134,7 @@ abstract class NodeChange implements Callable<Integer> {
     return node.isEmpty() ? "-" : node;
   }
 
-  /** Waits until nothing has to move any more; answers of earlier placements count for nothing. */
+  /** Blocks until no moves remain, ignoring cluster views from stale epochs. */
   private ClusterView await(long plannedEpoch) {
     long epoch = plannedEpoch;
     String told = "";

@@ -8,7 +8,7 @@ import picocli.CommandLine.Command;
 import picocli.CommandLine.Model.CommandSpec;
 import picocli.CommandLine.Spec;
 
-/** {@code kv admin node}: the group of commands about members. */
+/** The {@code kv admin node} command group for cluster membership. */
 @Command(
     name = "node",
     description = {
@@ -34,7 +34,7 @@ final class NodeCommand implements Callable<Integer> {
     this.spec = CommandSpec.create();
   }
 
-  /** The group with its commands. */
+  /** Creates the command group with its subcommands. */
   static CommandLine create(Terminal terminal) {
     return new CommandLine(new NodeCommand())
         .addSubcommand(new NodeAddCommand(terminal))

@@ -7,7 +7,7 @@ import java.util.List;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Parameters;
 
-/** {@code kv admin node drain}: has a member give away what it holds. */
+/** The {@code kv admin node drain} command, which moves all replicas off a member. */
 @Command(
     name = "drain",
     description = {

@@ -22,7 +22,7 @@ import java.util.concurrent.TimeUnit;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
 
-/** {@code kv admin node list}: every member, and what it holds. */
+/** The {@code kv admin node list} command, which shows each member and its replica counts. */
 @Command(
     name = "list",
     description = "Lists the members, what each holds, and what has yet to move.",
@@ -38,7 +38,7 @@ final class NodeListCommand implements Callable<Integer> {
     this.terminal = terminal;
   }
 
-  /** A member with what the cluster says of it, and it of itself. */
+  /** A member, its placement according to the cluster view, and its self-reported state. */
   private record Member(Node node, long shards, long slices, boolean metadata, String state) {
     String duty() {
       boolean holds = metadata || shards + slices > 0;
@@ -49,7 +49,7 @@ final class NodeListCommand implements Callable<Integer> {
     }
   }
 
-  /** All members, and how far the moves are. */
+  /** All members, the progress of replica moves, and past forced recoveries. */
   private record Members(List<Member> all, String moves, List<Recovery> recoveries) {}
 
   @Override

@@ -8,7 +8,10 @@ import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Parameters;
 
-/** {@code kv admin node rejoin}: lets a member that has lost its disk come back under its name. */
+/**
+ * The {@code kv admin node rejoin} command, which allows a member that lost its disk to rejoin
+ * under the same ID.
+ */
 @Command(
     name = "rejoin",
     description = {

@@ -7,7 +7,7 @@ import java.util.List;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Parameters;
 
-/** {@code kv admin node remove}: has a member give away what it holds, and forgets it. */
+/** The {@code kv admin node remove} command, which drains a member and then removes it. */
 @Command(
     name = "remove",
     description = {

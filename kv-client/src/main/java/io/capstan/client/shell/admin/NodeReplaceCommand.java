@@ -10,7 +10,8 @@ import picocli.CommandLine.Option;
 import picocli.CommandLine.Parameters;
 
 /**
- * {@code kv admin node replace}: has another node take what a member holds, and forgets that one.
+ * The {@code kv admin node replace} command, which adds one node while draining another, then
+ * removes the drained node.
  */
 @Command(
     name = "replace",

@@ -6,7 +6,7 @@ import java.util.List;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Parameters;
 
-/** {@code kv admin node weight}: changes the share of a member. */
+/** The {@code kv admin node weight} command, which sets a member's placement weight. */
 @Command(
     name = "weight",
     description = {"Changes how much a node holds, relative to the others."},

@@ -6,7 +6,7 @@ import java.util.List;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Parameters;
 
-/** {@code kv admin node zone}: says where a member is. */
+/** The {@code kv admin node zone} command, which sets a member's failure domain. */
 @Command(
     name = "zone",
     description = {"Says in which zone a node is: replicas of one shard lie in different ones."},

@@ -16,7 +16,10 @@ import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Option;
 import picocli.CommandLine.Parameters;
 
-/** {@code kv admin rebuild}: replaces replicas of STRONG shards by copies of others. */
+/**
+ * The {@code kv admin rebuild} command, which replaces a node's replicas of STRONG shards with
+ * snapshots from other nodes.
+ */
 @Command(
     name = "rebuild",
     description = {
@@ -96,7 +99,9 @@ final class RebuildCommand implements Callable<Integer> {
     }
   }
 
-  /** Asks for the shard's status. A node that has restarted has forgotten the transfer. */
+  /**
+   * Returns the shard's status. Fails if the node has restarted, which loses the transfer state.
+   */
   private ShardStatus status(int each) {
     GetNodeStatusResponse answer =
         flags.ask(terminal, (CapstanClient client) -> client.admin().nodeStatus(node));

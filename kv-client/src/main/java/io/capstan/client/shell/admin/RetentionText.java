@@ -7,7 +7,7 @@ import java.time.Duration;
 import picocli.CommandLine.ITypeConverter;
 import picocli.CommandLine.TypeConversionException;
 
-/** How much history a keyspace keeps, as it is typed and shown: a time, a number, or all. */
+/** Parsing and formatting of history retention: a duration, a revision count, or {@code all}. */
 final class RetentionText implements ITypeConverter<Retention> {
   @Override
   public Retention convert(String text) {

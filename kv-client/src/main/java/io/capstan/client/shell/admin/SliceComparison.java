@@ -16,13 +16,14 @@ import java.util.TreeMap;
 import java.util.TreeSet;
 
 /**
- * The replicas of every slice of EVENTUAL keyspaces side by side, as each was when it was asked:
- * comparable once writes, hints and repairs have come to rest.
+ * A comparison of the replica digests of every slice of the EVENTUAL keyspaces. Each replica is
+ * hashed at a different moment, so the result is meaningful only after writes, hinted handoff and
+ * repair have quiesced.
  *
- * @param rows rows that each node holds, deleted ones included
- * @param compared how many slices
- * @param different slices whose replicas do not hold the same
- * @param missing slices of which a node has not told that should hold them
+ * @param rows the row count of each node, including tombstones
+ * @param compared the number of slices compared
+ * @param different slices whose replicas differ
+ * @param missing slices for which at least one replica returned no digest
  */
 record SliceComparison(
     Map<String, Long> rows, int compared, Set<Integer> different, Set<Integer> missing) {
@@ -58,7 +59,7 @@ record SliceComparison(
     return missing;
   }
 
-  /** For people; none in a cluster without slices. */
+  /** Returns the text report, which is empty if no slices were compared. */
   List<String> lines() {
     List<String> lines = new ArrayList<>();
     if (compared > 0) {
@@ -79,7 +80,7 @@ record SliceComparison(
     return lines;
   }
 
-  /** For programs: one field of an object that the caller has begun. */
+  /** Writes the {@code slices} field into the caller's open JSON object. */
   void writeTo(JsonGenerator json) throws IOException {
     json.writeObjectFieldStart("slices");
     json.writeNumberField("compared", compared);

@@ -19,7 +19,7 @@ import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Parameters;
 
-/** {@code kv staleness}: how stale reads in EVENTUAL keyspaces are. */
+/** The {@code kv staleness} command, which shows sampled read staleness in EVENTUAL keyspaces. */
 @Command(
     name = "staleness",
     description = {
@@ -114,7 +114,7 @@ public final class StalenessCommand implements Callable<Integer> {
     table.print(terminal.out());
   }
 
-  /** Rounded down: only all are 100 %. */
+  /** Formats a percentage, rounding down so that 100% always means all reads. */
   private static String share(long reads, ReadStaleness of) {
     double percent = Math.floor(reads * PERCENT * PERCENT / of.getReads()) / PERCENT;
     return String.format(Locale.ROOT, "%.2f%%", percent);

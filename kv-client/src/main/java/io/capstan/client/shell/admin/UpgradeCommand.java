@@ -16,7 +16,10 @@ import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Option;
 
-/** {@code kv admin upgrade}: whether nodes can go back to the release that they come from. */
+/**
+ * The {@code kv admin upgrade} command, which shows whether nodes can still be downgraded and
+ * finalizes an upgrade.
+ */
 @Command(
     name = "upgrade",
     description = {

@@ -27,7 +27,9 @@ import picocli.CommandLine.Option;
 import picocli.CommandLine.Parameters;
 import picocli.CommandLine.Spec;
 
-/** {@code kv user}: who may use a secured cluster, and for what. */
+/**
+ * The {@code kv user} command group, which manages users, grants and tokens of a secured cluster.
+ */
 @Command(
     name = "user",
     description = "Lists, makes, changes and removes users of a secured cluster.",
@@ -45,7 +47,7 @@ public final class UserCommand implements Callable<Integer> {
 
   private UserCommand() {}
 
-  /** The group with its commands. */
+  /** Creates the command group with its subcommands. */
   public static CommandLine create(Terminal terminal) {
     return new CommandLine(new UserCommand())
         .addSubcommand(new ListAll(terminal))

@@ -1,4 +1,4 @@
-/** The commands for operators: keyspaces, and the comparison of what the replicas hold. */
+/** Administrative commands for keyspaces, membership, users, upgrades and replica diagnostics. */
 @NullMarked
 package io.capstan.client.shell.admin;
 

@@ -6,8 +6,8 @@ import java.nio.channels.FileChannel;
 import java.util.Arrays;
 
 /**
- * The bytes of a file from a place on, read ahead as far as they are looked at. The file ends where
- * it did when the window was made, whatever is appended meanwhile.
+ * A buffered file reader with arbitrary lookahead. The file size is fixed at construction, so data
+ * appended later is ignored.
  *
  * <p>Thread safety: confined to one thread.
  */
@@ -21,12 +21,10 @@ final class ByteWindow {
   private int start;
   private int end;
 
-  /** Where {@code bytes[start]} is in the file. */
+  /** The file offset of {@code bytes[start]}. */
   private long offset;
 
-  /**
-   * @param offset where to begin
-   */
+  /** Creates a window positioned at the given file offset. */
   ByteWindow(FileChannel file, long offset) throws IOException {
     this.file = file;
     this.fileBytes = file.size();
@@ -41,7 +39,7 @@ final class ByteWindow {
     return fileBytes;
   }
 
-  /** The byte so far ahead, from 0 to 255, or {@link #END}. */
+  /** Returns the unsigned byte {@code ahead} bytes past the current position, or {@link #END}. */
   int at(int ahead) throws IOException {
     if (start + ahead >= end && !reach(ahead)) {
       return END;
@@ -49,18 +47,18 @@ final class ByteWindow {
     return bytes[start + ahead] & 0xff;
   }
 
-  /** A copy of bytes ahead that have been looked at. */
+  /** Copies a range, relative to the current position, that {@link #at} has already buffered. */
   byte[] copy(int from, int to) {
     return Arrays.copyOfRange(bytes, start + from, start + to);
   }
 
-  /** Goes on behind bytes that have been looked at. */
+  /** Advances past bytes that {@link #at} has already buffered. */
   void skip(int count) {
     start += count;
     offset += count;
   }
 
-  /** Goes on behind the next line end, or at the end of the file. */
+  /** Advances past the next newline, or to the end of the file. */
   void skipLine() throws IOException {
     int ahead = 0;
     int next = at(0);

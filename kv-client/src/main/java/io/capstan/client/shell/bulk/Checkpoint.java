@@ -3,22 +3,22 @@ package io.capstan.client.shell.bulk;
 import io.capstan.session.ClusterIncarnation;
 
 /**
- * How far a load is, and which load it is.
+ * The identity and progress of a load, saved so that it can be resumed.
  *
- * @param file as it was when the checkpoint was written, up to the progress's position
+ * @param file the input file's fingerprint at the checkpointed position
  */
 record Checkpoint(Target target, Fingerprint file, LoadProgress progress) {
   /**
-   * Where the rows go, and how they are made.
+   * The destination and parsing options of a load.
    *
-   * @param cluster its id
-   * @param clusterIncarnation what tells it from others of that id; may be unknown
-   * @param incarnation the keyspace's
-   * @param options all that decide what rows a file has
+   * @param cluster the cluster ID
+   * @param clusterIncarnation distinguishes clusters with the same ID; may be unknown
+   * @param incarnation the keyspace's incarnation
+   * @param options all options that affect how the file is parsed into rows
    */
   record Target(
       String cluster, long clusterIncarnation, String keyspace, int incarnation, String options) {
-    /** How a load to this target is not one to the other, in words; empty: it is. */
+    /** Describes how this target differs from another, or returns an empty string if they match. */
     String differenceFrom(Target other) {
       if (!cluster.equals(other.cluster)) {
         return "into cluster " + cluster + ", and this is " + other.cluster;

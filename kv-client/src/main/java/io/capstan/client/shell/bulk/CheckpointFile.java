@@ -22,8 +22,8 @@ import java.util.Map;
 import java.util.Optional;
 
 /**
- * A checkpoint in a file of its own, as one JSON object. The file is replaced as a whole, and only
- * when the new one is on the disk.
+ * A file that stores a checkpoint as one JSON object. Each update is synced to disk and then
+ * atomically renamed into place.
  *
  * <p>Thread safety: confined to one thread.
  */
@@ -33,20 +33,22 @@ record CheckpointFile(Path path) {
   private static final String SUFFIX = ".capstan-load";
   private static final JsonFactory FACTORY = new JsonFactory();
 
-  /** Keeps nothing. */
+  /** An instance that disables checkpointing. */
   static final CheckpointFile NONE = new CheckpointFile(Path.of(""));
 
-  /** Whether there is something to go on from after an interrupted run. */
+  /** Returns true if checkpoints are persisted, so that an interrupted load can be resumed. */
   boolean isKept() {
     return !path.toString().isEmpty();
   }
 
-  /** The one beside the file that is loaded. */
+  /** Returns the default checkpoint file, next to the input file. */
   static CheckpointFile beside(Path loaded) {
     return new CheckpointFile(loaded.resolveSibling(loaded.getFileName() + SUFFIX));
   }
 
-  /** Empty when there is none; refuses what is no checkpoint. */
+  /**
+   * Returns the checkpoint, or empty if there is none. Throws a usage error if the file is invalid.
+   */
   Optional<Checkpoint> read() {
     if (!isKept()) {
       return Optional.empty();
@@ -135,7 +137,7 @@ record CheckpointFile(Path path) {
             number(fields, "rejected")));
   }
 
-  /** Not every release writes it. */
+  /** Returns the cluster incarnation, or unknown if the release that wrote the file omitted it. */
   private static long clusterIncarnation(Map<String, String> fields) {
     String digits = fields.get(CLUSTER_INCARNATION);
     return digits == null ? ClusterIncarnation.UNKNOWN : HexFormat.fromHexDigitsToLong(digits);

@@ -6,19 +6,22 @@ import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Rows of delimited lines.
+ * A converter from delimited (CSV or TSV) records to rows.
  *
- * @param key number of the key's column; the first is 0
- * @param value number of the value's column, or {@link #LINE}
- * @param header names the columns; null: there is none
- * @param quoted whether quotes enclose fields, so that none is cut in two
+ * @param key the zero-based index of the key column
+ * @param value the zero-based index of the value column, or {@link #LINE}
+ * @param header the header record, or null if there is none
+ * @param quoted whether the dialect supports quoting, so that quoted fields are never split
  */
 record ColumnRows(int key, int value, @Nullable TextRecord header, boolean quoted)
     implements RowMaker {
-  /** The value is the whole line. */
+  /** The column index that selects the whole line as the value. */
   static final int LINE = -1;
 
-  /** Spaces are a key where other columns follow, and in a file of one column. */
+  /**
+   * Returns true if the record is blank. A whitespace-only key counts as content if the record has
+   * other columns or the file has a single column.
+   */
   @Override
   public boolean isBlank(TextRecord record) {
     int columns = record.fields().size();
@@ -30,7 +33,7 @@ record ColumnRows(int key, int value, @Nullable TextRecord header, boolean quote
     return record.isBlank() && !hasKey;
   }
 
-  /** How many columns the header has; 0: there is none. */
+  /** Returns the number of columns in the header, or 0 if there is no header. */
   private int most() {
     return header == null ? 0 : header.fields().size();
   }
@@ -48,7 +51,7 @@ record ColumnRows(int key, int value, @Nullable TextRecord header, boolean quote
     return LoadedLine.of(record, record.fields().get(key), whole);
   }
 
-  /** Why the fields cannot be a row; empty: they can. */
+  /** Returns the reason to reject the record, or an empty string if it is valid. */
   private String unfit(TextRecord record) {
     List<byte[]> fields = record.fields();
     int columns = fields.size();
@@ -77,13 +80,13 @@ record ColumnRows(int key, int value, @Nullable TextRecord header, boolean quote
         : "";
   }
 
-  /** Some programs draw a line of these under the header, as wide as each column. */
+  /** Returns true if the record is a separator line, which some programs print under the header. */
   private static boolean isRuler(TextRecord record) {
     String text = new String(record.text(), StandardCharsets.ISO_8859_1);
     return text.matches("[-=:+| ,;\\t]*(--|==)[-=:+| ,;\\t]*");
   }
 
-  /** Whether the field begins or ends with a quote and does not do both. */
+  /** Returns true if the field has a quote at exactly one of its ends. */
   private static boolean hasOpenQuote(byte[] field) {
     int last = field.length - 1;
     return last >= 0 && (field[0] == '"') != (field[last] == '"' && last > 0);

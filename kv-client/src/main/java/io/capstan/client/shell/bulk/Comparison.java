@@ -17,13 +17,15 @@ import java.util.Optional;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Compares the rows of a keyspace with those of an export, both in key order, and prints a line for
- * each row that differs. A row that has expired since the export is no difference.
+ * A merge-style comparison of a keyspace with an export file, both in key order. Prints one line
+ * per differing row. Rows that have expired since the export are not reported.
  *
  * <p>Thread safety: confined to one thread.
  */
 final class Comparison implements RowWriter {
-  /** A load sets what is left of a row's life, so that its expiry moves by how long a put takes. */
+  /**
+   * Tolerance for expiry times. A load writes the remaining TTL, so put latency shifts the expiry.
+   */
   static final Duration EXPIRY_SLACK = Duration.ofSeconds(10);
 
   private final RecordReader file;
@@ -36,9 +38,11 @@ final class Comparison implements RowWriter {
   private long different;
 
   /**
+   * Creates a comparison and reads the first exported row.
+   *
    * @param file the export
-   * @param expiries whether the export says when rows expire
-   * @param clock rows that have expired are not expected
+   * @param expiries whether the export contains expiry times
+   * @param clock determines which exported rows have expired
    */
   private Comparison(
       RecordReader file, RowMaker maker, boolean expiries, InstantSource clock, Terminal terminal)
@@ -51,7 +55,7 @@ final class Comparison implements RowWriter {
     this.next = read();
   }
 
-  /** A comparison with an export that is opened as bytes. */
+  /** Creates a comparison against an export that was opened as raw bytes. */
   static Comparison with(Intake export, LoadPlan plan, InstantSource clock, Terminal terminal)
       throws IOException {
     Position start = export.start();
@@ -61,7 +65,7 @@ final class Comparison implements RowWriter {
     return new Comparison(records, plan.rows(null), expiries, clock, terminal);
   }
 
-  /** Compares one row; nothing is written to the stream. */
+  /** Compares one row with the export. Writes nothing to {@code out}. */
   @Override
   public void write(Row row, OutputStream out) throws IOException {
     skipTo(row.key());
@@ -80,7 +84,9 @@ final class Comparison implements RowWriter {
     next = read();
   }
 
-  /** All rows of the keyspace have been compared: what is left of the file is missing. */
+  /**
+   * Reports the remaining exported rows as missing, prints a summary, and returns the exit code.
+   */
   Exit finish() throws IOException {
     skipTo(null);
     terminal.out().flush();
@@ -91,7 +97,9 @@ final class Comparison implements RowWriter {
     return different == 0 ? Exit.OK : Exit.REFUSED;
   }
 
-  /** Names the rows of the file before this key; null: all. */
+  /**
+   * Reports unexpired exported rows before {@code key} as missing; null means all remaining rows.
+   */
   private void skipTo(byte @Nullable [] key) throws IOException {
     while (next != null && (key == null || Arrays.compareUnsigned(next.key(), key) < 0)) {
       Instant almost = clock.instant().plus(EXPIRY_SLACK);

@@ -1,12 +1,12 @@
 package io.capstan.client.shell.bulk;
 
 /**
- * How lines are cut into fields.
+ * The rules for splitting lines into fields.
  *
- * @param delimiter the byte between two fields, or {@link #NONE}: a line is one field
- * @param quote the byte around a field that holds delimiters, quotes (doubled) or line ends, or
- *     {@link #NONE}: every delimiter and every line end counts
- * @param spaces whether spaces around a delimiter belong to it
+ * @param delimiter the field separator, or {@link #NONE} to treat each line as one field
+ * @param quote the byte that encloses fields containing delimiters, (doubled) quotes or newlines,
+ *     or {@link #NONE} to disable quoting
+ * @param spaces whether spaces around delimiters are trimmed
  */
 record Dialect(int delimiter, int quote, boolean spaces) {
   static final int NONE = -2;
@@ -15,12 +15,12 @@ record Dialect(int delimiter, int quote, boolean spaces) {
     this(delimiter, quote, false);
   }
 
-  /** The same with spaces around the delimiters. */
+  /** Returns a copy that trims spaces around delimiters. */
   Dialect withSpaces() {
     return new Dialect(delimiter, quote, true);
   }
 
-  /** Every line is one field. */
+  /** The dialect that treats each line as a single field. */
   static final Dialect LINES = new Dialect(NONE, NONE);
 
   Dialect {

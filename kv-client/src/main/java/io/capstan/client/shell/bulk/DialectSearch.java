@@ -10,9 +10,9 @@ import java.util.Optional;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Finds out how the lines of a file are cut when nobody has said it and the usual way does not find
- * the columns that are asked for in the header: spreadsheets save a csv with semicolons or tabs in
- * half of the world, and some programs put a space behind each comma, or quotes into a tsv.
+ * Dialect detection for when none was specified and the default does not find the requested columns
+ * in the header. In many locales spreadsheets save CSV with semicolons or tabs, and some programs
+ * put a space after each comma or use quotes in TSV.
  */
 final class DialectSearch {
   private static final List<Integer> DELIMITERS =
@@ -25,8 +25,8 @@ final class DialectSearch {
   private DialectSearch() {}
 
   /**
-   * The plan with the dialect that fits; as it was when none does. Names the line of the header
-   * when it is a later one.
+   * Returns the plan with the detected dialect, or unchanged if none matches. Throws a usage error
+   * that suggests {@code --skip} if the header is found on a later line.
    */
   static LoadPlan fitting(FileChannel file, Position rows, LoadPlan plan) throws IOException {
     if (!plan.header()) {
@@ -62,7 +62,10 @@ final class DialectSearch {
     return Optional.empty();
   }
 
-  /** Spaces between columns, and single quotes, only where the header is all in quotes. */
+  /**
+   * Returns the dialects to try. Space delimiters and single quotes are tried only if the header
+   * starts with the corresponding quote character.
+   */
   private static List<Dialect> candidates(LoadPlan plan, int begin) {
     List<Dialect> candidates = new ArrayList<>();
     candidates.add(plan.dialect());
@@ -83,7 +86,7 @@ final class DialectSearch {
     return first == null || !first.problem().isEmpty() ? null : first;
   }
 
-  /** Whether there is a space behind each delimiter of the first rows, too. */
+  /** Returns true if the first data rows also have a space after each delimiter. */
   private static boolean rowsAreSpaced(FileChannel file, TextRecord header, Dialect dialect)
       throws IOException {
     var reader =
@@ -102,7 +105,10 @@ final class DialectSearch {
     return true;
   }
 
-  /** Whether every field but the first stands behind a space, or is empty. */
+  /**
+   * Returns true if the record has several fields and each after the first is empty or starts with
+   * a space.
+   */
   private static boolean spaced(TextRecord record) {
     return record.fields().size() > 1
         && record.fields().stream().skip(1).allMatch(field -> field.length == 0 || field[0] == ' ');

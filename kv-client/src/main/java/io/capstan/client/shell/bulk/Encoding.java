@@ -8,16 +8,16 @@ import java.nio.charset.UnsupportedCharsetException;
 import org.jspecify.annotations.Nullable;
 
 /**
- * How the text of a file is encoded.
+ * The character encoding of an input file.
  *
- * @param charset null: the file is bytes, and loaded as they are
- * @param markBytes the length of the byte-order mark that it begins with
+ * @param charset the charset, or null to load the bytes unchanged
+ * @param markBytes the length of the file's byte-order mark (BOM)
  */
 record Encoding(@Nullable Charset charset, int markBytes) {
   static final Encoding UTF_8 = new Encoding(StandardCharsets.UTF_8, 0);
   static final Encoding BYTES = new Encoding(null, 0);
 
-  /** By the name that a person gives; {@code bytes} is none. */
+  /** Returns the encoding with the given charset name, or {@link #BYTES} for {@code bytes}. */
   static Encoding named(String name) {
     if (name.equals("bytes")) {
       return BYTES;
@@ -31,7 +31,9 @@ record Encoding(@Nullable Charset charset, int markBytes) {
     }
   }
 
-  /** What the beginning of a file shows: a byte-order mark, or the zeros of UTF-16. */
+  /**
+   * Detects the encoding from a BOM or from the zero bytes typical of UTF-16. Defaults to UTF-8.
+   */
   static Encoding of(byte[] head) {
     if (beginsWith(head, 0xef, 0xbb, 0xbf)) {
       return new Encoding(StandardCharsets.UTF_8, 3);
@@ -55,9 +57,10 @@ record Encoding(@Nullable Charset charset, int markBytes) {
   }
 
   /**
-   * Whether all line feeds, and other ASCII characters, are pairs with a zero.
+   * Returns true if the bytes look like UTF-16, judging by ASCII characters and line feeds that are
+   * paired with a zero byte.
    *
-   * @param low where the lower byte of a pair is: 0 or 1
+   * @param low the index of the low byte in each pair: 0 or 1
    */
   private static boolean isUtf16(byte[] head, int low) {
     int zeros = 0;
@@ -73,13 +76,13 @@ record Encoding(@Nullable Charset charset, int markBytes) {
     return zeros > head.length / 4 || (feeds > 0 && zeros > 2 * feeds);
   }
 
-  /** The same with the mark that the file has, if it has this encoding's. */
+  /** Returns this encoding with the detected BOM and byte order, if they are compatible with it. */
   Encoding withMarkOf(byte[] head) {
     Encoding found = of(head);
     if (charset == null || found.charset == null) {
       return this;
     }
-    // Java takes UTF-16 without a mark for big-endian, and Windows writes the other.
+    // Java assumes big-endian for UTF-16 without a BOM, but Windows writes little-endian.
     return found.charset.name().startsWith(charset.name()) ? found : this;
   }
 

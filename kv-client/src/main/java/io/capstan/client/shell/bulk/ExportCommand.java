@@ -31,7 +31,7 @@ import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Option;
 import picocli.CommandLine.Parameters;
 
-/** {@code kv export}: the rows of a keyspace as a file. */
+/** The {@code kv export} command, which writes the rows of a keyspace to a file. */
 @Command(
     name = "export",
     description = "Writes the rows of a keyspace in key order, for kv load or another program.",
@@ -131,7 +131,7 @@ public final class ExportCommand implements Callable<Integer> {
     }
   }
 
-  /** What is done with the rows. */
+  /** An operation that consumes the scanned pages. */
   private interface Job {
     Exit run(Pages pages, Pace pace) throws IOException, InterruptedException;
   }
@@ -140,7 +140,7 @@ public final class ExportCommand implements Callable<Integer> {
     try (CapstanClient client = connection.open(terminal);
         var stop = new StopSignal();
         var pace = new Pace(terminal, ticker, Amount.NOTHING, 0)) {
-      // A cluster that is not there at all is worth no patience.
+      // Fail fast if the cluster is unreachable, instead of retrying for --patience.
       ClusterView cluster = client.cluster().toCompletableFuture().join();
       if (!verify
           && cluster.keyspace(keyspace.keyspace()).filter(each -> each.hasHistory()).isPresent()) {
@@ -165,7 +165,10 @@ public final class ExportCommand implements Callable<Integer> {
     }
   }
 
-  /** What no session asks for is asked for here: all that was acknowledged. */
+  /**
+   * Returns the read level. An export has no session, so STRONG keyspaces default to STRONG reads
+   * in order to include all acknowledged writes.
+   */
   private Level level(ClusterView cluster) {
     boolean strong =
         cluster

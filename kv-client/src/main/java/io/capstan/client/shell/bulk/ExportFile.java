@@ -13,8 +13,8 @@ import java.util.Locale;
 import java.util.zip.GZIPOutputStream;
 
 /**
- * A file that gets its name when it is complete. Until then, and when it is never committed, what
- * had the name before stays.
+ * An output file that is written under a temporary name and atomically renamed on commit. An
+ * existing file at the target path is untouched unless the commit succeeds.
  *
  * <p>Thread safety: confined to one thread.
  */
@@ -48,7 +48,7 @@ final class ExportFile implements AutoCloseable {
     return stream;
   }
 
-  /** All is written: the file takes its name. */
+  /** Flushes and syncs the file, then renames it to the target path. */
   void commit() throws IOException {
     if (stream instanceof GZIPOutputStream packed) {
       packed.finish();

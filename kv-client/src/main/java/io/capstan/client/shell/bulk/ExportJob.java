@@ -17,7 +17,7 @@ import java.util.Locale;
 import org.jspecify.annotations.Nullable;
 
 /**
- * One export, or one comparison with an export, and how far it is.
+ * A single run of an export or of {@code kv export --verify}, with progress reporting.
  *
  * <p>Thread safety: confined to one thread.
  */
@@ -53,7 +53,7 @@ final class ExportJob {
     return toFile(named);
   }
 
-  /** Shows the rows to a writer that compares them. */
+  /** Feeds all rows to the comparison and returns its result. */
   Exit compare(Comparison comparison) throws IOException, InterruptedException {
     write(OutputStream.nullOutputStream());
     pace.close();
@@ -87,7 +87,7 @@ final class ExportJob {
     return complete ? finished() : stopped();
   }
 
-  /** That rows could not be printed is found out, and said, where every command ends. */
+  /** Writes to standard output. Write failures are detected and reported by {@code Kv.run}. */
   private Exit toStandardOutput() throws InterruptedException {
     try {
       write(terminal.out());

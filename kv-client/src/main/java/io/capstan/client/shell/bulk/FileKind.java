@@ -5,7 +5,7 @@ import java.nio.charset.StandardCharsets;
 import java.util.Locale;
 import java.util.stream.Stream;
 
-/** Files that are no text and have no rows, whatever their names say. */
+/** File types that cannot be loaded as rows, detected by signature regardless of the file name. */
 enum FileKind {
   ZIP(
       "pk\u0003\u0004",
@@ -23,7 +23,7 @@ enum FileKind {
 
   private static final int BEGIN_MAX = 100;
 
-  /** The first bytes as characters, in lower case. */
+  /** The file signature, as lowercase ISO-8859-1 characters. */
   private final String begin;
 
   private final String text;
@@ -35,7 +35,9 @@ enum FileKind {
     this.remedy = remedy;
   }
 
-  /** What helps; an enum's own constants cannot be named in its list. */
+  /**
+   * Shared hints. A separate class, because enum constants cannot reference later static fields.
+   */
   private static final class Remedy {
     static final String UNPACK = "unpack it first";
     static final String LOOK = "look at it: it may say why the download failed";
@@ -43,9 +45,9 @@ enum FileKind {
   }
 
   /**
-   * Refuses such a file.
+   * Throws a usage error if the file matches any of the signatures.
    *
-   * @param head how it begins
+   * @param head the first bytes of the file
    */
   static void requireText(byte[] head) {
     for (FileKind kind : values()) {
@@ -56,7 +58,7 @@ enum FileKind {
     }
   }
 
-  /** Whether a file that begins so is taken for another than one of rows. */
+  /** Returns true if a file that starts with these bytes would match any of the signatures. */
   static boolean isAny(byte[] head) {
     return Stream.of(values()).anyMatch(kind -> kind.isOf(head));
   }

@@ -8,12 +8,12 @@ import java.security.NoSuchAlgorithmException;
 import java.util.HexFormat;
 
 /**
- * By what a file is known again: its size and the SHA-256 of two pieces of at most {@value
- * #PIECE_BYTES} bytes. Its time of modification does not count.
+ * A fingerprint for detecting changes to a file: its size and the SHA-256 hashes of two regions of
+ * at most {@value #PIECE_BYTES} bytes. The modification time is ignored.
  *
- * @param bytes the file's size
- * @param head of the file's beginning
- * @param tail of what is right before the offset
+ * @param bytes the file size
+ * @param head the hash of the start of the file
+ * @param tail the hash of the region just before the checkpointed offset
  */
 record Fingerprint(long bytes, String head, String tail) {
   static final int PIECE_BYTES = 1 << 16;

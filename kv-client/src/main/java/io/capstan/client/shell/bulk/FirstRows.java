@@ -16,16 +16,18 @@ import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
- * What looks wrong about the first rows of a file, though it can be loaded: each warning names the
- * option that may be missing.
+ * Heuristic checks on the first rows of a loadable file. The warnings suggest options that may be
+ * missing.
  *
- * @param records without the header; at least one
- * @param header names the columns; null: there is none
+ * @param records the sampled records, excluding the header; not empty
+ * @param header the header record, or null if there is none
  */
 record FirstRows(LoadPlan plan, List<TextRecord> records, @Nullable TextRecord header) {
   private static final String DELIMITERS = ",;\t|";
 
-  /** How PostgreSQL and MySQL write what would break a line, and no value at all. */
+  /**
+   * Matches the backslash escapes that PostgreSQL and MySQL use for special characters and NULL.
+   */
   private static final Pattern ESCAPE = Pattern.compile("(^|\t)\\\\N(\t|$)|\\\\[tn\\\\]");
 
   private static final Pattern WINDOWS_PATH = Pattern.compile("[A-Za-z]:\\\\\\w");
@@ -41,7 +43,10 @@ record FirstRows(LoadPlan plan, List<TextRecord> records, @Nullable TextRecord h
     return warnings;
   }
 
-  /** Of a file with decimal commas, each line has a comma as well. */
+  /**
+   * Warns if another delimiter occurs in every line. This also applies when commas split the lines,
+   * because they may be decimal commas.
+   */
   private Optional<String> otherDelimiter() {
     int delimiter = plan.dialect().delimiter();
     boolean undivided = all(record -> record.fields().size() <= 1);
@@ -105,7 +110,7 @@ record FirstRows(LoadPlan plan, List<TextRecord> records, @Nullable TextRecord h
     return records.stream().allMatch(condition);
   }
 
-  /** Whether one field begins with the quote, and it or a later one ends with it. */
+  /** Returns true if a field starts with the quote and the same or a later field ends with it. */
   private static boolean isIn(TextRecord record, char quote) {
     boolean begun = false;
     for (byte[] field : record.fields()) {
@@ -117,7 +122,7 @@ record FirstRows(LoadPlan plan, List<TextRecord> records, @Nullable TextRecord h
     return false;
   }
 
-  /** Whether the delimiter is in the line, which has no quotes that may enclose it. */
+  /** Returns true if the line contains the delimiter and no double quotes that could enclose it. */
   private static boolean has(TextRecord record, int delimiter) {
     String text = new String(record.text(), StandardCharsets.ISO_8859_1);
     return text.indexOf(delimiter) >= 0 && text.indexOf('"') < 0;

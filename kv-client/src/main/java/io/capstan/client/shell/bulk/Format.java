@@ -4,21 +4,21 @@ import java.nio.file.Path;
 import java.util.Locale;
 import java.util.Optional;
 
-/** How a file holds rows. */
+/** The file formats for load and export. */
 enum Format {
-  /** Fields with commas between, in quotes where they must be (RFC 4180). */
+  /** Comma-separated fields, quoted where necessary (RFC 4180). */
   CSV,
-  /** Fields with tabs between, without quotes. */
+  /** Tab-separated fields, without quoting. */
   TSV,
-  /** One JSON object a line. */
+  /** One JSON object per line. */
   JSONL,
-  /** Values only, one a line. */
+  /** Values only, one per line. */
   LINES;
 
-  /** What the name of a packed file ends with. */
+  /** The file name suffix for gzip compression. */
   static final String GZIP = ".gz";
 
-  /** The format that a file's name ends with. */
+  /** Returns the format implied by the file extension, ignoring a gzip suffix. */
   static Optional<Format> of(Path file) {
     String name = withoutGzip(file.toString().toLowerCase(Locale.ROOT));
     return switch (name.substring(name.lastIndexOf('.') + 1)) {
@@ -33,7 +33,7 @@ enum Format {
     return name.endsWith(GZIP) ? name.substring(0, name.length() - GZIP.length()) : name;
   }
 
-  /** How its lines are cut unless told. */
+  /** Returns the default dialect of this format. */
   Dialect dialect() {
     return switch (this) {
       case CSV -> new Dialect(',', '"');
@@ -46,7 +46,7 @@ enum Format {
     return this == CSV || this == TSV;
   }
 
-  /** As it is written on the command line. */
+  /** Returns the name used on the command line. */
   @Override
   public String toString() {
     return name().toLowerCase(Locale.ROOT);

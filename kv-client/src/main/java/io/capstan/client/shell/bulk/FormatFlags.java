@@ -6,7 +6,7 @@ import java.util.Optional;
 import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Option;
 
-/** The options that say how a file holds rows. */
+/** The options that select the file format and dialect. */
 final class FormatFlags {
   private static final String NO_QUOTE = "none";
 
@@ -39,7 +39,7 @@ final class FormatFlags {
     return delimiter != null || quote != null;
   }
 
-  /** The format asked for, or the file's. */
+  /** Returns the requested format, or else the format implied by the file name. */
   Format format(@Nullable Path file) {
     if (format != null) {
       return format;
@@ -54,7 +54,9 @@ final class FormatFlags {
                     "give it, such as --format csv"));
   }
 
-  /** The format's dialect with what was asked for. */
+  /**
+   * Returns the format's default dialect, overridden by {@code --delimiter} and {@code --quote}.
+   */
   Dialect dialect(Format of) {
     if (!of.isDelimited() && (delimiter != null || quote != null)) {
       throw CommandFailed.usage(

@@ -9,10 +9,10 @@ import java.util.Optional;
 import java.util.regex.Pattern;
 
 /**
- * The names of a file's columns, in order.
+ * The column names of a file, in order.
  *
- * @param names without blanks around them
- * @param asTheyStand with them
+ * @param names the normalized names, without surrounding whitespace
+ * @param asTheyStand the names exactly as they appear in the file
  */
 record Header(List<String> names, List<String> asTheyStand) {
   private static final Pattern NUMBER = Pattern.compile("\\d{1,6}");
@@ -28,7 +28,7 @@ record Header(List<String> names, List<String> asTheyStand) {
     return new Header(names.stream().map(Header::plain).toList(), names);
   }
 
-  /** A name as it looks: accents in one form, no invisible characters, no spaces around it. */
+  /** Normalizes a name to NFC, and removes invisible characters and surrounding whitespace. */
   private static String plain(String name) {
     return Normalizer.normalize(name, Normalizer.Form.NFC)
         .replaceAll("\\p{Cf}", "")
@@ -36,7 +36,7 @@ record Header(List<String> names, List<String> asTheyStand) {
         .strip();
   }
 
-  /** Whether the text can be the number of a column, the first of which is 0. */
+  /** Returns true if the text is a valid zero-based column index. */
   static boolean isNumber(String column) {
     return NUMBER.matcher(column).matches();
   }
@@ -45,7 +45,7 @@ record Header(List<String> names, List<String> asTheyStand) {
     return hasAsItStands(column) || hasIn(names, plain(column));
   }
 
-  /** Whether a column has this name with all the blanks around it. */
+  /** Returns true if an unnormalized column name equals {@code column}, ignoring case. */
   boolean hasAsItStands(String column) {
     return hasIn(asTheyStand, column);
   }
@@ -55,8 +55,7 @@ record Header(List<String> names, List<String> asTheyStand) {
   }
 
   /**
-   * The number of a column that is given by its name or number. Upper and lower case count only
-   * where names differ in nothing else.
+   * Resolves a column name or index to an index. Prefers an exact match to a case-insensitive one.
    */
   int column(String column) {
     return exactly(column, names)

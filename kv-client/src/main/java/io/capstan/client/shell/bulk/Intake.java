@@ -32,9 +32,9 @@ import java.util.zip.ZipException;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A file as it was saved, opened as lines of UTF-8 that end with {@code \n}. What is so already is
- * read in place; anything else from a copy, which is the same each time, so that a checkpoint holds
- * for it too.
+ * An input file, normalized to uncompressed UTF-8 with {@code \n} line endings. A file already in
+ * that form is read in place; any other is converted to a temporary copy. The conversion is
+ * deterministic, so checkpoints remain valid across runs.
  *
  * <p>Thread safety: confined to one thread.
  */
@@ -43,7 +43,9 @@ final class Intake implements Closeable {
   private static final int PIECE_BYTES = 1 << 20;
   private static final char REPLACEMENT = '\uFFFD';
 
-  /** Tabs, line and page ends, and what DOS put at the end of a text. */
+  /**
+   * Control characters allowed in text: tabs, line and page breaks, and the DOS end-of-file mark.
+   */
   private static final String IN_TEXTS = "\t\n\013\f\r\032";
 
   private FileChannel channel;
@@ -58,14 +60,14 @@ final class Intake implements Closeable {
   /**
    * Opens a file.
    *
-   * @param encoding as a person has named it; null: as the file shows
-   * @throws CommandFailed when the text is not in that encoding
+   * @param encoding the encoding specified by the user, or null to detect it
+   * @throws CommandFailed if the file is not valid text in that encoding
    */
   static Intake open(Path file, @Nullable Encoding encoding) throws IOException {
     return open(FileChannel.open(file), encoding);
   }
 
-  /** The same for what can be read only once: it is copied first. */
+  /** Opens a stream that can be read only once by copying it to a temporary file. */
   static Intake copy(InputStream stream, @Nullable Encoding encoding) throws IOException {
     return open(temporary(stream::transferTo), encoding);
   }
@@ -89,12 +91,12 @@ final class Intake implements Closeable {
     return channel;
   }
 
-  /** Where the text begins. */
+  /** Returns the position where the text starts, after any byte-order mark. */
   Position start() {
     return new Position(markBytes, 1);
   }
 
-  /** How the file was saved, for a person. */
+  /** Describes the file's original compression, encoding and line endings for the user. */
   String form() {
     return String.join(", ", form);
   }
@@ -165,11 +167,11 @@ final class Intake implements Closeable {
   }
 
   /**
-   * Reads all of it once. What is not UTF-8 and has control characters is no text, and is loaded as
-   * it is: exports of such values are.
+   * Scans the whole file and validates it as UTF-8. Invalid UTF-8 that also contains control
+   * characters is treated as binary and loaded unchanged, so that exports of binary values load.
    *
-   * @return whether lines end with {@code \r} alone
-   * @throws CommandFailed for text in another encoding, with the first line that shows it
+   * @return true if lines end with a bare {@code \r}
+   * @throws CommandFailed if the file is text in another encoding; names the first invalid line
    */
   private boolean checkText() throws IOException {
     CharsetDecoder decoder = StandardCharsets.UTF_8.newDecoder();
@@ -199,7 +201,7 @@ final class Intake implements Closeable {
     return seen['\n'] == 0 && seen['\r'] > 0;
   }
 
-  /** How often each control character is there. */
+  /** Adds the occurrences of each control character in the range to {@code seen}. */
   private static void count(ByteBuffer bytes, int from, int to, long[] seen) {
     for (int i = from; i < to; i++) {
       byte each = bytes.get(i);
@@ -231,7 +233,7 @@ final class Intake implements Closeable {
         remedy(around) + "; --encoding bytes loads the bytes as they are");
   }
 
-  /** What to do about text with a byte that is not UTF-8. */
+  /** Returns a hint for fixing text that contains an invalid UTF-8 byte. */
   private static String remedy(byte[] text) {
     String read = new String(text, StandardCharsets.UTF_8);
     if (read.chars().anyMatch(c -> c > 0x7f && c != REPLACEMENT)) {
@@ -266,14 +268,14 @@ final class Intake implements Closeable {
     void to(OutputStream copy) throws IOException;
   }
 
-  /** Goes on with a copy. */
+  /** Replaces the current channel with a temporary file filled by {@code writing}. */
   private void replace(Writing writing) throws IOException {
     FileChannel copy = temporary(writing);
     channel.close();
     channel = copy;
   }
 
-  /** A file that goes when it is closed. */
+  /** Creates and fills a temporary file that is deleted on close. */
   private static FileChannel temporary(Writing writing) throws IOException {
     Path file = Files.createTempFile("capstan-load", "");
     FileChannel copy =

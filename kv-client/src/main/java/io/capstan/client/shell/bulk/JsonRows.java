@@ -22,15 +22,15 @@ import java.util.Optional;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Rows of lines that are a JSON object each. A member is found by its name, or by its name and
- * {@code _base64} when its bytes are no text. Text is taken as UTF-8; a number, an object and an
- * array as they are written.
+ * A converter from JSON Lines records to rows. A member is looked up by name, or by its name plus
+ * {@code _base64} for binary data. Strings are encoded as UTF-8; numbers, objects and arrays are
+ * taken verbatim.
  *
- * @param key name of the key's member
- * @param value name of the value's member; null: the value is the whole line
+ * @param key the name of the key member
+ * @param value the name of the value member, or null to use the whole line as the value
  */
 record JsonRows(String key, @Nullable String value) implements RowMaker {
-  /** Tells when a row is gone, as exports write it. */
+  /** The member in which exports store a row's expiry time. */
   static final String EXPIRY = "capstan_expires_at";
 
   private static final String BASE64 = "_base64";
@@ -66,14 +66,16 @@ record JsonRows(String key, @Nullable String value) implements RowMaker {
     return members.row(record);
   }
 
-  /** Of the parser's message what is for its users: its settings are not for those of kv. */
+  /**
+   * Strips advice about parser settings from a Jackson message, because kv users cannot act on it.
+   */
   private static String withoutAdvice(String message) {
     return message
         .replaceFirst("Unexpected character \\(('.+?') .*", "unexpected character $1")
         .replaceFirst("(: enable|: maybe| \\().*", "");
   }
 
-  /** A member that has no bytes to load. */
+  /** Signals that a line or one of its members cannot be converted to a row. */
   private static final class UnfitMember extends Exception {
     private static final long serialVersionUID = 1;
 
@@ -82,7 +84,7 @@ record JsonRows(String key, @Nullable String value) implements RowMaker {
     }
   }
 
-  /** The two members of one line. */
+  /** The key, value and expiry time extracted from one line. */
   private final class Members {
     private final byte[] line;
     private byte @Nullable [] keyBytes;
@@ -143,7 +145,7 @@ record JsonRows(String key, @Nullable String value) implements RowMaker {
       };
     }
 
-    /** Leaves the parser at the end of the object or array. */
+    /** Returns the raw text of the current object or array, and leaves the parser at its end. */
     private byte[] asWritten(JsonParser parser) throws IOException {
       int from = (int) parser.currentTokenLocation().getByteOffset();
       parser.skipChildren();

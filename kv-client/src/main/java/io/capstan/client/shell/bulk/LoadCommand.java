@@ -25,7 +25,7 @@ import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Option;
 import picocli.CommandLine.Parameters;
 
-/** {@code kv load}: the lines of a file as rows. */
+/** The {@code kv load} command, a resumable bulk import of a CSV, TSV or JSON Lines file. */
 @Command(
     name = "load",
     description = "Puts a row for every line of a file; run again, it goes on where it broke off.",
@@ -193,7 +193,10 @@ public final class LoadCommand implements Callable<Integer> {
     return Intake.open(file, named);
   }
 
-  /** What is read only once has no place beside it: the same bytes must come again to go on. */
+  /**
+   * Returns the checkpoint file. Standard input and devices have none by default, because resuming
+   * requires the same bytes again.
+   */
   private CheckpointFile checkpointFile() {
     if (checkpoint != null) {
       return new CheckpointFile(checkpoint);

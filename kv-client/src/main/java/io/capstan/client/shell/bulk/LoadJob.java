@@ -23,12 +23,9 @@ import java.util.Optional;
 import org.jspecify.annotations.Nullable;
 
 /**
- * One run of a load: from the checkpoint, or the beginning, as far as it gets.
+ * A single run of a load, starting from the checkpoint or from the beginning of the file.
  *
  * <p>Thread safety: confined to one thread.
- *
- * @param target where the rows go
- * @param checkpoint where the progress is kept
  */
 record LoadJob(
     Terminal terminal,
@@ -41,14 +38,14 @@ record LoadJob(
   private static final long CHECKPOINT_NANOS = Duration.ofSeconds(1).toNanos();
 
   /**
-   * What a person may choose.
+   * The user's options for a run.
    *
-   * @param restart whether an earlier checkpoint is of no account
-   * @param rejects where rejected lines are named; null: standard error
+   * @param restart whether to ignore an existing checkpoint
+   * @param rejects the file in which to log rejected lines, or null for standard error
    */
   record Choices(boolean restart, @Nullable Path rejects, boolean json) {}
 
-  /** Runs it, and says how it ended. */
+  /** Runs the load, prints a summary, and returns the exit code. */
   Exit run(AsyncKeyspace rows, FileChannel source, Position start)
       throws IOException, InterruptedException {
     RecordReader first = reader(source, start);
@@ -89,7 +86,10 @@ record LoadJob(
     return header;
   }
 
-  /** How far an earlier run got; refuses a checkpoint of another load, and a changed file. */
+  /**
+   * Returns the progress of an earlier run, if any. Throws a usage error if the checkpoint belongs
+   * to a different load or the file has changed.
+   */
   private Optional<LoadProgress> earlier(FileChannel source) throws IOException {
     Optional<Checkpoint> found = choices.restart() ? Optional.empty() : checkpoint.read();
     if (found.isEmpty()) {
@@ -132,7 +132,10 @@ record LoadJob(
     return end;
   }
 
-  /** An interrupt closes the file that is at work, and leaves the thread interrupted. */
+  /**
+   * Clears the interrupt flag, which stays set after an interrupt has closed a file channel, and
+   * returns an exception to throw instead.
+   */
   private static InterruptedException interrupted() {
     boolean unused = Thread.interrupted();
     return new InterruptedException("interrupted at work on a file");
@@ -194,7 +197,7 @@ record LoadJob(
         pace.rates(amount(done)));
   }
 
-  /** Keeps the checkpoint and the person up to date. */
+  /** A listener that saves checkpoints and reports progress and rejected lines. */
   private final class Watch implements Loader.Events {
     private final FileChannel source;
     private final Pace pace;

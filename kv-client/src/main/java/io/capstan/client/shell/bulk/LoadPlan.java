@@ -6,14 +6,14 @@ import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
- * How the records of a file become rows.
+ * The settings that map the records of a file to rows.
  *
  * @param header whether the first record names the columns
- * @param key column of the key: its number, or its name
- * @param value column of the value, or {@value #LINE}
+ * @param key the index or name of the key column
+ * @param value the index or name of the value column, or {@value #LINE}
  */
 record LoadPlan(Format format, Dialect dialect, boolean header, String key, String value) {
-  /** In place of a column: the whole line. */
+  /** The pseudo-column that selects the whole line. */
   static final String LINE = "line";
 
   LoadPlan {
@@ -31,7 +31,7 @@ record LoadPlan(Format format, Dialect dialect, boolean header, String key, Stri
     }
   }
 
-  /** For files of {@code kv export}. */
+  /** Returns the plan for reading a file written by {@code kv export}. */
   static LoadPlan ofExport(Format format, Dialect dialect) {
     return format == Format.JSONL
         ? new LoadPlan(format, dialect, false, RowWriter.KEY, RowWriter.VALUE)
@@ -47,9 +47,9 @@ record LoadPlan(Format format, Dialect dialect, boolean header, String key, Stri
   }
 
   /**
-   * What makes rows of the records behind the header.
+   * Creates the converter for the records after the header.
    *
-   * @param header the header; null when there is none
+   * @param header the header record, or null if there is none
    */
   RowMaker rows(@Nullable TextRecord header) {
     boolean wholeLine = value.equals(LINE);
@@ -73,12 +73,12 @@ record LoadPlan(Format format, Dialect dialect, boolean header, String key, Stri
         dialect.hasQuote());
   }
 
-  /** Whether the header has the columns that are named. */
+  /** Returns true if the header contains all columns that are specified by name. */
   boolean suits(Header names) {
     return named().allMatch(names::has);
   }
 
-  /** Whether the header has one of them only without the spaces that stand around it there. */
+  /** Returns true if a named column matches the header only after whitespace is trimmed. */
   boolean needsSpacesGone(Header names) {
     return named().anyMatch(column -> !names.hasAsItStands(column));
   }
@@ -87,12 +87,12 @@ record LoadPlan(Format format, Dialect dialect, boolean header, String key, Stri
     return Stream.of(key, value).filter(column -> !column.equals(LINE) && !Header.isNumber(column));
   }
 
-  /** The same for a file whose lines are cut in another way. */
+  /** Returns a copy with a different dialect. */
   LoadPlan with(Dialect other) {
     return new LoadPlan(format, other, header, key, value);
   }
 
-  /** All of it in one line, for comparison. */
+  /** Returns the plan as one line of options, which checkpoints store and compare. */
   String text() {
     return "--format "
         + format

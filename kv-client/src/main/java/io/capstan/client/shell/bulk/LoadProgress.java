@@ -1,15 +1,15 @@
 package io.capstan.client.shell.bulk;
 
 /**
- * How far a load is: every record before the position is done with.
+ * The progress of a load. Every record before {@code acknowledged} has been written or rejected.
  *
- * @param acknowledged where the first record begins that is not
- * @param loaded rows acknowledged before it
- * @param superseded those of the loaded rows that are not kept, because later writes hold
- * @param rejected records before it that were rejected
+ * @param acknowledged the start of the first unfinished record
+ * @param loaded the number of acknowledged rows before that position
+ * @param superseded the number of loaded rows that were discarded in favor of later writes
+ * @param rejected the number of rejected records before that position
  */
 record LoadProgress(Position acknowledged, long loaded, long superseded, long rejected) {
-  /** What became of one record. */
+  /** The outcome of one record. */
   enum Fate {
     KEPT,
     SUPERSEDED,

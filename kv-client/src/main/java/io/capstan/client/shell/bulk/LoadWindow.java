@@ -7,8 +7,8 @@ import java.util.ArrayDeque;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The records that were read and are not done with, in the order of the file, and those behind them
- * that are: what is needed to know up to where every record is done with.
+ * A sliding window over the records of a load in file order, starting at the oldest unfinished
+ * record. Records finish out of order; progress advances only over a contiguous finished prefix.
  *
  * <p>Thread safety: confined to one thread.
  */
@@ -20,21 +20,21 @@ final class LoadWindow {
     this.progress = progress;
   }
 
-  /** One record, and what became of its put. */
+  /** One record and the state of its put. */
   static final class Slot {
     private final Position next;
     private @Nullable RowToPut row;
     private Fate fate = Fate.KEPT;
 
-    /** How often its put has failed. */
+    /** The number of failed attempts. */
     int failures;
 
-    /** When it failed first, by the ticker; then when it is to be sent again. */
+    /** The ticker time of the first failure. {@code dueNanos} is the time of the next retry. */
     long firstFailureNanos;
 
     long dueNanos;
 
-    /** The write of its last attempt, when that may have happened. */
+    /** The last attempt, if its outcome is unknown. */
     @Nullable UnknownWrite unknown;
 
     private Slot(Position next, @Nullable RowToPut row) {
@@ -42,7 +42,7 @@ final class LoadWindow {
       this.row = row;
     }
 
-    /** The row that is not written yet. */
+    /** Returns the pending row. Throws if the record has already finished. */
     RowToPut row() {
       if (row == null) {
         throw new IllegalStateException("the record before " + next + " is done with");
@@ -72,7 +72,7 @@ final class LoadWindow {
     advance();
   }
 
-  /** The row is written, or the cluster does not take it. */
+  /** Marks a record as written or rejected, and advances the window. */
   void settle(Slot slot, Fate fate) {
     slot.row = null;
     slot.fate = fate;

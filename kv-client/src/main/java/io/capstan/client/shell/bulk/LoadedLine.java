@@ -6,18 +6,18 @@ import java.time.Instant;
 import java.util.Optional;
 import org.jspecify.annotations.Nullable;
 
-/** What a record of a file comes to. */
+/** The result of converting a record: a row to write, or a rejection. */
 sealed interface LoadedLine {
-  /** Number of the record's first line. */
+  /** Returns the line number at which the record starts. */
   long line();
 
-  /** Where the record behind it begins. */
+  /** Returns the position of the next record. */
   Position next();
 
   /**
-   * A row to write, within the limits.
+   * A row to write, within the key and value size limits.
    *
-   * @param expiresAt when it is to be gone; empty: never
+   * @param expiresAt the expiry time, or empty if the row never expires
    */
   @SuppressWarnings("ArrayRecordComponent") // never compared
   record RowToPut(long line, Position next, byte[] key, byte[] value, Optional<Instant> expiresAt)
@@ -26,7 +26,7 @@ sealed interface LoadedLine {
       this(line, next, key, value, Optional.empty());
     }
 
-    /** How long it lives from then on; zero: for ever. One whose time is up is gone at once. */
+    /** Returns the remaining TTL, or zero for no expiry. An already expired row gets 1 ms. */
     Duration ttlAt(Instant now) {
       return expiresAt
           .map(expiry -> Duration.between(now, expiry))
@@ -39,15 +39,15 @@ sealed interface LoadedLine {
     }
   }
 
-  /** No row, and why. */
+  /** A rejected record and the reason. */
   record Rejected(long line, Position next, String reason) implements LoadedLine {}
 
-  /** A row, unless a limit is broken. */
+  /** Returns a row, or a rejection if the key is empty or a size limit is exceeded. */
   static LoadedLine of(TextRecord record, byte[] key, byte[] value) {
     return of(record, key, value, Optional.empty());
   }
 
-  /** The same for a row that expires. */
+  /** Returns a row with an optional expiry time, or a rejection if a limit is violated. */
   static LoadedLine of(TextRecord record, byte[] key, byte[] value, Optional<Instant> expiresAt) {
     String reason = broken(key, value);
     return reason == null

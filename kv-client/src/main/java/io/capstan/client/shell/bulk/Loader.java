@@ -27,19 +27,19 @@ import java.util.function.BooleanSupplier;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Puts the rows of a file, many at a time, each until it is acknowledged.
+ * A pipelined writer that puts rows concurrently and retries each until it is acknowledged.
  *
- * <p>Two rows of one key are never under way together: the later one in the file wins. A put that
- * may have happened is sent again under its id; one that did not, as a new put. A row that the
- * keyspace does not take by its limits is rejected as a malformed line is. Any other refusal that a
- * retry would meet again ends the load.
+ * <p>At most one put per key is in flight, so the later row in the file wins. A put with an unknown
+ * outcome is retried under the same request ID; a put that definitely failed is retried as a new
+ * request. A row that violates the keyspace's limits is rejected like a malformed line. Any other
+ * non-retryable failure aborts the load.
  *
- * <p>Thread safety: confined to one thread; only answers come from others, through a queue.
+ * <p>Thread safety: confined to one thread. Responses arrive from other threads through a queue.
  */
 final class Loader {
   private static final long BYTES_UNDER_WAY_MAX = 16L << 20;
 
-  /** How far the newest record may be ahead of the oldest that is not done with. */
+  /** The maximum number of records between the oldest unfinished record and the newest. */
   private static final int SPAN_MAX = 65_536;
 
   private static final int LINES_AT_ONCE = 1000;
@@ -62,7 +62,7 @@ final class Loader {
   private long rejected;
   private End end = End.UNDER_WAY;
 
-  /** Read, and waiting for a put of the same key. */
+  /** A row that has been read but is blocked by an in-flight put of the same key. */
   private @Nullable RowToPut waiting;
 
   Loader(
@@ -83,41 +83,41 @@ final class Loader {
     this.rejected = begin.rejected();
   }
 
-  /** Where the records come from. */
+  /** A source of records. */
   @FunctionalInterface
   interface Source {
-    /** The next one; null at the end. */
+    /** Returns the next record, or null at the end. */
     @Nullable LoadedLine next() throws IOException;
 
-    /** What a message calls the place of a row. */
+    /** Describes the location of a row for error messages. */
     default String place(RowToPut row) {
       return "line " + row.line();
     }
 
-    /** What to do when the cluster does not take a row for long. */
+    /** Returns the hint to print when retries of a row time out. */
     default String advice() {
       return "see: kv admin node list   (then run the same command again to go on)";
     }
   }
 
   /**
-   * What a load may take.
+   * The limits of a load.
    *
-   * @param inFlight most rows under way at a time
-   * @param patience how long one row may go on failing
-   * @param rejects most rejected records
+   * @param inFlight the maximum number of rows in flight
+   * @param patience how long to retry a failing row
+   * @param rejects the maximum number of rejected records
    */
   record Bounds(int inFlight, Duration patience, long rejects) {}
 
-  /** Who is told. Called on the loader's thread. */
+  /** A listener for load events. Called on the loader's thread. */
   interface Events {
     void rejected(long line, String reason) throws IOException;
 
-    /** Time has passed: called at least ten times a second while all is well. */
+    /** Reports progress. Normally called at least ten times per second. */
     void tick(LoadProgress progress) throws IOException;
   }
 
-  /** How a load ends. */
+  /** The final state of a load, or {@code UNDER_WAY} while it is running. */
   enum End {
     UNDER_WAY,
     COMPLETE,
@@ -127,16 +127,15 @@ final class Loader {
 
   private record Answer(Slot slot, @Nullable WriteResult result, @Nullable Throwable failure) {}
 
-  /** How far it is. */
   LoadProgress progress() {
     return window.progress();
   }
 
   /**
-   * Loads until the end of the source, or until it must not go on.
+   * Loads rows until the source is exhausted, too many are rejected, or a stop is requested.
    *
-   * @throws CapstanException if a row was refused for good
-   * @throws CommandFailed if a row failed for longer than the patience
+   * @throws CapstanException if a put fails with a non-retryable error
+   * @throws CommandFailed if a row keeps failing for longer than the retry timeout
    */
   End run() throws IOException, InterruptedException {
     while (!stop.getAsBoolean()) {
@@ -174,7 +173,7 @@ final class Loader {
         && window.size() < SPAN_MAX;
   }
 
-  /** False when a put of the key is under way. */
+  /** Sends the row's put. Returns false without sending if a put of the same key is in flight. */
   private boolean begin(RowToPut row) {
     if (!keysUnderWay.add(ByteBuffer.wrap(row.key()))) {
       return false;
@@ -249,7 +248,7 @@ final class Loader {
     }
   }
 
-  /** Whether other rows may fare better. */
+  /** Returns true if the failure is specific to one row, so that other rows may still succeed. */
   private static boolean isForThisRow(Failure failure) {
     return failure == Failure.LIMIT_EXCEEDED || failure == Failure.INVALID_ARGUMENT;
   }

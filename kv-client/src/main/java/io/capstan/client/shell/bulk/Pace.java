@@ -7,8 +7,8 @@ import java.time.Duration;
 import java.util.Locale;
 
 /**
- * Shows on standard error how far a long run is and how fast: on a terminal as one line that is
- * redrawn, elsewhere as a line every {@value #LINE_SECONDS} seconds.
+ * A progress and throughput display on standard error. Redraws a single line on a terminal;
+ * otherwise prints a line every {@value #LINE_SECONDS} seconds.
  *
  * <p>Thread safety: confined to one thread.
  */
@@ -27,17 +27,19 @@ final class Pace implements AutoCloseable {
   private long shownNanos;
 
   /**
-   * Rows and bytes that are done.
+   * The numbers of rows and bytes processed.
    *
-   * @param bytes of the file, read or written
+   * @param bytes the bytes read or written
    */
   record Amount(long rows, long bytes) {
     static final Amount NOTHING = new Amount(0, 0);
   }
 
   /**
-   * @param begin what earlier runs have done
-   * @param bytesTotal 0: not known
+   * Creates a display and starts its timer.
+   *
+   * @param begin the amount processed by earlier runs
+   * @param bytesTotal the total size, or 0 if unknown
    */
   Pace(Terminal terminal, Ticker ticker, Amount begin, long bytesTotal) {
     this.terminal = terminal;
@@ -49,7 +51,7 @@ final class Pace implements AutoCloseable {
     this.shownNanos = begunNanos;
   }
 
-  /** Call it often: it shows when it is time to. */
+  /** Updates the display. Rate-limited, so it may be called frequently. */
   void show(Amount done) {
     boolean drawn = terminal.interactive().err();
     long every = drawn ? REDRAW_NANOS : Duration.ofSeconds(LINE_SECONDS).toNanos();
@@ -65,7 +67,7 @@ final class Pace implements AutoCloseable {
     }
   }
 
-  /** Says something above the line. */
+  /** Clears the progress line and prints a message. */
   void say(String text) {
     line.close();
     terminal.say(text);
@@ -89,7 +91,7 @@ final class Pace implements AutoCloseable {
     return (done.bytes() - begin.bytes()) / Math.max(seconds(), 1e-3);
   }
 
-  /** Such as {@code 10,916 rows/s, 0.6 MB/s}. */
+  /** Formats this run's throughput, such as {@code 10,916 rows/s, 0.6 MB/s}. */
   String rates(Amount done) {
     return String.format(
         Locale.ROOT, "%,.0f rows/s, %.1f MB/s", rowsPerSecond(done), bytesPerSecond(done) / 1e6);

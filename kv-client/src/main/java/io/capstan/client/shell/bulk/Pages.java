@@ -16,8 +16,7 @@ import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The pages of a scan, one after the other. A page that cannot be served now is asked for again
- * until the patience is over.
+ * A blocking iterator over the pages of a scan that retries retryable failures until a timeout.
  *
  * <p>Thread safety: confined to one thread.
  */
@@ -32,7 +31,9 @@ final class Pages {
   private final CountDownLatch never = new CountDownLatch(1);
 
   /**
-   * @param waiting told once for each page that cannot be served at first
+   * Creates an iterator over the scanner's pages.
+   *
+   * @param waiting notified once per page, before its first retry
    */
   Pages(
       Scanner scanner,
@@ -48,9 +49,9 @@ final class Pages {
   }
 
   /**
-   * The next page; null when it is to stop.
+   * Returns the next page, or null if a stop was requested.
    *
-   * @throws CapstanException if it was refused for good, or for longer than the patience
+   * @throws CapstanException if the failure is not retryable or persists beyond the retry timeout
    */
   @Nullable ScanPage next() throws InterruptedException {
     long begun = ticker.nanos();
@@ -79,7 +80,7 @@ final class Pages {
       try {
         return page.get(TICK_MILLIS, TimeUnit.MILLISECONDS);
       } catch (TimeoutException notYet) {
-        // It may be time to stop.
+        // Check the stop flag again.
       }
     }
     return null;

@@ -1,10 +1,10 @@
 package io.capstan.client.shell.bulk;
 
 /**
- * Where a line of a file begins.
+ * The start of a line in a file.
  *
- * @param offset in bytes from the beginning of the file
- * @param line its number; the first is 1
+ * @param offset the byte offset from the start of the file
+ * @param line the one-based line number
  */
 record Position(long offset, long line) {
   static final Position START = new Position(0, 1);

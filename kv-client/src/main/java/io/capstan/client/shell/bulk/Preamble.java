@@ -5,18 +5,18 @@ import java.nio.channels.FileChannel;
 import java.util.Optional;
 
 /**
- * What stands above the rows of a delimited file, and is none of them.
+ * The lines that precede the header or the first row of a delimited file.
  *
- * @param rows where the header begins, or the first row
- * @param delimiter as a spreadsheet names it in a line {@code sep=;}; empty: there is none
+ * @param rows the position of the header, or of the first row
+ * @param delimiter the delimiter declared by a spreadsheet's {@code sep=;} line, if any
  */
 record Preamble(Position rows, Optional<Integer> delimiter) {
   private static final String SEP = "sep=";
 
   /**
-   * Passes over lines, and over one that names the delimiter.
+   * Skips the given number of lines and then an optional {@code sep=} line.
    *
-   * @param lines how many a person wants to be passed over
+   * @param lines the value of {@code --skip}
    */
   static Preamble read(FileChannel file, Position start, long lines) throws IOException {
     ByteWindow window = new ByteWindow(file, start.offset());

@@ -12,9 +12,9 @@ import java.util.List;
 import java.util.stream.Collectors;
 
 /**
- * The first records of a file, and what looks wrong about them.
+ * A sample of the first records of a file, used for warnings and {@code --dry-run}.
  *
- * @param records the first hundred, empty ones left out
+ * @param records up to 100 records, excluding empty ones
  */
 record Preview(LoadPlan plan, List<TextRecord> records) {
   private static final int ROWS = 5;
@@ -35,7 +35,7 @@ record Preview(LoadPlan plan, List<TextRecord> records) {
     return new Preview(plan, records);
   }
 
-  /** For a person, before the rows are loaded. */
+  /** Returns the warnings to print before loading. */
   List<String> warnings() {
     if (records.isEmpty()) {
       return List.of("warning: the file is empty");
@@ -50,7 +50,7 @@ record Preview(LoadPlan plan, List<TextRecord> records) {
         .warnings(maker).stream().map(text -> "warning: " + text).toList();
   }
 
-  /** Whether the first record names the columns. */
+  /** Returns true if the first record is a header. */
   private boolean named() {
     return plan.header() && !records.isEmpty();
   }
@@ -59,7 +59,7 @@ record Preview(LoadPlan plan, List<TextRecord> records) {
     return plan.rows(named() ? records.get(0) : null);
   }
 
-  /** What the file is taken for, and its first row, in one line. */
+  /** Returns a one-line summary of the detected format and the first row. */
   String recognised(String encoding) {
     var line = new StringBuilder(plan.format() + ", " + encoding);
     if (plan.format().isDelimited()) {
@@ -88,7 +88,7 @@ record Preview(LoadPlan plan, List<TextRecord> records) {
     return line.length() <= LINE_CHARS ? line : line.substring(0, LINE_CHARS - 1) + "…";
   }
 
-  /** Prints the first rows as they would be loaded, and ends as a load of them would. */
+  /** Prints the first rows as they would be loaded, and returns the exit code for loading them. */
   Exit print(Terminal terminal) {
     RowMaker maker = maker();
     List<LoadedLine> lines =

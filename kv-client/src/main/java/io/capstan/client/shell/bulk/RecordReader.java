@@ -7,17 +7,17 @@ import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Cuts a file into records and records into fields, by RFC 4180 as far as the dialect has a quote.
- * Everything is bytes. A record ends with {@code \n}; a {@code \r} right before it belongs to the
- * line end, and so do two, which come of a file that was converted twice.
+ * A byte-oriented parser that splits a file into records and fields, following RFC 4180 if the
+ * dialect has a quote. A record ends with {@code \n}, {@code \r\n}, or {@code \r\r\n} (the result
+ * of converting line endings twice).
  *
- * <p>A quote counts only at the beginning of a field. When the quotes of a record do not close as
- * they should, only the line it begins on is malformed, and the next line begins a record.
+ * <p>A quote is special only at the start of a field. If a record's quotes are unbalanced, only its
+ * first line is reported as malformed, and parsing resumes on the next line.
  *
  * <p>Thread safety: confined to one thread.
  */
 final class RecordReader {
-  /** The longest record, in bytes. */
+  /** The maximum record length in bytes. */
   static final int RECORD_BYTES_MAX = 8 << 20;
 
   private static final String TOO_LONG = "longer than " + (RECORD_BYTES_MAX >> 20) + " MiB";
@@ -26,27 +26,25 @@ final class RecordReader {
   private final Dialect dialect;
   private long line;
 
-  // Of the record being read: the bytes looked at, the line ends within, and what is found so far.
+  // State of the current record: bytes scanned, embedded newlines, parsed fields, and any error.
   private int ahead;
   private int innerLines;
   private List<byte[]> fields = List.of();
   private String problem = "";
 
-  /**
-   * @param line the number of the line that the window begins with
-   */
+  /** Creates a reader whose window is positioned at the start of line number {@code line}. */
   RecordReader(ByteWindow window, Dialect dialect, long line) {
     this.window = window;
     this.dialect = dialect;
     this.line = line;
   }
 
-  /** Where the next record begins. */
+  /** Returns the position of the next record. */
   Position position() {
     return new Position(window.offset(), line);
   }
 
-  /** The next record; null at the end of the file. */
+  /** Returns the next record, or null at the end of the file. */
   @Nullable TextRecord next() throws IOException {
     if (window.at(0) == ByteWindow.END) {
       return null;
@@ -80,7 +78,7 @@ final class RecordReader {
     }
   }
 
-  /** Those that a dialect leaves out, and those in front of a quote. */
+  /** Skips leading spaces if the dialect trims them or if they precede a quote. */
   private void skipSpaces() throws IOException {
     if (window.at(ahead) != ' ' || dialect.delimiter() == ' ') {
       return;
@@ -137,7 +135,7 @@ final class RecordReader {
     return field.toByteArray();
   }
 
-  /** The length of the line end that comes next: 0 at the end of the file, -1 when none comes. */
+  /** Returns the length of the line ending at the scan position: 0 at end of file, -1 if none. */
   private int lineEnd() throws IOException {
     int next = window.at(ahead);
     if (next == '\n') {

@@ -15,37 +15,38 @@ import java.time.Duration;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Puts rows that another command has from elsewhere than a file of lines, many at a time, and shows
- * how far it is.
+ * A pipelined bulk writer with progress reporting, for commands whose rows do not come from a text
+ * file.
  *
  * <p>Thread safety: confined to one thread.
  *
- * @param patience how long one row may go on failing
+ * @param patience how long to retry a failing row
  * @param retry tells the user how to continue after a failure
  */
 public record RowLoad(Terminal terminal, Duration patience, String retry) {
   private static final int IN_FLIGHT = 1024;
 
-  /** Where the rows come from. */
+  /** A source of rows. */
   @FunctionalInterface
   public interface Rows {
-    /** The next one; null at the end. */
+    /** Returns the next row, or null at the end. */
     @Nullable Row next() throws IOException;
   }
 
   /**
-   * How a load ended.
+   * The result of a load.
    *
-   * @param rows those that are written
-   * @param complete false: it was interrupted
+   * @param rows the number of rows written
+   * @param complete false if the load was interrupted
    */
   public record Loaded(long rows, boolean complete) {}
 
   /**
-   * Puts all rows.
+   * Writes all rows.
    *
-   * @throws io.capstan.error.CapstanException if a row was refused for good
-   * @throws io.capstan.client.shell.CommandFailed if a row failed for longer than the patience
+   * @throws io.capstan.error.CapstanException if a put fails with a non-retryable error
+   * @throws io.capstan.client.shell.CommandFailed if a row is rejected, or keeps failing for longer
+   *     than the retry timeout
    */
   public Loaded run(AsyncKeyspace keyspace, Rows rows) throws IOException, InterruptedException {
     Ticker ticker = Ticker.system();
@@ -65,7 +66,7 @@ public record RowLoad(Terminal terminal, Duration patience, String retry) {
     }
   }
 
-  /** Rows with their number in the place of a line's, and bytes in the place of an offset. */
+  /** An adapter that uses the row number as the line number and the total bytes as the offset. */
   private static final class Numbered implements Loader.Source {
     private final Rows rows;
     private final String retry;

@@ -1,9 +1,11 @@
 package io.capstan.client.shell.bulk;
 
-/** Makes rows of records. Pure. */
+/** A stateless converter from records to rows. */
 interface RowMaker {
   LoadedLine rowOf(TextRecord record);
 
-  /** Whether the record holds nothing: editors and spreadsheets leave some, mostly at the end. */
+  /**
+   * Returns true if the record is blank. Editors and spreadsheets often leave such trailing lines.
+   */
   boolean isBlank(TextRecord record);
 }

@@ -10,9 +10,9 @@ import java.io.OutputStream;
 import java.nio.charset.StandardCharsets;
 import java.util.Arrays;
 
-/** Writes rows so that {@code kv load} reads them back. */
+/** A serializer for exported rows, in a form that {@code kv load} can read. */
 interface RowWriter {
-  /** Members of a row's object in jsonl. */
+  /** Member names in the JSON Lines format. */
   String KEY = "key";
 
   String VALUE = "value";
@@ -20,12 +20,12 @@ interface RowWriter {
 
   void write(Row row, OutputStream out) throws IOException;
 
-  /** What there is to warn of, behind the last row; empty: nothing. */
+  /** Returns a warning to print after the last row, or an empty string. */
   default String warning() {
     return "";
   }
 
-  /** The writer of a format. */
+  /** Returns a writer for the given format. */
   static RowWriter of(Format format, Dialect dialect) {
     return switch (format) {
       case CSV, TSV -> new Delimited(dialect);
@@ -34,7 +34,7 @@ interface RowWriter {
     };
   }
 
-  /** Key, delimiter, value. */
+  /** A writer for CSV and TSV: the key, the delimiter, and the value. */
   final class Delimited implements RowWriter {
     private static final String MARK = "\ufeff";
 
@@ -99,7 +99,8 @@ interface RowWriter {
     }
 
     /**
-     * Whether a file that began with it would be taken for one with a mark, or a delimiter line.
+     * Returns true if the row, unquoted at the start of a file, could be mistaken for a byte-order
+     * mark, a gzip header or a {@code sep=} line.
      */
     private static boolean misleads(Row row) {
       return beginsWith(row.key(), MARK)
@@ -129,9 +130,9 @@ interface RowWriter {
   }
 
   /**
-   * An object with {@code key} and {@code value}, and when the row expires, if it does.
+   * A writer of one JSON object per row, with {@code key}, {@code value} and any expiry time.
    *
-   * @param versions whether the version is to be told too
+   * @param versions whether to include each row's version
    */
   record JsonLines(boolean versions) implements RowWriter {
     @Override
@@ -153,7 +154,7 @@ interface RowWriter {
     }
   }
 
-  /** The value alone. */
+  /** A writer of values only, one per line. */
   final class Values implements RowWriter {
     private boolean unfit;
 

@@ -5,7 +5,7 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.stream.Stream;
 
-/** Names in the place of a file's that mean something which is written or read only once. */
+/** Checks for paths that refer to standard streams, pipes or devices rather than regular files. */
 final class Streams {
   private static final Path STANDARD = Path.of("-");
   private static final Path OUT = Path.of("/dev/stdout");
@@ -13,7 +13,9 @@ final class Streams {
 
   private Streams() {}
 
-  /** Whether it is standard output, which may itself be a file that others write to as well. */
+  /**
+   * Returns true if the path refers to standard output, which may be redirected to a shared file.
+   */
   static boolean isStandardOutput(Path named) {
     return named.equals(STANDARD) || isDescriptor(named, OUT);
   }
@@ -22,12 +24,17 @@ final class Streams {
     return named.equals(STANDARD) || isDescriptor(named, IN);
   }
 
-  /** A pipe, a terminal or another device: there is, and nothing can take its place. */
+  /**
+   * Returns true if the path is a pipe, terminal or other device, which a rename must not replace.
+   */
   static boolean isDevice(Path named) {
     return Files.exists(named) && !Files.isRegularFile(named) && !Files.isDirectory(named);
   }
 
-  /** A file that another program has open, under the name of its descriptor. */
+  /**
+   * Returns true if the path may name an open file descriptor, as under {@code /dev/fd} or {@code
+   * /proc}.
+   */
   static boolean isOpenElsewhere(Path named) {
     return isUnder(named, "/dev/fd")
         || isUnder(named, "/proc")

@@ -3,13 +3,13 @@ package io.capstan.client.shell.bulk;
 import java.util.List;
 
 /**
- * One record of a file, cut into fields.
+ * One record of a file, split into fields.
  *
- * @param line number of its first line
- * @param next where the record behind it begins
- * @param text the whole of it as it stands in the file, without its line end
- * @param fields without their quotes
- * @param problem why it cannot be cut into fields; empty: it can. Then there are none, and no text
+ * @param line the line number at which the record starts
+ * @param next the position of the next record
+ * @param text the raw record, without its line ending
+ * @param fields the unquoted fields
+ * @param problem the parse error, or an empty string; on error, the text and fields are empty
  */
 @SuppressWarnings("ArrayRecordComponent") // never compared
 record TextRecord(long line, Position next, byte[] text, List<byte[]> fields, String problem) {
@@ -17,9 +17,7 @@ record TextRecord(long line, Position next, byte[] text, List<byte[]> fields, St
     fields = List.copyOf(fields);
   }
 
-  /**
-   * Whether there is nothing in it but spaces, tabs and delimiters; a quoted space is something.
-   */
+  /** Returns true if the record has only whitespace and delimiters. A quoted space is not blank. */
   boolean isBlank() {
     int others = 0;
     for (byte each : text) {
@@ -51,7 +49,7 @@ record TextRecord(long line, Position next, byte[] text, List<byte[]> fields, St
     return each == ' ' || each == '\t' || isFill(each);
   }
 
-  /** Whether nobody has typed it: there is nothing, or what old programs put at a file's end. */
+  /** Returns true if the field is empty or has only padding that old programs append to files. */
   static boolean isFill(byte[] field) {
     return isAll(field, TextRecord::isFill);
   }
@@ -60,7 +58,7 @@ record TextRecord(long line, Position next, byte[] text, List<byte[]> fields, St
     return each == '\r' || each == '\f' || each == 0 || each == 0x1a;
   }
 
-  /** Whether it begins with a byte-order mark. */
+  /** Returns true if the record starts with a UTF-8 byte-order mark. */
   boolean hasMark() {
     return text.length > 2
         && text[0] == (byte) 0xef

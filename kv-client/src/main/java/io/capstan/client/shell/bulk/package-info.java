@@ -1,7 +1,7 @@
 /**
- * Files into a keyspace and back: {@code kv load} and {@code kv export}. {@code Intake} makes one
- * form of whatever a file was saved as, {@code RecordReader} cuts it into records, and {@code
- * Loader} puts the rows.
+ * Bulk import and export: {@code kv load} and {@code kv export}. {@code Intake} normalizes the
+ * input's compression and encoding, {@code RecordReader} splits it into records, and {@code Loader}
+ * writes the rows.
  */
 @NullMarked
 package io.capstan.client.shell.bulk;

@@ -12,15 +12,15 @@ import java.util.List;
 import java.util.Optional;
 
 /**
- * Where the answers of data commands go: to standard output as text or as JSON, with the receipts
- * on standard error or in the JSON.
+ * The result printer for data commands. Results go to standard output as text or JSON; receipts go
+ * to standard error, or into the JSON object.
  */
 record Answers(Terminal terminal, boolean json) {
   /**
-   * Prints one answer.
+   * Prints one result.
    *
-   * @param fields of its JSON object
-   * @param text how people see it
+   * @param fields writes the result as JSON
+   * @param text prints the result as text
    */
   void print(List<Receipt> receipts, Json.Fields fields, Runnable text) {
     if (json) {
@@ -46,7 +46,7 @@ record Answers(Terminal terminal, boolean json) {
     terminal.out().println(line);
   }
 
-  /** A value byte for byte; a newline is added for people, and in a shell. */
+  /** Prints a value verbatim, followed by a newline on a terminal or in the kv shell. */
   void value(byte[] value) {
     terminal.out().write(value, 0, value.length);
     if (terminal.interactive().out() || terminal.shared().isPresent()) {
@@ -54,7 +54,7 @@ record Answers(Terminal terminal, boolean json) {
     }
   }
 
-  /** What was there before a write, and is there no more. */
+  /** Prints the previous value returned by a get-and-set or get-and-delete. */
   void oldValue(String key, byte[] bytes, Answer<WriteResult.GetAndSet> answer) {
     Optional<byte[]> value = answer.value().oldValue();
     print(

@@ -32,7 +32,7 @@ import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Option;
 
-/** {@code kv bench}: puts and gets, and how long they took. */
+/** The {@code kv bench} command, which measures the throughput and latency of puts and gets. */
 @Command(
     name = "bench",
     description = "Measures puts and gets of this cluster.",
@@ -152,7 +152,7 @@ public final class BenchCommand implements Callable<Integer> {
       requireRange("--rate", rate, 1, RATE_MAX);
     }
     if (html != null) {
-      writePage(html, "", StandardOpenOption.APPEND); // a wrong path shows before the run
+      writePage(html, "", StandardOpenOption.APPEND); // fail on a bad path before the run
     }
     if (request.receipt()) {
       throw CommandFailed.usage("kv bench has no receipts to show", "leave --receipt out");

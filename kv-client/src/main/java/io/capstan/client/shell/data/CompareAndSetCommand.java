@@ -22,7 +22,7 @@ import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Option;
 import picocli.CommandLine.Parameters;
 
-/** {@code kv cas}: writes one row if it is still as expected. */
+/** The {@code kv cas} command, which conditionally writes or deletes one row. */
 @Command(
     name = "cas",
     description = "Writes a key only if its row is as expected.",

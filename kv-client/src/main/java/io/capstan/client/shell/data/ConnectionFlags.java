@@ -21,7 +21,7 @@ import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Option;
 
-/** The options that say which cluster a command talks to, and for how long. */
+/** The options that select a cluster, credentials and the request timeout. */
 public final class ConnectionFlags {
   private static final Duration TIMEOUT = Duration.ofSeconds(5);
   private static final String DEFAULT_PORT = ":7400";
@@ -79,24 +79,24 @@ public final class ConnectionFlags {
           "A file with the user's token: $$KV_TOKEN_FILE. Or the token itself: $$KV_TOKEN.")
   private @Nullable Path tokenFile;
 
-  /** The local cluster's directory; empty when it was not said. */
+  /** Returns the local cluster's directory, or empty if {@code --dir} was not given. */
   public Optional<Path> directory() {
     return Optional.ofNullable(dir);
   }
 
-  /** The node to ask first; empty when it was not said. */
+  /** Returns the preferred node, or empty if {@code --node} was not given. */
   public Optional<String> node() {
     return Optional.ofNullable(node);
   }
 
-  /** Empty when it was not said. */
+  /** Returns the request timeout, or empty if {@code --timeout} was not given. */
   public Optional<Duration> timeout() {
     return Optional.ofNullable(timeout);
   }
 
   /**
-   * Does work with a client of that cluster: the one of the shell that the command runs in, unless
-   * a flag says otherwise.
+   * Runs {@code work} with a client. Inside the kv shell, uses the shell's client unless any
+   * connection option was given.
    */
   public <T> T use(Terminal terminal, Function<CapstanClient, T> work) {
     if (terminal.shared().isPresent() && !namesNode() && timeout == null) {
@@ -107,13 +107,13 @@ public final class ConnectionFlags {
     }
   }
 
-  /** Whether a flag says which nodes are asked. */
+  /** Returns true if an option selects a cluster, a node or credentials. */
   boolean namesNode() {
     return namesCluster()
         || Stream.of(node, authority, certificate, key, tokenFile).anyMatch(Objects::nonNull);
   }
 
-  /** Whether a flag says which cluster it is. */
+  /** Returns true if an option selects a cluster. */
   boolean namesCluster() {
     return server != null || dir != null;
   }
@@ -122,7 +122,7 @@ public final class ConnectionFlags {
     return certificate != null || key != null || tokenFile != null;
   }
 
-  /** A new client of that cluster; in a shell, what no flag says is as the shell was told. */
+  /** Opens a new client. Inside the kv shell, omitted options default to the shell's. */
   public CapstanClient open(Terminal terminal) {
     return terminal.shared().map(shell -> or(shell.connection())).orElse(this).connect(terminal);
   }
@@ -134,7 +134,7 @@ public final class ConnectionFlags {
     merged.timeout = timeout == null ? shell.timeout : timeout;
     merged.node = node == null ? shell.node : node;
     merged.authority = namesCluster() || authority != null ? authority : shell.authority;
-    boolean asAnother = namesCluster() || namesUser(); // whom the shell's user does not concern
+    boolean asAnother = namesCluster() || namesUser(); // if so, ignore the shell's credentials
     merged.certificate = asAnother ? certificate : shell.certificate;
     merged.key = asAnother ? key : shell.key;
     merged.tokenFile = asAnother ? tokenFile : shell.tokenFile;
@@ -159,7 +159,7 @@ public final class ConnectionFlags {
 
   private void secure(Terminal terminal, CapstanClient.Builder builder) {
     Optional<Path> ca = said(authority, "KV_TLS_CA", terminal);
-    boolean byFlags = namesUser(); // then the environment says nothing of the user
+    boolean byFlags = namesUser(); // flags override credentials in the environment
     Optional<Path> ownCertificate =
         byFlags ? Optional.ofNullable(certificate) : said(null, "KV_TLS_CERT", terminal);
     Optional<Path> ownKey = byFlags ? Optional.ofNullable(key) : said(null, "KV_TLS_KEY", terminal);
@@ -201,7 +201,7 @@ public final class ConnectionFlags {
     }
   }
 
-  /** An IPv6 address whose last group may be meant as a port. */
+  /** Matches an IPv6 address whose last group could be intended as a port. */
   private static final Pattern AMBIGUOUS =
       Pattern.compile("[0-9A-Fa-f:.]*::([0-9A-Fa-f:.]*[0-9A-Fa-f])?:\\d{4,5}");
 
@@ -209,7 +209,7 @@ public final class ConnectionFlags {
     return Stream.of(hosts.split(", *", -1)).map(ConnectionFlags::withPort).toList();
   }
 
-  /** An IPv6 address may stand without brackets when it has no port. */
+  /** Appends the default port if missing. An IPv6 address without a port needs no brackets. */
   private static String withPort(String host) {
     if (AMBIGUOUS.matcher(host).matches()) {
       int port = host.lastIndexOf(':');
@@ -231,7 +231,8 @@ public final class ConnectionFlags {
   }
 
   /**
-   * The local cluster's nodes, in the order to ask; another cluster on their ports is not meant.
+   * Returns the local cluster's seed addresses in order of preference. Also sets the expected
+   * cluster ID on the builder, so that another cluster on the same ports is rejected.
    */
   private List<String> local(Terminal terminal, CapstanClient.Builder builder) {
     ClusterDirectory directory = ClusterDirectory.choose(dir, terminal);

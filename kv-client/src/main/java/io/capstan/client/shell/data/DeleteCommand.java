@@ -17,7 +17,7 @@ import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Option;
 import picocli.CommandLine.Parameters;
 
-/** {@code kv del}: deletes one row. */
+/** The {@code kv del} command, which deletes one row or a key range. */
 @Command(
     name = "del",
     aliases = "delete",

@@ -11,7 +11,7 @@ import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Parameters;
 
-/** {@code kv getdel}: deletes one row, and prints its value. */
+/** The {@code kv getdel} command, which deletes one row and prints its value. */
 @Command(
     name = "getdel",
     description = "Deletes a key, and prints its value, byte for byte; exits with 1 without a row.",

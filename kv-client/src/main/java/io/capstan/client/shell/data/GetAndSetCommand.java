@@ -9,7 +9,7 @@ import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Parameters;
 
-/** {@code kv getset}: writes one row, and prints the value that was there. */
+/** The {@code kv getset} command, which writes one row and prints its previous value. */
 @Command(
     name = "getset",
     description = "Writes a value, and prints the one that was there, byte for byte.",

@@ -14,7 +14,7 @@ import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Parameters;
 
-/** {@code kv get}: one row's value, byte for byte. */
+/** The {@code kv get} command, which prints one row's value verbatim. */
 @Command(
     name = "get",
     description = "Prints the value of a key, byte for byte.",

@@ -23,7 +23,7 @@ import picocli.CommandLine.Option;
 import picocli.CommandLine.Parameters;
 import picocli.CommandLine.Spec;
 
-/** {@code kv incr}: adds to a number. */
+/** The {@code kv incr} command, which adds to a numeric row or a CRDT counter. */
 @Command(
     name = "incr",
     description = "Adds to a row that holds a decimal number, and prints the sum.",
@@ -99,7 +99,8 @@ public final class IncrementCommand implements Callable<Integer>, WritingCommand
   }
 
   /**
-   * A negative number is no option, and so could be taken for the key where the key was left out.
+   * Rejects a negative number in the key position unless {@code --} was given, because it is
+   * probably a delta whose key was omitted.
    */
   private void requireKey() {
     List<String> words = spec.commandLine().getParseResult().originalArgs();
@@ -109,7 +110,7 @@ public final class IncrementCommand implements Callable<Integer>, WritingCommand
     }
   }
 
-  /** Numbers that were put through a pipe often have a line end, which nobody sees. */
+  /** Adds a hint about a trailing newline, which piped values often have and users cannot see. */
   private static CapstanException endsWithLineEnd(CapstanException refusal) {
     return CapstanException.of(
         refusal.failure(),

@@ -6,7 +6,9 @@ import java.util.Base64;
 import java.util.HexFormat;
 import picocli.CommandLine.Option;
 
-/** How the keys on a command line are written: as text, unless an option says otherwise. */
+/**
+ * The options that select the encoding of keys on the command line: UTF-8 (default), hex or base64.
+ */
 public final class KeyForm {
   @Option(names = "--key-hex", description = "Keys are given in hexadecimal.")
   private boolean hex;
@@ -14,12 +16,12 @@ public final class KeyForm {
   @Option(names = "--key-base64", description = "Keys are given in base64.")
   private boolean base64;
 
-  /** The bytes of a key as it was written. */
+  /** Decodes a key in the selected encoding. */
   public byte[] bytes(String key) {
     return bytes(key, hex, base64);
   }
 
-  /** The same, given which options there were. */
+  /** Decodes a key as hex, as base64, or as UTF-8 if neither flag is set. */
   public static byte[] bytes(String key, boolean hex, boolean base64) {
     if (hex && base64) {
       throw CommandFailed.usage(

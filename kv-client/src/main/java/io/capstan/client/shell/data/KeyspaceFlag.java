@@ -2,7 +2,7 @@ package io.capstan.client.shell.data;
 
 import picocli.CommandLine.Option;
 
-/** The keyspace whose rows a command is about. */
+/** The {@code --keyspace} option. */
 public final class KeyspaceFlag {
   @Option(
       names = {"-k", "--keyspace"},

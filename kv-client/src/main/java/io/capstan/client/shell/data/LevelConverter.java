@@ -7,7 +7,7 @@ import picocli.CommandLine.ITypeConverter;
 import picocli.CommandLine.TypeConversionException;
 
 /**
- * Read levels on the command line: {@code strong}, {@code session}, {@code bounded:500ms}, {@code
+ * A parser for read levels: {@code strong}, {@code session}, {@code bounded:500ms} or {@code
  * eventual}.
  */
 public final class LevelConverter implements ITypeConverter<Level> {

@@ -3,7 +3,7 @@ package io.capstan.client.shell.data;
 import io.capstan.client.Level;
 import picocli.CommandLine.Option;
 
-/** The level of a command's reads. */
+/** The {@code --level} option, which sets the consistency level of reads. */
 public final class LevelFlag {
   @Option(
       names = "--level",

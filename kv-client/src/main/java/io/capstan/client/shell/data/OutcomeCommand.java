@@ -10,7 +10,9 @@ import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Option;
 import picocli.CommandLine.Parameters;
 
-/** {@code kv outcome}: what became of a write whose answer was lost. */
+/**
+ * The {@code kv outcome} command, which looks up the outcome of a write whose response was lost.
+ */
 @Command(
     name = "outcome",
     description = "Finds out what became of a write whose outcome is unknown.",

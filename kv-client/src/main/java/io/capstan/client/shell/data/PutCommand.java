@@ -16,7 +16,7 @@ import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Option;
 import picocli.CommandLine.Parameters;
 
-/** {@code kv put}: writes one row. */
+/** The {@code kv put} command, which writes one row. */
 @Command(
     name = "put",
     description = "Writes the value of a key.",

@@ -4,7 +4,7 @@ import io.capstan.client.Quorum;
 import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Option;
 
-/** The option {@code --quorum}. */
+/** The {@code --quorum} option. */
 public final class QuorumFlag {
   @Option(
       names = "--quorum",

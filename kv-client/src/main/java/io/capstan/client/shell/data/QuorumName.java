@@ -2,7 +2,7 @@ package io.capstan.client.shell.data;
 
 import io.capstan.client.Quorum;
 
-/** What the command line calls the quorums. */
+/** Quorums, spelled as on the command line. */
 public enum QuorumName {
   one(Quorum.ONE),
   majority(Quorum.MAJORITY),

@@ -16,12 +16,14 @@ import java.util.List;
 import java.util.Locale;
 import java.util.concurrent.CompletionException;
 
-/** Deletes a range for {@code kv del}, and says how far it got, however it ends. */
+/**
+ * A range deletion for {@code kv del} that reports its progress even if it is interrupted or fails.
+ */
 record RangeDeleter(Terminal terminal, Keyspace rows, ScanRange range, boolean json) {
   /**
-   * Asks whoever sits at the terminal.
+   * Prompts the user for confirmation.
    *
-   * @throws io.capstan.client.shell.CommandFailed when nobody can be asked
+   * @throws io.capstan.client.shell.CommandFailed if the terminal is not interactive
    */
   boolean isConfirmed() {
     String consequence = "all rows of \"" + rows.name() + "\"" + described() + " would be lost";

@@ -7,11 +7,11 @@ import java.io.IOException;
 import java.util.List;
 import java.util.Locale;
 
-/** A receipt as {@code --receipt} shows it. */
+/** Text and JSON formatting of receipts for {@code --receipt}. */
 public final class ReceiptText {
   private ReceiptText() {}
 
-  /** For people: three lines. */
+  /** Formats a receipt as three lines of text. */
   static List<String> lines(Receipt receipt) {
     io.capstan.v1.Receipt served = receipt.served();
     return List.of(
@@ -77,7 +77,7 @@ public final class ReceiptText {
     return served.getPath() == io.capstan.v1.Receipt.Path.PATH_QUORUM;
   }
 
-  /** For programs: the fields of an object that the caller has begun. */
+  /** Writes the receipt's fields into the caller's open JSON object. */
   public static void writeTo(JsonGenerator json, Receipt receipt) throws IOException {
     io.capstan.v1.Receipt served = receipt.served();
     json.writeStringField("level_asked", level(served.getLevelAsked()));

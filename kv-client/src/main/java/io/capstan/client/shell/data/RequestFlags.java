@@ -16,9 +16,9 @@ import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Option;
 
-/** The options that every command on rows has, and the connection that they describe. */
+/** The connection, session and request options shared by all data commands. */
 public final class RequestFlags {
-  /** What {@code --session} is given for no session at all. */
+  /** The {@code --session} value that disables session tracking. */
   public static final String NO_SESSION = "none";
 
   @Mixin private ConnectionFlags connection;
@@ -56,8 +56,8 @@ public final class RequestFlags {
   }
 
   /**
-   * Connects, does the work within the session of earlier runs, and remembers what it saw; in a
-   * shell, within the shell's session.
+   * Connects, runs {@code work} in the session saved by earlier runs, and saves the updated session
+   * token. Inside the kv shell, uses the shell's session by default.
    */
   int run(Terminal terminal, ToIntFunction<Keyspace> work) {
     Optional<SharedClient> shell = terminal.shared().filter(shared -> session == null);
@@ -97,7 +97,9 @@ public final class RequestFlags {
     return Optional.of(SessionFile.of(terminal, cluster, session));
   }
 
-  /** The rows are read or written by now: not being able to remember it fails nothing. */
+  /**
+   * Saves the session token. A failure only prints a warning, because the request has already run.
+   */
   public static void remember(SessionStore store, SessionToken seen, Terminal terminal) {
     try {
       store.merge(seen);

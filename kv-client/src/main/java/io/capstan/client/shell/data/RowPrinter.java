@@ -6,7 +6,7 @@ import io.capstan.client.shell.output.Bytes;
 import io.capstan.client.shell.output.Json;
 
 /**
- * Prints the rows of a scan, and warns once when lines cannot show them faithfully.
+ * A printer for rows that warns once if line-based output cannot represent them faithfully.
  *
  * <p>Thread safety: confined to one thread.
  */
@@ -41,7 +41,7 @@ final class RowPrinter {
     terminal.out().write('\n');
   }
 
-  /** Says what there is to say after the last row. */
+  /** Prints a warning if any key or value was not single-line text. Call after the last row. */
   void finish() {
     if (unfit) {
       terminal.warn(

@@ -20,7 +20,7 @@ import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Option;
 import picocli.CommandLine.Parameters;
 
-/** {@code kv scan}: rows in key order, or the last one first. */
+/** The {@code kv scan} command, which prints rows in ascending or descending key order. */
 @Command(
     name = "scan",
     description = "Prints rows in key order, as KEY, tab, VALUE.",

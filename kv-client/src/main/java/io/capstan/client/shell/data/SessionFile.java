@@ -18,10 +18,10 @@ import java.util.Locale;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The session token that one run of {@code kv} leaves to the next: the token's bytes in one file.
+ * A file that carries the session token from one run of {@code kv} to the next.
  *
- * <p>Runs at the same time lose nothing: the file is replaced as a whole, under a lock, by the
- * merge of what it holds and what the run has seen.
+ * <p>Concurrent runs do not lose updates: each takes a lock, merges its token with the stored one,
+ * and replaces the file atomically.
  */
 public final class SessionFile implements SessionStore {
   private final Path path;
@@ -30,8 +30,10 @@ public final class SessionFile implements SessionStore {
   private boolean unusable;
 
   /**
-   * @param newSession of the cluster whose tokens it holds
-   * @param terminal is told when the stored session cannot go on
+   * Creates a store backed by the given file.
+   *
+   * @param newSession the empty session token of the target cluster
+   * @param terminal receives a notice if the stored session cannot be continued
    */
   SessionFile(Path path, SessionToken newSession, Terminal terminal) {
     this.path = path.toAbsolutePath();
@@ -40,9 +42,9 @@ public final class SessionFile implements SessionStore {
   }
 
   /**
-   * Where the sessions with a cluster are kept.
+   * Returns the session file for a cluster.
    *
-   * @param given the user's choice; null: a file per cluster in the state directory
+   * @param given the path chosen by the user, or null for a per-cluster file in the state directory
    */
   public static SessionFile of(Terminal terminal, ClusterView cluster, @Nullable String given) {
     SessionToken newSession = cluster.newSession();
@@ -57,8 +59,8 @@ public final class SessionFile implements SessionStore {
   }
 
   /**
-   * The stored token; the empty one when there is no file, or when it is of another cluster of the
-   * same name, or no token.
+   * Returns the stored token, or an empty token if the file is missing or invalid or belongs to
+   * another cluster with the same name.
    */
   @Override
   public SessionToken read() {
@@ -71,7 +73,10 @@ public final class SessionFile implements SessionStore {
     return newSession;
   }
 
-  /** Such a cluster was most likely there before this one, and is gone. */
+  /**
+   * Returns true if the token is from another cluster with the same name, most likely a predecessor
+   * that no longer exists.
+   */
   private boolean isOfTheNameOnly(SessionToken stored) {
     return newSession.isForeign(stored)
         && newSession.clusterFingerprint() == stored.clusterFingerprint();
@@ -98,7 +103,9 @@ public final class SessionFile implements SessionStore {
     return newSession;
   }
 
-  /** Adds what this run has seen; the empty token, which may be of no cluster yet, adds nothing. */
+  /**
+   * Merges a token into the file. Ignores the empty token, which may not identify a cluster yet.
+   */
   @Override
   public void merge(SessionToken seen) throws IOException {
     if (seen.isEmpty()) {
@@ -111,7 +118,7 @@ public final class SessionFile implements SessionStore {
         FileLock lock = channel.lock()) {
       SessionToken stored = stored();
       if (unusable && Files.exists(path) && Files.size(path) > 0) {
-        return; // it may be no session file at all
+        return; // do not overwrite what may be an unrelated file
       }
       byte[] merged = (isOfTheNameOnly(stored) ? newSession : stored).merge(seen).toBytes();
       if (lock.isValid() && !Arrays.equals(merged, stored.toBytes())) {

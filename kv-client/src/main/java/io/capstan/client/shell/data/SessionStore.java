@@ -3,11 +3,11 @@ package io.capstan.client.shell.data;
 import io.capstan.session.SessionToken;
 import java.io.IOException;
 
-/** Where a command finds the session that it goes on with, and leaves what it has seen. */
+/** Storage for the session token that successive commands share. */
 public interface SessionStore {
-  /** What earlier commands have seen. */
+  /** Returns the token saved by earlier commands. */
   SessionToken read();
 
-  /** Adds what this one has seen. */
+  /** Merges a token into the saved token. */
   void merge(SessionToken seen) throws IOException;
 }

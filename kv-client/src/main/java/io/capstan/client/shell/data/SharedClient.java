@@ -5,17 +5,17 @@ import java.util.Optional;
 import java.util.function.Function;
 
 /**
- * The client of a shell, lent to the commands that run in it.
+ * The kv shell's client, shared with the commands that run in the shell.
  *
- * <p>Thread safety: safe for use by several threads.
+ * <p>Thread safety: safe for concurrent use.
  */
 public interface SharedClient {
-  /** Does one command's work with it; it stays open. */
+  /** Runs {@code work} with the client and leaves the client open. */
   <T> T use(Function<CapstanClient, T> work);
 
-  /** How the shell connects: what a command's own flags do not say. */
+  /** Returns the shell's connection options, which are the defaults for each command. */
   ConnectionFlags connection();
 
-  /** The session that all commands share; empty: each has its own. */
+  /** Returns the session shared by all commands, or empty if each command has its own. */
   Optional<SessionStore> session();
 }

@@ -25,16 +25,16 @@ import java.util.Set;
 import java.util.concurrent.CompletionStage;
 import org.jspecify.annotations.Nullable;
 
-/** What commands on one key do in a keyspace that keeps siblings. */
+/** The implementation of the single-key commands for keyspaces with siblings. */
 record SiblingValues(Terminal terminal, boolean json, Keyspace rows) {
-  /** What {@code --seen} is given for a put that replaces nothing. */
+  /** The {@code --seen} value for a put that replaces no siblings. */
   private static final String NOTHING = "none";
 
   static boolean areIn(Keyspace rows) {
     return await(rows.async().described()).filter(keyspace -> keyspace.getSiblings()).isPresent();
   }
 
-  /** A row of a scan, with the key that users know. */
+  /** Returns a scanned row with its internal part key converted to the user-visible key. */
   static Row shown(Row row) {
     return PartKey.parse(ByteString.copyFrom(row.key()))
         .map(part -> new Row(shown(part), row.value(), row.version(), row.expiresAt()))
@@ -80,7 +80,7 @@ record SiblingValues(Terminal terminal, boolean json, Keyspace rows) {
     return (found.values().isEmpty() ? Exit.NOT_FOUND : Exit.OK).code();
   }
 
-  /** What is under a key beside values. */
+  /** The CRDT set, map and counter stored under a key. */
   private record Collections(Set<ByteString> set, Map<ByteString, Value> map, long counter) {
     boolean areEmpty() {
       return set.isEmpty() && map.isEmpty() && counter == 0;
@@ -162,12 +162,12 @@ record SiblingValues(Terminal terminal, boolean json, Keyspace rows) {
   }
 
   /**
-   * Puts a value in the place of others.
+   * Writes a value that replaces the siblings that the user has seen.
    *
-   * @param told what the user has seen; null: all that is there now
+   * @param told the {@code --seen} argument, or null to replace all current siblings
    */
   int put(byte[] key, byte[] value, Duration ttl, @Nullable String told) {
-    // It is read in any case: what is written has to be later than all that is there.
+    // Always read first, so that the new write is ordered after all existing siblings.
     Seen now = await(siblings().get(key)).seen();
     Seen seen = told == null ? now : told.equals(NOTHING) ? Seen.NOTHING : Seen.parse(told);
     Answer<WriteResult.Put> written = await(siblings().put(key, value, ttl, seen));
@@ -183,7 +183,10 @@ record SiblingValues(Terminal terminal, boolean json, Keyspace rows) {
     return Exit.OK.code();
   }
 
-  /** Deletes all that is there now, but for a counter, to which others may be adding. */
+  /**
+   * Deletes a key's current siblings, set elements and map fields. Counters are not deleted,
+   * because other clients may be incrementing them.
+   */
   int delete(byte[] key) {
     Siblings found = await(siblings().get(key));
     Collections others = collections(key);
@@ -214,9 +217,9 @@ record SiblingValues(Terminal terminal, boolean json, Keyspace rows) {
   }
 
   /**
-   * Adds to a counter, and prints what it is then.
+   * Adds to a counter and prints its new value.
    *
-   * @param requestId null: every call counts
+   * @param requestId the deduplication ID, or null to count every call
    */
   int count(byte[] key, long delta, @Nullable String requestId) {
     AsyncCounters counters = new AsyncCounters(rows.async());

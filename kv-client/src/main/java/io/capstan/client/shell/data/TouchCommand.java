@@ -16,7 +16,7 @@ import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Option;
 import picocli.CommandLine.Parameters;
 
-/** {@code kv touch}: changes when one row expires. */
+/** The {@code kv touch} command, which changes the TTL of one row. */
 @Command(
     name = "touch",
     description = "Changes when a row expires, and leaves its value; exits with 1 without a row.",

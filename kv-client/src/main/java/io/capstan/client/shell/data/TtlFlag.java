@@ -6,7 +6,7 @@ import java.time.Duration;
 import picocli.CommandLine.ITypeConverter;
 import picocli.CommandLine.Option;
 
-/** How long a written row lives: for ever, unless the option says otherwise. */
+/** The {@code --ttl} option. By default, rows never expire. */
 public final class TtlFlag {
   private static final Duration MAX = Duration.ofMillis(Limits.TTL_MILLIS_MAX);
 
@@ -17,7 +17,7 @@ public final class TtlFlag {
       description = "How long the row lives, such as 30s, 12h or 7d; without it, for ever.")
   private Duration ttl = Duration.ZERO;
 
-  /** Zero: for ever. */
+  /** Returns the TTL, or zero for no expiry. */
   Duration ttl() {
     return ttl;
   }
@@ -26,7 +26,7 @@ public final class TtlFlag {
     return !ttl.isZero();
   }
 
-  /** Durations up to the longest life. */
+  /** A parser for durations up to the maximum TTL. */
   public static final class Ttl implements ITypeConverter<Duration> {
     @Override
     public Duration convert(String text) {

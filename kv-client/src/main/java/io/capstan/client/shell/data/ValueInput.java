@@ -15,8 +15,8 @@ import picocli.CommandLine.Option;
 import picocli.CommandLine.Spec;
 
 /**
- * Where the value of a write comes from: the argument, a file, or standard input when the argument
- * is {@code -} or is left out and nobody types there.
+ * The source of a value to write: an argument, a file, or standard input. Standard input is used if
+ * the argument is {@code -}, or if it is omitted and standard input is not a terminal.
  */
 public final class ValueInput {
   private static final String STANDARD_INPUT = "-";
@@ -39,9 +39,10 @@ public final class ValueInput {
   private @Nullable CommandSpec command;
 
   /**
-   * The value's bytes, all of them; one more than the limit at most, so that the refusal says so.
+   * Reads the value. Reads at most one byte more than the size limit from a file or standard input,
+   * so that an oversized value is rejected rather than truncated.
    *
-   * @param argument as given on the command line; null when it was left out
+   * @param argument the command-line argument, or null if it was omitted
    */
   byte[] read(@Nullable String argument, Terminal terminal) {
     if (argument != null && file != null) {
@@ -61,7 +62,7 @@ public final class ValueInput {
     }
   }
 
-  /** A file's bytes, with the same bound. */
+  /** Reads a file, up to one byte more than the value size limit. */
   static byte[] read(Path file) {
     try (InputStream input = Files.newInputStream(file)) {
       return input.readNBytes(Limits.VALUE_BYTES_MAX + 1);
@@ -74,7 +75,10 @@ public final class ValueInput {
     return CommandFailed.usage("cannot read the value: " + e, "check the path and its owner");
   }
 
-  /** No standard input at all, and an option where a value may have been meant. */
+  /**
+   * Rejects an empty value if standard input is absent and the last argument looks like an option,
+   * because that argument may be the intended value.
+   */
   private void requireMeant(byte[] value) {
     if (value.length > 0 || command == null || !isInputNull()) {
       return;
@@ -88,7 +92,10 @@ public final class ValueInput {
     }
   }
 
-  /** Whether nobody can have written to it; an empty value through a pipe is one. */
+  /**
+   * Returns true if standard input is closed or is {@code /dev/null}. An empty pipe, in contrast,
+   * is a valid empty value.
+   */
   private static boolean isInputNull() {
     try {
       return Files.isSameFile(Path.of("/dev/stdin"), Path.of("/dev/null"));
@@ -97,7 +104,7 @@ public final class ValueInput {
     }
   }
 
-  /** Whether the value is given with {@code --file}. */
+  /** Returns true if {@code --file} was given. */
   boolean hasFile() {
     return file != null;
   }

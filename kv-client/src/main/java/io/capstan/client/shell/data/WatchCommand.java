@@ -23,7 +23,7 @@ import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Option;
 import picocli.CommandLine.Parameters;
 
-/** {@code kv watch}: prints changes as they happen. */
+/** The {@code kv watch} command, which prints changes as they happen. */
 @Command(
     name = "watch",
     description = "Prints changes as they happen, until Ctrl-C.",
@@ -57,7 +57,7 @@ public final class WatchCommand implements Callable<Integer> {
 
   private final Terminal terminal;
 
-  /** What the shards' watches have for this command's thread to do. */
+  /** Callbacks from the per-shard watches, to be run on the command's thread. */
   private final BlockingQueue<Runnable> tasks = new LinkedBlockingQueue<>();
 
   private long printed;
@@ -139,7 +139,7 @@ public final class WatchCommand implements Callable<Integer> {
         });
   }
 
-  /** Prints on the command's thread. */
+  /** A subscriber that prints changes. Runs on the command's thread. */
   private final class Printer implements Flow.Subscriber<Watches.Page> {
     private Flow.@Nullable Subscription subscription;
     private boolean begun;

@@ -7,11 +7,11 @@ import io.capstan.client.WriteResult;
 import io.capstan.client.shell.output.Bytes;
 import java.io.IOException;
 
-/** What a write of any kind answered, for people and as JSON. */
+/** Text and JSON formatting of write results. */
 final class WriteResultText {
   private WriteResultText() {}
 
-  /** False: it was conditional, and its condition did not hold. */
+  /** Returns false if the write was conditional and its condition did not hold. */
   static boolean isApplied(WriteResult result) {
     if (result instanceof WriteResult.CompareAndSet cas) {
       return cas.outcome().applied();

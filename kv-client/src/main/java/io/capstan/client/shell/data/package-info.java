@@ -1,4 +1,4 @@
-/** The commands that read and write rows, and the session that connects one run to the next. */
+/** The commands that read and write rows, and the session state that is shared between runs. */
 @NullMarked
 package io.capstan.client.shell.data;
 

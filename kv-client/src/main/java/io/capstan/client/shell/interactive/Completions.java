@@ -18,20 +18,20 @@ import picocli.CommandLine.Model.CommandSpec;
 import picocli.CommandLine.Model.OptionSpec;
 
 /**
- * What may stand at the end of a line: commands, flags, and the values of both.
+ * Tab completion of commands, options and their values.
  *
- * @param root every command
- * @param view the cluster, for its names
+ * @param root the parser that contains all commands
+ * @param view supplies the cluster view, for keyspace and node names
  */
 record Completions(CommandLine root, Supplier<Optional<ClusterView>> view) {
   private static final Set<String> TAKE_A_COMMAND = Set.of("help", "explain");
 
   /**
-   * One way to go on.
+   * A completion candidate.
    *
    * @param text the whole word
-   * @param description what it is; may be empty
-   * @param complete whether a blank follows
+   * @param description the text shown beside the candidate; may be empty
+   * @param complete whether to append a space
    */
   record Candidate(String text, String description, boolean complete) {
     private static Candidate of(String text) {
@@ -40,10 +40,10 @@ record Completions(CommandLine root, Supplier<Optional<ClusterView>> view) {
   }
 
   /**
-   * Everything that fits behind the words.
+   * Returns the candidates for the word being typed.
    *
-   * @param before the words in front of the one that is being typed
-   * @param begun what is typed of it; only flags depend on it
+   * @param before the preceding words
+   * @param begun the typed prefix of the word, used only to decide whether to offer options
    */
   List<Candidate> after(List<String> before, String begun) {
     List<String> words = Shell.withoutKv(before);
@@ -115,7 +115,7 @@ record Completions(CommandLine root, Supplier<Optional<ClusterView>> view) {
         .toList();
   }
 
-  /** How many of the words are neither flags nor values of flags. */
+  /** Counts the words that are neither options nor option values. */
   private static int positionals(CommandSpec command, List<String> words) {
     int count = 0;
     for (int i = 0; i < words.size(); i++) {

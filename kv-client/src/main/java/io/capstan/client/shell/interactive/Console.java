@@ -22,12 +22,12 @@ import org.jline.terminal.TerminalBuilder;
 import org.jline.utils.InfoCmp.Capability;
 
 /**
- * Reads lines from a person, with a prompt, history and completion.
+ * The interactive line editor, with a prompt, history and completion.
  *
- * <p>Thread safety: confined to one thread, but for the signal that stops a command.
+ * <p>Thread safety: confined to one thread, except for the signal handler that stops a command.
  */
 final class Console implements Screen {
-  /** How long the first prompt may wait for the cluster. */
+  /** The maximum time to wait for the cluster before showing the first prompt. */
   private static final Duration GREETING_WAIT = Duration.ofSeconds(3);
 
   private static final String CONTINUATION = "... ";
@@ -44,10 +44,10 @@ final class Console implements Screen {
   }
 
   /**
-   * Runs a shell until its user ends it.
+   * Runs a shell until the user exits.
    *
-   * @param make the shell that runs the lines
-   * @param keepsHistory whether the lines are kept for later runs
+   * @param make creates the shell that executes the lines
+   * @param keepsHistory whether to save the history for later runs
    */
   static int run(Terminal terminal, Function<Screen, Shell> make, boolean keepsHistory)
       throws IOException {
@@ -76,7 +76,7 @@ final class Console implements Screen {
             .option(Option.DISABLE_EVENT_EXPANSION, true)
             .option(Option.HISTORY_IGNORE_SPACE, true)
             .option(Option.HISTORY_TIMESTAMPED, false)
-            // Blanks within a value are part of it.
+            // Whitespace inside a value is significant.
             .option(Option.HISTORY_REDUCE_BLANKS, false);
     file.ifPresent(path -> builder.variable(LineReader.HISTORY_FILE, path));
     return builder.build();
@@ -88,7 +88,7 @@ final class Console implements Screen {
       try {
         int unused = shell.run(reader.readLine(coloured(shell.prompt())));
       } catch (UserInterruptException interrupted) {
-        // What was typed is gone; the next line is read.
+        // Ctrl-C discards the current line; read the next one.
       } catch (EndOfFileException end) {
         return;
       }

@@ -12,7 +12,10 @@ import java.util.List;
 import java.util.Locale;
 import java.util.stream.IntStream;
 
-/** What a request does in an EVENTUAL keyspace: N replicas of a slice, of which R or W answer. */
+/**
+ * The {@code explain} output for an EVENTUAL keyspace, where a request waits for R or W of a
+ * slice's N replicas.
+ */
 record EventualExplanation(
     Explanation to, Sketch request, Keyspace keyspace, SessionToken session) {
   private static final String SEEN_MAYBE =
@@ -107,7 +110,7 @@ record EventualExplanation(
         replicas - needed);
   }
 
-  /** The session has seen so many keys that it cannot tell whether this is one of them. */
+  /** Returns true if the session has no exact entry for the key but may have evicted one. */
   private boolean mayHaveSeen(byte[] key) {
     return session.exact(keyspace.getIncarnation(), Token.of(key)).isEmpty()
         && session.evicted().isPresent();

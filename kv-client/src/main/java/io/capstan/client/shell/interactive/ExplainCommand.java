@@ -13,7 +13,10 @@ import picocli.CommandLine.Command;
 import picocli.CommandLine.Parameters;
 import picocli.CommandLine.ParseResult;
 
-/** {@code explain}: what a request would do; it sends none. */
+/**
+ * The shell's {@code explain} command, which describes how a request would be served without
+ * sending it.
+ */
 @Command(
     name = "explain",
     description = "Shows what a command would do: whom it asks, and how many must answer.",
@@ -53,7 +56,7 @@ final class ExplainCommand implements Callable<Integer> {
     return Exit.OK.code();
   }
 
-  /** What the request would be sent with. */
+  /** Returns the session token that the request would be sent with. */
   private static SessionToken floors(Sketch request, ClusterView view, Session session) {
     return view.keyspace(request.keyspace())
         .filter(keyspace -> keyspace.getMode() == Mode.MODE_EVENTUAL)

@@ -12,10 +12,10 @@ import java.util.List;
 import java.util.Locale;
 
 /**
- * What a request would do, as the client sees the cluster: who holds the key, who is asked first,
- * and how many replicas the answer takes.
+ * A description of how a request would be served according to the client's cluster view: the key's
+ * replicas, the node contacted first, and the required quorum.
  *
- * <p>Thread safety: none; for one use.
+ * <p>Thread safety: not thread-safe; each instance is used once.
  */
 final class Explanation {
   private final ClusterView view;
@@ -26,9 +26,9 @@ final class Explanation {
   }
 
   /**
-   * The explanation, line by line.
+   * Returns the lines of the explanation.
    *
-   * @param session what its reads must not be older than
+   * @param session the session token, which sets the minimum freshness of reads
    */
   static List<String> of(Sketch request, ClusterView view, SessionToken session) {
     Keyspace keyspace =
@@ -63,12 +63,12 @@ final class Explanation {
     lines.add(String.format(Locale.ROOT, "%-9s %s", heading, text));
   }
 
-  /** A node's id and address. */
+  /** Formats a node's ID and address. */
   String node(String id) {
     return id + view.node(id).map(Node::getAddress).map(at -> " (" + at + ")").orElse("");
   }
 
-  /** Such as {@code n1, n2 or n3}. */
+  /** Joins the IDs as in {@code n1, n2 or n3}. */
   static String anyOf(List<String> ids) {
     int last = ids.size() - 1;
     return last < 1
@@ -76,7 +76,7 @@ final class Explanation {
         : String.join(", ", ids.subList(0, last)) + " or " + ids.get(last);
   }
 
-  /** The level that a read is served at. */
+  /** Returns the effective read level: the request's, else the keyspace default, else SESSION. */
   static Level level(Sketch request, Keyspace keyspace) {
     Level asked = request.level().kind().proto();
     Level meant =
@@ -84,7 +84,7 @@ final class Explanation {
     return meant == Level.LEVEL_UNSPECIFIED ? Level.LEVEL_SESSION : meant;
   }
 
-  /** As it is typed. */
+  /** Returns the level's command-line name. */
   static String name(Level level) {
     return level.name().substring("LEVEL_".length()).toLowerCase(Locale.ROOT);
   }

@@ -7,11 +7,11 @@ import java.nio.file.Path;
 import java.nio.file.attribute.PosixFilePermissions;
 import java.util.Optional;
 
-/** The file that keeps a shell's lines for later runs; nobody but its owner may read it. */
+/** The shell's history file, readable only by its owner. */
 final class HistoryFile {
   private HistoryFile() {}
 
-  /** Makes the file where there is none; empty, with a warning, when it cannot be had. */
+  /** Creates the file if necessary and returns its path. Warns and returns empty on failure. */
   static Optional<Path> prepare(Terminal terminal) {
     Path file = terminal.xdgDirectory("XDG_STATE_HOME", ".local/state").resolve("history");
     try {

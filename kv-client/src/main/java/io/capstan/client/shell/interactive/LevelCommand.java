@@ -12,7 +12,7 @@ import picocli.CommandLine.Command;
 import picocli.CommandLine.ITypeConverter;
 import picocli.CommandLine.Parameters;
 
-/** {@code level}: the level of the reads that name none. */
+/** The shell's {@code level} command, which sets the default read level. */
 @Command(
     name = "level",
     description = "Chooses the level of the reads that name none.",
@@ -23,7 +23,7 @@ import picocli.CommandLine.Parameters;
       "  level default            each keyspace's own"
     })
 final class LevelCommand implements Callable<Integer> {
-  /** What is typed for each keyspace's own level. */
+  /** The argument that selects each keyspace's own default level. */
   static final String DEFAULT = "default";
 
   @Parameters(
@@ -45,7 +45,7 @@ final class LevelCommand implements Callable<Integer> {
     return Exit.OK.code();
   }
 
-  /** Lets only levels pass. */
+  /** A converter that validates a level and returns it in lowercase. */
   static final class Checked implements ITypeConverter<String> {
     @Override
     public String convert(String text) {

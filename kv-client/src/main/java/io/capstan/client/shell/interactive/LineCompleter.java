@@ -8,7 +8,7 @@ import org.jline.reader.LineReader;
 import org.jline.reader.ParsedLine;
 import org.jspecify.annotations.Nullable;
 
-/** Offers {@link Completions} to JLine. */
+/** An adapter from {@link Completions} to JLine. */
 final class LineCompleter implements Completer {
   private static final Duration NAMES_WAIT = Duration.ofMillis(300);
 
@@ -36,7 +36,7 @@ final class LineCompleter implements Completer {
     }
   }
 
-  /** Made when it is first wanted: it takes every command to be built. */
+  /** Returns the completions, created lazily because they require building every command. */
   private Completions completions() {
     if (completions == null) {
       completions =

@@ -8,7 +8,7 @@ import org.jline.reader.EOFError;
 import org.jline.reader.ParsedLine;
 import org.jline.reader.Parser;
 
-/** Tells JLine where the words of a line are, and whether the line is finished. */
+/** A JLine parser that finds word boundaries and detects incomplete input. */
 final class LineParser implements Parser {
   @Override
   public ParsedLine parse(String line, int cursor, ParseContext context) {
@@ -26,12 +26,12 @@ final class LineParser implements Parser {
   }
 
   /**
-   * A line with the cursor in one of its words, or between two.
+   * A parsed line with the cursor inside a word or between words.
    *
-   * @param words their texts; an empty one where the cursor stands by itself
-   * @param wordIndex of the one with the cursor
-   * @param rawWordCursor characters of it in front of the cursor, as typed
-   * @param rawWordLength its characters, as typed
+   * @param words the unquoted words, with an empty word inserted if the cursor is between words
+   * @param wordIndex the index of the word at the cursor
+   * @param rawWordCursor the cursor's offset within that word as typed
+   * @param rawWordLength the length of that word as typed
    */
   private record Line(
       String line,

@@ -3,8 +3,8 @@ package io.capstan.client.shell.interactive;
 import java.io.IOException;
 import org.jspecify.annotations.Nullable;
 
-/** Where a script's lines come from. */
+/** A source of script lines. */
 interface LineSource {
-  /** The next line without its end; null: there is none. */
+  /** Returns the next line without its terminator, or null at the end. */
   @Nullable String next() throws IOException;
 }

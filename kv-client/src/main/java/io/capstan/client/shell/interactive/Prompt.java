@@ -5,15 +5,15 @@ import io.capstan.client.shell.data.SessionStore;
 import io.capstan.v1.Level;
 import java.util.Optional;
 
-/** The words in front of the cursor: {@code capstan(KEYSPACE @LEVEL*)> }. */
+/** The shell prompt: {@code capstan(KEYSPACE @LEVEL*)> }. */
 final class Prompt {
   private static final String SESSION = "*";
 
   private Prompt() {}
 
   /**
-   * The level is what reads are served at, when that is known; the star says that a session is
-   * held.
+   * Returns the prompt. It shows the effective read level if known, and a star if a session is
+   * active.
    */
   static String of(
       ShellSettings settings, Optional<ClusterView> view, Optional<SessionStore> session) {

@@ -10,10 +10,10 @@ import java.util.concurrent.CompletableFuture;
 import java.util.function.ToIntFunction;
 
 /**
- * One command on a thread of its own, so that it can be left alone: once it is stopped, nothing
- * more of what it prints appears, and its thread is interrupted and not waited for.
+ * A command running on its own thread so that it can be abandoned. Stopping it suppresses further
+ * output and interrupts the thread without waiting for it.
  *
- * <p>Thread safety: safe for use by several threads.
+ * <p>Thread safety: safe for concurrent use.
  */
 final class Running {
   private final CompletableFuture<OptionalInt> end = new CompletableFuture<>();
@@ -35,7 +35,7 @@ final class Running {
     thread = Threads.daemon("capstan-shell-command", () -> run(own, command));
   }
 
-  /** Begins a command, which gets a terminal of its own and gives an exit code. */
+  /** Starts a command, which receives its own terminal and returns an exit code. */
   static Running start(Terminal terminal, ToIntFunction<Terminal> command) {
     Running running = new Running(terminal, command);
     running.thread.start();
@@ -52,12 +52,12 @@ final class Running {
     }
   }
 
-  /** Waits for its end, and gives the exit code; empty when it was stopped. */
+  /** Blocks until the command finishes and returns its exit code, or empty if it was stopped. */
   OptionalInt await() {
     return end.join();
   }
 
-  /** Leaves it alone, unless it has ended. */
+  /** Abandons the command unless it has already finished. */
   void stop() {
     if (end.complete(OptionalInt.empty())) {
       out.shut();

@@ -2,15 +2,15 @@ package io.capstan.client.shell.interactive;
 
 import java.util.List;
 
-/** Where the shell's lines come from, as its own commands see it. */
+/** The line editor operations used by the {@code history} and {@code clear} commands. */
 interface Screen {
-  /** The lines so far, the oldest first. */
+  /** Returns the history, oldest line first. */
   List<String> history();
 
-  /** Clears what is shown. */
+  /** Clears the screen. */
   void clear();
 
-  /** Of a script: nothing is kept, and there is nothing to clear. */
+  /** A no-op implementation for scripts. */
   Screen NONE =
       new Screen() {
         @Override

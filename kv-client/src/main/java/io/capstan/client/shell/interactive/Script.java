@@ -7,12 +7,13 @@ import java.io.IOException;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Runs lines that nobody types: without a prompt, and up to the first one that fails.
+ * A non-interactive runner that executes lines without a prompt and, by default, stops at the first
+ * failure.
  *
- * @param keepGoing whether the lines behind one that fails are run too
+ * @param keepGoing whether to continue after a line fails
  */
 record Script(Terminal terminal, Shell shell, boolean keepGoing) {
-  /** Runs all; gives the exit code of the first that failed, else 0. */
+  /** Runs the script and returns the first nonzero exit code, or 0. */
   int run(LineSource lines) {
     int first = Exit.OK.code();
     int number = 0;

@@ -11,9 +11,9 @@ import java.nio.charset.StandardCharsets;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The lines of a script, whatever ends them: a {@code \r} alone does so only where it ends the
- * first line. Its text is UTF-8: a line that is not ends the script before it is run, because a key
- * with a character replaced is another key.
+ * A script reader that accepts any line terminator. A bare {@code \r} is a terminator only if the
+ * first line ends with one. A line that is not valid UTF-8 aborts the script before the line runs,
+ * because replacing a character would change a key.
  */
 final class ScriptLines implements LineSource {
   private static final char MARK = '\uFEFF';
@@ -23,14 +23,14 @@ final class ScriptLines implements LineSource {
   private int number;
   private boolean afterReturn;
 
-  /** Whether a line feed has ended a line. */
+  /** Whether a line feed has been seen as a line terminator. */
   private boolean lineFeeds;
 
   private ScriptLines(InputStream in) {
     this.in = new BufferedInputStream(in);
   }
 
-  /** Lines that are read as they are asked for. */
+  /** Returns a source that reads lines lazily from the stream. */
   static LineSource of(InputStream in) {
     return new ScriptLines(in);
   }
@@ -51,14 +51,17 @@ final class ScriptLines implements LineSource {
       line.write(next);
     }
     lineFeeds |= next == '\n';
-    // A line feed may follow; it is looked for with the next line, so that this one need not wait.
+    // Skip any following line feed on the next call, so that this call does not block.
     afterReturn = next == '\r';
     number++;
     String text = decode(line.toByteArray());
     return number == 1 && !text.isEmpty() && text.charAt(0) == MARK ? text.substring(1) : text;
   }
 
-  /** Whether the carriage return that was read ends the line; no line feed is waited for. */
+  /**
+   * Returns true if the carriage return just read ends the line. Blocks for the next byte only if
+   * the script is known to use line feeds.
+   */
   private boolean endsLine() throws IOException {
     in.mark(AHEAD_MAX);
     int next = lineFeeds || in.available() > 0 ? in.read() : -1;

@@ -10,7 +10,7 @@ import java.util.concurrent.Callable;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Parameters;
 
-/** {@code session}: what reads at level session must not be older than. */
+/** The shell's {@code session} command, which shows, resets or disables the session. */
 @Command(
     name = "session",
     description = "Shows the session, begins another one, or does without.",
@@ -30,7 +30,7 @@ final class SessionCommand implements Callable<Integer> {
   private final Terminal terminal;
   private final ShellConnection connection;
 
-  /** As they are typed; {@code new} is a word of Java's own. */
+  /** Actions, spelled as typed. {@code NEW} is uppercase because {@code new} is a Java keyword. */
   private enum Action {
     show,
     off,

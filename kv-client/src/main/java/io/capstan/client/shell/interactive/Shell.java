@@ -11,12 +11,12 @@ import org.jspecify.annotations.Nullable;
 import picocli.CommandLine;
 
 /**
- * Runs lines, one after the other, as commands on one connection.
+ * An interpreter that runs input lines sequentially as commands on one connection.
  *
- * <p>Thread safety: {@link #run} is for one thread; {@link #stop} may be called by any.
+ * <p>Thread safety: call {@link #run} from one thread; {@link #stop} may be called from any.
  */
 final class Shell {
-  /** Those that change nothing, so that there is nothing to say about them when stopped. */
+  /** Read-only commands, which need no unknown-outcome warning when stopped. */
   private static final Set<String> HARMLESS =
       Set.of("get", "scan", "status", "logs", "doctor", "version", "help", "explain", "history");
 
@@ -32,9 +32,7 @@ final class Shell {
   private final Ticker ticker;
   private volatile @Nullable Running running;
 
-  /**
-   * @param terminal lends the connection to the commands
-   */
+  /** Creates a shell whose commands share the connection through {@code terminal}. */
   Shell(
       Terminal terminal,
       ShellConnection connection,
@@ -48,7 +46,7 @@ final class Shell {
     this.ticker = ticker;
   }
 
-  /** Runs one input; gives the command's exit code, 0 when there is no command. */
+  /** Runs one input and returns the command's exit code, or 0 if the input has no command. */
   int run(String input) {
     Words words = Words.of(input);
     if (words.missing().isPresent()) {
@@ -69,7 +67,7 @@ final class Shell {
     return code;
   }
 
-  /** Lines from elsewhere begin with {@code kv}; here it may be left out. */
+  /** Removes a leading {@code kv}, which is optional in the shell. */
   static List<String> withoutKv(List<String> words) {
     return !words.isEmpty() && words.get(0).equals("kv") ? words.subList(1, words.size()) : words;
   }
@@ -92,7 +90,7 @@ final class Shell {
         HARMLESS.contains(words.get(0))
             || HARMLESS_TWO.contains(String.join(" ", words.subList(0, Math.min(2, words.size()))));
     if (terminal.interactive().err()) {
-      // The line has the terminal's ^C.
+      // End the line on which the terminal echoed ^C.
       terminal.say("");
     }
     if (harmless) {
@@ -104,7 +102,7 @@ final class Shell {
     return Exit.UNKNOWN.code();
   }
 
-  /** Stops the command that runs, if one does, and not the shell. */
+  /** Stops the running command, if any. The shell keeps running. */
   void stop() {
     Running command = running;
     if (command != null) {
@@ -112,7 +110,7 @@ final class Shell {
     }
   }
 
-  /** Every command, for completion. */
+  /** Returns a parser that contains all commands, for completion. */
   CommandLine everyCommand() {
     return commands.line(terminal, List.of(""));
   }

@@ -17,7 +17,10 @@ import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Option;
 
-/** {@code kv shell}: many commands on one connection. */
+/**
+ * The {@code kv shell} command, which runs commands on one connection, interactively or from a
+ * script.
+ */
 @Command(
     name = "shell",
     description = "Runs commands on one connection, typed or from a script.",
@@ -96,7 +99,10 @@ public final class ShellCommand implements Callable<Integer> {
     }
   }
 
-  /** Commands cannot read what the shell reads its lines from. */
+  /**
+   * Returns the terminal for commands. It shares the connection but has no standard input, which
+   * the shell itself reads.
+   */
   private Terminal lending(ShellConnection shared) {
     return new Terminal(
         new NoInput(),
@@ -107,7 +113,9 @@ public final class ShellCommand implements Callable<Integer> {
         Optional.of(shared));
   }
 
-  /** Commands on the local cluster find it where the shell was told that it is. */
+  /**
+   * Returns the environment for commands, with {@code KV_HOME} set to the shell's {@code --dir}.
+   */
   private Map<String, String> environment() {
     Map<String, String> environment = new HashMap<>(terminal.environment());
     connection.directory().ifPresent(dir -> environment.put("KV_HOME", dir.toString()));

@@ -15,7 +15,7 @@ import picocli.CommandLine.Command;
 import picocli.CommandLine.Model.UsageMessageSpec;
 import picocli.CommandLine.Parameters;
 
-/** The commands of a shell: those of {@code kv}, and those that only a shell has. */
+/** The shell's command set: the {@code kv} commands plus the shell-only commands. */
 final class ShellCommands {
   private final ShellConnection connection;
   private final ShellSettings settings;
@@ -28,9 +28,9 @@ final class ShellCommands {
   }
 
   /**
-   * The parser for one command line.
+   * Creates the parser for one command line.
    *
-   * @param words of the line, at least one
+   * @param words the words of the line; not empty
    */
   CommandLine line(Terminal terminal, List<String> words) {
     CommandLine line =
@@ -80,13 +80,13 @@ final class ShellCommands {
     return commands;
   }
 
-  /** What a switch can be set to, as it is typed. */
+  /** Values of an on/off setting, spelled as typed. */
   private enum Switch {
     on,
     off
   }
 
-  /** Sets one of the settings on or off. */
+  /** A command that turns a setting on or off. */
   private static final class SwitchCommand implements Callable<Integer> {
     @Parameters(paramLabel = "on|off", description = "${COMPLETION-CANDIDATES}.")
     private Switch state = Switch.on;
@@ -152,7 +152,7 @@ final class ShellCommands {
     }
   }
 
-  /** A command of {@code kv} that makes no sense here. */
+  /** A stub for {@code kv} commands that are unavailable in the shell. */
   @Command(hidden = true, description = "Not for the shell.")
   private record OutsideCommand(String name) implements Callable<Integer> {
     @Override

@@ -25,15 +25,14 @@ import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The one client of a shell, its session, and what it last heard of the cluster.
+ * A shell's shared client, its session, and its cached cluster view.
  *
- * <p>The session begins with that of earlier runs, and later runs go on with it, as those of single
- * commands do.
+ * <p>As for standalone commands, the session is loaded from and saved to the session file.
  *
- * <p>Thread safety: safe for use by several threads.
+ * <p>Thread safety: safe for concurrent use.
  */
 final class ShellConnection implements SharedClient, AutoCloseable {
-  /** How old the view may be that completion offers. */
+  /** The maximum age of the cached cluster view before completion refreshes it. */
   private static final Duration VIEW_AGE_MAX = Duration.ofSeconds(3);
 
   private final Terminal terminal;
@@ -54,9 +53,9 @@ final class ShellConnection implements SharedClient, AutoCloseable {
   private volatile long viewNanos;
 
   /**
-   * Connects to nothing yet.
+   * Creates an instance that connects on first use.
    *
-   * @param sessionChoice a file, {@code none}, or null for the file of the cluster
+   * @param sessionChoice a file, {@code none}, or null for the cluster's default session file
    */
   ShellConnection(
       Terminal terminal, ConnectionFlags flags, @Nullable String sessionChoice, Ticker ticker) {
@@ -82,8 +81,8 @@ final class ShellConnection implements SharedClient, AutoCloseable {
   }
 
   /**
-   * When the cluster was replaced by another one, this fails, and the next command is for that one,
-   * in a new session.
+   * Runs {@code work}. If it fails because the cluster was replaced, closes the client before
+   * rethrowing, so that the next command connects to the new cluster with a new session.
    */
   private <T> T orConnectAnew(Supplier<T> work) {
     try {
@@ -97,7 +96,9 @@ final class ShellConnection implements SharedClient, AutoCloseable {
     }
   }
 
-  /** Finds the session file, and goes on with what earlier runs have seen. */
+  /**
+   * Locates the session file and merges in the token of earlier runs, unless the session was reset.
+   */
   private void recall(Session session) {
     SessionFile found = SessionFile.of(terminal, refresh().join(), sessionChoice);
     if (recallsEarlierRuns()) {
@@ -110,7 +111,7 @@ final class ShellConnection implements SharedClient, AutoCloseable {
     return recallsEarlierRuns;
   }
 
-  /** Leaves to later runs what this one has seen so far. */
+  /** Saves the session token for later runs if it has changed. */
   void remember() {
     Optional<SessionFile> known = file;
     if (known.isEmpty() || !sessionHeld) {
@@ -133,7 +134,7 @@ final class ShellConnection implements SharedClient, AutoCloseable {
     return sessionHeld ? Optional.of(new Held(client().session())) : Optional.empty();
   }
 
-  /** A session of the client as a command with a client of its own sees it. */
+  /** An adapter that exposes the shell's session to commands that open their own client. */
   private record Held(Session session) implements SessionStore {
     @Override
     public SessionToken read() {
@@ -146,19 +147,19 @@ final class ShellConnection implements SharedClient, AutoCloseable {
     }
   }
 
-  /** Begins a session that has seen nothing. */
+  /** Starts a new, empty session. */
   synchronized void beginSession() {
     close();
     recallsEarlierRuns = false;
     sessionHeld = true;
   }
 
-  /** From now on each command has a session of its own. */
+  /** Disables the shared session, so that each command uses its own. */
   void dropSession() {
     sessionHeld = false;
   }
 
-  /** The cluster as it is now. */
+  /** Fetches the current cluster view. */
   ClusterView now() {
     return orConnectAnew(() -> refresh().join());
   }
@@ -173,12 +174,15 @@ final class ShellConnection implements SharedClient, AutoCloseable {
     return now;
   }
 
-  /** The cluster as it was described last. */
+  /** Returns the cached cluster view, if any. */
   Optional<ClusterView> view() {
     return Optional.ofNullable(view);
   }
 
-  /** The cluster as it was within the last seconds, or the best that can be had within the wait. */
+  /**
+   * Returns the cached view if it is recent. Otherwise tries to refresh it for at most {@code
+   * wait}, and falls back to the cached view.
+   */
   Optional<ClusterView> recentView(Duration wait) {
     if (view != null && ticker.nanos() - viewNanos < VIEW_AGE_MAX.toNanos()) {
       return view();

@@ -6,7 +6,9 @@ import picocli.CommandLine.IDefaultValueProvider;
 import picocli.CommandLine.Model.ArgSpec;
 import picocli.CommandLine.Model.OptionSpec;
 
-/** What a command line in the shell does not say: the keyspace, the level, whether receipts. */
+/**
+ * A provider of the shell's defaults for {@code --keyspace}, {@code --level} and {@code --receipt}.
+ */
 record ShellDefaults(ShellSettings settings, List<String> words) implements IDefaultValueProvider {
   private static final String RECEIPT = "--receipt";
 
@@ -19,7 +21,7 @@ record ShellDefaults(ShellSettings settings, List<String> words) implements IDef
       case "--keyspace" -> settings.keyspace();
       case "--level" ->
           settings.level().equals(ShellSettings.KEYSPACE_LEVEL) ? null : settings.level();
-      // A flag that is true by default and said all the same would turn to false.
+      // picocli would toggle a flag to false if it defaults to true and is also given.
       case RECEIPT -> showsReceipts() && !words.contains(RECEIPT) ? "true" : null;
       default -> null;
     };

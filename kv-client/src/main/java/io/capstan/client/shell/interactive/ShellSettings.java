@@ -1,12 +1,12 @@
 package io.capstan.client.shell.interactive;
 
 /**
- * What the shell's own commands change.
+ * The mutable settings of a shell.
  *
- * <p>Thread safety: every value may be read and set by any thread.
+ * <p>Thread safety: safe for concurrent use.
  */
 final class ShellSettings {
-  /** The level of reads that is each keyspace's own. */
+  /** The level value that selects each keyspace's default level. */
   static final String KEYSPACE_LEVEL = "";
 
   private volatile String keyspace;
@@ -28,7 +28,7 @@ final class ShellSettings {
     keyspace = other;
   }
 
-  /** As it is written behind {@code --level}, or {@link #KEYSPACE_LEVEL}. */
+  /** Returns the level in {@code --level} syntax, or {@link #KEYSPACE_LEVEL}. */
   String level() {
     return level;
   }
@@ -53,7 +53,7 @@ final class ShellSettings {
     timing = shown;
   }
 
-  /** Whether the shell is to end. */
+  /** Returns true if the user has asked to exit. */
   boolean ended() {
     return ended;
   }

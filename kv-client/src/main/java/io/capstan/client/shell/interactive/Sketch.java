@@ -9,13 +9,13 @@ import java.util.stream.Stream;
 import picocli.CommandLine.ParseResult;
 
 /**
- * A request as its command line describes it, before anything is sent.
+ * An unsent request, as described by its command line.
  *
- * @param verb the command
- * @param key as it was typed; empty for a scan
- * @param bytes the key itself; empty for a scan
- * @param quorum as it was typed; empty: the keyspace's
- * @param node which to ask first; empty: none in particular
+ * @param verb the command name
+ * @param key the key as typed; empty for a scan
+ * @param bytes the decoded key; empty for a scan
+ * @param quorum the quorum as typed, or empty for the keyspace's default
+ * @param node the preferred node, if any
  */
 record Sketch(
     String verb,
@@ -33,10 +33,10 @@ record Sketch(
   private static final String SCAN = "scan";
 
   /**
-   * Reads it off a parsed command line.
+   * Extracts the request from a parsed command line.
    *
-   * @param shellNode the node that the shell was told to ask first
-   * @throws CommandFailed when it is not a request for rows
+   * @param shellNode the shell's preferred node
+   * @throws CommandFailed if the command is neither a single-key request nor a scan
    */
   static Sketch of(ParseResult command, Optional<String> shellNode) {
     String verb = command.commandSpec().name();
@@ -62,7 +62,7 @@ record Sketch(
             .or(() -> shellNode));
   }
 
-  /** Whether EVENTUAL keyspaces refuse it. */
+  /** Returns true if EVENTUAL keyspaces do not support the request. */
   boolean isStrongOnly() {
     return STRONG_ONLY.contains(verb);
   }
@@ -71,7 +71,7 @@ record Sketch(
     return !verb.equals("get") && !verb.equals(SCAN);
   }
 
-  /** What was said, or what the shell says where nothing was. */
+  /** Returns the option's value, else the shell's default, else {@code unless}. */
   private static <T> T value(ParseResult command, String option, T unless) {
     T value = command.commandSpec().findOption(option).getValue();
     return value == null ? unless : value;

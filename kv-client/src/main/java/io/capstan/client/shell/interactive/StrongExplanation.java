@@ -10,7 +10,7 @@ import io.capstan.v1.Shard;
 import java.util.List;
 import java.util.stream.Collectors;
 
-/** What a request does in a STRONG keyspace: one Raft group for each shard. */
+/** The {@code explain} output for a STRONG keyspace, which has one Raft group per shard. */
 record StrongExplanation(Explanation to, Sketch request, Keyspace keyspace, SessionToken session) {
 
   void explain() {

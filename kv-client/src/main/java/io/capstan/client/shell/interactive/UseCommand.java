@@ -9,7 +9,7 @@ import java.util.concurrent.Callable;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Parameters;
 
-/** {@code use}: the keyspace of the commands that name none. */
+/** The shell's {@code use} command, which sets the default keyspace. */
 @Command(
     name = "use",
     description = "Chooses the keyspace of the commands that name none.",

@@ -5,9 +5,9 @@ import java.io.OutputStream;
 import java.io.PrintStream;
 
 /**
- * Passes bytes on until it is shut; from then on every write fails.
+ * An output stream that forwards writes until {@link #shut} is called, and fails them afterward.
  *
- * <p>Thread safety: safe for use by several threads.
+ * <p>Thread safety: safe for concurrent use.
  */
 final class Valve extends OutputStream {
   private final PrintStream to;
@@ -36,7 +36,7 @@ final class Valve extends OutputStream {
   @Override
   public void flush() throws IOException {
     requireOpen();
-    // Print streams do not throw, and who prints without end wants to know.
+    // PrintStream swallows errors, but commands that print indefinitely must see them to stop.
     if (to.checkError()) {
       throw new IOException("what was printed could not be written");
     }

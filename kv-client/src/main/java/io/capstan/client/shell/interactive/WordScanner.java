@@ -6,14 +6,14 @@ import java.util.List;
 import java.util.Optional;
 
 /**
- * Takes one input apart into {@link Words}.
+ * A tokenizer that splits one input into {@link Words}.
  *
- * <p>Thread safety: none; for one use.
+ * <p>Thread safety: not thread-safe; each instance is used once.
  */
 final class WordScanner {
   private static final String BLOCK = "\"\"\"";
 
-  /** Other blanks, such as a wide one between two names, are text. */
+  /** The word separators. Other whitespace, such as an ideographic space, is part of a word. */
   private static final String BLANKS = " \t\r\n";
 
   private final String input;
@@ -103,7 +103,7 @@ final class WordScanner {
     }
   }
 
-  /** Everything as it is, up to the closing. */
+  /** Consumes text literally up to the closing delimiter. */
   private void takeUntil(String closing, int openingLength) {
     int from = at + openingLength;
     int close = input.indexOf(closing, from);

@@ -4,16 +4,17 @@ import java.util.List;
 import java.util.Optional;
 
 /**
- * The words of one input, which may have several lines.
+ * The tokenized form of one input, which may span several lines.
  *
- * <p>Blanks and line ends separate words. {@code '…'} takes everything as it is. {@code "…"} knows
- * {@code \"}, {@code \\}, {@code \n} and {@code \t}; another backslash stands for itself. {@code
- * """…"""} takes lines as they are, without the line end right after the opening and the one right
- * before the closing. Outside of quotes a backslash takes the next character as it is, and a line
- * end away. A line that begins with {@code #} is a comment.
+ * <p>Spaces, tabs and newlines separate words. {@code '…'} quotes text literally. {@code "…"}
+ * supports the escapes {@code \"}, {@code \\}, {@code \n} and {@code \t}; any other backslash is
+ * literal. {@code """…"""} quotes lines literally, dropping the newline just after the opening
+ * delimiter and the one just before the closing delimiter. Outside quotes, a backslash escapes the
+ * next character, or continues the line if a newline follows. A line that starts with {@code #} is
+ * a comment.
  *
- * @param words in their order
- * @param missing what an unfinished input waits for; empty: it is finished
+ * @param words the words, in order
+ * @param missing the delimiter that incomplete input still needs, or empty if it is complete
  */
 record Words(List<Word> words, Optional<String> missing) {
   Words {
@@ -21,15 +22,15 @@ record Words(List<Word> words, Optional<String> missing) {
   }
 
   /**
-   * One word.
+   * A word and its location in the input.
    *
-   * @param text without quotes
-   * @param start where it begins in the input
-   * @param end behind its last character in the input
+   * @param text the unquoted text
+   * @param start the start index, inclusive
+   * @param end the end index, exclusive
    */
   record Word(String text, int start, int end) {}
 
-  /** Takes an input apart; one that is not finished gives the words that there are so far. */
+  /** Tokenizes the input. For incomplete input, returns the words so far. */
   static Words of(String input) {
     return new WordScanner(input).scan();
   }
@@ -38,7 +39,7 @@ record Words(List<Word> words, Optional<String> missing) {
     return words.stream().map(Word::text).toList();
   }
 
-  /** A word as it must be typed to be read as it is. */
+  /** Quotes a word if necessary so that it is parsed back unchanged. */
   static String quoted(String text) {
     boolean plain =
         !text.isEmpty()

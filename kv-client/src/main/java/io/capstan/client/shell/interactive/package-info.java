@@ -1,6 +1,6 @@
 /**
- * {@code kv shell}: reads lines, from a person or from a script, and runs each as a command on one
- * shared connection. What reads from a person rests on JLine; nothing else may load its classes.
+ * The {@code kv shell} command, which reads lines interactively or from a script and runs each as a
+ * command on one shared connection. Only interactive input may load JLine classes.
  */
 @NullMarked
 package io.capstan.client.shell.interactive;

@@ -38,7 +38,10 @@ public final class ArchiveTraining {
 
   private ArchiveTraining() {}
 
-  /** Trains and halts; an orderly stop of the nodes would take seconds and teach little. */
+  /**
+   * Runs the training and halts. A graceful shutdown would take seconds and add little to the
+   * archive.
+   */
   public static void main(String[] arguments) {
     int code = 1;
     try {
@@ -85,7 +88,9 @@ public final class ArchiveTraining {
         id, LocalNode.HOST, UnusedPorts.one(), UnusedPorts.one(), UnusedPorts.one());
   }
 
-  /** Waits until the node listens: nodes that start at once would race to configure logging. */
+  /**
+   * Starts a node and waits until it listens. Concurrent starts would race to configure logging.
+   */
   private static void start(LocalNode node, List<LocalNode> all) {
     String[] arguments = {
       "--node-id=" + node.id(),
@@ -101,7 +106,9 @@ public final class ArchiveTraining {
     require(Poll.system().until(TIMEOUT, () -> Ports.isListening(node)), "start of " + node.id());
   }
 
-  /** The server is on the class path, but this module does not depend on it. */
+  /**
+   * Runs the server by reflection: it is on the class path, but is not a dependency of this module.
+   */
   private static void serve(String[] arguments) {
     try {
       Class.forName(ServerCommand.MAIN)

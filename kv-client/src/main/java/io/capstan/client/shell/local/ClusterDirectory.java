@@ -39,26 +39,28 @@ public record ClusterDirectory(Path root) {
   private static final String VARIABLE = "KV_HOME";
   private static final String FILE = "cluster.properties";
 
-  /** The setting that turns TLS on. */
+  /** The setting that enables TLS. */
   static final String TLS_CA = "tls-ca";
 
   public ClusterDirectory {
     root = root.toAbsolutePath().normalize();
   }
 
-  /** The directory given with {@code --dir}, else by {@code KV_HOME}, else {@code .kv} here. */
+  /** Returns the directory given by {@code --dir}, else {@code KV_HOME}, else {@code .kv}. */
   public static ClusterDirectory choose(@Nullable Path given, Terminal terminal) {
     String home = terminal.environment().getOrDefault(VARIABLE, "");
     Path path = given != null ? given : Path.of(home.isEmpty() ? DEFAULT : home);
     return new ClusterDirectory(path);
   }
 
-  /** Whether somebody has named the directory, who then means the cluster in it and no other. */
+  /**
+   * Returns true if the directory was chosen explicitly, so no other cluster may be used instead.
+   */
   public static boolean isNamed(@Nullable Path given, Terminal terminal) {
     return given != null || !terminal.environment().getOrDefault(VARIABLE, "").isEmpty();
   }
 
-  /** What to throw where there must be a cluster. */
+  /** Returns the failure to throw when the directory contains no cluster. */
   public CommandFailed missing() {
     return CommandFailed.unavailable(
         "there is no cluster in " + root,
@@ -66,9 +68,9 @@ public record ClusterDirectory(Path root) {
   }
 
   /**
-   * Where the nodes of the cluster here are asked; empty when there is none.
+   * Returns the nodes' client addresses, or an empty list if there is no cluster.
    *
-   * @param preferred the node to come first; null: n1
+   * @param preferred the node to list first, or null for n1
    */
   public List<String> seeds(@Nullable String preferred) {
     return read().map(LocalCluster::nodes).orElse(List.of()).stream()
@@ -77,19 +79,19 @@ public record ClusterDirectory(Path root) {
         .toList();
   }
 
-  /** Where it is, from the root of the file system. */
+  /** Returns the absolute path of the directory. */
   Path path() {
     return root.toAbsolutePath().normalize();
   }
 
-  /** Whether the cluster here was made with such a node. */
+  /** Returns true if the cluster has a node with this ID. */
   public boolean hasNode(String id) {
     return read().stream()
         .flatMap(cluster -> cluster.nodes().stream())
         .anyMatch(n -> n.id().equals(id));
   }
 
-  /** How an administrator connects to the cluster here; empty: without TLS. */
+  /** Returns the administrator's TLS files, or empty if the cluster does not use TLS. */
   public Optional<TlsFiles> administrator() {
     return read()
         .flatMap(cluster -> Optional.ofNullable(cluster.settings().get(TLS_CA)))
@@ -100,24 +102,26 @@ public record ClusterDirectory(Path root) {
                     .orElseGet(() -> new TlsFiles(Path.of(authority), Optional.empty())));
   }
 
-  /** Opens connections to the nodes here, as an administrator. */
+  /**
+   * Returns a factory for channels to the nodes, authenticated as the administrator if TLS is on.
+   */
   ChannelFactory channels() {
     return administrator()
         .<ChannelFactory>map(files -> new TlsChannels(1, files, Optional.empty()))
         .orElseGet(() -> new PlaintextChannels(1));
   }
 
-  /** Where {@code kv up --secure} has the certificates. */
+  /** Returns the certificate directory used by {@code kv up --secure}. */
   DevCertificates certificates() {
     return new DevCertificates(root.resolve("certs"));
   }
 
-  /** What the nodes call the cluster here; empty when there is none. */
+  /** Returns the cluster ID, or empty if there is no cluster. */
   public Optional<String> clusterId() {
     return read().map(LocalCluster::clusterId);
   }
 
-  /** The cluster, when one was made here. */
+  /** Reads the cluster description, or returns empty if there is no cluster. */
   Optional<LocalCluster> read() {
     Path file = file();
     if (!Files.exists(file)) {
@@ -131,7 +135,7 @@ public record ClusterDirectory(Path root) {
     }
   }
 
-  /** The cluster, which must be there. */
+  /** Reads the cluster description, and throws if there is no cluster. */
   LocalCluster require() {
     return read().orElseThrow(this::missing);
   }
@@ -140,7 +144,7 @@ public record ClusterDirectory(Path root) {
     replace(file(), ClusterFile.write(cluster));
   }
 
-  /** What {@link #write} writes. */
+  /** Returns the path of {@code cluster.properties}. */
   Path file() {
     return root.resolve(FILE);
   }
@@ -161,7 +165,7 @@ public record ClusterDirectory(Path root) {
     return nodeDirectory(node).resolve("pid");
   }
 
-  /** Where the node itself writes its pid, however it was started. */
+  /** Returns the pid file that the node itself writes, regardless of how it was started. */
   Path ownPidFile(LocalNode node) {
     return data(node).resolve("pid");
   }
@@ -171,8 +175,8 @@ public record ClusterDirectory(Path root) {
   }
 
   /**
-   * Makes this process the only one that starts or stops nodes here, until it closes the lock or
-   * ends.
+   * Acquires the exclusive lock for starting and stopping nodes, and throws if another process
+   * holds it. The lock is released when it is closed or this process exits.
    */
   FileLock lock() {
     Path file = root.resolve("lock");
@@ -195,7 +199,7 @@ public record ClusterDirectory(Path root) {
     }
   }
 
-  /** Writes a file whole: readers see the old text or the new one. */
+  /** Replaces a file's contents atomically. */
   static void replace(Path file, String text) {
     try {
       Files.createDirectories(file.toAbsolutePath().getParent());

@@ -43,9 +43,9 @@ final class ClusterFile {
   }
 
   /**
-   * Reads what {@link #write} wrote.
+   * Parses the output of {@link #write}.
    *
-   * @param source names the file in messages
+   * @param source the file name, for error messages
    */
   static LocalCluster read(String text, String source) {
     Properties lines = new Properties();
@@ -67,7 +67,7 @@ final class ClusterFile {
     }
   }
 
-  /** Java properties with escapes where they are needed, in the order of the map. */
+  /** Formats the entries as escaped Java properties, in map order. */
   static String properties(String comment, Map<String, String> lines) {
     var text = new StringBuilder("# " + comment + "\n");
     lines.forEach((key, value) -> text.append(property(key, value)).append('\n'));

@@ -10,9 +10,9 @@ import java.util.random.RandomGenerator;
 import org.jspecify.annotations.Nullable;
 
 /**
- * What {@code kv up} was asked for; null is what was not said.
+ * The options of {@code kv up}. Omitted options are null.
  *
- * @param settings additions to every node's configuration
+ * @param settings additional settings for every node
  */
 record ClusterRequest(
     @Nullable Integer nodes,
@@ -29,7 +29,7 @@ record ClusterRequest(
   private static final int BASE_PORT = 7400;
   private static final int STRONG_SHARDS_MAX = 64;
 
-  /** The cluster that is in the directory, with the new settings, or else a new one. */
+  /** Returns the directory's existing cluster with these options applied, or else a new cluster. */
   LocalCluster in(ClusterDirectory directory) {
     for (String key : settings.keySet()) {
       if (OF_EACH_NODE.contains(key)) {
@@ -57,7 +57,7 @@ record ClusterRequest(
         .with(heapOr(LocalCluster.HEAP), settings);
   }
 
-  /** 32 hexadecimal digits. */
+  /** Returns a random ID of 32 hex digits. */
   private static String newId() {
     RandomGenerator random = Randoms.system();
     HexFormat hex = HexFormat.of();

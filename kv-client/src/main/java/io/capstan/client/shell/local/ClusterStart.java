@@ -19,19 +19,19 @@ import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
 
 /**
- * One start of nodes, from their processes to the moment when the cluster serves.
+ * A single attempt to launch nodes and wait until the cluster is ready.
  *
- * <p>Thread safety: confined to one thread, but for the notice at an interrupt.
+ * <p>Thread safety: confined to one thread, except for the shutdown hook that reports an interrupt.
  */
 final class ClusterStart {
   private static final int LOG_LINES = 15;
   private static final Duration QUIET_MAX = Duration.ofMinutes(1);
   private static final Duration START_MAX = Duration.ofMinutes(10);
 
-  /** With which a node ends that cannot use its configuration. */
+  /** The exit code of a node with an invalid configuration. */
   private static final int WRONG_CONFIGURATION = 2;
 
-  /** A node has ended because of its configuration. */
+  /** Signals that a node exited because of an invalid configuration. */
   private static final class WrongSettings extends RuntimeException {
     private static final long serialVersionUID = 1;
     private final String node;
@@ -53,10 +53,10 @@ final class ClusterStart {
   }
 
   /**
-   * Makes the cluster run as its directory is to describe it: starts the nodes that do not, and
-   * waits until all serve. The caller holds the directory's lock.
+   * Saves the cluster description, starts the nodes that are not running, and waits until all are
+   * ready. The caller must hold the directory's lock.
    *
-   * @param chosen the nodes to look at; empty: all that belong to the cluster
+   * @param chosen the nodes to consider, or empty for all cluster members
    * @return the nodes that were started
    */
   static List<LocalNode> ofMissing(
@@ -95,7 +95,7 @@ final class ClusterStart {
     return nodes.stream().filter(node -> NodeProcess.find(directory, node).isEmpty()).toList();
   }
 
-  /** Whoever is named is to start, also one that the cluster has removed. */
+  /** Clears the removal markers of explicitly named nodes, so that they start even if removed. */
   private static List<LocalNode> admitted(
       ClusterDirectory directory, LocalCluster cluster, List<LocalNode> chosen) {
     try (var channels = directory.channels()) {
@@ -106,7 +106,7 @@ final class ClusterStart {
     }
   }
 
-  /** All nodes but those that the cluster has removed. */
+  /** Returns all nodes except those that were removed from the cluster. */
   private static List<LocalNode> members(
       Terminal terminal, ClusterDirectory directory, LocalCluster cluster) {
     try (var channels = directory.channels()) {
@@ -122,7 +122,10 @@ final class ClusterStart {
     }
   }
 
-  /** Nodes that have lost their data while others serve: those would not form a cluster again. */
+  /**
+   * Returns the nodes that have no data directory while other nodes are serving. They must join the
+   * running cluster rather than bootstrap it again.
+   */
   private static Set<LocalNode> withNewDisk(
       ClusterDirectory directory, LocalCluster cluster, List<LocalNode> missing, NodeProbe probe) {
     Set<LocalNode> empty =
@@ -140,7 +143,7 @@ final class ClusterStart {
     return othersServe ? empty : Set.of();
   }
 
-  /** Starts the missing nodes and waits for all; fails when one ends or the time is over. */
+  /** Starts the missing nodes and waits for all wanted nodes. Fails on timeout or if one exits. */
   private void run(
       List<LocalNode> missing,
       List<LocalNode> wanted,
@@ -192,13 +195,13 @@ final class ClusterStart {
     }
   }
 
-  /** More programs want a processor than there are. */
+  /** Returns true if the load average is well above the CPU count. */
   private static boolean isBusy() {
     var system = ManagementFactory.getOperatingSystemMXBean();
     return system.getSystemLoadAverage() > 1.5 * system.getAvailableProcessors();
   }
 
-  /** How much the nodes have logged: as long as it grows, they get on. */
+  /** Returns the total size of the nodes' logs. Growth is taken as a sign of progress. */
   private long logged(List<LocalNode> nodes) {
     return nodes.stream().mapToLong(node -> directory.consoleLog(node).toFile().length()).sum();
   }
@@ -218,7 +221,9 @@ final class ClusterStart {
         "its log is above; the other nodes keep running (kv down stops them)" + settingsHint());
   }
 
-  /** A setting that no node understands would end every later start as well. */
+  /**
+   * Returns a hint listing the saved settings, because a bad one would also fail every later start.
+   */
   private String settingsHint() {
     return directory
         .read()
@@ -258,7 +263,7 @@ final class ClusterStart {
     try {
       Runtime.getRuntime().removeShutdownHook(notice);
     } catch (IllegalStateException alreadyShuttingDown) {
-      // The notice is being shown.
+      // The hook is already printing the notice.
     }
   }
 }

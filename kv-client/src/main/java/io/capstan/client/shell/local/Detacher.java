@@ -6,15 +6,16 @@ import java.util.List;
 import java.util.Map;
 import java.util.stream.Stream;
 
-/** Finds a program that takes another one off this terminal, so that it outlives it. */
+/**
+ * A locator for {@code setsid} or {@code nohup}, which let a child process outlive the terminal.
+ */
 public final class Detacher {
   private Detacher() {}
 
   /**
-   * The words to put before a command line.
+   * Returns the prefix that detaches a command, or an empty list if neither program is found.
    *
-   * @param environment whose {@code PATH} is searched
-   * @return empty when there is none
+   * @param environment the environment whose {@code PATH} is searched
    */
   public static List<String> find(Map<String, String> environment) {
     String path = environment.getOrDefault("PATH", "");

@@ -5,7 +5,7 @@ import java.nio.file.Path;
 import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Option;
 
-/** Which cluster of this machine a command is for. */
+/** The {@code --dir} option, which selects a local cluster. */
 public final class DirectoryFlag {
   @Option(
       names = "--dir",
@@ -13,7 +13,7 @@ public final class DirectoryFlag {
       description = "The cluster's directory: $$KV_HOME or .kv.")
   private @Nullable Path dir;
 
-  /** The directory given, else the one that {@link ClusterDirectory#choose} finds. */
+  /** Returns the given directory, or the default of {@link ClusterDirectory#choose}. */
   public ClusterDirectory choose(Terminal terminal) {
     return ClusterDirectory.choose(dir, terminal);
   }

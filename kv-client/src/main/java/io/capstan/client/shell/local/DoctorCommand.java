@@ -18,7 +18,10 @@ import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Option;
 
-/** {@code kv doctor}: what on this machine would keep a cluster from working, and what to do. */
+/**
+ * The {@code kv doctor} command, which diagnoses problems that would prevent a local cluster from
+ * working and suggests fixes.
+ */
 @Command(
     name = "doctor",
     description = "Checks what a cluster on this machine needs, and says what to do.",
@@ -58,7 +61,7 @@ public final class DoctorCommand implements Callable<Integer> {
     return (failed ? Exit.UNAVAILABLE : Exit.OK).code();
   }
 
-  /** Ports of nodes that run are theirs; those of the others must be free. */
+  /** Checks that the ports of all nodes that are not running are free. */
   private static List<Finding> ports(ClusterDirectory directory, List<LocalNode> nodes) {
     List<Finding> taken = new ArrayList<>();
     for (LocalNode node : nodes) {

@@ -20,7 +20,7 @@ import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Parameters;
 
-/** {@code kv down}: stops the nodes of a local cluster. Their data stays. */
+/** The {@code kv down} command, which stops the nodes of a local cluster and keeps their data. */
 @Command(
     name = "down",
     description = "Stops the nodes of the cluster on this machine; their data stays.",
@@ -58,7 +58,7 @@ public final class DownCommand implements Callable<Integer> {
     }
   }
 
-  /** Once all are down, nobody can say any more who was removed. */
+  /** Records which nodes were removed from the cluster, while some members can still be queried. */
   private static void rememberRemoved(ClusterDirectory directory, LocalCluster cluster) {
     List<LocalNode> stopped =
         cluster.nodes().stream()
@@ -102,7 +102,10 @@ public final class DownCommand implements Callable<Integer> {
     return Exit.OK.code();
   }
 
-  /** A node may serve whose process is not to be seen from here: another user's, or a container. */
+  /**
+   * Throws if a node is still serving from a process that kv did not find, such as another user's
+   * or one in a container.
+   */
   private static void requireSilent(ClusterDirectory directory, List<LocalNode> nodes) {
     List<LocalNode> serving;
     try (var channels = directory.channels()) {

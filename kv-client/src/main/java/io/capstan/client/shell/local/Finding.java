@@ -5,14 +5,14 @@ import java.io.IOException;
 import java.util.Locale;
 
 /**
- * One line of {@code kv doctor}.
+ * The result of one {@code kv doctor} check.
  *
- * @param check what was looked at
- * @param found what was seen, with the limit where there is one
- * @param advice what to do; empty when all is well
+ * @param check the name of the check
+ * @param found the observed value, with the limit if there is one
+ * @param advice the suggested fix, or empty if the check passed
  */
 record Finding(String check, Grade grade, String found, String advice) {
-  /** How bad it is: a cluster works in spite of a WARN, and not with a FAIL. */
+  /** The severity. A cluster works despite a WARN, but not with a FAIL. */
   enum Grade {
     OK,
     WARN,

@@ -12,7 +12,7 @@ import java.util.Set;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
 
-/** Starts the processes of nodes, detached from this one. */
+/** A launcher for detached node processes. */
 final class Launcher {
   private final ClusterDirectory directory;
   private final LocalCluster cluster;
@@ -20,7 +20,9 @@ final class Launcher {
   private final Set<LocalNode> joining;
 
   /**
-   * @param joining nodes with new disks, which join those that serve
+   * Creates a launcher.
+   *
+   * @param joining nodes with empty disks, which must join the running cluster
    */
   Launcher(
       ClusterDirectory directory,
@@ -58,8 +60,8 @@ final class Launcher {
   }
 
   /**
-   * The variables that a server would take before its file, and is not to: what {@code --set} says,
-   * and what differs from node to node.
+   * Returns the environment variables to remove because they would override the node's
+   * configuration file: those for {@code --set} settings and for per-node settings.
    */
   static Set<String> overruled(LocalCluster cluster) {
     Stream<String> own = Stream.of("seeds", "node-id", "port", "raft-port", "admin-port");

@@ -11,15 +11,15 @@ import java.util.Optional;
 import java.util.TreeMap;
 
 /**
- * A cluster on this machine as {@code cluster.properties} describes it.
+ * A local cluster, as described by {@code cluster.properties}.
  *
- * @param id random: 32 hexadecimal digits
- * @param created when {@code kv up} made it
- * @param nodes at least one, in the order of their numbers
- * @param first how many of them formed the cluster; the others have joined it
- * @param strongShards number of STRONG shards; 0 leaves the choice to the servers
+ * @param id a random ID of 32 hex digits
+ * @param created when {@code kv up} created the cluster
+ * @param nodes the nodes in numeric order; not empty
+ * @param first the number of nodes that bootstrapped the cluster; the others joined later
+ * @param strongShards the number of STRONG shards, or 0 for the server default
  * @param heap the servers' {@code -Xmx}
- * @param settings what {@code --set} adds to every node's configuration
+ * @param settings the {@code --set} settings, added to every node's configuration
  */
 record LocalCluster(
     String id,
@@ -43,15 +43,15 @@ record LocalCluster(
     settings = Collections.unmodifiableMap(new TreeMap<>(settings));
   }
 
-  /** What the nodes call their cluster. */
+  /** Returns the effective cluster ID: the {@code cluster-id} setting, or else the generated ID. */
   String clusterId() {
     return settings.getOrDefault("cluster-id", id);
   }
 
-  /** Where a node serves the etcd API: the setting is the first node's port. */
+  /** Returns a node's etcd API port: the {@code etcd-port} setting plus the node's index. */
   Optional<Integer> etcdPort(LocalNode node) {
     return Optional.ofNullable(settings.get(ETCD_PORT))
-        .filter(first -> first.matches("[1-9][0-9]{0,4}")) // the nodes refuse what is no port
+        .filter(first -> first.matches("[1-9][0-9]{0,4}")) // the nodes reject invalid ports
         .map(first -> Integer.parseInt(first) + nodes.indexOf(node));
   }
 
@@ -78,8 +78,8 @@ record LocalCluster(
   }
 
   /**
-   * A copy with other servers' settings; those given replace those of the same key, and an empty
-   * value takes a setting back.
+   * Returns a copy with the given heap size and settings. A new setting overrides one with the same
+   * key, and an empty value removes it.
    */
   LocalCluster with(String newHeap, Map<String, String> moreSettings) {
     var merged = new LinkedHashMap<>(settings);
@@ -88,18 +88,18 @@ record LocalCluster(
     return new LocalCluster(id, created, nodes, first, strongShards, newHeap, merged);
   }
 
-  /** The same with more nodes, which join it. */
+  /** Returns a copy that is extended to {@code count} nodes. The new nodes join the cluster. */
   LocalCluster withNodes(int count) {
     List<LocalNode> all = layOut(count, nodes.get(0).host(), nodes.get(0).clientPort());
     return new LocalCluster(id, created, all, first, strongShards, heap, settings);
   }
 
-  /** The same as if nobody had set anything. */
+  /** Returns a copy without any {@code --set} settings. */
   LocalCluster withoutSettings() {
     return new LocalCluster(id, created, nodes, first, strongShards, heap, Map.of());
   }
 
-  /** The node of this id. */
+  /** Returns the node with this ID, or throws a usage error. */
   LocalNode node(String nodeId) {
     return nodes.stream()
         .filter(node -> node.id().equals(nodeId))

@@ -4,14 +4,14 @@ import io.capstan.client.shell.CommandFailed;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 
-/** The size of a server's heap as {@code --heap} takes it. */
+/** A parser for the {@code --heap} option. */
 final class LocalHeap {
   private static final Pattern FORM = Pattern.compile("(\\d{1,6})([mg])");
   private static final long MEBIBYTES_MIN = 128;
 
   private LocalHeap() {}
 
-  /** The size in MiB; refuses what is no size, and what no server can live in. */
+  /** Returns the size in MiB. Throws a usage error if it is malformed or too small for a server. */
   static long mebibytes(String heap) {
     Matcher matcher = FORM.matcher(heap);
     long size = 0;

@@ -5,10 +5,10 @@ import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 
 /**
- * One node of a local cluster and where it listens.
+ * A node of a local cluster and its listening ports.
  *
  * @param id {@code n1}, {@code n2} and so on
- * @param host an address of this machine; one of IPv6 without brackets
+ * @param host an address of this machine, without brackets if IPv6
  */
 record LocalNode(String id, String host, int clientPort, int raftPort, int adminPort) {
   static final String HOST = "127.0.0.1";
@@ -16,15 +16,15 @@ record LocalNode(String id, String host, int clientPort, int raftPort, int admin
   private static final Pattern ENDPOINTS =
       Pattern.compile("(\\[.+]|[^:]+):(\\d{1,5}):(\\d{1,5}):(\\d{1,5})");
 
-  /** A port and what the node uses it for. */
+  /** A port and its purpose. */
   record Port(int number, String use) {}
 
-  /** Where clients connect. */
+  /** Returns the client address. */
   String address() {
     return hostInAddress() + ":" + clientPort;
   }
 
-  /** Where the console is. */
+  /** Returns the address of the web console. */
   String adminAddress() {
     return hostInAddress() + ":" + adminPort;
   }
@@ -38,7 +38,7 @@ record LocalNode(String id, String host, int clientPort, int raftPort, int admin
         new Port(clientPort, "client"), new Port(raftPort, "raft"), new Port(adminPort, "admin"));
   }
 
-  /** {@code host:client:raft:admin}, as the files hold it. */
+  /** Returns {@code host:client:raft:admin}, the form stored in {@code cluster.properties}. */
   String endpoints() {
     return address() + ":" + raftPort + ":" + adminPort;
   }
@@ -48,9 +48,9 @@ record LocalNode(String id, String host, int clientPort, int raftPort, int admin
   }
 
   /**
-   * Reads what {@link #endpoints} wrote.
+   * Parses the output of {@link #endpoints}.
    *
-   * @throws IllegalArgumentException when the text has another form
+   * @throws IllegalArgumentException if the text is malformed
    */
   static LocalNode parse(String id, String endpoints) {
     Matcher parts = ENDPOINTS.matcher(endpoints);

@@ -9,24 +9,24 @@ import java.nio.file.Path;
 import java.util.List;
 
 /**
- * The end of a log file, and what is appended to it afterwards.
+ * A reader that tails and follows a log file.
  *
  * <p>Thread safety: confined to one thread.
  */
 final class LogTail {
-  /** No more than this is read to find the last lines. */
+  /** The maximum number of bytes read per call. */
   private static final int TAIL_BYTES_MAX = 1 << 20;
 
   private final Path file;
   private long position;
 
-  /** Follows the file from its present end. */
+  /** Starts following the file from its current end. */
   LogTail(Path file) throws IOException {
     this.file = file;
     this.position = Files.exists(file) ? Files.size(file) : 0;
   }
 
-  /** The last lines of a file. */
+  /** Returns up to {@code count} lines from the end of a file. */
   static List<String> last(Path file, int count) throws IOException {
     try (var input = new RandomAccessFile(file.toFile(), "r")) {
       long length = input.length();
@@ -38,7 +38,7 @@ final class LogTail {
     }
   }
 
-  /** Copies what was appended since the last call; starts again at 0 when the file was replaced. */
+  /** Copies the bytes appended since the last call. Restarts at offset 0 if the file has shrunk. */
   void copyNew(OutputStream out) throws IOException {
     if (!Files.exists(file)) {
       return;

@@ -16,7 +16,7 @@ import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Option;
 import picocli.CommandLine.Parameters;
 
-/** {@code kv logs}: the end of what the nodes of a local cluster printed. */
+/** The {@code kv logs} command, which tails the console logs of a local cluster's nodes. */
 @Command(
     name = "logs",
     description = "Shows the end of the nodes' logs.",

@@ -6,7 +6,7 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.Locale;
 
-/** What {@code kv doctor} looks at on the machine itself. */
+/** The host checks of {@code kv doctor}. */
 final class MachineChecks {
   private static final int JAVA_MIN = 17;
   private static final double FREE_PERCENT_MIN = 6;
@@ -24,7 +24,7 @@ final class MachineChecks {
         : Finding.fail("java", found, "install Java " + JAVA_MIN + " or newer, or set JAVA_HOME");
   }
 
-  /** The directory, or the nearest parent that exists, must be writable. */
+  /** Checks that the directory, or its nearest existing ancestor, is writable. */
   static Finding directory(Path root) {
     Path existing = nearestExisting(root);
     if (Files.isDirectory(existing) && Files.isWritable(existing)) {
@@ -58,9 +58,9 @@ final class MachineChecks {
   }
 
   /**
-   * The limit of open files, which RocksDB and the Raft log need.
+   * Checks the open file limit, which matters to RocksDB and the Raft log.
    *
-   * @param limits a file in the form of /proc/PID/limits
+   * @param limits a file in the format of /proc/PID/limits
    */
   static Finding openFiles(Path limits) {
     String soft;

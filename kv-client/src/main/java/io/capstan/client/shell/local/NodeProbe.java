@@ -18,13 +18,14 @@ import java.util.function.Function;
 import java.util.function.Supplier;
 
 /**
- * Asks nodes, by address, what they say of themselves and of the cluster. A question is on its way
- * when the method returns; what it gives waits for the answer, so that many can be asked at once.
+ * A client that queries nodes by address for their status and cluster view. Each method sends its
+ * request immediately and returns a supplier that blocks for the response, so many requests can be
+ * in flight at once.
  *
  * <p>Thread safety: confined to one thread.
  */
 final class NodeProbe {
-  /** For a node on this machine, which may be busy. */
+  /** The default timeout for a local node, which may be busy. */
   static final Duration PATIENCE = Duration.ofSeconds(5);
 
   private final ChannelFactory factory;
@@ -32,15 +33,17 @@ final class NodeProbe {
   private final Map<String, ManagedChannel> channels = new HashMap<>();
 
   /**
-   * @param factory the caller closes it
-   * @param patience how long each answer is waited for
+   * Creates a probe.
+   *
+   * @param factory the channel factory, which the caller closes
+   * @param patience the timeout of each request
    */
   NodeProbe(ChannelFactory factory, Duration patience) {
     this.factory = factory;
     this.patience = patience;
   }
 
-  /** What the node says of itself; empty when it does not answer in time. */
+  /** Requests the node's status. The result is empty on failure or timeout. */
   Supplier<Optional<GetNodeStatusResponse>> status(String address) {
     return status(address, GetNodeStatusRequest.getDefaultInstance());
   }
@@ -49,7 +52,7 @@ final class NodeProbe {
     return ask(address, admin -> admin.getNodeStatus(request));
   }
 
-  /** The cluster as the node sees it; empty when it does not answer in time. */
+  /** Requests the node's cluster view. The result is empty on failure or timeout. */
   Supplier<Optional<GetClusterResponse>> cluster(String address) {
     return ask(address, admin -> admin.getCluster(GetClusterRequest.getDefaultInstance()));
   }
@@ -57,7 +60,7 @@ final class NodeProbe {
   private <T> Supplier<Optional<T>> ask(
       String address, Function<AdminGrpc.AdminFutureStub, ? extends Future<T>> question) {
     ManagedChannel channel = channels.computeIfAbsent(address, factory::open);
-    // A node that is just starting would otherwise be looked at again only after gRPC's back-off.
+    // Otherwise a node that is just starting would be retried only after gRPC's backoff.
     channel.resetConnectBackoff();
     Future<T> answer =
         question.apply(

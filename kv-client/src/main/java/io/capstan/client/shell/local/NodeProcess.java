@@ -11,17 +11,16 @@ import java.util.List;
 import java.util.Optional;
 
 /**
- * The process of a node, found by the pid file of kv up, or by the one that the node itself writes:
- * it may have been started by hand.
+ * Operations on a node's process, which is found through the pid file written by {@code kv up} or,
+ * for a node started by hand, the one written by the node itself.
  *
- * <p>A pid may have been given to some other program since it was written, so it counts only while
- * the process was started with the node's configuration, or has the node's data open. A zombie has
- * neither.
+ * <p>Pids can be reused, so a pid is trusted only if the process was started with the node's
+ * configuration file or has the node's data files open. A zombie process meets neither condition.
  */
 final class NodeProcess {
   private NodeProcess() {}
 
-  /** The node's process, when it runs. */
+  /** Returns the node's process, if it is running. */
   static Optional<ProcessHandle> find(ClusterDirectory directory, LocalNode node) {
     Path configuration = directory.configuration(node);
     return process(directory.pidFile(node))
@@ -36,7 +35,10 @@ final class NodeProcess {
     return readPid(pidFile).flatMap(ProcessHandle::of).filter(ProcessHandle::isAlive);
   }
 
-  /** A node keeps its data open; symbolic links on the way to them do not matter. Linux only. */
+  /**
+   * Returns true if the process has a file open under the directory, resolving symlinks. Linux
+   * only.
+   */
   private static boolean hasOpenFileIn(Path directory, ProcessHandle process) {
     Path files = Path.of("/proc", Long.toString(process.pid()), "fd");
     try (DirectoryStream<Path> links = Files.newDirectoryStream(files)) {
@@ -52,14 +54,14 @@ final class NodeProcess {
     }
   }
 
-  /** Why a process does nothing, and what helps. */
+  /** The reason why a process is stuck, and the remedy. */
   record Hang(String what, String remedy) {
     String text() {
       return what + ": " + remedy;
     }
   }
 
-  /** Whether the system says that the process cannot go on by itself; Linux only. */
+  /** Returns the reason if the process is stopped or in uninterruptible sleep. Linux only. */
   static Optional<Hang> hangs(ProcessHandle process) {
     List<Character> states = threadStates(process);
     if (states.contains('T') || states.contains('t')) {
@@ -70,13 +72,13 @@ final class NodeProcess {
         : Optional.empty();
   }
 
-  /** Lets a paused process go on, which cannot end otherwise. */
+  /** Sends SIGCONT to a stopped process, which otherwise cannot shut down gracefully. */
   static void resume(ProcessHandle process) {
     if (threadStates(process).contains('T')) {
       try {
         new ProcessBuilder("kill", "-CONT", Long.toString(process.pid())).start();
       } catch (IOException noSuchProgram) {
-        // It is killed when its time is over.
+        // The process will be killed after the shutdown timeout.
       }
     }
   }
@@ -87,7 +89,8 @@ final class NodeProcess {
     try (DirectoryStream<Path> each = Files.newDirectoryStream(threads)) {
       for (Path thread : each) {
         String line = Files.readString(thread.resolve("stat"));
-        // The name before the state is in brackets, and may hold anything.
+        // The state follows the command name, which is in parentheses and may contain any
+        // character.
         states.add(line.charAt(line.lastIndexOf(')') + 2));
       }
     } catch (IOException | DirectoryIteratorException | IndexOutOfBoundsException ended) {
@@ -104,9 +107,9 @@ final class NodeProcess {
     Files.deleteIfExists(directory.pidFile(node));
   }
 
-  /** The whole command line, empty when the system does not tell. */
+  /** Returns the full command line, or an empty string if it is unavailable. */
   static String commandLine(ProcessHandle process) {
-    // ProcessHandle.Info cuts long command lines on Linux; the file there has all of it.
+    // ProcessHandle.Info truncates long command lines on Linux, but /proc has the full text.
     Path file = Path.of("/proc", Long.toString(process.pid()), "cmdline");
     try {
       return new String(Files.readAllBytes(file), StandardCharsets.UTF_8)

@@ -12,10 +12,9 @@ final class NodeSettings {
   private NodeSettings() {}
 
   /**
-   * The keys that the server's configuration understands, and the user's own after them.
+   * Returns the generated server settings, overridden by the user's {@code --set} settings.
    *
-   * @param joins whether the node joins the others, although it was one of the first: its disk is
-   *     new
+   * @param joins whether the node must join although it is an initial node, because its disk is new
    */
   static Map<String, String> of(
       LocalCluster cluster, LocalNode node, Path nodeDirectory, boolean joins) {
@@ -48,7 +47,7 @@ final class NodeSettings {
     return settings;
   }
 
-  /** {@code id=host:port} of every node, comma-separated. */
+  /** Returns a comma-separated list of {@code id=host:port} for the nodes. */
   static String members(List<LocalNode> nodes, Function<LocalNode, String> address) {
     return nodes.stream()
         .map(node -> node.id() + "=" + address.apply(node))

@@ -12,8 +12,8 @@ import java.util.Set;
 import java.util.stream.Collectors;
 
 /**
- * Nodes that have a directory here, and do not belong to the cluster: it was told to go on without
- * them. A file in their directory keeps that in mind for when nobody runs who could tell.
+ * A tracker of nodes that have a local directory but were removed from the cluster. A marker file
+ * in the node's directory records the removal for when no member is running to ask.
  */
 final class Outsiders {
   private final ClusterDirectory directory;
@@ -26,7 +26,10 @@ final class Outsiders {
     this.probe = probe;
   }
 
-  /** Those of the stopped nodes, by what the others say now, or said last. */
+  /**
+   * Returns the stopped nodes that were removed, according to the running members if any respond,
+   * otherwise according to the marker files.
+   */
   Set<LocalNode> among(List<LocalNode> stopped) {
     List<LocalNode> used =
         stopped.stream().filter(node -> Files.exists(directory.data(node))).toList();
@@ -38,7 +41,7 @@ final class Outsiders {
     return used.stream().filter(node -> Files.exists(mark(node))).collect(Collectors.toSet());
   }
 
-  /** Forgets that a node was removed: it is to start again. */
+  /** Deletes a node's removal marker so that it can be started again. */
   void admit(LocalNode node) {
     note(node, false);
   }
@@ -51,7 +54,7 @@ final class Outsiders {
         Files.createFile(mark(node));
       }
     } catch (IOException e) {
-      // Whoever may not write here starts no nodes here either.
+      // A user without write access here cannot start nodes either.
     }
   }
 

@@ -14,7 +14,7 @@ import java.util.Locale;
 import java.util.Optional;
 import java.util.stream.Stream;
 
-/** Whether ports are free, and who has them. */
+/** Checks for port availability and ownership. */
 final class Ports {
   private static final int ANY_PORT = 0;
   private static final int CONNECT_MILLIS_MAX = 1000;
@@ -22,7 +22,7 @@ final class Ports {
 
   private Ports() {}
 
-  /** Refuses to go on when another program has a port that one of these nodes needs. */
+  /** Throws if a node's host is not a local address or one of its ports is in use. */
   static void requireFree(List<LocalNode> nodes) {
     for (LocalNode node : nodes) {
       if (!isFree(node, ANY_PORT)) {
@@ -68,7 +68,7 @@ final class Ports {
     return owner(port.number()).map(who -> taken + " by " + who).orElse(taken);
   }
 
-  /** The listening process, as far as this user may know it; Linux only. */
+  /** Describes the process listening on the port, if it is visible to this user. Linux only. */
   static Optional<String> owner(int port) {
     return listeningSocket(port).flatMap(Ports::processWith).map(Ports::describe);
   }
@@ -82,7 +82,7 @@ final class Ports {
     return "process " + process.pid() + " (" + shown + ")";
   }
 
-  /** The name that /proc/PID/fd gives the socket which listens on the port. */
+  /** Returns the /proc/PID/fd link target of the socket that listens on the port. */
   private static Optional<String> listeningSocket(int port) {
     String suffix = String.format(Locale.ROOT, ":%04X", port);
     return Stream.of("/proc/net/tcp", "/proc/net/tcp6")

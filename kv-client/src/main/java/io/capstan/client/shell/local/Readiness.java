@@ -9,8 +9,8 @@ import java.util.List;
 import java.util.Optional;
 
 /**
- * What is still missing until a cluster serves: every node says that it is ready, and every replica
- * of a shard knows its leader.
+ * The readiness check for a local cluster: every node reports ready, and every shard replica knows
+ * its leader.
  */
 final class Readiness {
   private static final String STARTING = "does not answer yet";
@@ -21,12 +21,15 @@ final class Readiness {
     this.probe = probe;
   }
 
-  /** One line per node that is not ready; empty when all are. */
+  /** Returns one line per node that is not ready, or an empty list if all are. */
   List<String> missing(List<LocalNode> nodes) {
     return missing(nodes, GetNodeStatusRequest.getDefaultInstance());
   }
 
-  /** Like {@link #missing}, but a node that listens holds its answer briefly until it is ready. */
+  /**
+   * Behaves like {@link #missing}, but a listening node briefly delays its response until it is
+   * ready (long polling).
+   */
   List<String> await(List<LocalNode> nodes) {
     List<String> starting =
         nodes.stream()

@@ -9,11 +9,11 @@ import java.util.Map;
  * The command line that runs one node.
  *
  * @param java the Java launcher
- * @param feature its feature release, 17 or later
- * @param classPath where the server's classes are
- * @param processors what this machine has
- * @param archive JVM options that name a class-data archive, empty when there is none
- * @param detach a program that takes the node off this terminal, empty when there is none
+ * @param feature the Java feature release, 17 or later
+ * @param classPath the server's class path
+ * @param processors the number of available CPUs
+ * @param archive the JVM options that select a class-data archive, if any
+ * @param detach the command prefix that detaches the node from this terminal, if any
  */
 record ServerCommand(
     Path java,
@@ -32,7 +32,7 @@ record ServerCommand(
     detach = List.copyOf(detach);
   }
 
-  /** The Java and the classes that run this process. */
+  /** Returns a command that uses this process's JVM and class path. */
   static ServerCommand ofThisProcess(Map<String, String> environment) {
     return new ServerCommand(
         Path.of(System.getProperty("java.home"), "bin", "java"),
@@ -43,7 +43,7 @@ record ServerCommand(
         Detacher.find(environment));
   }
 
-  /** The command for a node with this configuration file. */
+  /** Returns the command line for a node with the given configuration file and heap size. */
   List<String> line(Path configuration, String heap) {
     List<String> line = new ArrayList<>(detach);
     line.add(java.toString());
@@ -62,7 +62,7 @@ record ServerCommand(
     return line;
   }
 
-  /** The initial heap: 256 MiB, or the largest one when that is less. */
+  /** Returns the initial heap size: 256 MiB, or the maximum heap size if that is smaller. */
   private static String smaller(String heap) {
     return LocalHeap.mebibytes(heap) < 256 ? heap : "256m";
   }

@@ -3,11 +3,11 @@ package io.capstan.client.shell.local;
 import java.util.ArrayList;
 import java.util.List;
 
-/** JVM switches for nodes that share a few processors with each other. */
+/** JVM options for nodes that share a small number of CPUs. */
 final class SharedProcessors {
   /**
-   * The second compiler inlines less, and so is done sooner: with the usual limits, three nodes on
-   * two processors spend minutes on compiling the same code. See docs/performance.md.
+   * Reduces C2 inlining to shorten JIT compilation. With the default limits, three nodes on two
+   * CPUs spend minutes compiling the same code. See docs/performance.md.
    */
   private static final List<String> LESS_INLINING =
       List.of("-XX:FreqInlineSize=100", "-XX:MaxInlineLevel=5", "-XX:InlineSmallCode=500");
@@ -25,7 +25,7 @@ final class SharedProcessors {
 
   private SharedProcessors() {}
 
-  /** Those that the Java of this operating system knows. */
+  /** Returns the options supported on this operating system. */
   static List<String> switches() {
     return switches(System.getProperty("os.name", ""));
   }

@@ -23,7 +23,7 @@ import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Option;
 
-/** {@code kv status}: how each node of a local cluster is. */
+/** The {@code kv status} command, which shows the state of each node of a local cluster. */
 @Command(
     name = "status",
     description = "Shows how each node of the cluster on this machine is.",
@@ -57,9 +57,9 @@ public final class StatusCommand implements Callable<Integer> {
   }
 
   /**
-   * One node: its process, when it runs, and its own answer, when it gave one.
+   * The state of one node: its process if it is running, and its status if it responded.
    *
-   * @param member whether it belongs to the cluster, as far as that is known
+   * @param member false if the node is known to have been removed from the cluster
    */
   record NodeLine(
       LocalNode node,
@@ -95,7 +95,7 @@ public final class StatusCommand implements Callable<Integer> {
           .orElse(member ? "down" : "down, and no member of the cluster");
     }
 
-    /** The shards that the node leads by its own account. */
+    /** Returns the shards that the node reports it leads. */
     List<ShardStatus> led() {
       return shards().stream().filter(shard -> shard.getLeader().equals(node.id())).toList();
     }
@@ -141,7 +141,7 @@ public final class StatusCommand implements Callable<Integer> {
     }
   }
 
-  /** What answers on the port of a node that does not run may be of another cluster. */
+  /** Returns true if the node has no process and another cluster is answering on its port. */
   private static boolean isOfAnother(LocalCluster cluster, NodeLine line, NodeProbe probe) {
     return line.process().isEmpty()
         && line.status().isPresent()

@@ -22,7 +22,8 @@ import picocli.CommandLine.Option;
 import picocli.CommandLine.Parameters;
 
 /**
- * {@code kv up}: makes a local cluster, or starts what is missing of it, and waits until it serves.
+ * The {@code kv up} command, which creates a local cluster or starts its stopped nodes, and waits
+ * until it is ready.
  */
 @Command(
     name = "up",
@@ -121,7 +122,7 @@ public final class UpCommand implements Callable<Integer> {
   }
 
   private int up(ClusterDirectory directory) {
-    // The nodes heed this variable, so kv must know by what name they go.
+    // The nodes honor this variable, so kv must record the cluster ID that they will use.
     String clusterId = terminal.environment().get(Launcher.variable(CLUSTER_ID));
     if (clusterId != null) {
       settings.putIfAbsent(CLUSTER_ID, clusterId);
@@ -140,7 +141,7 @@ public final class UpCommand implements Callable<Integer> {
     return Exit.OK.code();
   }
 
-  /** Makes certificates, and has the nodes use them. */
+  /** Creates certificates if necessary and adds the TLS settings for the nodes. */
   private void secure(ClusterDirectory directory) {
     boolean plainNodesRun =
         directory

@@ -1,7 +1,7 @@
 /**
- * A cluster on this machine: its directory, its processes, and the commands that start, stop and
- * look at them. A node is known by its pid file, and a pid is believed only when its command line
- * names the node's configuration.
+ * Management of a local cluster: its directory, its processes, and the commands that start, stop
+ * and inspect them. Node processes are found through pid files, which are checked against the
+ * running process before they are trusted.
  */
 @NullMarked
 package io.capstan.client.shell.local;

@@ -2,14 +2,14 @@ package io.capstan.client.shell.output;
 
 import java.util.Locale;
 
-/** Numbers of bytes, for people. */
+/** Human-readable formatting of byte counts. */
 public final class ByteSizes {
   private static final String[] UNITS = {"B", "kB", "MB", "GB", "TB"};
   private static final int STEP = 1000;
 
   private ByteSizes() {}
 
-  /** Such as {@code 1.5 GB}. */
+  /** Formats a byte count in decimal units, such as {@code 1.5 GB}. */
   public static String text(long bytes) {
     double number = bytes;
     int unit = 0;

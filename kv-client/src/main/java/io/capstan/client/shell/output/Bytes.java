@@ -6,11 +6,11 @@ import java.nio.charset.StandardCharsets;
 import java.util.HexFormat;
 import java.util.Optional;
 
-/** Keys, values and versions as text. */
+/** Text formatting of keys, values and versions. */
 public final class Bytes {
   private Bytes() {}
 
-  /** The bytes as text, when they are valid UTF-8. */
+  /** Decodes the bytes, or returns empty if they are not valid UTF-8. */
   public static Optional<String> utf8(byte[] bytes) {
     try {
       var decoder = StandardCharsets.UTF_8.newDecoder();
@@ -20,25 +20,27 @@ public final class Bytes {
     }
   }
 
-  /**
-   * Do the bytes fit in one column of one line? No when they are not text or hold a control
-   * character.
-   */
+  /** Returns true if the bytes are valid UTF-8 without control characters. */
   public static boolean fitOneLine(byte[] bytes) {
     return utf8(bytes).filter(text -> text.chars().noneMatch(Character::isISOControl)).isPresent();
   }
 
-  /** The bytes as text where they fit in one line, and in hexadecimal otherwise. */
+  /**
+   * Returns the bytes as text if they {@linkplain #fitOneLine fit on one line}, otherwise as hex.
+   */
   public static String printed(byte[] bytes) {
     return utf8(bytes).filter(text -> fitOneLine(bytes)).orElseGet(() -> "0x" + hex(bytes));
   }
 
-  /** The same, with control characters written as in Java; for messages, not for programs. */
+  /**
+   * Returns the bytes as text with control characters escaped, or as hex if they are not UTF-8.
+   * Intended for messages, not for machine-readable output.
+   */
   public static String visible(byte[] bytes) {
     return utf8(bytes).map(Bytes::visible).orElseGet(() -> "0x" + hex(bytes));
   }
 
-  /** Text that changes no terminal. */
+  /** Escapes control characters, Java style, so that the text is safe to print to a terminal. */
   public static String visible(String text) {
     var shown = new StringBuilder(text.length());
     for (int i = 0; i < text.length(); i++) {

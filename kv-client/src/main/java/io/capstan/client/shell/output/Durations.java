@@ -7,8 +7,8 @@ import picocli.CommandLine.ITypeConverter;
 import picocli.CommandLine.TypeConversionException;
 
 /**
- * Durations on the command line: a whole number with {@code ms}, {@code s}, {@code m}, {@code h} or
- * {@code d}, at most a day unless said otherwise.
+ * A parser for command-line durations: an integer followed by {@code ms}, {@code s}, {@code m},
+ * {@code h} or {@code d}. The default maximum is one day.
  */
 public final class Durations implements ITypeConverter<Duration> {
   private static final Duration MAX = Duration.ofHours(24);
@@ -20,19 +20,19 @@ public final class Durations implements ITypeConverter<Duration> {
   }
 
   /**
-   * Reads a duration greater than zero, and of a day at most.
+   * Parses a positive duration of at most one day.
    *
-   * @throws TypeConversionException when the text is none
+   * @throws TypeConversionException if the text is malformed or out of range
    */
   public static Duration parse(String text) {
     return parse(text, MAX);
   }
 
   /**
-   * Reads a duration greater than zero.
+   * Parses a positive duration.
    *
-   * @param max the longest, in whole hours
-   * @throws TypeConversionException when the text is none
+   * @param max the maximum, a whole number of hours
+   * @throws TypeConversionException if the text is malformed or out of range
    */
   public static Duration parse(String text, Duration max) {
     Matcher matcher = FORM.matcher(text);

@@ -5,7 +5,7 @@ import java.nio.file.FileAlreadyExistsException;
 import java.nio.file.FileSystemException;
 import java.nio.file.NoSuchFileException;
 
-/** Why a file cannot be used, for a person: Java often gives the name of the file alone. */
+/** Readable messages for file system exceptions, whose own message is often just the path. */
 public final class FileErrors {
   private FileErrors() {}
 

@@ -9,13 +9,13 @@ import java.io.UncheckedIOException;
 import java.util.Base64;
 import java.util.Optional;
 
-/** JSON as {@code --json} prints it: one object a line. */
+/** The output format of {@code --json}: one JSON object per line. */
 public final class Json {
   private static final JsonFactory FACTORY = new JsonFactory();
 
   private Json() {}
 
-  /** Writes the fields of an object. */
+  /** A callback that writes the fields of an object. */
   @FunctionalInterface
   public interface Fields {
     void writeTo(JsonGenerator json) throws IOException;
@@ -26,7 +26,7 @@ public final class Json {
     out.println(text(fields));
   }
 
-  /** One object as text. */
+  /** Serializes one object to a string. */
   public static String text(Fields fields) {
     var text = new StringWriter();
     try (JsonGenerator json = FACTORY.createGenerator(text)) {

@@ -3,7 +3,8 @@ package io.capstan.client.shell.output;
 import io.capstan.client.shell.Terminal;
 
 /**
- * One line on standard error that is rewritten in place; nothing at all when no person is watching.
+ * A progress line on standard error that is rewritten in place. Prints nothing unless standard
+ * error is a terminal.
  *
  * <p>Thread safety: confined to one thread.
  */

@@ -3,7 +3,7 @@ package io.capstan.client.shell.output;
 import io.capstan.v1.Recovery;
 import java.time.Instant;
 
-/** That a cluster went on without most of its nodes, in words. */
+/** The user-facing description of a forced recovery after the loss of a majority of nodes. */
 public final class Recoveries {
   private Recoveries() {}
 

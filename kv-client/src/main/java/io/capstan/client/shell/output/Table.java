@@ -6,7 +6,7 @@ import java.util.Arrays;
 import java.util.List;
 
 /**
- * Lines of cells, printed in aligned columns with two spaces between.
+ * A text table with aligned columns separated by two spaces.
  *
  * <p>Thread safety: confined to one thread.
  */
@@ -19,7 +19,7 @@ public final class Table {
     row((Object[]) headings);
   }
 
-  /** Adds a line; there must be as many cells as headings. */
+  /** Adds a row, which must have one cell per heading. */
   public Table row(Object... cells) {
     if (cells.length != widths.length) {
       throw new IllegalArgumentException(cells.length + " cells for " + widths.length + " columns");

@@ -1,6 +1,4 @@
-/**
- * How {@code kv} shows things: tables and progress for people, JSON for programs, bytes for both.
- */
+/** Output formatting for {@code kv}: tables, progress lines, JSON and byte strings. */
 @NullMarked
 package io.capstan.client.shell.output;
 

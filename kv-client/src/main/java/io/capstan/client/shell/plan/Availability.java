@@ -3,15 +3,18 @@ package io.capstan.client.shell.plan;
 import java.util.List;
 
 /**
- * How likely something does not work at a moment, when its parts fail independently of each other.
- * Computed from the small numbers, so that many nines stay exact.
+ * Availability calculations for components that fail independently. Works with failure
+ * probabilities rather than availabilities to preserve precision at many nines.
  */
 final class Availability {
   private static final double SECONDS_PER_YEAR = 365.25 * 24 * 3600;
 
   private Availability() {}
 
-  /** That fewer than {@code needed} of some equal parts work. */
+  /**
+   * Returns the probability that fewer than {@code needed} of {@code parts} identical components
+   * are up.
+   */
   static double fewerThan(int needed, int parts, double partDown) {
     double down = 0;
     for (int up = 0; up < needed; up++) {
@@ -20,7 +23,7 @@ final class Availability {
     return down;
   }
 
-  /** That one of several parts does not work, of which all are needed. */
+  /** Returns the probability that at least one of several components in series is down. */
   static double anyOf(List<Double> down) {
     return -Math.expm1(down.stream().mapToDouble(each -> Math.log1p(-each)).sum());
   }

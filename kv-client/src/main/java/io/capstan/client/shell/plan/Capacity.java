@@ -1,20 +1,20 @@
 package io.capstan.client.shell.plan;
 
 /**
- * How many nodes a load needs.
+ * The number of nodes required for a given load.
  *
- * @param nodes the largest of the three that follow
- * @param forLoad so that each node does no more than a part of what it can
- * @param forLoss so that the others can do all of it when one is down
- * @param replicas so that each replica has a node of its own
+ * @param nodes the maximum of the other three components
+ * @param forLoad nodes required to stay within the target utilization
+ * @param forLoss nodes required to carry the full load with one node down
+ * @param replicas nodes required to place each replica on a separate node
  */
 record Capacity(long nodes, long forLoad, long forLoss, int replicas) {
   /**
-   * Computes it.
+   * Computes the required number of nodes.
    *
-   * @param rate requests a second
-   * @param nodeRate what a node can do
-   * @param use the part of it that is planned with, above 0 and at most 1
+   * @param rate the load, in requests per second
+   * @param nodeRate the capacity of one node, in requests per second
+   * @param use the target utilization, in (0, 1]
    */
   static Capacity of(double rate, double nodeRate, double use, int replicas) {
     long forLoad = (long) Math.ceil(rate / (nodeRate * use));
@@ -22,7 +22,7 @@ record Capacity(long nodes, long forLoad, long forLoss, int replicas) {
     return new Capacity(Math.max(Math.max(forLoad, forLoss), replicas), forLoad, forLoss, replicas);
   }
 
-  /** Requests under way on average, by Little's law. */
+  /** Returns the mean number of requests in flight, by Little's law. */
   static double inFlight(double rate, double meanMillis) {
     return rate * meanMillis / 1000;
   }

@@ -20,7 +20,7 @@ import picocli.CommandLine.ArgGroup;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Option;
 
-/** {@code kv plan capacity}: how many nodes a load needs. */
+/** The {@code kv plan capacity} command, which estimates the node count for a load. */
 @Command(
     name = "capacity",
     description = {
@@ -164,7 +164,7 @@ final class CapacityCommand implements Callable<Integer> {
     }
   }
 
-  /** How much of the time rows cannot be reached, by what has to work for it. */
+  /** Unavailability of a row when a majority of its replicas, or any one replica, is required. */
   private record Down(double majority, double anyReplica) {}
 
   @Override
@@ -251,7 +251,7 @@ final class CapacityCommand implements Callable<Integer> {
   }
 
   private static void row(Table table, String what, double down) {
-    // As many digits as it takes to tell it from 100 %.
+    // Use enough digits to distinguish the value from 100%.
     int digits = down > 0 ? (int) Math.max(2, Math.ceil(-Math.log10(down) - 1e-9) - 2) : 0;
     table.row(
         what,

@@ -12,17 +12,17 @@ import java.util.HashMap;
 import java.util.Map;
 
 /**
- * What some nodes have been seen to do.
+ * The measured throughput and latency of a cluster.
  *
- * @param rate requests a second, of all nodes together
- * @param millis latencies, by the names that {@code kv bench --json} gives them
+ * @param rate total requests per second across all nodes
+ * @param millis latencies, keyed by the names used by {@code kv bench --json}
  */
 record Measurement(double rate, Map<String, Double> millis) {
   private static final String RATE = "operations_per_second";
   private static final String LATENCY = "latency_millis";
   private static final String HINT = "make the file with: kv bench --json >bench.json";
 
-  /** Reads what {@code kv bench --json} has printed. */
+  /** Reads a file containing the output of {@code kv bench --json}. */
   static Measurement read(Path file) {
     Map<String, Double> numbers = new HashMap<>();
     try (JsonParser json = new JsonFactory().createParser(file.toFile())) {
@@ -31,7 +31,7 @@ record Measurement(double rate, Map<String, Double> millis) {
         if (json.currentToken() == JsonToken.START_OBJECT) {
           within = json.currentName() == null ? "" : json.currentName() + ".";
         } else if (json.currentToken() == JsonToken.START_ARRAY) {
-          json.skipChildren(); // the single seconds
+          json.skipChildren(); // per-second samples
         } else if (json.currentToken() == JsonToken.END_OBJECT) {
           within = "";
         } else if (json.currentToken().isNumeric()) {

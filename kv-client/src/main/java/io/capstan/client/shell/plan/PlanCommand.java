@@ -8,7 +8,7 @@ import picocli.CommandLine.Command;
 import picocli.CommandLine.Model.CommandSpec;
 import picocli.CommandLine.Spec;
 
-/** {@code kv plan}: the group of commands that compute, and ask no cluster. */
+/** The {@code kv plan} command group: offline calculations that do not contact a cluster. */
 @Command(
     name = "plan",
     description = "Plans clusters on paper: how data spread, and how many nodes a load needs.",
@@ -25,7 +25,7 @@ public final class PlanCommand implements Callable<Integer> {
     this.spec = CommandSpec.create();
   }
 
-  /** The group with its commands. */
+  /** Creates the command group with its subcommands. */
   public static CommandLine create(Terminal terminal) {
     return new CommandLine(new PlanCommand())
         .addSubcommand(new RingCommand(terminal))

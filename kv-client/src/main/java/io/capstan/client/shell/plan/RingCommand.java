@@ -12,7 +12,9 @@ import java.util.concurrent.Callable;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Option;
 
-/** {@code kv plan ring}: balance and movement when nodes join or go. */
+/**
+ * The {@code kv plan ring} command, which shows balance and data movement as nodes join or leave.
+ */
 @Command(
     name = "ring",
     description = {

@@ -11,14 +11,14 @@ import java.util.Map;
 import java.util.stream.LongStream;
 
 /**
- * How replicas spread over nodes of equal weight, before and after some join and some go.
+ * The distribution of replicas over equally weighted nodes, before and after a membership change.
  *
- * @param moved replicas that change their node
- * @param leastMoved what an even placement has to move: the share of the nodes that join, or what
- *     those that go had, if that is more
+ * @param moved the number of replicas that move to another node
+ * @param leastMoved the minimum number of moves for an even placement: the larger of the joining
+ *     nodes' share and the leaving nodes' replica count
  */
 record RingPlan(Loads before, Loads after, long moved, long leastMoved) {
-  /** Replicas by node: how many nodes, the mean, and the two ends. */
+  /** The node count and the mean, minimum and maximum number of replicas per node. */
   record Loads(int nodes, double mean, long least, long most) {
     private static Loads of(List<PreferenceList> placement, List<Member> members) {
       Map<String, Long> loads = loads(placement);
@@ -29,9 +29,9 @@ record RingPlan(Loads before, Loads after, long moved, long leastMoved) {
   }
 
   /**
-   * Places the slices, changes the nodes, and rebalances.
+   * Places the slices, applies the membership change, and rebalances.
    *
-   * @param remove fewer than there are nodes
+   * @param remove the number of nodes to remove, less than {@code nodes}
    */
   static RingPlan of(int nodes, int zones, int slices, int replicas, int add, int remove) {
     List<Member> members = new ArrayList<>();

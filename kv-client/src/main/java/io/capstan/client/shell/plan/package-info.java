@@ -1,4 +1,4 @@
-/** {@code kv plan}: answers about clusters that need not exist yet. */
+/** The {@code kv plan} commands for offline placement and capacity planning. */
 @NullMarked
 package io.capstan.client.shell.plan;
 

@@ -13,7 +13,7 @@ import picocli.CommandLine.Option;
 import picocli.CommandLine.Parameters;
 import picocli.CommandLine.Spec;
 
-/** {@code kv cert}: makes certificates for development. */
+/** The {@code kv cert} command group, which creates development certificates. */
 @Command(
     name = "cert",
     description = "Makes certificates for development.",
@@ -24,7 +24,7 @@ public final class CertCommand implements Callable<Integer> {
 
   private CertCommand() {}
 
-  /** The group with its commands. */
+  /** Creates the command group with its subcommands. */
   public static CommandLine create(Terminal terminal) {
     return new CommandLine(new CertCommand()).addSubcommand(new Dev(terminal));
   }

@@ -26,18 +26,19 @@ import java.util.stream.Collectors;
 import java.util.stream.Stream;
 
 /**
- * A directory with an authority for development and what it has signed: {@code ca.crt}, and for
- * each name {@code NAME.crt} and {@code NAME.key}. The authority's own key stays in {@code ca.p12}.
+ * A directory holding a development certificate authority (CA) and the certificates it has issued:
+ * {@code ca.crt}, plus {@code NAME.crt} and {@code NAME.key} for each name. The CA's private key
+ * stays in {@code ca.p12}.
  *
- * <p>Java's keytool makes the certificates, because Java has no other means for it.
+ * <p>Certificates are generated with keytool because the JDK has no public API for issuing them.
  */
 public record DevCertificates(Path directory) {
-  /** Whose certificate may do everything. */
+  /** The name of the user whose certificate has all permissions. */
   public static final String ADMIN = "admin";
 
   private static final String AUTHORITY = "ca";
 
-  /** Keytool wants one. The directory's permissions protect the key. */
+  /** Required by keytool. The key is protected by directory permissions, not by this password. */
   private static final String PASSWORD = "capstan-dev";
 
   private static final Pattern NAME = Pattern.compile("[A-Za-z0-9][A-Za-z0-9._@-]{0,63}");
@@ -46,7 +47,9 @@ public record DevCertificates(Path directory) {
   private static final Set<PosixFilePermission> OWNER_ONLY =
       Set.of(PosixFilePermission.OWNER_READ, PosixFilePermission.OWNER_WRITE);
 
-  /** What connects as a user; empty when there is no certificate of that name here. */
+  /**
+   * Returns the TLS files for connecting as a user, or empty if the user has no certificate here.
+   */
   public Optional<TlsFiles> of(String name) {
     return Files.exists(certificate(name))
         ? Optional.of(
@@ -65,9 +68,9 @@ public record DevCertificates(Path directory) {
   }
 
   /**
-   * Makes the authority, unless it is there.
+   * Creates the CA unless it already exists.
    *
-   * @return whether it was made
+   * @return true if the CA was created
    */
   public boolean makeAuthority() {
     if (Files.exists(store())) {
@@ -92,7 +95,7 @@ public record DevCertificates(Path directory) {
     return true;
   }
 
-  /** Makes the certificate of nodes at these hosts. */
+  /** Issues a node certificate that is valid for localhost and the given hosts. */
   public void makeNode(List<String> hosts) {
     String names =
         Stream.concat(Stream.of("localhost", "127.0.0.1", "::1"), hosts.stream())
@@ -102,7 +105,7 @@ public record DevCertificates(Path directory) {
     make(Certificates.NODE, "-ext", "san=" + names, "-ext", "eku=serverAuth,clientAuth");
   }
 
-  /** Makes the certificate of a user. */
+  /** Issues a client certificate for a user. */
   public void makeUser(String name) {
     if (!NAME.matcher(name).matches() || name.equals(AUTHORITY) || name.equals(Certificates.NODE)) {
       throw CommandFailed.usage(
@@ -120,7 +123,7 @@ public record DevCertificates(Path directory) {
     write(name, true);
   }
 
-  /** Keytool makes no key pair under a name that has one. */
+  /** Deletes the alias from the key store, because keytool refuses to overwrite a key pair. */
   private void forget(String name) {
     try {
       KeyStore store = load();
@@ -205,7 +208,7 @@ public record DevCertificates(Path directory) {
       if (withKey) {
         Key key = store.getKey(name, PASSWORD.toCharArray());
         Files.writeString(key(name), "");
-        restrict(key(name)); // before the key is in it
+        restrict(key(name)); // before writing the key
         Files.writeString(key(name), pem("PRIVATE KEY", key.getEncoded()));
       }
     } catch (IOException | GeneralSecurityException e) {
