@@ -45,7 +45,7 @@ public record Terminal(
     this(in, out, err, interactive, environment, Optional.empty());
   }
 
-  /** Which standard streams are terminals. */
+  /** Flags that indicate which standard streams are terminals. */
   public record Interactive(boolean in, boolean out, boolean err) {
     public static final Interactive NONE = new Interactive(false, false, false);
 
