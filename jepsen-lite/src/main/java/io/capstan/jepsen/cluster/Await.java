@@ -7,10 +7,10 @@ import java.util.function.BooleanSupplier;
 import java.util.function.Supplier;
 
 /**
- * Waiting for something of another process, which cannot call back.
+ * A poller for conditions in other processes, which cannot send notifications.
  *
- * @param ticker what the limit is measured with
- * @param pause between two looks
+ * @param ticker the clock that measures timeouts
+ * @param pause the polling interval
  */
 public record Await(Ticker ticker, Duration pause) {
   private static final Duration PAUSE = Duration.ofMillis(50);
@@ -20,11 +20,11 @@ public record Await(Ticker ticker, Duration pause) {
   }
 
   /**
-   * Looks until it is so.
+   * Polls until the condition is true.
    *
-   * @param what for the message
-   * @return how long it took
-   * @throws IllegalStateException when it is not so within the limit
+   * @param what describes the condition in the timeout message
+   * @return the time spent waiting
+   * @throws IllegalStateException if the condition is still false after {@code limit}
    */
   public Duration until(Supplier<String> what, Duration limit, BooleanSupplier condition) {
     long start = ticker.nanos();
@@ -38,7 +38,7 @@ public record Await(Ticker ticker, Duration pause) {
     return Duration.ofNanos(ticker.nanos() - start);
   }
 
-  /** Waits as long as between two looks. */
+  /** Sleeps for one polling interval. */
   public void pauseOnce() {
     try {
       TimeUnit.NANOSECONDS.sleep(pause.toNanos());

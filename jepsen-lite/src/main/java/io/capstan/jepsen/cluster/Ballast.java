@@ -12,7 +12,7 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 import java.util.stream.LongStream;
 
-/** Incompressible rows that make a STRONG shard large, in a keyspace of their own. */
+/** Incompressible filler rows in a dedicated keyspace, used to make a STRONG shard large. */
 public final class Ballast {
   public static final String KEYSPACE = "ballast";
   public static final int ROW_BYTES = 16 << 10;

@@ -14,10 +14,10 @@ import java.util.regex.Pattern;
 import java.util.stream.Stream;
 
 /**
- * The TCP connections of a process, as Linux tells them (proc(5), {@code /proc/PID/fd} and {@code
- * /proc/PID/net/tcp}).
+ * The TCP connections of a Linux process, read from {@code /proc/PID/fd} and {@code
+ * /proc/PID/net/tcp}; see proc(5).
  *
- * @param process its directory in {@code /proc}
+ * @param process the process's directory in {@code /proc}
  */
 record Connections(Path process) {
   private static final Pattern SOCKET = Pattern.compile("socket:\\[([0-9]+)]");
@@ -27,9 +27,9 @@ record Connections(Path process) {
   private static final String ESTABLISHED = "01";
 
   /**
-   * Whether one of them leads to an address.
+   * Returns true if the process has an established connection to the address.
    *
-   * @param address in numbers, IPv4
+   * @param address a numeric IPv4 address
    */
   boolean leadTo(String address) {
     try {
@@ -51,7 +51,7 @@ record Connections(Path process) {
     }
   }
 
-  /** The inodes of its sockets. */
+  /** Returns the inodes of the process's sockets. */
   private Set<String> sockets() throws IOException {
     Set<String> inodes = new HashSet<>();
     try (Stream<Path> open = Files.list(process.resolve("fd"))) {
@@ -65,7 +65,7 @@ record Connections(Path process) {
     return inodes;
   }
 
-  /** Empty when it was closed meanwhile. */
+  /** Returns the descriptor's link target, or an empty string if it has been closed. */
   private static String target(Path descriptor) {
     try {
       return Files.readSymbolicLink(descriptor).toString();
@@ -75,7 +75,8 @@ record Connections(Path process) {
   }
 
   /**
-   * The address's bytes, last one first, and the colon before the port; also at the end of IPv6's.
+   * Formats an address as in {@code /proc/net/tcp}: byte-reversed hexadecimal followed by a colon.
+   * The result also matches IPv4-mapped IPv6 addresses.
    */
   private static String inKernelsWords(String address) throws UnknownHostException {
     byte[] bytes = InetAddress.getByName(address).getAddress();

@@ -7,7 +7,9 @@ import java.util.Comparator;
 import java.util.List;
 import java.util.stream.Stream;
 
-/** Whole directories: made empty, and removed. Symbolic links in them are not followed. */
+/**
+ * Utilities for emptying and removing directory trees. Symbolic links inside them are not followed.
+ */
 public final class Directories {
   private Directories() {}
 
@@ -16,7 +18,7 @@ public final class Directories {
     Files.createDirectories(directory);
   }
 
-  /** Does nothing when it is not there. */
+  /** Removes a directory recursively. Does nothing if it does not exist. */
   public static void remove(Path directory) throws IOException {
     if (!Files.exists(directory)) {
       return;

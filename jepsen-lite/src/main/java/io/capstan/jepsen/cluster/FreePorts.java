@@ -4,9 +4,9 @@ import io.capstan.transport.UnusedPorts;
 import java.util.random.RandomGenerator;
 
 /**
- * The ports for a node, from {@link UnusedPorts}.
+ * An allocator of node ports, backed by {@link UnusedPorts}.
  *
- * <p>Thread safety: confined to one thread.
+ * <p>Thread safety: not thread-safe.
  */
 public final class FreePorts {
   private final RandomGenerator random;
@@ -16,9 +16,9 @@ public final class FreePorts {
   }
 
   /**
-   * Three that were not given lately.
+   * Returns three free ports that have not been allocated recently.
    *
-   * @throws IllegalStateException when none are found
+   * @throws IllegalStateException if no free port is found
    */
   public NodePlan.Ports three() {
     return new NodePlan.Ports(one(), one(), one());

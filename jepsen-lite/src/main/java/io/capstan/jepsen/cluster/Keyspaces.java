@@ -11,8 +11,8 @@ import java.util.concurrent.atomic.AtomicReference;
 import java.util.function.Supplier;
 
 /**
- * Makes keyspaces in clusters that were just started: the metadata group may get another leader
- * meanwhile, and a busy machine may take longer than a request's deadline.
+ * Keyspace creation with retries, for freshly started clusters. The metadata group may change
+ * leader during the request, and a busy machine may miss the deadline.
  *
  * <p>Thread safety: stateless.
  */
@@ -22,10 +22,10 @@ public final class Keyspaces {
   private Keyspaces() {}
 
   /**
-   * Makes a keyspace, unless there is one.
+   * Creates a keyspace unless it already exists.
    *
-   * @throws CapstanException when it is refused for good
-   * @throws IllegalStateException when it is not there after a minute
+   * @throws CapstanException if creation fails with a permanent error
+   * @throws IllegalStateException if the keyspace does not exist after a minute
    */
   public static void ensure(
       CapstanClient client, String name, Supplier<CompletionStage<Keyspace>> create) {
@@ -54,7 +54,10 @@ public final class Keyspaces {
     return client.admin().latestCluster().toCompletableFuture().join().keyspace(name).isPresent();
   }
 
-  /** What needs every member to answer is refused as unsupported until they do. */
+  /**
+   * Returns true if retrying cannot help. {@code VERSION_UNSUPPORTED} is retried, because some
+   * features are rejected until every member has responded.
+   */
   private static boolean isFinal(Failure failure) {
     return failure.definite()
         && !failure.retryable()

@@ -9,15 +9,15 @@ import java.nio.file.Path;
 import java.util.List;
 import java.util.concurrent.TimeUnit;
 
-/** Runs {@code kv} in a process that finds nodes as one of them does. */
+/** A launcher for {@code kv} commands that resolve host names the same way as a given node. */
 record KvProcess(ServerJvm jvm, NodePlan plan) {
   private static final String MAIN = "io.capstan.client.shell.Kv";
   private static final int MINUTES_MAX = 2;
 
   /**
-   * Runs one command. What it prints is in {@code kv.log} of the node's directory.
+   * Runs one command, writing its output to {@code kv.log} in the node's directory.
    *
-   * @throws CommandFailed when it does not succeed in time
+   * @throws CommandFailed if the command fails or times out
    */
   void run(List<String> words) {
     Path log = plan.directory().resolve("kv.log");

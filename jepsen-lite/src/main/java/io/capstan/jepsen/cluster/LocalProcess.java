@@ -12,11 +12,12 @@ import java.util.concurrent.TimeUnit;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A node that is a process of this machine, and ends when this process does, however that ends.
+ * A node that runs as a local process and is killed when this process exits for any reason.
  *
- * <p>What it prints is appended to {@link NodePlan#console}.
+ * <p>Its output is appended to {@link NodePlan#console}.
  *
- * <p>Thread safety: safe for use by several threads; who starts it knows that it does not run.
+ * <p>Thread safety: safe for concurrent use, but a caller of {@link #start} must know that the node
+ * is not running.
  */
 public final class LocalProcess implements ServerProcess {
   private static final long SIGNAL_SECONDS_MAX = 10;
@@ -27,9 +28,9 @@ public final class LocalProcess implements ServerProcess {
   private volatile boolean retired;
 
   /**
-   * A process that does not run yet.
+   * Creates a node without starting it.
    *
-   * @param program its command, which the plan's launcher becomes
+   * @param program the command, which is run through the plan's launcher
    */
   public LocalProcess(NodePlan plan, List<String> program) {
     this.plan = plan;
@@ -53,13 +54,13 @@ public final class LocalProcess implements ServerProcess {
               .directory(plan.directory().toFile())
               .redirectErrorStream(true)
               .redirectOutput(Redirect.appendTo(plan.console().toFile()));
-      // The plan has all settings; those around may be meant for clients, or for other nodes.
+      // The plan has all settings. Inherited variables may be meant for clients or other nodes.
       builder.environment().keySet().removeIf(name -> name.startsWith("CAPSTAN_"));
       process = Watchdog.start(builder);
     } catch (IOException e) {
       throw new UncheckedIOException("cannot start " + plan.id(), e);
     }
-    // Whoever retires it meanwhile sees the process, or is seen here.
+    // A concurrent retire() either sees the new process or is detected here.
     if (retired) {
       killAtOnce();
       throw new IllegalStateException(plan.id() + " is started when all is over");
@@ -84,7 +85,7 @@ public final class LocalProcess implements ServerProcess {
     return current != null && current.isAlive();
   }
 
-  /** Reads the state of Linux's {@code /proc/PID/stat} (proc(5)): {@code T} is stopped. */
+  /** Returns true if the state in {@code /proc/PID/stat} is {@code T} (stopped); see proc(5). */
   @Override
   public boolean isPaused() {
     Process current = process;
@@ -170,7 +171,7 @@ public final class LocalProcess implements ServerProcess {
     }
   }
 
-  /** Of the process that runs. */
+  /** Returns the handle of the most recently started process. */
   public ProcessHandle handle() {
     return running().toHandle();
   }

@@ -3,7 +3,9 @@ package io.capstan.jepsen.cluster;
 import io.capstan.transport.ChannelFactory;
 import io.capstan.transport.PlaintextChannels;
 
-/** The machine's loopback interface, with nothing in between. Thread safety: stateless. */
+/**
+ * A network that uses the loopback interface directly, without proxies. Thread safety: stateless.
+ */
 public final class LoopbackNetwork implements Network {
   @Override
   public NodePlan attach(NodePlan plan) {

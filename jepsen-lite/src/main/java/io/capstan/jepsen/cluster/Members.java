@@ -17,19 +17,23 @@ import java.util.function.Supplier;
 import java.util.stream.Stream;
 
 /**
- * Changes which nodes of a cluster hold replicas, as an operator would who tries again until it
- * works.
+ * An admin client for membership and placement changes, which retries each one until it succeeds.
  *
- * <p>Thread safety: for one thread.
+ * <p>Thread safety: not thread-safe.
  */
 public final class Members {
-  /** A node that is down is taken for lost after half a minute. */
+  /**
+   * The retry timeout. It allows for the 30 seconds until a node that is down is considered lost.
+   */
   private static final Duration LONGEST = Duration.ofMinutes(5);
 
-  /** Moves pause for most of the time on nodes that are always busy. */
+  /** The timeout for replica moves, which are paused most of the time on constantly busy nodes. */
   private static final Duration MOVES_MAX = Duration.ofMinutes(15);
 
-  /** A view of the cluster costs as much as several requests, and labs measure those. */
+  /**
+   * The polling interval. A cluster view costs as much as several requests, which affects lab
+   * measurements.
+   */
   private static final Duration LOOK_EVERY = Duration.ofMillis(500);
 
   private final CapstanClient client;
@@ -39,22 +43,22 @@ public final class Members {
     this.client = client;
   }
 
-  /** That a node is to have its share. */
+  /** Returns a change that assigns a node its share of the replicas. */
   public static Change holds(String node) {
     return Change.newBuilder().setId(node).setDuty(Duty.DUTY_HOLDS).build();
   }
 
-  /** That a node is to hold nothing. */
+  /** Returns a change that drains a node. */
   public static Change leaves(String node) {
     return Change.newBuilder().setId(node).setDuty(Duty.DUTY_LEAVES).build();
   }
 
-  /** How large a node's share is, beside those of others. */
+  /** Returns a change that sets a node's relative weight. */
   public static Change weighs(String node, int weight) {
     return Change.newBuilder().setId(node).setWeight(weight).build();
   }
 
-  /** Changes nodes in one step. Returns when the moves are planned. */
+  /** Applies the changes atomically. Returns once the moves are planned. */
   public void change(Change... changes) {
     ChangeNodesRequest request =
         ChangeNodesRequest.newBuilder().addAllChanges(List.of(changes)).build();
@@ -65,22 +69,22 @@ public final class Members {
     epoch = tried(what, () -> client.admin().changeNodes(request)).getEpoch();
   }
 
-  /** Has one node take what another one holds. Returns when that is planned. */
+  /** Drains one node and activates another in a single step. Returns once the moves are planned. */
   public void swap(String leaves, String holds) {
     change(leaves(leaves), holds(holds));
   }
 
-  /** Gives a node its share. Returns when that is planned. */
+  /** Assigns a node its share of the replicas. Returns once the moves are planned. */
   public void add(String node) {
     change(holds(node));
   }
 
-  /** Has a node give away what it holds. Returns when that is planned. */
+  /** Drains a node. Returns once the moves are planned. */
   public void drain(String node) {
     change(leaves(node));
   }
 
-  /** Waits until every replica is where it was planned. */
+  /** Blocks until all planned replica moves have finished. */
   public void awaitMoved() {
     AtomicReference<String> seen = new AtomicReference<>("nothing");
     var unused =
@@ -99,7 +103,7 @@ public final class Members {
                 });
   }
 
-  /** Has the cluster forget a node, as soon as that one holds nothing. */
+  /** Removes a node from the cluster, retrying until it holds no replicas. */
   public void remove(String node) {
     var unused =
         Retried.get(
@@ -114,7 +118,7 @@ public final class Members {
                     .join());
   }
 
-  /** Lets a node come back with an empty disk. */
+  /** Allows a node to rejoin with an empty disk. */
   public void allowRejoin(String node) {
     var unused =
         tried(node + " may rejoin", () -> client.admin().allowRejoin(node).thenApply(done -> node));

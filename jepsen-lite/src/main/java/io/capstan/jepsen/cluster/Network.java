@@ -3,40 +3,41 @@ package io.capstan.jepsen.cluster;
 import io.capstan.transport.ChannelFactory;
 
 /**
- * How the nodes of a cluster reach each other, and how this process reaches them.
+ * The connectivity between the nodes of a cluster, and between this process and the nodes.
  *
- * <p>Thread safety: {@link #channels} is for any thread, the rest for one.
+ * <p>Thread safety: {@link #channels} may be called from any thread; other methods must be called
+ * from one thread.
  */
 public interface Network extends AutoCloseable {
   /**
-   * Makes a node part of the network, before it is started.
+   * Adds a node to the network. Must be called before the node starts.
    *
-   * @return the same plan, so changed that the node calls and is called over this network
+   * @return a copy of the plan that makes the node communicate over this network
    */
   NodePlan attach(NodePlan plan);
 
   /**
-   * Lets a node be called at other ports too, before it is started there.
+   * Makes a node reachable on additional ports. Must be called before the node starts on them.
    *
-   * @param plan of this network
-   * @return the same plan with these ports
+   * @param plan a plan returned by this network
+   * @return a copy of the plan with the given ports
    */
   default NodePlan move(NodePlan plan, NodePlan.Ports ports) {
     return plan.with(ports);
   }
 
   /**
-   * Makes a node that is to run by a plan of this network; does not start it.
+   * Creates a node from a plan returned by this network, without starting it.
    *
-   * @param jvm what runs it, unless the network says itself what does
+   * @param jvm the JVM that runs the node, unless the network provides its own
    */
   default ServerProcess node(NodePlan plan, ServerJvm jvm) {
     return new LocalProcess(plan, jvm.command(plan));
   }
 
   /**
-   * Opens connections to nodes by the addresses that they give, from outside of the network:
-   * nothing that happens to it concerns them. The caller closes it.
+   * Returns a factory for channels to the nodes' advertised addresses. The channels bypass the
+   * network's faults. The caller closes the factory.
    */
   ChannelFactory channels();
 

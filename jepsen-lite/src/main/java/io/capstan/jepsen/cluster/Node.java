@@ -1,41 +1,41 @@
 package io.capstan.jepsen.cluster;
 
 /**
- * One member of a system under test, over all its lives: it may be started again after it has
- * ended.
+ * A member of the system under test, which can be restarted after it exits.
  *
- * <p>Thread safety: safe for use by several threads; who starts it knows that it does not run.
+ * <p>Thread safety: safe for concurrent use, but a caller of {@link #start} must know that the node
+ * is not running.
  */
 public interface Node {
-  /** Its name, such as {@code n1}. */
+  /** Returns the node id, such as {@code n1}. */
   String id();
 
   /**
-   * Whether its process has a TCP connection to an address.
+   * Returns true if the node's process has a TCP connection to the address.
    *
-   * @param address in numbers, IPv4
+   * @param address a numeric IPv4 address
    */
   default boolean isConnectedTo(String address) {
     return false;
   }
 
-  /** Starts it; does not wait until it serves. */
+  /** Starts the node without waiting for it to serve requests. */
   void start();
 
   boolean isAlive();
 
-  /** Whether it runs and stands still, as the operating system says. */
+  /** Returns true if the operating system reports the process as alive but suspended. */
   boolean isPaused();
 
-  /** Ends it with SIGKILL, paused or not, and waits until it is gone. */
+  /** Kills the node with SIGKILL, even if it is paused, and waits for it to exit. */
   void kill();
 
-  /** Stops it with SIGSTOP, or what comes to the same: its connections stay open. */
+  /** Suspends the node with SIGSTOP or an equivalent. Its connections stay open. */
   void pause();
 
-  /** Lets it go on. */
+  /** Resumes a paused node. */
   void resume();
 
-  /** The last lines that it has printed. */
+  /** Returns the last lines of the node's console output. */
   String tail(int lines);
 }

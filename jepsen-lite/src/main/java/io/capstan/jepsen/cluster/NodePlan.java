@@ -8,16 +8,15 @@ import java.util.Map;
 import java.util.Optional;
 
 /**
- * How one server process is to be started.
+ * The launch configuration of one server process.
  *
- * @param id its node id
- * @param ports where it listens
- * @param directory what belongs to it: {@code data/} for the server, {@code console.log}
- * @param settings further settings of the server, by key, such as {@code cluster-id}
- * @param hostsFile what the process resolves host names with, and with nothing else; empty: with
- *     what the machine does
- * @param launcher a program with its arguments that becomes the process (execve(2)), such as one
- *     that enters a namespace first; empty: none
+ * @param id the node id
+ * @param ports the ports to listen on
+ * @param directory the node's directory, which contains {@code data/} and {@code console.log}
+ * @param settings additional server settings by key, such as {@code cluster-id}
+ * @param hostsFile the process's only source of host names; if empty, the system resolver is used
+ * @param launcher a command prefix that execs the process (execve(2)), for example after entering a
+ *     namespace; may be empty
  */
 public record NodePlan(
     String id,
@@ -26,10 +25,13 @@ public record NodePlan(
     Map<String, String> settings,
     Optional<Path> hostsFile,
     List<String> launcher) {
-  /** Where a node listens that has no place of its own. */
+  /** The default listen address. */
   public static final String HOST = "127.0.0.1";
 
-  /** The setting of the etcd API's port; of a whole cluster it gives each node a free one. */
+  /**
+   * The setting for the etcd API port. When set for a whole cluster, each node is assigned a free
+   * port.
+   */
   public static final String ETCD_PORT = "etcd-port";
 
   private static final String LISTEN = "listen";
@@ -41,7 +43,7 @@ public record NodePlan(
     launcher = List.copyOf(launcher);
   }
 
-  /** A plan of a process that is started directly. */
+  /** Creates a plan without a launcher. */
   public NodePlan(
       String id,
       Ports ports,
@@ -54,43 +56,43 @@ public record NodePlan(
   /** Three distinct ports. */
   public record Ports(int client, int raft, int admin) {}
 
-  /** Where clients and peers call the node, {@code host:port}. */
+  /** Returns the {@code host:port} that clients and peers connect to. */
   public String address() {
     return host() + ":" + ports.client();
   }
 
-  /** Where clients and peers find the node: a name or an address. */
+  /** Returns the advertised host name or IP address. */
   public String host() {
     return settings.getOrDefault(ADVERTISE, HOST);
   }
 
-  /** The server's own directory. */
+  /** Returns the server's data directory. */
   public Path data() {
     return directory.resolve("data");
   }
 
-  /** What the process writes to its standard output and error. */
+  /** Returns the file that receives standard output and standard error. */
   public Path console() {
     return directory.resolve("console.log");
   }
 
-  /** The same with one setting more, or another value of it. */
+  /** Returns a copy with one setting added or replaced. */
   public NodePlan with(String key, String value) {
     Map<String, String> changed = new LinkedHashMap<>(settings);
     changed.put(key, value);
     return new NodePlan(id, ports, directory, changed, hostsFile, launcher);
   }
 
-  /** The same with other ports. */
+  /** Returns a copy with different ports. */
   public NodePlan with(Ports others) {
     return new NodePlan(id, others, directory, settings, hostsFile, launcher);
   }
 
   /**
-   * The same for a node that is called by a name.
+   * Returns a copy that advertises a host name.
    *
-   * @param host the name
-   * @param names the file, in the form of {@code /etc/hosts}, that the process resolves names with
+   * @param host the name to advertise
+   * @param names the file, in {@code /etc/hosts} format, that the process resolves names with
    */
   public NodePlan named(String host, Path names) {
     return new NodePlan(
@@ -98,9 +100,9 @@ public record NodePlan(
   }
 
   /**
-   * The same for a node that listens and is called at an address of its own.
+   * Returns a copy that listens on and advertises a dedicated address.
    *
-   * @param address that the process has when the launcher has started it
+   * @param address the address that the process has when started through {@code startedBy}
    */
   public NodePlan at(String address, List<String> startedBy) {
     Map<String, String> there =
@@ -108,7 +110,7 @@ public record NodePlan(
     return new NodePlan(id, ports, directory, there, hostsFile, startedBy);
   }
 
-  /** The server's command line, without the program. */
+  /** Returns the server's command-line arguments. */
   public List<String> arguments() {
     Map<String, String> all = new LinkedHashMap<>();
     all.put("node-id", id);

@@ -13,11 +13,11 @@ import java.util.stream.Collectors;
 import java.util.stream.IntStream;
 
 /**
- * A cluster of server processes on this machine, {@code n1}, {@code n2} and so on, each with ports
- * and a directory of its own. Nothing of it outlives this process.
+ * A cluster of local server processes named {@code n1}, {@code n2} and so on, each with its own
+ * ports and directory. No server outlives this process.
  *
- * <p>Thread safety: {@link #add}, {@link #awaitReady} and {@link #close} are for one thread; what
- * they return may be used by several.
+ * <p>Thread safety: {@link #add}, {@link #awaitReady} and {@link #close} must be called from one
+ * thread. The returned nodes may be shared between threads.
  */
 public final class ProcessCluster implements AutoCloseable {
   private final Path directory;
@@ -32,13 +32,13 @@ public final class ProcessCluster implements AutoCloseable {
   private final AtomicBoolean startedBefore = new AtomicBoolean();
 
   /**
-   * Plans a cluster; no process runs yet.
+   * Configures a cluster without starting it.
    *
-   * @param directory where the nodes' directories go
-   * @param clusterId its name
-   * @param nodes how many form it
-   * @param settings of every node, by key, beside those that the plan itself makes
-   * @param network how the nodes reach each other; the caller closes it, after the cluster
+   * @param directory the parent of the nodes' directories
+   * @param clusterId the cluster's name
+   * @param nodes the number of initial members
+   * @param settings settings for every node by key, in addition to the generated ones
+   * @param network the network between the nodes; the caller closes it after the cluster
    */
   public ProcessCluster(
       Path directory,
@@ -63,17 +63,17 @@ public final class ProcessCluster implements AutoCloseable {
     plans.forEach(plan -> add(plan.with("initial-nodes", first)));
   }
 
-  /** Starts every node that does not run, and waits until all serve. */
+  /** Starts all nodes that are not running, and blocks until all are serving. */
   public void start() {
     members.startAll();
     if (startedBefore.getAndSet(true)) {
       awaitReady();
-    } else { // a cluster forms only with all its first members
+    } else { // Bootstrapping requires all initial members.
       nodes().forEach(node -> readiness.await(node, nodes()));
     }
   }
 
-  /** A node by its id. */
+  /** Returns the node with the given id. */
   public ServerProcess node(String id) {
     return members.get(id);
   }
@@ -82,22 +82,24 @@ public final class ProcessCluster implements AutoCloseable {
     return members.all();
   }
 
-  /** All but one. */
+  /** Returns all nodes except the given one. */
   public List<ServerProcess> othersThan(String id) {
     return nodes().stream().filter(node -> !node.id().equals(id)).toList();
   }
 
-  /** {@code host:port} of every node. */
+  /** Returns the {@code host:port} of every node. */
   public List<String> addresses() {
     return nodes().stream().map(ServerProcess::address).toList();
   }
 
-  /** Opens connections to nodes; owned by the cluster. */
+  /** Returns the factory for channels to the nodes, which the cluster owns. */
   public ChannelFactory channels() {
     return channels;
   }
 
-  /** A plan for one more process, with ports and a directory of its own and this cluster's id. */
+  /**
+   * Returns a plan for an additional node with this cluster's id and its own ports and directory.
+   */
   public NodePlan plan(String id) {
     NodePlan plan =
         new NodePlan(id, ports.three(), directory.resolve(id), settings, Optional.empty());
@@ -107,69 +109,69 @@ public final class ProcessCluster implements AutoCloseable {
     return network.attach(plan.with("cluster-id", clusterId));
   }
 
-  /** A plan for a node that joins the running cluster. */
+  /** Returns a plan for a node that joins the running cluster. */
   public NodePlan joining(String id) {
     return plan(id).with("join", String.join(",", addresses()));
   }
 
-  /** Makes a process one of this cluster's: waited for, and killed with the others. */
+  /** Adds a node without starting it. It is awaited and killed together with the other nodes. */
   public ServerProcess add(NodePlan plan) {
     return members.add(outsider(plan));
   }
 
-  /** The same for a process that runs other classes than the rest. */
+  /** Adds a node that runs with a different JVM or class path. */
   public ServerProcess add(NodePlan plan, ServerJvm other) {
     return members.add(network.node(plan, other));
   }
 
-  /** Has a node, which does not run, run at other ports from now on. */
+  /** Assigns new ports to a stopped node, and returns the node without starting it. */
   public ServerProcess addElsewhere(String id) {
     return add(network.move(node(id).plan(), ports.three()));
   }
 
   /**
-   * Runs {@code kv} beside a node, of the release that the cluster has begun with.
+   * Runs {@code kv} colocated with a node, using the release that the cluster was created with.
    *
-   * @throws CommandFailed when it does not succeed within two minutes
+   * @throws CommandFailed if the command does not succeed within two minutes
    */
   public void kv(String id, List<String> words) {
     new KvProcess(jvm, node(id).plan()).run(words);
   }
 
-  /** A process that is not one of this cluster's; the caller ends it. */
+  /** Creates a process that this cluster does not manage. The caller stops it. */
   public ServerProcess outsider(NodePlan plan) {
     return network.node(plan, jvm);
   }
 
   /**
-   * Waits until every running node serves.
+   * Blocks until every running node is serving.
    *
-   * @throws CommandFailed when one ends, or does not get on for a minute
+   * @throws CommandFailed if a node exits or makes no progress for a minute
    */
   public void awaitReady() {
     nodes().stream().filter(ServerProcess::isAlive).forEach(readiness::await);
   }
 
   /**
-   * Waits until one node serves.
+   * Blocks until the given node is serving.
    *
-   * @throws CommandFailed when it ends, or does not get on for a minute
+   * @throws CommandFailed if the node exits or makes no progress for a minute
    */
   public void awaitReady(String id) {
     readiness.await(node(id));
   }
 
-  /** Kills every node at the same moment, with SIGKILL. */
+  /** Kills all nodes simultaneously with SIGKILL. */
   public void killAll() {
     members.killAll();
   }
 
-  /** The ends of all nodes' logs, for a person. */
+  /** Returns the last lines of every node's log, for diagnostics. */
   public String tails() {
     return members.tails();
   }
 
-  /** Kills every node. The directories stay. */
+  /** Kills all nodes. Their directories are kept. */
   @Override
   public void close() {
     members.close();

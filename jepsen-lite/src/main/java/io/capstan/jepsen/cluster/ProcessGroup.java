@@ -8,11 +8,11 @@ import java.util.Map;
 import java.util.stream.Collectors;
 
 /**
- * Processes that end together, at the latest when this process ends: then none can be started any
- * more.
+ * A group of processes that are killed together, on close or when this JVM exits. After that, none
+ * can be started.
  *
- * <p>Thread safety: {@link #add} is for one thread, the rest for any as long as none is added; this
- * process may end at any time.
+ * <p>Thread safety: {@link #add} must be called from one thread. Other methods may be called from
+ * any thread, but not concurrently with {@code add}. The shutdown hook may run at any time.
  */
 public final class ProcessGroup implements AutoCloseable {
   private static final int TAIL_LINES = 40;
@@ -28,9 +28,9 @@ public final class ProcessGroup implements AutoCloseable {
   }
 
   /**
-   * Makes a process one of them; returns it.
+   * Adds a process to the group and returns it.
    *
-   * @throws IllegalStateException when they have ended for good
+   * @throws IllegalStateException if the group is closed
    */
   public ServerProcess add(ServerProcess process) {
     synchronized (members) {
@@ -42,7 +42,7 @@ public final class ProcessGroup implements AutoCloseable {
     return process;
   }
 
-  /** One of them by its id. */
+  /** Returns the process with the given id. */
   public ServerProcess get(String id) {
     ServerProcess process = members.get(id);
     if (process == null) {
@@ -51,17 +51,17 @@ public final class ProcessGroup implements AutoCloseable {
     return process;
   }
 
-  /** In the order in which they were added. */
+  /** Returns all processes in insertion order. */
   public Collection<ServerProcess> all() {
     return members.values();
   }
 
-  /** Starts those that do not run; does not wait until they serve. */
+  /** Starts the processes that are not running, without waiting for them to serve requests. */
   public void startAll() {
     members.values().stream().filter(process -> !process.isAlive()).forEach(ServerProcess::start);
   }
 
-  /** Kills all at the same moment, with SIGKILL, and waits until they are gone. */
+  /** Kills all processes simultaneously with SIGKILL, and waits for them to exit. */
   public void killAll() {
     members.values().forEach(ServerProcess::killAtOnce);
     awaitEnds(members.values());
@@ -81,21 +81,21 @@ public final class ProcessGroup implements AutoCloseable {
     ending.stream().filter(ServerProcess::isAlive).forEach(ServerProcess::awaitEnd);
   }
 
-  /** The ends of what they have printed, for a person. */
+  /** Returns the last lines of every process's output, for diagnostics. */
   public String tails() {
     return members.values().stream()
         .map(one -> "--- the last lines of " + one.plan().console() + "\n" + one.tail(TAIL_LINES))
         .collect(Collectors.joining("\n"));
   }
 
-  /** Kills all, for good. */
+  /** Kills all processes and prevents restarts. */
   @Override
   public void close() {
     retireAll();
     try {
       Runtime.getRuntime().removeShutdownHook(atExit);
     } catch (IllegalStateException shuttingDown) {
-      // The hook is running, or has run.
+      // The shutdown hook is running or has already run.
     }
   }
 }

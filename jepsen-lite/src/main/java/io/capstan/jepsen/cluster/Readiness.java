@@ -15,16 +15,19 @@ import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicReference;
 
 /**
- * Whether nodes serve, as they say themselves.
+ * A readiness probe that polls the status that nodes report.
  *
- * <p>Thread safety: safe for use by several threads.
+ * <p>Thread safety: safe for concurrent use.
  */
 final class Readiness {
   private static final long CALL_SECONDS_MAX = 2;
   private static final int TAIL_LINES = 40;
   private static final String NOT_READY = "not ready: ";
 
-  /** A machine that is busy may take minutes; while a node gets on, it is waited for. */
+  /**
+   * The timeout without progress. Startup can take minutes on a busy machine, so waiting continues
+   * while the node makes progress.
+   */
   private static final Duration QUIET_MAX = Duration.ofMinutes(1);
 
   private static final Duration START_MAX = Duration.ofMinutes(10);
@@ -37,15 +40,15 @@ final class Readiness {
   }
 
   /**
-   * Waits until a node serves.
+   * Blocks until a node is serving.
    *
-   * @throws CommandFailed when its process ends, or when it does not get on for a minute
+   * @throws CommandFailed if the node exits or makes no progress for a minute
    */
   void await(ServerProcess node) {
     await(node, List.of());
   }
 
-  /** The same for a node that cannot serve if one of some others ends. */
+  /** Blocks until a node is serving, and fails early if one of the {@code needed} nodes exits. */
   void await(ServerProcess node, Collection<ServerProcess> needed) {
     ManagedChannel channel = channels.open(node.address());
     long begun = poll.ticker().nanos();
@@ -60,7 +63,7 @@ final class Readiness {
                 requireAlive(node);
                 String because = notReadyBecause(channel);
                 reason.set(because);
-                if (because.startsWith(NOT_READY)) { // not before: to ask Docker takes a process
+                if (because.startsWith(NOT_READY)) { // Only now: each Docker query forks a process.
                   needed.forEach(Readiness::requireAlive);
                 }
                 return because.isEmpty();
@@ -94,9 +97,9 @@ final class Readiness {
     return "its log: " + node.plan().console();
   }
 
-  /** Empty: it serves. */
+  /** Returns why the node is not ready, or an empty string if it is. */
   private static String notReadyBecause(ManagedChannel channel) {
-    // A channel whose first attempts failed would wait seconds before it connects again.
+    // After failed attempts, the channel would otherwise back off for seconds.
     channel.resetConnectBackoff();
     try {
       GetNodeStatusResponse status =

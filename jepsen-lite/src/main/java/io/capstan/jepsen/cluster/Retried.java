@@ -9,23 +9,23 @@ import java.util.concurrent.atomic.AtomicReference;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
-/** Requests that are repeated until they succeed: on a busy machine, nodes miss deadlines. */
+/** A retry loop for requests, because nodes on a busy machine miss deadlines. */
 public final class Retried {
   private static final Duration LONGEST = Duration.ofMinutes(1);
 
   private Retried() {}
 
   /**
-   * The first answer.
+   * Retries a request until it succeeds, and returns the result.
    *
-   * @param what is the case once it succeeds
-   * @throws IllegalStateException when there is none within a minute
+   * @param what describes the awaited outcome in the timeout message
+   * @throws IllegalStateException if the request does not succeed within a minute
    */
   public static <T> T get(String what, Supplier<T> request) {
     return get(what, LONGEST, request);
   }
 
-  /** The same with another limit. */
+  /** Retries a request until it succeeds or the given timeout expires. */
   static <T> T get(String what, Duration longest, Supplier<T> request) {
     AtomicReference<String> failure = new AtomicReference<>("");
     AtomicReference<@Nullable T> answer = new AtomicReference<>();

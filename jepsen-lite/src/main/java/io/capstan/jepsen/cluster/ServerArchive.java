@@ -14,12 +14,12 @@ import java.util.Set;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The class-data archive (an AOT cache on Java 25) of servers that tests start. Before Java 25 it
- * is a dynamic archive, which is much quicker to write than the static one of the {@code kv}
+ * The class-data archive (an AOT cache on Java 25) for servers that tests start. Before Java 25 it
+ * is a dynamic archive, which is much quicker to write than the static archive of the {@code kv}
  * launcher.
  *
- * <p>An archive is bound to jars: if the server's classes are in a directory, there is none. An
- * archive that cannot be written only costs time.
+ * <p>Archives require jars, so none is used if the server's classes are in a directory. Failure to
+ * write an archive only slows down startup.
  */
 final class ServerArchive {
   private static final System.Logger LOG = System.getLogger(ServerArchive.class.getName());
@@ -34,7 +34,7 @@ final class ServerArchive {
   /**
    * Returns the JVM with an archive, which is created if it is missing or older than a jar.
    *
-   * @param directory where archives are stored; null: nowhere
+   * @param directory where archives are stored, or null to use no archive
    */
   static synchronized ServerJvm addTo(ServerJvm jvm, @Nullable String directory) {
     if (directory == null || !isServerInJar()) {
@@ -96,7 +96,7 @@ final class ServerArchive {
               .redirectOutput(log.toFile());
       training.environment().keySet().removeIf(name -> name.matches("(CAPSTAN|KV)_.*"));
       Path made = directory.resolve("new");
-      // Java 25 assembles its cache in a child process, and ends with 0 even if that fails.
+      // Java 25 assembles its cache in a child process, and exits with 0 even if that fails.
       if (Watchdog.start(training).onExit().join().exitValue() != 0 || Files.size(made) == 0) {
         throw new IOException("the training run failed; see " + log);
       }

@@ -10,23 +10,26 @@ import java.util.List;
 import java.util.stream.Stream;
 
 /**
- * The command that runs a server process.
+ * The JVM configuration for running a server process.
  *
- * @param java the Java launcher, of release 17 or later
- * @param feature its feature release
- * @param classPath where the server's classes are
- * @param heapMebibytes the largest heap of a node
- * @param archiving switches of servers that read or write an archive of classes, which holds
- *     classes of jars alone; empty: there is none
+ * @param java the Java launcher, release 17 or later
+ * @param feature the launcher's feature release number
+ * @param classPath the server's class path
+ * @param heapMebibytes the maximum heap size of a node
+ * @param archiving JVM options that read or write a class-data archive, which covers only classes
+ *     in jars; empty if there is no archive
  */
 public record ServerJvm(
     Path java, int feature, String classPath, int heapMebibytes, List<String> archiving) {
-  /** The environment variable that names a directory for archives of servers' classes. */
+  /** The environment variable that names the directory for the servers' class-data archives. */
   public static final String ARCHIVES_VARIABLE = "KV_SERVER_ARCHIVES";
 
   private static final String MAIN = "io.capstan.server.Main";
 
-  /** Applications whose tests start servers may have another library for logs on the class path. */
+  /**
+   * Selects Logback explicitly, because an application's test class path may have another SLF4J
+   * provider.
+   */
   private static final List<String> LOGGING =
       List.of(
           "-Dslf4j.provider=ch.qos.logback.classic.spi.LogbackServiceProvider",
@@ -39,15 +42,15 @@ public record ServerJvm(
     archiving = List.copyOf(archiving);
   }
 
-  /** One without an archive of classes. */
+  /** Creates a configuration without a class-data archive. */
   public ServerJvm(Path java, int feature, String classPath, int heapMebibytes) {
     this(java, feature, classPath, heapMebibytes, List.of());
   }
 
   /**
-   * Returns the Java and the classes that run this process. Servers use the class-data archive of
-   * the {@code kv} launcher. Without one they use an archive in {@link #ARCHIVES_VARIABLE}, if that
-   * is set, which the first call creates within seconds.
+   * Returns a configuration with this process's JVM and class path. Servers use the class-data
+   * archive of the {@code kv} launcher. If there is none and {@link #ARCHIVES_VARIABLE} is set,
+   * they use an archive in that directory, which the first call takes a few seconds to create.
    */
   public static ServerJvm ofThisProcess() {
     ServerJvm jvm =
@@ -66,17 +69,17 @@ public record ServerJvm(
     return new ServerJvm(java, feature, classPath, heapMebibytes, List.of(switches));
   }
 
-  /** The same with so large a heap. */
+  /** Returns a copy with the given maximum heap size. */
   public ServerJvm withHeap(int mebibytes) {
     return new ServerJvm(java, feature, classPath, mebibytes, archiving);
   }
 
-  /** The same with these classes in the place of its own. */
+  /** Returns a copy with the given class path and no class-data archive. */
   public ServerJvm withClasses(String path) {
     return new ServerJvm(java, feature, path, heapMebibytes);
   }
 
-  /** The same with one more place to look for classes, after the others. */
+  /** Returns a copy with a jar appended to the class path. */
   public ServerJvm with(Path jar) {
     String path = classPath + File.pathSeparator + jar;
     return new ServerJvm(java, feature, path, heapMebibytes, archiving);
@@ -95,7 +98,7 @@ public record ServerJvm(
     return command(switches, path, main, arguments);
   }
 
-  /** The command that runs another program, which finds nodes as one of them does. */
+  /** Returns the command for a program that resolves host names the same way as the given node. */
   List<String> commandBeside(NodePlan plan, String main, List<String> arguments) {
     return command(names(plan), classPath, main, arguments);
   }
@@ -104,22 +107,24 @@ public record ServerJvm(
     return plan.hostsFile().map(file -> "-Djdk.net.hosts.file=" + file).stream().toList();
   }
 
-  /** The class path without its directories. */
+  /** Returns the class path entries that are files. */
   List<String> jars() {
     return Arrays.stream(classPath.split(File.pathSeparator))
         .filter(place -> Files.isRegularFile(Path.of(place)))
         .toList();
   }
 
-  /** The command that runs another program of the class path, with the same switches. */
+  /**
+   * Returns the command for another main class on the class path, with the same base JVM options.
+   */
   public List<String> command(String main, List<String> arguments) {
     return command(List.of(), classPath, main, arguments);
   }
 
   /**
-   * What keeps it small, whatever Java runs it. The second compiler makes the fastest code, but
-   * takes minutes of the few processors that all nodes share: only nodes with a larger heap than
-   * usual have it, because they serve for longer.
+   * Returns the options that limit the JVM's footprint, valid for any Java release. C2 produces the
+   * fastest code, but uses minutes of the CPU time that all nodes share. It is therefore enabled
+   * only for nodes with a larger heap than the default, which run for longer.
    */
   public List<String> sizing() {
     List<String> small = List.of("-Xmx" + heapMebibytes + "m", "-XX:+UseSerialGC");

@@ -3,12 +3,12 @@ package io.capstan.jepsen.cluster;
 import java.util.List;
 
 /**
- * A node that is started by a {@link NodePlan}.
+ * A node that is started from a {@link NodePlan}.
  *
- * <p>Thread safety: as {@link Node} says.
+ * <p>Thread safety: see {@link Node}.
  */
 public interface ServerProcess extends Node {
-  /** How it is started. */
+  /** Returns the launch configuration. */
   NodePlan plan();
 
   @Override
@@ -16,17 +16,17 @@ public interface ServerProcess extends Node {
     return plan().id();
   }
 
-  /** Where clients and peers call it, {@code host:port}. */
+  /** Returns the {@code host:port} that clients and peers connect to. */
   default String address() {
     return plan().address();
   }
 
-  /** Sends SIGKILL, if it runs, and does not wait. */
+  /** Sends SIGKILL if the node is running, without waiting for it to exit. */
   void killAtOnce();
 
   /**
-   * Kills it at once, if it runs, and for good: who starts it then, or is just doing so, is
-   * refused, unless it was removed from wherever it runs.
+   * Kills the node permanently, without waiting. Concurrent and later starts must be rejected,
+   * unless the node is removed from its runtime anyway.
    */
   default void retire() {
     killAtOnce();
@@ -39,21 +39,21 @@ public interface ServerProcess extends Node {
   }
 
   /**
-   * Asks it to end with SIGTERM, and waits.
+   * Sends SIGTERM and waits for the node to exit.
    *
-   * @return its exit code
+   * @return the exit code
    */
   int stop();
 
   /**
-   * Waits for its end, at most half a minute.
+   * Waits up to 30 seconds for the node to exit.
    *
-   * @return its exit code
-   * @throws IllegalStateException when it has not ended by then
+   * @return the exit code
+   * @throws IllegalStateException on timeout
    */
   int awaitEnd();
 
-  /** Everything that it has printed, in all its lives. */
+  /** Returns the node's complete console output, across restarts. */
   String console();
 
   @Override

@@ -5,18 +5,19 @@ import java.io.Writer;
 import java.lang.ProcessBuilder.Redirect;
 
 /**
- * Ends a process with SIGKILL when this one ends, however that happens: a shell beside it waits for
- * the end of its standard input, a pipe that only this process holds open. It is told the process's
- * id, and is no parent of it, so that signals hit the process itself. Thread safety: stateless.
+ * A watchdog that kills a child process with SIGKILL when this process exits for any reason. A
+ * helper shell reads the child's pid, then waits for EOF on a pipe that only this process holds
+ * open. The shell is not the child's parent, so signals reach the child directly. Thread safety:
+ * stateless.
  */
 final class Watchdog {
-  /** A terminal's signals are for this process, which then ends and is seen to. */
+  /** The shell ignores terminal signals, so that it outlives this process and can clean up. */
   private static final String WAIT_AND_KILL =
       "trap '' HUP INT TERM; read process; read end; kill -9 \"$process\"";
 
   private Watchdog() {}
 
-  /** Starts a process that is to be watched. */
+  /** Starts a process under a watchdog. */
   static Process start(ProcessBuilder program) throws IOException {
     Process shell =
         new ProcessBuilder("sh", "-c", WAIT_AND_KILL)
@@ -28,7 +29,7 @@ final class Watchdog {
       Writer toShell = shell.outputWriter();
       toShell.write(process.pid() + "\n");
       toShell.flush();
-      // Before the id can be another process's.
+      // Stop the watchdog before the pid can be reused.
       var unused = process.onExit().thenRun(shell::destroyForcibly);
       return process;
     } catch (IOException e) {

@@ -1,7 +1,6 @@
 /**
- * Clusters of real server processes on this machine, and what can be done to their processes:
- * start, stop, kill, pause, resume. Knows the server by its command line and its public services
- * only.
+ * Clusters of real server processes on this machine, and control of those processes: start, stop,
+ * kill, pause and resume. The server is accessed only through its command line and public services.
  */
 @NullMarked
 package io.capstan.jepsen.cluster;

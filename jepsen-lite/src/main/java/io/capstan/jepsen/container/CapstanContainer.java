@@ -8,13 +8,13 @@ import org.testcontainers.containers.wait.strategy.Wait;
 import org.testcontainers.utility.DockerImageName;
 
 /**
- * One node of Capstan in a container, for Testcontainers: a cluster of its own, with the keyspaces
- * {@code strong} and {@code eventual}. When {@link #start} returns, it serves.
+ * A Testcontainers container that runs a single-node Capstan cluster with the keyspaces {@code
+ * strong} and {@code eventual}. The node is serving when {@link #start} returns.
  *
- * <p>A node tells its clients where to call it, so its port is the same in the container as outside
- * of it: one that nobody listens on when this is made.
+ * <p>The node advertises its address to clients, so it uses the same port inside and outside the
+ * container. The constructor chooses a free port.
  *
- * <p>Settings are environment variables, as docs/configuration.md has them: {@code
+ * <p>Settings are passed as environment variables (see docs/configuration.md), for example {@code
  * withEnv("CAPSTAN_LOG_LEVEL", "debug")}.
  */
 public final class CapstanContainer extends GenericContainer<CapstanContainer> {
@@ -23,15 +23,15 @@ public final class CapstanContainer extends GenericContainer<CapstanContainer> {
   private final int port = new FreePorts(Randoms.system()).three().client();
 
   /**
-   * A container that does not run yet.
+   * Creates a container without starting it.
    *
-   * @param image as deploy/docker/build makes it, such as {@code capstan:latest}
+   * @param image the name of an image built by deploy/docker/build, such as {@code capstan:latest}
    */
   public CapstanContainer(String image) {
     this(DockerImageName.parse(image));
   }
 
-  /** The same with an image from a registry of one's own. */
+  /** Creates a container from a parsed image name, for example one in a private registry. */
   public CapstanContainer(DockerImageName image) {
     super(image);
     addFixedExposedPort(port, port);
@@ -44,7 +44,10 @@ public final class CapstanContainer extends GenericContainer<CapstanContainer> {
     setWaitStrategy(Wait.forHttp("/ready").forPort(ADMIN_PORT));
   }
 
-  /** Only now is Docker looked for, which says where the container will be. */
+  /**
+   * Sets the advertised address. This is deferred until startup because finding the host requires
+   * Docker.
+   */
   @Override
   protected void configure() {
     addEnv("CAPSTAN_ADVERTISE", getHost());
@@ -55,7 +58,7 @@ public final class CapstanContainer extends GenericContainer<CapstanContainer> {
     return getHost() + ":" + port;
   }
 
-  /** {@code host:port} of the node, for {@code Capstan.builder().seeds(…)}. */
+  /** Returns the node's {@code host:port}, for {@code Capstan.builder().seeds(…)}. */
   public List<String> seeds() {
     return List.of(address());
   }

@@ -1,4 +1,4 @@
-/** Capstan for tests that use Testcontainers. */
+/** Testcontainers support for Capstan. */
 @NullMarked
 package io.capstan.jepsen.container;
 

@@ -19,9 +19,9 @@ import java.util.Set;
 import org.jspecify.annotations.Nullable;
 
 /**
- * What an application was asked and what it answered, and whether there is an order of all that in
- * which each answer is right: one that could have come about without any concurrency, and in which
- * nothing comes before what had ended when it began (linearizability).
+ * A recorder and linearizability checker for an application's operations. A history is linearizable
+ * if some sequential order of its operations explains every result and respects real time: an
+ * operation that completed before another began comes first.
  *
  * <pre>{@code
  * ApplicationHistory seats = ApplicationHistory.ofMutexes();
@@ -34,28 +34,30 @@ import org.jspecify.annotations.Nullable;
  * seats.assertValid();
  * }</pre>
  *
- * <p>An attempt that is never ended counts as one of unknown outcome, so an exception needs no
- * handling: {@code String holder = people.invoke("read", "12A").ok(theatre.holder("12A"))}.
+ * <p>An attempt with no recorded outcome counts as unknown, so exceptions need no special handling:
+ * {@code String holder = people.invoke("read", "12A").ok(theatre.holder("12A"))}.
  *
- * <p>Thread safety: safe for use by several threads; each attempt is for one at a time.
+ * <p>Thread safety: safe for concurrent use, but each attempt must be used by one thread at a time.
  */
 public final class ApplicationHistory {
   private static final Duration JUDGING_MAX = Duration.ofSeconds(30);
   private static final Set<String> READS = Set.of("read", "get", "r");
 
-  /** Operations whose success alone says what there was. */
+  /** Lock operations, whose success alone reveals the previous state. */
   private static final Set<String> LOCKS = Set.of("acquire", "lock", "release", "unlock");
 
   private final Spec<?> model;
   private final String rule;
   private final boolean isOfSets;
 
-  /** What a read means that has found nothing. */
+  /** The value recorded for a read that returns null. */
   private final @Nullable String nothing;
 
   private final Recorder recorder = new Recorder(Ticker.system());
 
-  /** Numbers of clients that wait for an answer. Guarded by itself. */
+  /**
+   * Ids of the clients whose operation is in flight or has an unknown outcome. Guarded by itself.
+   */
   private final BitSet busy = new BitSet();
 
   private ApplicationHistory(String model, String rule) {
@@ -71,47 +73,48 @@ public final class ApplicationHistory {
   }
 
   /**
-   * Each key holds a value, or nothing, as at first. Operations: {@code read}, {@code write} a
-   * value, {@code delete}, and {@code cas} with the list of the value expected and the new one,
-   * whose answer is whether it was as expected.
+   * Creates a history in which each key is a register, initially empty. The operations are {@code
+   * read}, {@code write} with a value, {@code delete}, and {@code cas} with a list of the expected
+   * and the new value. The result of {@code cas} is whether the expected value matched.
    */
   public static ApplicationHistory ofRegisters() {
     return new ApplicationHistory("cas-register", "it holds what was written last");
   }
 
   /**
-   * Each key holds a sum, 0 at first. Operations: {@code read}, {@code add} a number, and {@code
-   * increment} by a number, whose answer is the new sum.
+   * Creates a history in which each key is a counter, initially 0. The operations are {@code read},
+   * {@code add} with a number, and {@code increment} with a number, whose result is the new value.
    */
   public static ApplicationHistory ofCounters() {
     return new ApplicationHistory("counter", "it is the sum of all that was added");
   }
 
   /**
-   * Each key holds a set that only grows, empty at first. Operations: {@code add} an element, and
-   * {@code read}, whose answer is a collection of all.
+   * Creates a history in which each key is a grow-only set, initially empty. The operations are
+   * {@code add} with an element, and {@code read}, whose result is a collection of all elements.
    */
   public static ApplicationHistory ofSets() {
     return new ApplicationHistory("set", "it has all that was added, and nothing else");
   }
 
   /**
-   * Each key is held by nobody, as at first, or by one. Operations: {@code acquire} and {@code
-   * release}; one that was refused has failed.
+   * Creates a history in which each key is a mutex, initially unlocked. The operations are {@code
+   * acquire} and {@code release}. Record a rejected operation with {@link Attempt#fail}.
    */
   public static ApplicationHistory ofMutexes() {
     return new ApplicationHistory("mutex", "only one can hold it at a time");
   }
 
-  /** Records what the application is asked next. */
+  /** Records the start of an operation without an argument. Call it just before the operation. */
   public Attempt invoke(String operation, String key) {
     return invoke(operation, key, null);
   }
 
   /**
-   * The same with what it is asked with. For a lock that is who wants it, if anything.
+   * Records the start of an operation with an argument. For a mutex, the optional argument
+   * identifies the owner.
    *
-   * @throws IllegalArgumentException for an operation or a value that the model does not know
+   * @throws IllegalArgumentException if the model does not support the operation or the value
    */
   public Attempt invoke(String operation, String key, @Nullable Object value) {
     String text = text(operation, value);
@@ -119,7 +122,10 @@ public final class ApplicationHistory {
     return new Attempt(recorder.invoke(nextClient(), operation, key, text));
   }
 
-  /** Sequences mean something in these places only. */
+  /**
+   * Converts a value to text. Collections are encoded as sequences only for {@code cas} and for
+   * reads of sets.
+   */
   private @Nullable String text(String operation, @Nullable Object value) {
     boolean sequence = operation.equals("cas") || (isOfSets && READS.contains(operation));
     return sequence && value instanceof Collection<?> values
@@ -141,7 +147,7 @@ public final class ApplicationHistory {
     }
   }
 
-  /** One thing that the application was asked. */
+  /** An invoked operation whose outcome can be recorded once. */
   public final class Attempt {
     private final Event asked;
     private boolean ended;
@@ -151,9 +157,10 @@ public final class ApplicationHistory {
     }
 
     /**
-     * It has happened.
+     * Records that the operation succeeded without a result.
      *
-     * @throws IllegalStateException for a read, which has an answer
+     * @throws IllegalStateException if the operation is a read, which must have a result, or if an
+     *     outcome is already recorded
      */
     public void ok() {
       if (READS.contains(asked.operation())) {
@@ -163,10 +170,11 @@ public final class ApplicationHistory {
     }
 
     /**
-     * It has happened, and this was the answer.
+     * Records that the operation succeeded with the given result.
      *
-     * @return the answer
-     * @throws IllegalArgumentException for an answer that the model does not know
+     * @return {@code answer}, unchanged
+     * @throws IllegalArgumentException if the model does not support the result
+     * @throws IllegalStateException if an outcome is already recorded
      */
     public <T extends @Nullable Object> T ok(T answer) {
       String told = text(asked.operation(), answer);
@@ -176,12 +184,14 @@ public final class ApplicationHistory {
       return answer;
     }
 
-    /** It has not happened, and never will. */
+    /** Records that the operation definitely failed and had no effect. */
     public void fail() {
       end(Event.Type.FAIL, null);
     }
 
-    /** It may have happened, or may yet. */
+    /**
+     * Records that the outcome is unknown: the operation may have taken effect, or may do so later.
+     */
     public void unknown() {
       end(Event.Type.INFO, null);
     }
@@ -200,7 +210,10 @@ public final class ApplicationHistory {
     }
   }
 
-  /** Whether it was answered in a way that can be wrong: a write without an answer cannot. */
+  /**
+   * Returns true if the event is a completion that could contradict the model. A write without a
+   * result cannot.
+   */
   private static boolean tells(Event event) {
     return event.type() == Event.Type.OK
         && (event.value() != null
@@ -209,10 +222,10 @@ public final class ApplicationHistory {
   }
 
   /**
-   * Judges what was recorded so far.
+   * Checks the operations recorded so far for linearizability.
    *
-   * @return INVALID with the smallest part that shows it, and UNKNOWN when no answer says anything
-   *     or it takes more than half a minute to find out
+   * @return VALID if they are linearizable, INVALID with a minimized counterexample if they are
+   *     not, or UNKNOWN if no operation observed any state or the check exceeds 30 seconds
    */
   public Verdict check() {
     List<Event> events = recorder.events();
@@ -232,9 +245,9 @@ public final class ApplicationHistory {
   }
 
   /**
-   * Fails a test unless the verdict is VALID.
+   * Asserts that {@link #check} returns VALID.
    *
-   * @throws AssertionError with the verdict and its reason
+   * @throws AssertionError with the verdict and its reason otherwise
    */
   public void assertValid() {
     Verdict verdict = check();

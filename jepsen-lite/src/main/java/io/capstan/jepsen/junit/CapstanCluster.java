@@ -11,15 +11,15 @@ import org.junit.jupiter.api.parallel.Execution;
 import org.junit.jupiter.api.parallel.ExecutionMode;
 
 /**
- * Starts a cluster of server processes on this machine before the tests of a class, and ends it
- * after them. Tests and whatever JUnit calls around them are given it as a parameter of type {@link
+ * Starts a cluster of local server processes before the tests of a class, and stops it afterwards.
+ * Test and lifecycle methods receive the cluster by declaring a parameter of type {@link
  * FaultyCluster}.
  *
- * <p>All tests of the class have the same cluster, one after the other, and its rows stay from test
- * to test; before each one every fault is healed and every node runs. When a test fails, what the
- * nodes have printed is kept, and the failure says where.
+ * <p>By default, the tests of the class run sequentially on the same cluster, and data persists
+ * between them. Before each test, all faults are healed and all nodes are running. If a test fails,
+ * the nodes' logs are kept, and their location is attached to the failure.
  *
- * <p>It needs Linux, and {@code kv-server} on the class path, which this module brings along.
+ * <p>Requires Linux, and {@code kv-server} on the class path, which is a dependency of this module.
  */
 @Documented
 @Inherited
@@ -28,12 +28,12 @@ import org.junit.jupiter.api.parallel.ExecutionMode;
 @ExtendWith(ClusterExtension.class)
 @Execution(ExecutionMode.SAME_THREAD)
 public @interface CapstanCluster {
-  /** How many nodes there are: {@code n1}, {@code n2} and so on. */
+  /** The number of nodes, which are named {@code n1}, {@code n2} and so on. */
   int nodes() default 3;
 
-  /** Settings of every node, each {@code key=value}, as docs/configuration.md has them. */
+  /** Settings for every node, each written as {@code key=value}. See docs/configuration.md. */
   String[] settings() default {};
 
-  /** Whether each test has a cluster of its own, which takes some seconds each time. */
+  /** Whether to start a new cluster for each test, which takes a few seconds each time. */
   boolean freshForEachTest() default false;
 }

@@ -14,9 +14,10 @@ import org.junit.jupiter.api.extension.ParameterResolver;
 import org.junit.platform.commons.support.AnnotationSupport;
 
 /**
- * Does what {@link CapstanCluster} says. Nested classes use the cluster of the class around them.
+ * The JUnit extension that implements {@link CapstanCluster}. Nested classes use the cluster of
+ * their enclosing class.
  *
- * <p>Thread safety: stateless; clusters are in JUnit's store.
+ * <p>Thread safety: stateless; clusters are kept in JUnit's store.
  */
 final class ClusterExtension
     implements BeforeAllCallback,
@@ -49,7 +50,7 @@ final class ClusterExtension
     context.getStore(OURS).put(TestCluster.class, TestCluster.start(test, wanted(context)));
   }
 
-  /** The annotation of the test's class, or of one around it. */
+  /** Returns the annotation of the test class or of its nearest annotated enclosing class. */
   private static CapstanCluster wanted(ExtensionContext context) {
     return Stream.<Class<?>>iterate(
             context.getRequiredTestClass(), one -> one != null, Class::getEnclosingClass)
@@ -58,7 +59,7 @@ final class ClusterExtension
         .orElseThrow();
   }
 
-  /** That of this context, or of one around it. */
+  /** Returns the cluster of this context or of a parent context, or null if there is none. */
   private static @Nullable TestCluster find(ExtensionContext context) {
     return context.getStore(OURS).get(TestCluster.class, TestCluster.class);
   }
@@ -78,7 +79,7 @@ final class ClusterExtension
     if (present != null) {
       context.getExecutionException().ifPresent(present::keepLogs);
     }
-    // That of a context around this one stays.
+    // remove() leaves a parent context's cluster in place.
     TestCluster own = context.getStore(OURS).remove(TestCluster.class, TestCluster.class);
     if (own != null) {
       own.end();

@@ -33,14 +33,15 @@ import java.util.function.BooleanSupplier;
 import java.util.stream.Collectors;
 
 /**
- * A cluster of server processes on this machine, whose nodes can be cut off from each other, paused
- * and killed. {@link CapstanCluster} gives it to JUnit tests.
+ * A cluster of local server processes whose nodes can be partitioned, paused and killed. JUnit
+ * tests obtain one with {@link CapstanCluster}.
  *
- * <p>Its clients are ordinary ones, of any library and process of this machine. They reach every
- * node that runs, whatever is cut: they stand outside, as the users of a service do. Nothing of it
- * outlives this process, however that ends.
+ * <p>Any ordinary client in any process on this machine can connect. Partitions affect only traffic
+ * between nodes, so clients can always reach every running node. The servers are killed when this
+ * process exits for any reason.
  *
- * <p>Thread safety: what it says of itself is for any thread; faults are done by one at a time.
+ * <p>Thread safety: query methods may be called from any thread. Methods that inject or heal faults
+ * must not be called concurrently.
  */
 public final class FaultyCluster implements AutoCloseable {
   private static final String ID = "test";
@@ -60,11 +61,11 @@ public final class FaultyCluster implements AutoCloseable {
   }
 
   /**
-   * Starts a cluster without JUnit, and waits until it serves. The caller closes it.
+   * Starts a cluster without JUnit, and blocks until it is serving. The caller closes it.
    *
-   * @param directory where the nodes keep their files, and write what they print
-   * @param settings of every node, by key, as docs/configuration.md has them
-   * @throws IllegalStateException when it does not serve; the message says why
+   * @param directory where the nodes store their data and logs
+   * @param settings settings for every node, by key; see docs/configuration.md
+   * @throws IllegalStateException if the cluster does not become ready; the message gives the cause
    */
   public static FaultyCluster start(Path directory, int nodes, Map<String, String> settings) {
     FaultyCluster started = new FaultyCluster(directory, nodes, settings);
@@ -77,22 +78,28 @@ public final class FaultyCluster implements AutoCloseable {
     }
   }
 
-  /** {@code host:port} of every node, for {@code Capstan.builder().seeds(…)}. */
+  /** Returns the {@code host:port} of every node, for {@code Capstan.builder().seeds(…)}. */
   public List<String> seeds() {
     return cluster.addresses();
   }
 
-  /** Ids of all nodes: {@code n1}, {@code n2} and so on. */
+  /** Returns the ids of all nodes: {@code n1}, {@code n2} and so on. */
   public List<String> nodes() {
     return cluster.nodes().stream().map(ServerProcess::id).toList();
   }
 
-  /** Makes a STRONG keyspace, unless there is one; {@code strong} is always there. */
+  /**
+   * Creates a STRONG keyspace unless the name exists, and blocks until all nodes know it. The
+   * keyspace {@code strong} exists by default.
+   */
   public void createStrongKeyspace(String name) {
     create(name, Mode.MODE_STRONG);
   }
 
-  /** Makes an EVENTUAL keyspace, unless there is one; {@code eventual} is always there. */
+  /**
+   * Creates an EVENTUAL keyspace unless the name exists, and blocks until all nodes know it. The
+   * keyspace {@code eventual} exists by default.
+   */
   public void createEventualKeyspace(String name) {
     create(name, Mode.MODE_EVENTUAL);
   }
@@ -124,10 +131,11 @@ public final class FaultyCluster implements AutoCloseable {
   }
 
   /**
-   * Id of the node that leads a STRONG keyspace; waits until there is one. Of the groups that the
-   * setting {@code strong-shards} makes, it is that of the first.
+   * Returns the id of a STRONG keyspace's leader, waiting up to a minute for one. If {@code
+   * strong-shards} configures several shards, returns the leader of the first.
    *
-   * @throws IllegalArgumentException for an EVENTUAL keyspace, which has no leader
+   * @throws IllegalArgumentException if the keyspace is EVENTUAL and therefore has no leader
+   * @throws IllegalStateException if there is no leader after a minute
    */
   public String leader(String keyspace) {
     if (view().isEventual(keyspace)) {
@@ -144,7 +152,7 @@ public final class FaultyCluster implements AutoCloseable {
     return found.get(0);
   }
 
-  /** Ids of all nodes but the {@link #leader}. */
+  /** Returns the ids of all nodes except the {@link #leader}. */
   public List<String> followers(String keyspace) {
     String leader = leader(keyspace);
     return nodes().stream().filter(node -> !node.equals(leader)).toList();
@@ -155,9 +163,10 @@ public final class FaultyCluster implements AutoCloseable {
   }
 
   /**
-   * Waits until every node serves that runs and is not paused; one that is cut off may never.
+   * Blocks until every running, unpaused node is serving. A partitioned node may never become
+   * ready.
    *
-   * @throws IllegalStateException when one ends, or does not get on for a minute
+   * @throws IllegalStateException if a node exits or makes no progress for a minute
    */
   public void awaitReady() {
     for (ServerProcess node : cluster.nodes()) {
@@ -171,7 +180,8 @@ public final class FaultyCluster implements AutoCloseable {
     try {
       cluster.awaitReady(node.id());
     } catch (CommandFailed e) {
-      throw new IllegalStateException(e.getMessage() + "\n" + e.hint()); // it has no stack trace
+      // The cause has no stack trace.
+      throw new IllegalStateException(e.getMessage() + "\n" + e.hint());
     }
   }
 
@@ -180,8 +190,9 @@ public final class FaultyCluster implements AutoCloseable {
   }
 
   /**
-   * Cuts nodes off from all others, both ways, as if a cable was pulled: connections stay open, and
-   * nothing arrives. Nodes that are cut off by one call still reach each other.
+   * Partitions the given nodes from all others in both directions, like unplugging a cable:
+   * connections stay open, but nothing is delivered. Nodes passed in the same call can still reach
+   * each other.
    */
   public void cutOff(String... nodes) {
     Set<String> side = Arrays.stream(nodes).map(this::known).collect(Collectors.toSet());
@@ -196,32 +207,32 @@ public final class FaultyCluster implements AutoCloseable {
     return cluster.node(node).id();
   }
 
-  /** Joins all nodes again that were cut off. */
+  /** Heals all partitions. */
   public void heal() {
     network.heal();
   }
 
-  /** Stops a node's process (SIGSTOP); its connections stay open. */
+  /** Suspends a node's process with SIGSTOP. Its connections stay open. */
   public void pause(String node) {
     cluster.node(node).pause();
   }
 
-  /** Lets a paused node go on. */
+  /** Resumes a paused node. */
   public void resume(String node) {
     cluster.node(node).resume();
   }
 
-  /** Kills a node (SIGKILL); its files stay. */
+  /** Kills a node with SIGKILL. Its files are kept. */
   public void kill(String node) {
     cluster.node(node).kill();
   }
 
-  /** Starts a node that was killed; {@link #awaitReady} waits until it serves. */
+  /** Restarts a killed node. Use {@link #awaitReady} to wait until it is serving. */
   public void start(String node) {
     cluster.node(node).start();
   }
 
-  /** Ends every fault, and waits until all nodes serve. */
+  /** Heals all faults and blocks until all nodes are serving. */
   void restore() {
     heal();
     for (ServerProcess node : cluster.nodes()) {
@@ -234,7 +245,7 @@ public final class FaultyCluster implements AutoCloseable {
     awaitReady();
   }
 
-  /** Kills every node. What is in the directory stays. */
+  /** Kills all nodes. The directory is kept. */
   @Override
   public void close() {
     client.close();

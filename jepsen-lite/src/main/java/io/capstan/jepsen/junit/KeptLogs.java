@@ -2,7 +2,7 @@ package io.capstan.jepsen.junit;
 
 import java.nio.file.Path;
 
-/** Tells whoever reads a test's failure where the nodes' logs are. No failure itself. */
+/** A suppressed exception that adds the location of the nodes' logs to a test failure. */
 final class KeptLogs extends RuntimeException {
   private static final long serialVersionUID = 1;
 

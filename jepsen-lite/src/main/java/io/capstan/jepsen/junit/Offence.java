@@ -18,17 +18,20 @@ import java.util.Locale;
 import java.util.TreeSet;
 
 /**
- * Finds the smallest part of a history that breaks the rule of its model, and says it in words.
+ * A formatter of linearizability violations, which minimizes the counterexample and describes it.
  *
- * @param rule what holds of each key when nothing is wrong
+ * @param rule the invariant that the model requires of each key
  */
 record Offence(History history, Spec<?> model, String rule, Bounds bounds) {
   private static final int TRIES_MAX = 2_000;
 
-  /** Of more operations, only those are shown at which the search for an order got stuck. */
+  /**
+   * If the counterexample has more operations than this, only those at which the search got stuck
+   * are shown.
+   */
   private static final int SHOWN_MAX = 12;
 
-  /** The same verdict with what shows it as its reason. */
+  /** Returns an INVALID verdict with the counterexample as its reason. */
   Verdict explain(KeyFinding invalid) {
     KeyFinding.Witness witness = invalid.witness().orElseThrow();
     History beginning = beginning(invalid.key(), witness.failingEvents());
@@ -49,7 +52,10 @@ record Offence(History history, Spec<?> model, String rule, Bounds bounds) {
         == Verdict.Kind.INVALID;
   }
 
-  /** What may have happened to a key by an event: what ends later is still open. */
+  /**
+   * Returns a key's operations within the first {@code events} events, excluding failed ones.
+   * Operations that complete later remain open.
+   */
   private History beginning(String key, int events) {
     TreeSet<Integer> places = new TreeSet<>();
     for (Operation operation : history.operations()) {

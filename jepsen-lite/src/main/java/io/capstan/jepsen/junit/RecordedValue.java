@@ -5,16 +5,17 @@ import java.util.Collection;
 import java.util.Optional;
 import org.jspecify.annotations.Nullable;
 
-/** Values of an application as the texts that events have. Pure. */
+/** The conversion of application values to the text stored in events. Stateless. */
 final class RecordedValue {
   private RecordedValue() {}
 
   /**
-   * Any text but one that looks like a sequence.
+   * Returns a value's text, quoted if it would otherwise look like a sequence.
    *
-   * @param value an empty optional is nothing, and any other one what is in it
-   * @return null: nothing
-   * @throws IllegalArgumentException for an array, whose text says nothing of what is in it
+   * @param value the value; an {@code Optional} is unwrapped
+   * @return the text, or null if the value is null or an empty {@code Optional}
+   * @throws IllegalArgumentException if the value is an array, whose {@code toString} omits its
+   *     content
    */
   static @Nullable String text(@Nullable Object value) {
     if (value instanceof Optional<?> optional) {
@@ -29,7 +30,7 @@ final class RecordedValue {
     return text.startsWith("[") ? new Datum.Text(text).edn() : text;
   }
 
-  /** A sequence of texts; an element may be null. */
+  /** Encodes values as a sequence of strings. Elements may be null. */
   static String sequence(Collection<? extends @Nullable Object> values) {
     return new Datum.Items(values.stream().map(RecordedValue::datum).toList()).edn();
   }

@@ -3,15 +3,14 @@ package io.capstan.jepsen.junit;
 import java.util.LinkedHashMap;
 import java.util.Map;
 
-/** Reads settings as an annotation has them. Pure. */
+/** A parser for the settings of a {@link CapstanCluster} annotation. Stateless. */
 final class Settings {
   private Settings() {}
 
   /**
-   * By key.
+   * Parses {@code key=value} strings into a map.
    *
-   * @param texts each {@code key=value}
-   * @throws IllegalArgumentException for any other text
+   * @throws IllegalArgumentException if a string is malformed
    */
   static Map<String, String> of(String... texts) {
     Map<String, String> settings = new LinkedHashMap<>();

@@ -7,9 +7,10 @@ import java.nio.file.Path;
 import java.util.stream.Stream;
 
 /**
- * The cluster of a test or a class of them, and its files, which go with it unless a test failed.
+ * The cluster of one test or test class. Its directory is deleted at the end, except that the logs
+ * are kept if a test failed.
  *
- * <p>Thread safety: for one thread.
+ * <p>Thread safety: not thread-safe.
  */
 final class TestCluster {
   private final FaultyCluster cluster;
@@ -22,9 +23,9 @@ final class TestCluster {
   }
 
   /**
-   * Starts a cluster, and waits until it serves.
+   * Starts a cluster and blocks until it is serving.
    *
-   * @param test whose it is, for the name of its directory
+   * @param test the prefix of the directory name
    */
   static TestCluster start(String test, CapstanCluster wanted) throws IOException {
     Path all = Files.createDirectories(output().resolve("capstan-clusters"));
@@ -33,7 +34,7 @@ final class TestCluster {
         FaultyCluster.start(directory, wanted.nodes(), Settings.of(wanted.settings())), directory);
   }
 
-  /** Where the build puts what it makes; without one, where temporary files go. */
+  /** Returns the build output directory, or the temporary directory if there is none. */
   private static Path output() {
     return Stream.of("target", "build")
         .map(Path::of)
@@ -47,13 +48,13 @@ final class TestCluster {
     return cluster;
   }
 
-  /** Keeps what the nodes have printed, and adds to the failure where that is. */
+  /** Marks the nodes' logs to be kept, and attaches their location to the failure. */
   void keepLogs(Throwable failure) {
     failed = true;
     failure.addSuppressed(new KeptLogs(directory));
   }
 
-  /** Ends it. */
+  /** Stops the cluster and deletes its files, keeping the logs if a test failed. */
   void end() throws IOException {
     cluster.close();
     if (!failed) {

@@ -1,8 +1,7 @@
 /**
- * For the tests of applications: a cluster whose nodes can be cut off, paused and killed, given to
- * JUnit tests ({@link io.capstan.jepsen.junit.CapstanCluster}), and the history of what an
- * application did, which is judged by the checkers of this module ({@link
- * io.capstan.jepsen.junit.ApplicationHistory}).
+ * Test support for applications: a JUnit-managed cluster whose nodes can be partitioned, paused and
+ * killed ({@link io.capstan.jepsen.junit.CapstanCluster}), and a linearizability checker for an
+ * application's own operations ({@link io.capstan.jepsen.junit.ApplicationHistory}).
  */
 @NullMarked
 package io.capstan.jepsen.junit;

@@ -5,42 +5,48 @@ import java.util.OptionalLong;
 import java.util.Set;
 
 /**
- * One fault that is about to be done: what it hits is decided.
+ * A fault that is ready to be injected, with its target nodes or links already chosen.
  *
- * <p>Thread safety: for one thread.
+ * <p>Thread safety: not thread-safe.
  */
 interface Action {
-  /** For a person. */
+  /** Returns a human-readable description of what the fault affects. */
   String what();
 
-  /** Links that it disturbs. */
+  /** Returns the affected links. */
   default Set<Link> links() {
     return Set.of();
   }
 
-  /** Nodes that it hits. */
+  /** Returns the affected nodes. */
   default Set<String> nodes() {
     return Set.of();
   }
 
-  /** The groups of nodes that still reach each other; empty when it cuts no link. */
+  /** Returns the groups of nodes that remain connected, or an empty list if no link is cut. */
   default List<Set<String>> sides() {
     return List.of();
   }
 
   void inject();
 
-  /** Does what is next to do while it lasts; called again and again until its end. */
+  /** Advances a fault that changes over time. Called repeatedly until the fault ends. */
   default void goOn() {}
 
-  /** Since when it bites, by the run's clock; empty: it does not, yet or any more. */
+  /**
+   * Returns when the fault took effect, in nanoseconds on the run's clock, or empty if it is not
+   * currently in effect.
+   */
   OptionalLong bitesSince();
 
   void end();
 
-  /** Since when it is over, by the run's clock; empty: it is not, yet. */
+  /**
+   * Returns when the fault healed, in nanoseconds on the run's clock, or empty if it has not healed
+   * yet.
+   */
   OptionalLong healedSince();
 
-  /** On what its bite rests, for a person. */
+  /** Returns a human-readable description of the evidence that the fault took effect. */
   String evidence();
 }

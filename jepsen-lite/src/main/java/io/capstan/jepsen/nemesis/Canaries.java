@@ -23,16 +23,16 @@ import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.concurrent.TimeUnit;
 
 /**
- * A stream of messages on each link, and the one server at which all of them end: what shows how
- * nodes' own streams fare. Nodes have no part in it.
+ * A gRPC stream of probe messages (canaries) on each link, and the single server that receives them
+ * all. Canaries show how faults affect the nodes' own streams, without involving the nodes.
  *
- * <p>Thread safety: {@link #start} and {@link #close} are for one thread, {@link #newest} and
- * {@link #healed} for any.
+ * <p>Thread safety: {@link #start} and {@link #close} must be called from one thread; {@link
+ * #newest} and {@link #healed} may be called from any thread.
  */
 final class Canaries implements AutoCloseable {
   private static final String SERVICE = "capstan.canary.Canaries";
 
-  /** The method of the streams. */
+  /** Full name of the gRPC method that canary streams call. */
   static final String METHOD = SERVICE + "/Beat";
 
   private final EventLoopGroup eventLoop;
@@ -41,7 +41,7 @@ final class Canaries implements AutoCloseable {
   private final List<CanarySender> senders = new CopyOnWriteArrayList<>();
   private final Map<Link, Canary> newest = new ConcurrentHashMap<>();
 
-  /** Listens, and sends nothing yet. */
+  /** Starts the receiving server. No canaries are sent until {@link #start} is called. */
   Canaries(EventLoopGroup eventLoop, Ticker ticker) {
     this.eventLoop = eventLoop;
     this.ticker = ticker;
@@ -75,15 +75,15 @@ final class Canaries implements AutoCloseable {
     }
   }
 
-  /** Where the streams end. */
+  /** Returns the address of the receiving server. */
   InetSocketAddress address() {
     return new InetSocketAddress(InetAddress.getLoopbackAddress(), server.getPort());
   }
 
   /**
-   * Sends on a link for as long as this is open.
+   * Starts sending canaries on a link until this instance is closed.
    *
-   * @param address where the link brings connections to {@link #address}
+   * @param address the link's proxy address, which forwards to {@link #address}
    */
   void start(Link link, InetSocketAddress address) {
     var channel =
@@ -119,12 +119,12 @@ final class Canaries implements AutoCloseable {
         (last, one) -> new Canary(now, travelled, last.arrived() + 1));
   }
 
-  /** The newest of each link on which one has arrived. */
+  /** Returns the latest canary of each link on which one has arrived. */
   Map<Link, Canary> newest() {
     return Map.copyOf(newest);
   }
 
-  /** To be told when the links have healed. */
+  /** Notifies the senders that the links have healed. */
   void healed() {
     eventLoop.next().execute(() -> senders.forEach(CanarySender::healed));
   }

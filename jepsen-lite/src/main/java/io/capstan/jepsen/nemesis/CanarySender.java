@@ -10,13 +10,13 @@ import java.nio.ByteBuffer;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Sends the canaries of one link, in one call that is made again when it has failed. Each is its
- * sender's number, its own, and when it was sent.
+ * The sender of one link's canaries. It uses a single streaming call, which is reopened after a
+ * failure. Each canary contains the sender's number, a sequence number and the send time.
  *
- * <p>Once {@value #UNDERWAY_MAX} have been sent after the last that arrived, it sends no more until
- * one arrives or the links heal: a cut link holds no more of them.
+ * <p>Once {@value #UNDERWAY_MAX} canaries are in flight, sending stops until one arrives or the
+ * links heal. This bounds the number that a cut link buffers.
  *
- * <p>Thread safety: confined to the network's event loop, but for the constructor, {@link #link}
+ * <p>Thread safety: confined to the network's event loop, except for the constructor, {@link #link}
  * and {@link #close}.
  */
 final class CanarySender extends ClientCall.Listener<byte[]> {
@@ -31,9 +31,7 @@ final class CanarySender extends ClientCall.Listener<byte[]> {
   private long arrived;
 
   /**
-   * Sends nothing yet.
-   *
-   * @param channel to where the link leads; closed with this
+   * Creates a sender that takes ownership of {@code channel}, which must connect through the link.
    */
   CanarySender(int number, Link link, ManagedChannel channel, Ticker ticker) {
     this.number = number;
@@ -46,7 +44,7 @@ final class CanarySender extends ClientCall.Listener<byte[]> {
     return link;
   }
 
-  /** Sends one, unless too many are underway. */
+  /** Sends a canary, unless too many are in flight. */
   void send() {
     ClientCall<byte[], byte[]> open = call;
     if (open == null) {
@@ -62,12 +60,12 @@ final class CanarySender extends ClientCall.Listener<byte[]> {
     }
   }
 
-  /** One has arrived. */
+  /** Records the arrival of the canary with the given sequence number. */
   void arrived(long canary) {
     arrived = Math.max(arrived, canary);
   }
 
-  /** Those that have not arrived are counted no more. */
+  /** Stops counting outstanding canaries as in flight, and resets the reconnect backoff. */
   void healed() {
     arrived = sent;
     channel.resetConnectBackoff();

@@ -6,10 +6,10 @@ import java.util.OptionalLong;
 import java.util.Set;
 
 /**
- * A node that is changed, and changed back. Replicas may still be on their way when this ends, so
- * that the fault that follows meets them.
+ * A fault that applies a {@link NodeChange} and later reverts it. Replicas may still be moving when
+ * the fault ends, so the next fault can overlap with those moves.
  *
- * <p>Thread safety: for one thread.
+ * <p>Thread safety: not thread-safe.
  */
 final class ChangeAction implements Action {
   private final Ticker ticker;
@@ -41,7 +41,10 @@ final class ChangeAction implements Action {
     change.begin();
   }
 
-  /** From the beginning: that is when nodes are away, and copies are made. */
+  /**
+   * Returns the start of the change once the change is visible, because nodes are down and data is
+   * transferred from that moment on.
+   */
   @Override
   public OptionalLong bitesSince() {
     seen = seen || change.isSeen();

@@ -23,24 +23,25 @@ import java.util.function.UnaryOperator;
 import java.util.random.RandomGenerator;
 
 /**
- * The links between nodes, made in user space for clients of the nodes: who stands beside a node
- * finds each node at a loopback address of its own, under the node's own ports, and from there a
- * proxy carries connections on. It needs the whole of 127.0.0.0/8 (Linux).
+ * User-space TCP proxies that model the links between nodes for their clients. A client colocated
+ * with a node reaches each node at a dedicated loopback address, on that node's usual ports, where
+ * a proxy forwards the connection. Requires all of 127.0.0.0/8 (Linux).
  *
- * <p>A cut is that of a cable: connections stay open, nothing that is sent on the link arrives, and
- * nobody is told. After the healing everything arrives that was sent, in order, unless its sender
- * has reset the connection. A new connection takes both links between two nodes. What goes from
- * beside a node to that node itself is never disturbed.
+ * <p>A cut behaves like an unplugged cable: connections stay open, nothing sent on the link
+ * arrives, and neither end is notified. After healing, all sent data arrives in order, unless the
+ * sender has reset the connection. Opening a connection requires the links in both directions.
+ * Traffic between a client and its own node is never affected.
  *
- * <p>Everything runs on one thread. What it holds is bounded for each direction of each connection.
+ * <p>All proxies run on one event loop thread. Buffering is bounded for each direction of each
+ * connection.
  *
- * <p>Thread safety: {@link #attach}, {@link #open} and {@link #close} are for one thread at a time,
- * the rest is for any but its own.
+ * <p>Thread safety: {@link #attach}, {@link #open} and {@link #close} must not be called
+ * concurrently. Other methods may be called from any thread except the event loop.
  */
 public final class ClientLinks implements AutoCloseable {
   private static final int NODES_MAX = 250;
 
-  /** The second number of every address, so that two networks do not meet. */
+  /** Second octet of every proxy address, chosen at random so that two networks do not collide. */
   private final int block;
 
   private final RandomGenerator random;
@@ -54,19 +55,19 @@ public final class ClientLinks implements AutoCloseable {
   private volatile Map<String, Place> places = Map.of();
   private volatile Map<Link, LinkGate> gates = Map.of();
 
-  /** A node's number in addresses, and where its ports are. */
+  /** A node's number within proxy addresses, and the forwarding target of each of its ports. */
   private record Place(String node, int number, Map<Integer, InetSocketAddress> ports) {}
 
-  /** Links between no nodes, of bytes: they can be cut and delayed. */
+  /** Creates an empty set of byte-level links, which can be cut and delayed. */
   public ClientLinks(RandomGenerator random, Ticker ticker) {
     this(random, ticker, false);
   }
 
   /**
-   * Links between no nodes.
+   * Creates an empty set of links.
    *
-   * @param messages whether all connections are gRPC's, and whole messages can be lost, doubled and
-   *     reordered; costs a second proxy for each
+   * @param messages whether all connections use gRPC and individual messages can be dropped,
+   *     duplicated and reordered; requires a second proxy for each proxied port
    */
   ClientLinks(RandomGenerator random, Ticker ticker, boolean messages) {
     this.messages = messages;
@@ -76,10 +77,10 @@ public final class ClientLinks implements AutoCloseable {
   }
 
   /**
-   * Listens in front of the ports of a node for those beside it and beside each earlier node, and
-   * of theirs for those beside this one.
+   * Adds a node. Starts proxies to its ports for its own clients and those of all earlier nodes,
+   * and proxies to the earlier nodes' ports for its clients.
    *
-   * @param ports by their numbers, where connections to them are carried on to
+   * @param ports the forwarding target for each port number
    */
   public void attach(String node, Map<Integer, InetSocketAddress> ports) {
     if (places.containsKey(node) || places.size() == NODES_MAX) {
@@ -99,7 +100,7 @@ public final class ClientLinks implements AutoCloseable {
     places = Map.copyOf(morePlaces);
   }
 
-  /** Listens in front of more ports of a node that is attached. */
+  /** Starts proxies for additional ports of an attached node. */
   public void open(String node, Map<Integer, InetSocketAddress> ports) {
     Place known = place(node);
     Place more = new Place(node, known.number(), Map.copyOf(ports));
@@ -143,12 +144,12 @@ public final class ClientLinks implements AutoCloseable {
                   () -> {
                     toNode.watch(proxied::followLinks);
                     fromNode.watch(proxied::followLinks);
-                    proxied.followLinks(); // which may be cut already
+                    proxied.followLinks(); // The links may already be cut.
                   });
             });
   }
 
-  /** Where a proxy of messages stands before the target. */
+  /** Starts a message-level proxy in front of {@code target} and returns the proxy's address. */
   private InetSocketAddress byMessages(
       InetSocketAddress target, LinkGate toNode, LinkGate fromNode) {
     ManagedChannel channel = channelTo(target);
@@ -161,7 +162,7 @@ public final class ClientLinks implements AutoCloseable {
         new MessageProxy(
             eventLoop,
             () -> {
-              channel.resetConnectBackoff(); // who calls a node again expects it to be asked again
+              channel.resetConnectBackoff(); // A new call expects a new connection attempt.
               return channel;
             },
             method -> method.equals(Canaries.METHOD) ? canaries : own);
@@ -184,7 +185,7 @@ public final class ClientLinks implements AutoCloseable {
     return "127.%d.%d.%d".formatted(block, from.number(), to.number());
   }
 
-  /** What {@link FaultyNetwork#hostBeside} says. */
+  /** Implements {@link FaultyNetwork#hostBeside}. */
   public String hostBeside(String node, String other) {
     return host(place(node), place(other));
   }
@@ -197,15 +198,15 @@ public final class ClientLinks implements AutoCloseable {
     return place;
   }
 
-  /** Every link between two of the nodes. */
+  /** Returns all links between attached nodes. */
   public Set<Link> links() {
     return gates.keySet();
   }
 
   /**
-   * What {@link FaultyNetwork#disturb} says. After a cut not one byte more is let through.
+   * Implements {@link FaultyNetwork#disturb}. No further bytes pass once a link is cut.
    *
-   * @throws UnsupportedFaultException for what concerns messages, unless they are known
+   * @throws UnsupportedFaultException if a message-level fault is requested on byte-level links
    */
   public void disturb(Collection<Link> links, Disturbance how) {
     List<LinkGate> disturbed = links.stream().map(this::gate).toList();
@@ -216,12 +217,12 @@ public final class ClientLinks implements AutoCloseable {
     run(() -> disturbed.forEach(gate -> gate.disturb(how)));
   }
 
-  /** Ends every disturbance; what was held arrives at once. */
+  /** Removes all link faults and delivers buffered data immediately. */
   public void heal() {
     run(() -> gates.values().forEach(LinkGate::heal));
   }
 
-  /** What {@link FaultyNetwork#messagesHit} says. */
+  /** Implements {@link FaultyNetwork#messagesHit}. */
   Map<Link, Long> messagesHit() {
     Map<Link, Long> hit = new LinkedHashMap<>();
     if (messages) {
@@ -238,12 +239,12 @@ public final class ClientLinks implements AutoCloseable {
     return gate;
   }
 
-  /** The thread on which everything runs. */
+  /** Returns the single-threaded event loop that runs all proxies. */
   EventLoopGroup eventLoop() {
     return eventLoop;
   }
 
-  /** Closes every connection, and listens no more. */
+  /** Closes all connections and stops listening. */
   @Override
   public void close() {
     messageProxies.forEach(MessageProxy::close);
@@ -251,7 +252,9 @@ public final class ClientLinks implements AutoCloseable {
     var unused = eventLoop.shutdownGracefully(0, 0, TimeUnit.SECONDS);
   }
 
-  /** On the event loop, to whose tasks the gates are confined; returns when it is done. */
+  /**
+   * Runs a task on the event loop, to which the gates are confined, and blocks until it completes.
+   */
   private void run(Runnable task) {
     var unused = eventLoop.submit(task).syncUninterruptibly();
   }

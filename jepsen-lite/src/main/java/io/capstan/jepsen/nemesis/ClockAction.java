@@ -7,10 +7,10 @@ import java.util.OptionalLong;
 import java.util.Set;
 
 /**
- * One node's wall clock that jumps, or drifts from then on; what the node says of its clock shows
- * it.
+ * A fault that makes one node's wall clock jump or drift. It is verified through the clock skew
+ * that the node reports.
  *
- * <p>Thread safety: for one thread.
+ * <p>Thread safety: not thread-safe.
  */
 final class ClockAction implements Action {
   private static final Duration DRIFT_STEP = Duration.ofMillis(100);
@@ -27,7 +27,8 @@ final class ClockAction implements Action {
   private OptionalLong healed = OptionalLong.empty();
 
   /**
-   * @param jump how far it is off at once, or after a second when it drifts
+   * Creates the fault. {@code jump} is the size of the jump, or the offset added per second if the
+   * clock drifts.
    */
   ClockAction(Ticker ticker, String node, NodeClock clock, Duration jump, boolean drifts) {
     this.ticker = ticker;
@@ -59,7 +60,7 @@ final class ClockAction implements Action {
     clock.set(offset);
   }
 
-  /** Since the node itself has said that it is off by half as much as it should be. */
+  /** Returns when the node first reported a skew of at least half the intended offset. */
   @Override
   public OptionalLong bitesSince() {
     if (!observed().filter(this::isOff).isPresent()) {
@@ -70,14 +71,20 @@ final class ClockAction implements Action {
     return bit;
   }
 
-  /** A drift must have come as far as a jump would, and goes on from there. */
+  /**
+   * Returns true if the reported skew is at least half the intended offset. For a drift, that
+   * offset is at least {@code jump} and grows over time.
+   */
   private boolean isOff(Duration ahead) {
     Duration wanted = set.abs().compareTo(jump.abs()) > 0 ? set : jump;
     return Long.signum(ahead.toMillis()) == Long.signum(jump.toMillis())
         && ahead.abs().compareTo(wanted.abs().dividedBy(2)) >= 0;
   }
 
-  /** That a node under load does not answer in time does not say that its clock is right again. */
+  /**
+   * Returns the reported skew. Retries once the fault has taken effect, because a timeout on a busy
+   * node does not mean that its clock is correct again.
+   */
   private Optional<Duration> observed() {
     Optional<Duration> observed = clock.observed();
     for (int more = 1; observed.isEmpty() && bit.isPresent() && more < TRIES; more++) {

@@ -9,12 +9,13 @@ import java.util.Set;
 import java.util.function.Consumer;
 
 /**
- * One node's disk that is full, slow or broken; what the node met there shows it.
+ * A fault that makes one node's disk full, slow or unable to sync. It is verified by checking that
+ * the node's I/O encountered the condition.
  *
- * <p>A node does not trust a disk again that has failed, until it is started anew: so it is, once
- * the disk is well, whether it still ran or not.
+ * <p>A node does not use a failed disk again until it restarts. After a failure the node is
+ * therefore restarted once the disk is healthy, whether or not it is still running.
  *
- * <p>Thread safety: for one thread.
+ * <p>Thread safety: not thread-safe.
  */
 final class DiskAction implements Action {
   private final Ticker ticker;
@@ -25,9 +26,7 @@ final class DiskAction implements Action {
   private OptionalLong bit = OptionalLong.empty();
   private OptionalLong healed = OptionalLong.empty();
 
-  /**
-   * @param awaitServing waits until a node serves again
-   */
+  /** Creates the fault. {@code awaitServing} blocks until a restarted node is serving. */
   DiskAction(
       Ticker ticker, Node node, NodeDisk disk, Condition condition, Consumer<Node> awaitServing) {
     this.ticker = ticker;

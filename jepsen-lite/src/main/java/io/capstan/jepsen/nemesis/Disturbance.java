@@ -2,25 +2,25 @@ package io.capstan.jepsen.nemesis;
 
 import java.time.Duration;
 
-/** What happens to what is sent on a link. */
+/** A network fault that affects the traffic on a link. */
 public sealed interface Disturbance {
-  /** Nothing arrives. */
+  /** Blocks all traffic. */
   record Cut() implements Disturbance {}
 
   /**
-   * All arrives later, in order.
+   * Delays all traffic, preserving its order.
    *
-   * @param delay by so much
-   * @param jitter and up to so much more, drawn for each piece
+   * @param delay the fixed delay
+   * @param jitter the upper bound of an additional random delay, drawn for each chunk of data
    */
   record Delay(Duration delay, Duration jitter) implements Disturbance {}
 
-  /** Whole messages are lost, each with this probability, from 0 to 1. */
+  /** Drops each message with the given probability, from 0 to 1. */
   record Loss(double part) implements Disturbance {}
 
-  /** Whole messages arrive twice, each with this probability, from 0 to 1. */
+  /** Duplicates each message with the given probability, from 0 to 1. */
   record Duplicate(double part) implements Disturbance {}
 
-  /** Whole messages change places with the next one, each with this probability, from 0 to 1. */
+  /** Swaps each message with the next one with the given probability, from 0 to 1. */
   record Reorder(double part) implements Disturbance {}
 }

@@ -10,10 +10,11 @@ import java.util.Map;
 import java.util.concurrent.ConcurrentHashMap;
 
 /**
- * A {@link DoublingProxy} in front of each node of a cluster. A client that is given their
- * addresses as seeds learns no others: they replace the nodes' addresses in GetCluster's answers.
+ * A {@link DoublingProxy} in front of each node of a cluster. The proxies replace the node
+ * addresses in GetCluster responses with their own, so a client seeded with them never bypasses
+ * them.
  *
- * <p>Thread safety: safe for use by several threads.
+ * <p>Thread safety: safe for concurrent use.
  */
 public final class DoublingProxies implements AutoCloseable {
   private final ChannelFactory channels = new PlaintextChannels(1);
@@ -21,9 +22,9 @@ public final class DoublingProxies implements AutoCloseable {
   private final List<String> nodes;
 
   /**
-   * Listens in front of every node.
+   * Starts a proxy for each node.
    *
-   * @param nodes their addresses, {@code host:port}, as the nodes themselves give them
+   * @param nodes the nodes' advertised addresses, as {@code host:port}
    */
   public DoublingProxies(List<String> nodes) {
     this.nodes = List.copyOf(nodes);
@@ -32,17 +33,17 @@ public final class DoublingProxies implements AutoCloseable {
     }
   }
 
-  /** Where the proxies listen, in the order of the nodes. */
+  /** Returns the proxy addresses, in node order. */
   public List<String> addresses() {
     return nodes.stream().map(this::proxyOf).toList();
   }
 
-  /** Whether the answers to data requests are lost from now on. */
+  /** Sets whether responses to data requests are dropped. */
   public void loseAnswers(boolean lose) {
     byNode.values().forEach(proxy -> proxy.loseAnswers(lose));
   }
 
-  /** How many frames and calls were delivered twice. */
+  /** Returns the number of frames and calls delivered twice. */
   public long doubled() {
     return byNode.values().stream().mapToLong(DoublingProxy::doubled).sum();
   }
@@ -53,7 +54,7 @@ public final class DoublingProxies implements AutoCloseable {
     channels.close();
   }
 
-  /** The proxy's address for a node's; an address that no proxy stands before stays. */
+  /** Returns the proxy address for a node address, or the same address if it has no proxy. */
   private String proxyOf(String address) {
     DoublingProxy proxy = byNode.get(address);
     return proxy == null ? address : proxy.address();

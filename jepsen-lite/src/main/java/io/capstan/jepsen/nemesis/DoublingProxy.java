@@ -10,13 +10,14 @@ import java.util.concurrent.atomic.AtomicLong;
 import java.util.function.UnaryOperator;
 
 /**
- * A gRPC server in front of one node that delivers every data request twice: each frame of {@code
- * KeyValue.Pipeline} goes on twice in its stream, each unary call of {@code KeyValue} becomes two
- * calls. Other calls pass once.
+ * A gRPC proxy in front of one node that delivers every data request twice. Each {@code
+ * KeyValue.Pipeline} frame is sent twice on its stream, and each unary {@code KeyValue} call
+ * becomes two calls. Other calls are forwarded once.
  *
- * <p>All answers to frames go back to the client; of two unary calls only the first one's does.
+ * <p>The client receives all responses to frames, but only the first call's response to a
+ * duplicated unary call.
  *
- * <p>Thread safety: safe for use by several threads.
+ * <p>Thread safety: safe for concurrent use.
  */
 public final class DoublingProxy implements AutoCloseable {
   private static final String DATA = "capstan.v1.KeyValue/";
@@ -31,10 +32,11 @@ public final class DoublingProxy implements AutoCloseable {
   private volatile boolean losesAnswers;
 
   /**
-   * Listens on a free port.
+   * Starts the proxy on a free port.
    *
    * @param node a channel to the node; the caller closes it
-   * @param clusterAnswer what becomes of a serialized GetClusterResponse on its way to the client
+   * @param clusterAnswer rewrites each serialized GetClusterResponse before it is sent to the
+   *     client
    */
   public DoublingProxy(Channel node, UnaryOperator<byte[]> clusterAnswer) {
     this.clusterAnswer = clusterAnswer;
@@ -53,17 +55,17 @@ public final class DoublingProxy implements AutoCloseable {
     return Fate.TWICE;
   }
 
-  /** Whether the answers to data requests are lost from now on. */
+  /** Sets whether responses to data requests are dropped. */
   public void loseAnswers(boolean lose) {
     losesAnswers = lose;
   }
 
-  /** Where it listens, {@code host:port}. */
+  /** Returns the listening address, as {@code host:port}. */
   public String address() {
     return "127.0.0.1:" + proxy.address().getPort();
   }
 
-  /** How many frames and calls it delivers twice, until now. */
+  /** Returns the number of frames and calls duplicated so far. */
   public long doubled() {
     return doubled.get();
   }

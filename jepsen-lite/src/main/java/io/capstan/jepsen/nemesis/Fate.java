@@ -1,10 +1,10 @@
 package io.capstan.jepsen.nemesis;
 
-/** What becomes of one message. */
+/** The delivery outcome of a single message. */
 enum Fate {
   ONCE,
   LOST,
   TWICE,
-  /** After the next one of its stream. */
+  /** Delivered after the next message of the same stream. */
   LATER
 }

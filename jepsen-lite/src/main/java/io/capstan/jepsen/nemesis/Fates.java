@@ -8,9 +8,9 @@ import java.util.function.Supplier;
 import java.util.random.RandomGenerator;
 
 /**
- * Draws what becomes of each message of one link.
+ * A random source of the {@link Fate} of each message on one link.
  *
- * <p>Thread safety: confined to the network's event loop, but for the constructor.
+ * <p>Thread safety: confined to the network's event loop, except for the constructor.
  */
 final class Fates implements Supplier<Fate> {
   private final RandomGenerator random;
@@ -19,12 +19,12 @@ final class Fates implements Supplier<Fate> {
   private double twice;
   private double later;
 
-  /** Of which nothing is drawn but ONCE, until told otherwise. */
+  /** Creates an instance that returns {@code ONCE} until {@link #disturb} is called. */
   Fates(RandomGenerator random) {
     this.random = random;
   }
 
-  /** Of a message that counts. */
+  /** Draws the fate of a message, and counts the message if it is affected. */
   @Override
   public Fate get() {
     Fate fate = uncounted();
@@ -34,12 +34,15 @@ final class Fates implements Supplier<Fate> {
     return fate;
   }
 
-  /** How many messages that count had another fate than ONCE; for any thread. */
+  /**
+   * Returns the number of counted messages whose fate was not {@code ONCE}. May be called from any
+   * thread.
+   */
   long hit() {
     return hit.get();
   }
 
-  /** Of one that does not. */
+  /** Draws the fate of a message without counting it. */
   Fate uncounted() {
     if (draw(lost)) {
       return Fate.LOST;
@@ -54,7 +57,7 @@ final class Fates implements Supplier<Fate> {
     return part > 0 && random.nextDouble() < part;
   }
 
-  /** Draws from now on as a loss, a duplication or a reordering says. */
+  /** Sets the probability of loss, duplication or reordering. */
   void disturb(Disturbance how) {
     if (how instanceof Loss loss) {
       lost = loss.part();

@@ -16,9 +16,10 @@ import java.util.random.RandomGenerator;
 import java.util.stream.Stream;
 
 /**
- * The faults by name, and how each becomes an action on a system that runs.
+ * The catalog of named faults, and a factory that turns a name into an {@link Action} on a running
+ * system.
  *
- * <p>Thread safety: for one thread.
+ * <p>Thread safety: not thread-safe.
  */
 public final class Faults {
   private static final int LEADER_LOOKS = 20;
@@ -30,7 +31,7 @@ public final class Faults {
       Set.of("partition-halves", "partition-ring", "partition-bridge", "partition-one-way");
   private static final Set<String> OF_MESSAGES = Set.of("loss", "duplicate", "reorder");
 
-  /** What each fault does, by its name, in alphabetic order. */
+  /** The description of each fault, sorted by fault name. */
   public static final Map<String, String> DESCRIPTIONS =
       new TreeMap<>(
           Map.ofEntries(
@@ -73,8 +74,10 @@ public final class Faults {
   private final NodeFaults nodeFaults;
 
   /**
-   * @param ticker the run's clock, which the network was made with
-   * @param random draws whom a fault hits
+   * Creates a factory for the given network and store.
+   *
+   * @param ticker the run's clock, which must be the one that the network uses
+   * @param random chooses the nodes and links that a fault affects
    */
   public Faults(FaultyNetwork network, Target target, Ticker ticker, RandomGenerator random) {
     this.network = network;
@@ -85,10 +88,10 @@ public final class Faults {
   }
 
   /**
-   * Refuses, before anything was done, what can be known to be impossible.
+   * Validates a fault and its targets before anything is injected.
    *
-   * @throws UnsupportedFaultException when it cannot be done here
-   * @throws IllegalArgumentException for a node or a link that there is not
+   * @throws UnsupportedFaultException if this network or store does not support the fault
+   * @throws IllegalArgumentException if a node or link does not exist
    */
   public void require(String fault, List<String> on) {
     requireKnown(fault);
@@ -108,9 +111,9 @@ public final class Faults {
   }
 
   /**
-   * That a network can do a fault, by their names alone.
+   * Checks that the named network backend supports the named fault.
    *
-   * @throws UnsupportedFaultException when it cannot, or there is no such fault
+   * @throws UnsupportedFaultException if the fault is unsupported or unknown
    */
   public static void requireOf(String network, String fault) {
     requireKnown(fault);
@@ -129,27 +132,35 @@ public final class Faults {
     return Topology.leastNodes(fault);
   }
 
-  /** Whether a fault is one of whole messages, which a network may have to be made for. */
+  /**
+   * Returns true if the fault acts on individual messages, which may require a message-aware
+   * network.
+   */
   public static boolean isOfMessages(String fault) {
     return OF_MESSAGES.contains(fault);
   }
 
-  /** Whether a fault is one of clocks, which servers may have to be made for. */
+  /**
+   * Returns true if the fault changes a wall clock, which may require fault injection in the
+   * server.
+   */
   public static boolean isOfClocks(String fault) {
     return NodeFaults.isOfClocks(fault);
   }
 
-  /** Whether a fault is one of disks, which servers may have to be made for. */
+  /** Returns true if the fault affects a disk, which may require fault injection in the server. */
   public static boolean isOfDisks(String fault) {
     return NodeFaults.isOfDisks(fault);
   }
 
-  /** Whether a fault takes from one replica what that one alone may have. */
+  /** Returns true if the fault destroys data that may exist on only one replica. */
   public static boolean isOfLoss(String fault) {
     return NodeFaults.isOfLoss(fault);
   }
 
-  /** Whether a fault is one of logs, after which servers look for what they have lost. */
+  /**
+   * Returns true if the fault destroys log data, which the server must then recover from its peers.
+   */
   public static boolean isOfLogs(String fault) {
     return NodeFaults.isOfLogs(fault);
   }
@@ -159,17 +170,23 @@ public final class Faults {
     return NodeChange.Kind.of(fault).equals(Optional.of(NodeChange.Kind.SWITCH));
   }
 
-  /** Whether a fault wants a spare node. */
+  /** Returns true if the fault needs a spare node. */
   public static boolean wantsSpare(String fault) {
     return NodeFaults.wantsSpare(fault);
   }
 
-  /** Whether a fault moves the time that a server measures, which it may have to be made for. */
+  /**
+   * Returns true if the fault advances a monotonic clock, which may require fault injection in the
+   * server.
+   */
   public static boolean isOfTime(String fault) {
     return NodeFaults.isOfTime(fault);
   }
 
-  /** Links are for faults of links; of nodes some take several, some one, and some none. */
+  /**
+   * Checks that the targets suit the fault. Only link faults accept links. Depending on the fault,
+   * several nodes, one node or no nodes are accepted.
+   */
   private static void requireKindOf(String fault, List<String> on) {
     boolean ofLinks = fault.startsWith("partition") || fault.equals("delay") || isOfMessages(fault);
     boolean named = on.stream().anyMatch(name -> name.contains(Link.ARROW));
@@ -182,20 +199,20 @@ public final class Faults {
     }
   }
 
-  /** Whether a fault is meant to make another node lead. */
+  /** Returns true if the fault is meant to force a leader change. */
   public static boolean hitsLeader(String fault) {
     return fault.endsWith("-leader");
   }
 
-  /** Whether whom a fault hits is decided by who leads when it is done. */
+  /** Returns true if the fault's target depends on which node is the leader at injection time. */
   public static boolean followsLeader(String fault) {
     return hitsLeader(fault) || fault.equals("partition-one-way");
   }
 
   /**
-   * That there is such a fault.
+   * Checks that a fault with this name exists.
    *
-   * @throws UnsupportedFaultException when there is none
+   * @throws UnsupportedFaultException if the name is unknown
    */
   public static void requireKnown(String fault) {
     if (!DESCRIPTIONS.containsKey(fault)) {
@@ -205,10 +222,10 @@ public final class Faults {
   }
 
   /**
-   * Decides what a fault hits now.
+   * Chooses the fault's targets based on the current state, and returns the action.
    *
-   * @param on nodes, or links as {@code n1->n2}; empty: as the fault's name says
-   * @throws UnsupportedFaultException when it cannot be done here
+   * @param on node ids, or links written as {@code n1->n2}; if empty, the fault's default targets
+   * @throws UnsupportedFaultException if this network or store does not support the fault
    */
   Action action(String fault, List<String> on) {
     requireKnown(fault);
@@ -232,7 +249,7 @@ public final class Faults {
     };
   }
 
-  /** Whether a canary has arrived on every link. */
+  /** Returns true if a canary has arrived on every link. */
   boolean allLinksOpen() {
     return network.canaries().keySet().containsAll(network.links());
   }
@@ -268,7 +285,10 @@ public final class Faults {
     return random.nextBoolean() ? Link.outOf(victim, others) : Link.into(victim, others);
   }
 
-  /** The nodes in an order that the seed draws, those first that are meant. */
+  /**
+   * Returns a topology with the requested nodes first and the remaining nodes in seeded random
+   * order.
+   */
   private Topology around(List<String> on, String first) {
     List<String> order =
         new ArrayList<>(on.stream().filter(name -> everyone().contains(name)).toList());
@@ -287,7 +307,7 @@ public final class Faults {
     return target.nodes().stream().map(Node::id).toList();
   }
 
-  /** A spare may hold replicas too, and lead. */
+  /** Returns all node ids, including spares, which may also hold replicas and become leader. */
   private List<String> everyone() {
     return Stream.concat(target.nodes().stream(), target.spares().stream()).map(Node::id).toList();
   }
@@ -297,8 +317,8 @@ public final class Faults {
   }
 
   /**
-   * Waits for a leader; when nobody leads, a node that is drawn. That one is drawn always, so that
-   * the same seed goes on drawing the same numbers.
+   * Waits for a leader and returns it, or a random node if there is none. The random node is always
+   * drawn, so that a given seed yields the same random sequence either way.
    */
   private String leader() {
     String drawn = any();

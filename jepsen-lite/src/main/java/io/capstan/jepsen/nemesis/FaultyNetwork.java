@@ -6,73 +6,74 @@ import java.util.Map;
 import java.util.Set;
 
 /**
- * A network between nodes whose links can be disturbed, and which shows whether they are.
+ * A network that can inject faults into the links between nodes and observe whether they take
+ * effect.
  *
- * <p>A client stands beside a node: it reaches that node always, and each other node as long as
- * both links between the two nodes are open.
+ * <p>Each client is colocated with a node. It can always reach that node, and can reach another
+ * node while the links between the two nodes are open in both directions.
  *
- * <p>Thread safety: as {@link Network} says; what is added here is for any thread.
+ * <p>Thread safety: see {@link Network}. The methods declared here may be called from any thread.
  */
 public interface FaultyNetwork extends Network {
-  /** Its name on the command line, such as {@code proxy}. */
+  /** Returns the backend name used on the command line, such as {@code proxy}. */
   String name();
 
-  /** Every link between two of the nodes. */
+  /** Returns all links between nodes. */
   Set<Link> links();
 
   /**
-   * Disturbs links, beside those that are disturbed already, until {@link #heal}. Before anything
-   * is disturbed it is known that all can be.
+   * Applies a fault to the given links, in addition to existing faults, until {@link #heal} is
+   * called. All links are validated before any is affected.
    *
-   * @throws UnsupportedFaultException when this network cannot do that, or not to these links
+   * @throws UnsupportedFaultException if this network cannot apply the fault to these links
    */
   void disturb(Collection<Link> links, Disturbance how);
 
   /**
-   * Has no other node find out the address of one by its name any more, until {@link #heal}; who
-   * knows it already may go on with it.
+   * Makes a node's host name unresolvable for the other nodes until {@link #heal} is called. Nodes
+   * that have already resolved it may keep using the address.
    *
-   * @throws UnsupportedFaultException where nodes are not called by names
+   * @throws UnsupportedFaultException if this network does not address nodes by name
    */
   default void forget(String node) {
     throw new UnsupportedFaultException("nodes on " + name() + " have no names to forget");
   }
 
-  /** Ends every disturbance. */
+  /** Removes all faults. */
   void heal();
 
   /**
-   * When the newest canary of each link arrived, by the ticker that the network was made with. A
-   * canary is sent on every link every {@link #CANARY_MILLIS} ms, as nodes' own messages are; a
-   * link on which none has ever arrived is missing.
+   * Returns the latest canary of each link, timed with the network's ticker. A canary is a probe
+   * message sent on every link every {@link #CANARY_MILLIS} ms, along the same path as the nodes'
+   * own messages. Links on which none has ever arrived are absent.
    */
   Map<Link, Canary> canaries();
 
   /**
-   * How many whole messages of each link were lost, doubled or reordered so far, canaries not
-   * counted; links are missing of a network that does not do that.
+   * Returns the number of messages dropped, duplicated or reordered so far on each link, excluding
+   * canaries. The map is empty if the network has no message-level faults.
    */
   default Map<Link, Long> messagesHit() {
     return Map.of();
   }
 
-  /** The time between two canaries of a link. */
+  /** The interval between two canaries on a link. */
   int CANARY_MILLIS = 50;
 
   /**
-   * What the newest canary of a link says.
+   * The latest canary received on a link.
    *
-   * @param arrivedNanos when it arrived
-   * @param travelledNanos how long it was on its way
-   * @param arrived how many have arrived; those that came twice count twice
+   * @param arrivedNanos the arrival time
+   * @param travelledNanos the time in transit
+   * @param arrived the number of canaries received on the link, including duplicates
    */
   record Canary(long arrivedNanos, long travelledNanos, long arrived) {}
 
   /**
-   * The host at which a client beside a node finds another one, or that one itself, under the
-   * other's own ports.
+   * Returns the host at which a client colocated with {@code node} reaches {@code other}, which may
+   * be the same node. The ports are the other node's own.
    *
-   * @throws IllegalArgumentException for a node that there is not
+   * @throws IllegalArgumentException if a node does not exist
    */
   String hostBeside(String node, String other);
 }

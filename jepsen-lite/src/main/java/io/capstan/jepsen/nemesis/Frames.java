@@ -6,7 +6,7 @@ import java.io.IOException;
 import java.io.InputStream;
 import java.io.UncheckedIOException;
 
-/** Messages as the bytes that they are. Thread safety: stateless. */
+/** A gRPC marshaller that passes messages through as raw bytes. Thread safety: stateless. */
 enum Frames implements MethodDescriptor.Marshaller<byte[]> {
   RAW;
 
@@ -24,7 +24,10 @@ enum Frames implements MethodDescriptor.Marshaller<byte[]> {
     }
   }
 
-  /** A method of any kind: on the wire all are streams of messages in both directions. */
+  /**
+   * Returns a descriptor that fits a method of any type: on the wire, all are bidirectional
+   * streams.
+   */
   static MethodDescriptor<byte[], byte[]> method(String fullName) {
     return MethodDescriptor.<byte[], byte[]>newBuilder(RAW, RAW)
         .setType(MethodDescriptor.MethodType.BIDI_STREAMING)

@@ -6,21 +6,21 @@ import java.util.OptionalLong;
 import java.util.Set;
 
 /**
- * One fault as it was done. Times are by the clock of the run's history, in ns.
+ * The record of one injected fault. Times are in nanoseconds on the clock of the run's history.
  *
- * @param fault its name in the schedule, such as {@code partition-leader}
- * @param what was done, for a person, such as {@code n2 | n1 n3 n4 n5}
- * @param links that were disturbed; empty when nodes were
- * @param nodes that were hit; empty when links were
- * @param sides the groups of nodes between which links are open both ways, largest first; empty
- *     when no link was cut
- * @param injectedNanos when it was done
- * @param bitNanos when it was seen to bite; empty: it never was
- * @param endedNanos when its end was asked for
- * @param healedNanos when it was seen to have ended; empty: it never was
- * @param leaderBefore who led when it was done
- * @param leaderAfter the last who led a later term while it lasted, or at its end
- * @param evidence on what its bite rests, for a person
+ * @param fault the fault's name in the schedule, such as {@code partition-leader}
+ * @param what a human-readable description, such as {@code n2 | n1 n3 n4 n5}
+ * @param links the affected links; empty for a node fault
+ * @param nodes the affected nodes; empty for a link fault
+ * @param sides the groups of nodes that are connected in both directions, largest first; empty if
+ *     no link was cut
+ * @param injectedNanos when the fault was injected
+ * @param bitNanos when the fault was observed to take effect; empty if it never was
+ * @param endedNanos when the end of the fault was requested
+ * @param healedNanos when the fault was observed to have healed; empty if it never was
+ * @param leaderBefore the leader at injection time
+ * @param leaderAfter the last leader observed during the fault
+ * @param evidence human-readable evidence that the fault took effect
  */
 public record Injection(
     String fault,

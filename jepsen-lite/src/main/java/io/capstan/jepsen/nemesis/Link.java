@@ -7,17 +7,17 @@ import java.util.Set;
 import java.util.stream.Collectors;
 
 /**
- * One direction between two nodes: everything that one sends to the other, on connections that
- * either of them has opened.
+ * A directed link between two nodes. It carries everything that one node sends to the other,
+ * regardless of which of them opened the connection.
  *
- * @param from id of the node that sends
- * @param to id of the node that receives
+ * @param from the id of the sending node
+ * @param to the id of the receiving node
  */
 public record Link(String from, String to) implements Comparable<Link> {
   private static final Comparator<Link> BY_NAME =
       Comparator.comparing(Link::from).thenComparing(Link::to);
 
-  /** Between the two names of a link. */
+  /** Separates the two node ids in a link's string form. */
   static final String ARROW = "->";
 
   public Link {
@@ -26,17 +26,17 @@ public record Link(String from, String to) implements Comparable<Link> {
     }
   }
 
-  /** The links on which a node sends to others. */
+  /** Returns the links from a node to the given other nodes. */
   public static Set<Link> outOf(String node, Collection<String> others) {
     return others.stream().map(other -> new Link(node, other)).collect(Collectors.toSet());
   }
 
-  /** The links on which others send to a node. */
+  /** Returns the links from the given other nodes to a node. */
   public static Set<Link> into(String node, Collection<String> others) {
     return others.stream().map(other -> new Link(other, node)).collect(Collectors.toSet());
   }
 
-  /** The links between a node and others, both ways. */
+  /** Returns the links between a node and the given other nodes, in both directions. */
   public static Set<Link> around(String node, Collection<String> others) {
     Set<Link> links = new HashSet<>(outOf(node, others));
     links.addAll(into(node, others));
@@ -44,9 +44,9 @@ public record Link(String from, String to) implements Comparable<Link> {
   }
 
   /**
-   * The inverse of {@link #toString}.
+   * Parses the format produced by {@link #toString}.
    *
-   * @throws IllegalArgumentException for any other text
+   * @throws IllegalArgumentException if the text is malformed
    */
   public static Link parse(String text) {
     int arrow = text.indexOf(ARROW);
@@ -56,7 +56,7 @@ public record Link(String from, String to) implements Comparable<Link> {
     return new Link(text.substring(0, arrow), text.substring(arrow + ARROW.length()));
   }
 
-  /** By the names of the sender and the receiver. */
+  /** Compares by sender id, then by receiver id. */
   @Override
   public int compareTo(Link other) {
     return BY_NAME.compare(this, other);

@@ -9,13 +9,15 @@ import java.util.TreeMap;
 import java.util.stream.Collectors;
 
 /**
- * Links that are disturbed. Canaries show a cut or a delay; messages of others that are lost,
- * doubled or reordered are counted by who does it.
+ * A fault on a set of links. Cuts and delays are verified with canaries. Message loss, duplication
+ * and reordering are verified with the network's count of affected messages.
  *
- * <p>Thread safety: for one thread.
+ * <p>Thread safety: not thread-safe.
  */
 public final class LinkAction implements Action {
-  /** Nodes may be slow to send a canary: silence counts after so many of their intervals. */
+  /**
+   * A link counts as cut only after this many silent canary intervals, because senders may be slow.
+   */
   private static final int SILENT_INTERVALS = 6;
 
   private static final long SILENCE_NANOS =
@@ -30,9 +32,7 @@ public final class LinkAction implements Action {
   private long injectedNanos;
   private long endedNanos;
 
-  /**
-   * @param all ids of all nodes
-   */
+  /** Creates the fault. {@code all} contains the ids of all nodes. */
   public LinkAction(
       FaultyNetwork network, Ticker ticker, List<String> all, Set<Link> links, Disturbance how) {
     this.network = network;
@@ -81,7 +81,10 @@ public final class LinkAction implements Action {
         : OptionalLong.empty();
   }
 
-  /** Between two followers there may be few messages: that is no reason to want them all. */
+  /**
+   * Returns true if every sender and every receiver has at least one affected link. Not every link
+   * is required, because two followers may exchange few messages.
+   */
   private boolean allEndsAreHit(Map<Link, OptionalLong> bites) {
     Set<Link> hit =
         links.stream()
@@ -94,7 +97,7 @@ public final class LinkAction implements Action {
                     && hit.stream().anyMatch(other -> other.to().equals(link.to())));
   }
 
-  /** By link, since when it does what it should. */
+  /** Returns, for each link, when the fault took effect. */
   public Map<Link, OptionalLong> bites() {
     Map<Link, FaultyNetwork.Canary> canaries = network.canaries();
     Map<Link, Long> hit = network.messagesHit();
@@ -139,7 +142,7 @@ public final class LinkAction implements Action {
         : OptionalLong.empty();
   }
 
-  /** By link, since when it is as it was. */
+  /** Returns, for each link, when the fault healed. */
   public Map<Link, OptionalLong> heals() {
     Map<Link, FaultyNetwork.Canary> canaries = network.canaries();
     Map<Link, OptionalLong> heals = new TreeMap<>();

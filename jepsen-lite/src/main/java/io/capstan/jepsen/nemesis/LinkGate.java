@@ -13,10 +13,10 @@ import java.util.concurrent.TimeUnit;
 import java.util.random.RandomGenerator;
 
 /**
- * What happens to what is sent on one link: bytes pass at once, or later, or wait for the healing,
- * in the order in which they came; messages among them have their {@link Fates}.
+ * The fault state and delivery queue of one link. Bytes are delivered in order: immediately, after
+ * a delay, or when the link heals. Message-level faults are decided by {@link Fates}.
  *
- * <p>Thread safety: confined to the network's event loop, but for the constructor.
+ * <p>Thread safety: confined to the network's event loop, except for the constructor.
  */
 final class LinkGate {
   private static final Delay NONE = new Delay(Duration.ZERO, Duration.ZERO);
@@ -33,9 +33,9 @@ final class LinkGate {
   private record Piece(long dueNanos, Runnable delivery) {}
 
   /**
-   * A gate that is open.
+   * Creates an open gate.
    *
-   * @param random of this gate alone: draws the jitter and the fates
+   * @param random the source of jitter and message fates; must not be shared
    */
   LinkGate(EventLoop eventLoop, Ticker ticker, RandomGenerator random) {
     this.eventLoop = eventLoop;
@@ -48,17 +48,16 @@ final class LinkGate {
     return open;
   }
 
-  /** What becomes of the link's messages. */
   Fates fates() {
     return fates;
   }
 
-  /** Has something run after every cut and every healing. */
+  /** Registers a callback that runs whenever the link is cut or healed. */
   void watch(Runnable watcher) {
     watchers.add(watcher);
   }
 
-  /** Delivers when it is time, after all that came before. */
+  /** Queues a delivery, which runs when it is due and after all earlier deliveries. */
   void pass(Runnable delivery) {
     waiting.add(new Piece(dueNanos(), delivery));
     if (waiting.size() == 1) {
@@ -86,7 +85,7 @@ final class LinkGate {
     }
   }
 
-  /** What it was told last of a kind is so until the healing. */
+  /** Applies a fault until the link heals, replacing any earlier fault of the same type. */
   void disturb(Disturbance how) {
     if (how instanceof Cut) {
       open = false;
@@ -98,7 +97,7 @@ final class LinkGate {
     }
   }
 
-  /** Delivers all that waits, at once, and from now on all that comes. */
+  /** Removes all faults and runs the queued deliveries immediately. */
   void heal() {
     open = true;
     delay = NONE;

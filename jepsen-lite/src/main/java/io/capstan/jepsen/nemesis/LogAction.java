@@ -11,11 +11,11 @@ import java.util.Set;
 import java.util.function.Consumer;
 
 /**
- * A node that loses the end of its logs. What it loses was written while as many others were down
- * as a majority can spare, and these start together with it: a majority of such nodes knows nothing
- * of it, unless the one that lost it waits until it has it again.
+ * A fault in which a node loses the tail of its logs. The lost data is written while the largest
+ * possible minority of nodes is down, and those nodes restart together with the victim. They can
+ * then form a majority that lacks the data, unless the victim waits until it has recovered it.
  *
- * <p>Thread safety: for one thread.
+ * <p>Thread safety: not thread-safe.
  */
 final class LogAction implements Action {
   private final Ticker ticker;
@@ -29,9 +29,11 @@ final class LogAction implements Action {
   private OptionalLong healed = OptionalLong.empty();
 
   /**
-   * @param away others, fewer than half of all nodes
-   * @param writes its pause is for how long they alone are down, and so much is lost
-   * @param awaitServing waits until a node serves again
+   * Creates the fault.
+   *
+   * @param away the other nodes to kill, fewer than half of the cluster
+   * @param writes its pause sets how long the victim runs without them, and thus how much is lost
+   * @param awaitServing blocks until a restarted node is serving
    */
   LogAction(
       Ticker ticker,
@@ -54,7 +56,7 @@ final class LogAction implements Action {
         .formatted(victim.id(), String.join(" ", away.stream().map(Node::id).toList()));
   }
 
-  /** Whose logs they are; who is away follows from that. */
+  /** Returns only the victim, which determines the other nodes that are killed. */
   @Override
   public Set<String> nodes() {
     return Set.of(victim.id());

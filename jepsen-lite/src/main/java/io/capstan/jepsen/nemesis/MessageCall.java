@@ -6,8 +6,8 @@ import io.grpc.ServerCall;
 import io.grpc.Status;
 
 /**
- * One call between a client and a node. The next message is asked for when the other side can take
- * it, so that a slow one slows the other.
+ * A proxied gRPC call between a client and a node. The next message is requested only when the
+ * receiving side is ready, which propagates backpressure.
  *
  * <p>Thread safety: confined to one event loop.
  */
@@ -20,8 +20,10 @@ final class MessageCall {
   private boolean clientIsAwaited;
 
   /**
-   * @param toNode ends in the call to the node
-   * @param toClient ends in the call of the client
+   * Creates a proxied call.
+   *
+   * @param toNode the stream that writes to {@code node}
+   * @param toClient the stream that writes to {@code client}
    */
   MessageCall(
       ServerCall<byte[], byte[]> client,
@@ -41,7 +43,7 @@ final class MessageCall {
     client.request(1);
   }
 
-  /** Hears the client. */
+  /** Returns the listener for the client's requests. */
   ServerCall.Listener<byte[]> requests() {
     return new Requests();
   }

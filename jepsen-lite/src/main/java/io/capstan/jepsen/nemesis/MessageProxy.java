@@ -24,12 +24,12 @@ import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A gRPC server in front of one port of one node: takes each message of each call on as its method
- * is treated. It knows messages as bytes only.
+ * A gRPC proxy in front of one port of one node. It forwards each message as opaque bytes,
+ * according to the {@link Treatment} of its method.
  *
- * <p>Calls fail while the node is down. What it holds is bounded by the flow control of both sides.
+ * <p>Calls fail while the node is down. Buffering is bounded by flow control on both sides.
  *
- * <p>Thread safety: safe for use by several threads.
+ * <p>Thread safety: safe for concurrent use.
  */
 final class MessageProxy implements AutoCloseable {
   static final int MESSAGE_BYTES_MAX = 64 << 20;
@@ -40,11 +40,11 @@ final class MessageProxy implements AutoCloseable {
   private final Server server;
 
   /**
-   * Listens on a free port.
+   * Starts the proxy on a free port.
    *
-   * @param eventLoop of one thread, on which everything runs
-   * @param node asked for each call; the caller closes it
-   * @param treatments by methods' full names
+   * @param eventLoop the single-threaded event loop that runs the proxy
+   * @param node supplies the channel for each call; the caller closes it
+   * @param treatments maps a full method name to its treatment
    */
   MessageProxy(
       EventLoopGroup eventLoop, Supplier<Channel> node, Function<String, Treatment> treatments) {
@@ -73,7 +73,7 @@ final class MessageProxy implements AutoCloseable {
     }
   }
 
-  /** Where it listens. */
+  /** Returns the listening address. */
   InetSocketAddress address() {
     return new InetSocketAddress(InetAddress.getLoopbackAddress(), server.getPort());
   }
@@ -108,13 +108,13 @@ final class MessageProxy implements AutoCloseable {
             thread,
             treatment.fromNode(),
             message -> client.sendMessage(treatment.change().apply(message)),
-            message -> {}); // nobody waits for a second answer
+            message -> {}); // A unary response cannot be duplicated.
     MessageCall forwarded = new MessageCall(client, requests, call, answers);
     forwarded.start(copyOf(headers));
     return forwarded.requests();
   }
 
-  /** Makes the same call again, of one message, and drops what is answered. */
+  /** Sends a duplicate of a single-message call and discards the response. */
   private static void repeat(ClientCall<byte[], byte[]> call, Metadata headers, byte[] message) {
     call.start(new ClientCall.Listener<>() {}, copyOf(headers));
     call.request(Integer.MAX_VALUE);
@@ -129,8 +129,8 @@ final class MessageProxy implements AutoCloseable {
   }
 
   /**
-   * Makes a call that outlives the client's: a call belongs to the context that it is made in, and
-   * the client's is cancelled with the first answer, when a second call may not have arrived yet.
+   * Creates a call in the root context so that it outlives the client's call. The client's context
+   * is canceled after the first response, possibly before a duplicate call has reached the node.
    */
   private ClientCall<byte[], byte[]> newCall(String method, @Nullable Deadline deadline) {
     CallOptions options = CallOptions.DEFAULT.withExecutor(eventLoop).withDeadline(deadline);

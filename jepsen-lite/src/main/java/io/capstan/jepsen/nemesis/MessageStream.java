@@ -8,13 +8,14 @@ import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
 /**
- * One direction of one call, whose messages meet their fates.
+ * One direction of a proxied call, which drops, duplicates or reorders messages according to their
+ * {@link Fate}.
  *
- * <p>A message that is to come later, and the second copy of one that is to come twice, are held
- * until the next message, the end, or {@value #HELD_MILLIS} ms have passed. If the end comes first
- * and there was no other message, it may be a call of one message, which has no place for a second
- * one: the copy is repeated elsewhere. A direction of which nothing but losses were seen has no end
- * either, since the end travels with the last message.
+ * <p>A reordered message, or the duplicate of a message, is held until the next message arrives,
+ * the stream ends, or {@value #HELD_MILLIS} ms pass. If the stream ends after a single message, the
+ * call may be unary and unable to carry a second one, so the duplicate is passed to a separate
+ * consumer. If all messages were dropped, the end of the stream is dropped too, because it travels
+ * with the last message.
  *
  * <p>Thread safety: confined to one event loop.
  */
@@ -32,10 +33,10 @@ final class MessageStream {
   private long went;
 
   /**
-   * A direction in which nothing has gone yet.
+   * Creates a stream.
    *
-   * @param target takes what goes on
-   * @param repeat takes the second copy of the only message, before the end
+   * @param target receives the forwarded messages
+   * @param repeat receives the duplicate of a stream's only message, before the stream ends
    */
   MessageStream(
       EventExecutor eventLoop,
@@ -48,7 +49,7 @@ final class MessageStream {
     this.repeat = repeat;
   }
 
-  /** The next message has come. */
+  /** Handles the next incoming message. */
   void message(byte[] message) {
     came++;
     if (heldIsCopy) {
@@ -84,7 +85,7 @@ final class MessageStream {
     }
   }
 
-  /** What was held, which is held no more. */
+  /** Removes and returns the held message, or returns null if there is none. */
   private byte @Nullable [] taken() {
     byte[] late = held;
     held = null;
@@ -96,9 +97,9 @@ final class MessageStream {
   }
 
   /**
-   * All messages have come.
+   * Handles the end of the stream.
    *
-   * @param end takes the end on
+   * @param end forwards the end of the stream
    */
   void end(Runnable end) {
     if (heldIsCopy && came == 1) {
@@ -113,7 +114,7 @@ final class MessageStream {
     }
   }
 
-  /** What is held goes no more. */
+  /** Discards the held message. */
   void cancel() {
     var unused = taken();
   }

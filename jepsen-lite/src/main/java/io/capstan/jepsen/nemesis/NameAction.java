@@ -8,11 +8,11 @@ import java.util.Set;
 import java.util.function.Consumer;
 
 /**
- * A node whose name the others cannot resolve any more. Who knows its address goes on with that, so
- * that one of the others is killed and started again; the operating system shows with whom it is
- * connected.
+ * A fault that makes a node's host name unresolvable. Running nodes keep using the address that
+ * they have already resolved, so one peer is restarted. The fault is verified by inspecting that
+ * peer's TCP connections.
  *
- * <p>Thread safety: for one thread.
+ * <p>Thread safety: not thread-safe.
  */
 final class NameAction implements Action {
   private final Ticker ticker;
@@ -25,9 +25,11 @@ final class NameAction implements Action {
   private OptionalLong healed = OptionalLong.empty();
 
   /**
-   * @param asker is started again
-   * @param rest all other nodes
-   * @param awaitServing waits until a node serves again
+   * Creates the fault.
+   *
+   * @param asker the peer to restart
+   * @param rest all remaining nodes
+   * @param awaitServing blocks until a restarted node is serving
    */
   NameAction(
       Ticker ticker,
@@ -49,7 +51,7 @@ final class NameAction implements Action {
     return "the name of " + victim.id() + ", and " + asker.id() + " was started without it";
   }
 
-  /** Whose name it is; who is started again follows from that. */
+  /** Returns only the victim, which determines the peer that is restarted. */
   @Override
   public Set<String> nodes() {
     return Set.of(victim.id());

@@ -10,9 +10,9 @@ import java.util.TreeMap;
 import java.util.stream.Collectors;
 
 /**
- * The host names that one process knows.
+ * The hosts file of one process.
  *
- * @param addresses by name
+ * @param addresses IP addresses by host name
  */
 record NameTable(Map<String, String> addresses) {
   private static final Path MACHINE = Path.of("/proc/sys/kernel/hostname");
@@ -21,14 +21,14 @@ record NameTable(Map<String, String> addresses) {
     addresses = Map.copyOf(addresses);
   }
 
-  /** The address of a host; one that is not in the table is taken for an address. */
+  /** Returns the address of a host. A host that is not in the table is assumed to be an address. */
   String addressOf(String host) {
     return addresses.getOrDefault(host, host);
   }
 
   /**
-   * Writes it in the form of {@code /etc/hosts}, with the names that every process may ask for: the
-   * machine's and that of its loopback interface.
+   * Writes the table in {@code /etc/hosts} format, adding {@code localhost} and the machine's host
+   * name, which any process may look up.
    */
   void write(Path file) {
     try {

@@ -6,17 +6,16 @@ import io.grpc.ManagedChannel;
 import java.util.function.UnaryOperator;
 
 /**
- * Channels to hosts that have other addresses here than the machine knows.
+ * A channel factory that maps host names to addresses itself instead of relying on the system
+ * resolver.
  *
- * <p>Thread safety: safe for use by several threads.
+ * <p>Thread safety: safe for concurrent use.
  */
 public final class NamedChannels implements ChannelFactory {
   private final ChannelFactory channels = new PlaintextChannels(1);
   private final UnaryOperator<String> addressOf;
 
-  /**
-   * @param addressOf gives the address of a host; safe for use by several threads
-   */
+  /** Creates a factory that maps hosts with {@code addressOf}, which must be thread-safe. */
   public NamedChannels(UnaryOperator<String> addressOf) {
     this.addressOf = addressOf;
   }

@@ -16,12 +16,13 @@ import java.util.function.Consumer;
 import java.util.function.Supplier;
 
 /**
- * Does faults one after the other, and watches whether they bite and heal.
+ * The fault injector. It injects faults one at a time and verifies that each takes effect ("bites")
+ * and heals.
  *
- * <p>Thread safety: for one thread.
+ * <p>Thread safety: not thread-safe.
  */
 public final class Nemesis {
-  /** Two connections that have waited for long are tried again after seconds only. */
+  /** Timeout for healing. After a long outage, backoff can delay reconnection by seconds. */
   private static final Duration HEALING_MAX = Duration.ofSeconds(30);
 
   private static final Duration PAUSE = Duration.ofMillis(20);
@@ -33,16 +34,18 @@ public final class Nemesis {
   private final Consumer<String> progress;
 
   /**
-   * When canaries showed that a link was disturbed, and when that it was no more.
+   * The times at which a fault was observed to take effect and to heal on one link.
    *
-   * @param injection number of the fault, from 0
+   * @param injection the zero-based index of the fault in the run
    */
   public record LinkTimes(
       int injection, Link link, OptionalLong bitNanos, OptionalLong healedNanos) {}
 
   /**
+   * Creates a nemesis.
+   *
    * @param ticker the run's clock
-   * @param progress is told what happens, line by line
+   * @param progress receives progress messages, one line at a time
    */
   public Nemesis(Faults faults, Target target, Ticker ticker, Consumer<String> progress) {
     this.faults = faults;
@@ -51,7 +54,7 @@ public final class Nemesis {
     this.progress = progress;
   }
 
-  /** What was done and seen. */
+  /** An injected fault and the observations for each affected link. */
   public record Outcome(Injection injection, List<LinkTimes> links) {
     public Outcome {
       links = List.copyOf(links);
@@ -59,9 +62,9 @@ public final class Nemesis {
   }
 
   /**
-   * Waits until every link has shown that it is open: silence means nothing before.
+   * Blocks until a canary has arrived on every link. Until then, silence does not indicate a cut.
    *
-   * @throws IllegalStateException when one does not within half a minute
+   * @throws IllegalStateException if a link is still silent after 30 seconds
    */
   public void awaitCanaries() {
     var unused =
@@ -70,23 +73,24 @@ public final class Nemesis {
   }
 
   /**
-   * Does one fault, and returns when it has healed, or does not. A fault that fails when it is done
-   * or ended, such as by a node that does not come back, is one that did not bite or heal.
+   * Injects one fault and returns when it has healed or healing has timed out. If injecting or
+   * ending the fault fails, for example because a node does not restart, the fault is recorded as
+   * not having taken effect or not having healed.
    *
-   * @param number of the fault in the run, from 0
-   * @param on nodes or links; empty: as the fault's name says
-   * @param untilNanos when it ends, by the run's clock; later when it took long to do, so that half
-   *     of its time is left
-   * @param enough whether enough has been seen of it, asked while it bites: until then it lasts up
-   *     to twice as long. So does a fault of the leader, until another node is seen to lead
-   * @throws UnsupportedFaultException when it cannot be done here
+   * @param number the zero-based index of the fault in the run
+   * @param on the target nodes or links; if empty, the fault's default targets
+   * @param untilNanos when the fault ends, on the run's clock; postponed after a slow injection so
+   *     that at least half of the planned duration remains
+   * @param enough polled while the fault is in effect. The fault is extended to at most twice its
+   *     duration until this returns true and, for a leader fault, until a new leader is observed
+   * @throws UnsupportedFaultException if this network or store does not support the fault
    */
   public Outcome run(
       int number, String fault, List<String> on, long untilNanos, BooleanSupplier enough) {
     return run(number, fault, faults.action(fault, on), untilNanos, enough);
   }
 
-  /** The same of what is decided. */
+  /** Runs a fault whose targets are already chosen. */
   Outcome run(int number, String fault, Action action, long untilNanos, BooleanSupplier enough) {
     Watch watch = new Watch(number, fault, action);
     progress.accept(fault + ": " + action.what());
@@ -117,7 +121,10 @@ public final class Nemesis {
       this.leaderBefore = target.leader().or(this::chosenLeader);
     }
 
-    /** The leader that was chosen a moment ago, when the nodes tell of none now. */
+    /**
+     * Returns the node that this fault targets as the leader, for when no node currently reports
+     * being leader.
+     */
     private Optional<String> chosenLeader() {
       List<Set<String>> sides = action.sides();
       Set<String> hit = sides.isEmpty() ? action.nodes() : sides.get(sides.size() - 1);
@@ -131,8 +138,8 @@ public final class Nemesis {
     }
 
     /**
-     * A leader that is cut off may still claim to lead. It is the only one to say so when its
-     * successor is slow to answer, and must not replace it then.
+     * Records the current leader. An isolated leader may still claim leadership, and is the only
+     * claimant when its successor responds slowly. It must not overwrite the recorded successor.
      */
     private void lookAtLeader() {
       Optional<String> leader = target.leader();
@@ -148,9 +155,9 @@ public final class Nemesis {
     }
 
     /**
-     * Tries a part of the fault.
+     * Runs one phase of the fault and returns true if it succeeded.
      *
-     * @param how for a person
+     * @param how a past participle that names the phase in the failure message
      */
     private boolean succeeds(String how, Runnable part) {
       try {
@@ -189,7 +196,7 @@ public final class Nemesis {
       bitToTheEnd = done && seen(action::bitesSince).isPresent();
     }
 
-    /** A look that fails has seen nothing. */
+    /** Returns the result of a probe, or empty if the probe throws. */
     private OptionalLong seen(Supplier<OptionalLong> look) {
       try {
         return look.get();
@@ -216,7 +223,7 @@ public final class Nemesis {
           healed.isPresent()
               ? "%s healed after %d ms".formatted(fault, millis(healed.getAsLong() - endedNanos))
               : fault + " did not heal");
-      // A fault that ended early is not one that bit.
+      // A fault whose effect ended early does not count as having taken effect.
       OptionalLong trulyBit = bitToTheEnd ? bit : OptionalLong.empty();
       Injection injection =
           new Injection(

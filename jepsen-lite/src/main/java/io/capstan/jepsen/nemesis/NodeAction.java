@@ -11,9 +11,9 @@ import java.util.function.Predicate;
 import java.util.stream.Collectors;
 
 /**
- * Nodes that are killed or paused; the operating system shows it.
+ * A fault that kills or pauses nodes. It is verified through the operating system's process state.
  *
- * <p>Thread safety: for one thread.
+ * <p>Thread safety: not thread-safe.
  */
 final class NodeAction implements Action {
   private final Ticker ticker;
@@ -24,20 +24,18 @@ final class NodeAction implements Action {
   private long endedNanos;
   private boolean ended;
 
-  /** SIGKILL, and a start. */
+  /** SIGKILL, followed by a restart. */
   static final Kind KILL =
       new Kind(Node::kill, node -> !node.isAlive(), Node::start, "the processes are gone");
 
-  /** SIGSTOP and SIGCONT. */
+  /** SIGSTOP, followed by SIGCONT. */
   static final Kind PAUSE =
       new Kind(Node::pause, Node::isPaused, Node::resume, "the processes stand still");
 
-  /** What is done to the nodes, and how it shows. */
+  /** The operations that inject, verify and end a process fault. */
   record Kind(Consumer<Node> inject, Predicate<Node> bites, Consumer<Node> end, String evidence) {}
 
-  /**
-   * @param awaitServing waits until a node serves again
-   */
+  /** Creates the fault. {@code awaitServing} blocks until a node is serving again. */
   NodeAction(Ticker ticker, List<Node> hit, Kind kind, Consumer<Node> awaitServing) {
     this.ticker = ticker;
     this.hit = List.copyOf(hit);
@@ -75,7 +73,10 @@ final class NodeAction implements Action {
     endedNanos = ticker.nanos();
   }
 
-  /** Does it to all, also when it fails for one; throws what failed first. */
+  /**
+   * Applies an operation to every affected node, even if it fails for some, then throws the first
+   * failure.
+   */
   private void each(Consumer<Node> what) {
     List<RuntimeException> failures = new ArrayList<>();
     for (Node node : hit) {

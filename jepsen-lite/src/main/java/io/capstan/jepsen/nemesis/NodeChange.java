@@ -4,26 +4,29 @@ import java.util.Optional;
 import java.util.stream.Stream;
 
 /**
- * A change of one node that its cluster follows while it serves, and the way back.
+ * A reversible change to one node, to which the cluster adapts while it serves requests.
  *
- * <p>Thread safety: for one thread.
+ * <p>Thread safety: not thread-safe.
  */
 public interface NodeChange {
-  /** What can be changed. */
+  /** The type of change. */
   enum Kind {
-    /** A spare takes over what the node holds, and gives it back. */
+    /** The node's replicas move to a spare and back. */
     DRAIN("drain", true),
-    /** The same for a node that has lost its disk, and comes back as a new one. */
+    /**
+     * The node loses its disk and is replaced by a spare, then joins as a new member and takes the
+     * replicas back.
+     */
     DISK_LOST("disk-lost", true),
     /** A drain of a large shard, during which a node is killed just as the voters change. */
     SWITCH("switch", true),
     /** The node loses its disk, and rejoins under its own name. */
     REJOIN("rejoin", false),
-    /** A spare takes a share, most of it from the node, and gives it back. */
+    /** Some replicas, mostly the node's, move to a spare and back. */
     WEIGHT("weight", true),
-    /** The node comes back at other ports, and later at its own. */
+    /** The node restarts on new ports, and later on its original ports. */
     ADDRESS("address", false),
-    /** A backup is made through the node, and restored beside what is there. */
+    /** A backup is taken through the node and restored alongside the existing data. */
     RESTORE("restore", false);
 
     private final String fault;
@@ -34,7 +37,7 @@ public interface NodeChange {
       this.wantsSpare = wantsSpare;
     }
 
-    /** What a fault of this name changes. */
+    /** Returns the type of change that the named fault makes, if any. */
     static Optional<Kind> of(String fault) {
       return Stream.of(values()).filter(kind -> kind.fault.equals(fault)).findFirst();
     }
@@ -44,15 +47,15 @@ public interface NodeChange {
     }
   }
 
-  /** Makes it. Returns when the cluster has begun to follow, or will. */
+  /** Applies the change. Returns once the cluster has started to adapt or is certain to. */
   void begin();
 
-  /** Whether the cluster says that it is so. */
+  /** Returns true if the cluster's state reflects the change. */
   boolean isSeen();
 
-  /** Undoes it. The cluster may still be following when this returns. */
+  /** Reverts the change. The cluster may still be adapting when this method returns. */
   void end();
 
-  /** What {@link #isSeen} rests on, in words. */
+  /** Returns a human-readable description of what {@link #isSeen} checks. */
   String evidence();
 }

@@ -4,18 +4,20 @@ import java.time.Duration;
 import java.util.Optional;
 
 /**
- * The wall clock of one node, which can be set. Elapsed time is not concerned.
+ * The adjustable wall clock of one node. The node's monotonic clock is not affected.
  *
- * <p>Thread safety: safe for use by several threads.
+ * <p>Thread safety: safe for concurrent use.
  */
 public interface NodeClock {
   /**
-   * Makes it jump.
+   * Steps the clock.
    *
-   * @param offset from the machine's clock; ahead unless negative
+   * @param offset the offset from the machine's clock; positive is ahead
    */
   void set(Duration offset);
 
-  /** By how much the node says that it is ahead of the others; empty: it does not tell. */
+  /**
+   * Returns how far the node reports being ahead of its peers, or empty if it does not report it.
+   */
   Optional<Duration> observed();
 }

@@ -1,15 +1,15 @@
 package io.capstan.jepsen.nemesis;
 
 /**
- * The disk of one node, which can be made to misbehave.
+ * The disk of one node, into which faults can be injected.
  *
- * <p>Thread safety: safe for use by several threads.
+ * <p>Thread safety: safe for concurrent use.
  */
 public interface NodeDisk {
-  /** How a disk is. */
+  /** The simulated state of a disk. */
   enum Condition {
     WELL,
-    /** Nothing is free, and writes fail. */
+    /** No space is left, and writes fail. */
     FULL,
     /** Every sync takes longer. */
     SLOW,
@@ -17,12 +17,12 @@ public interface NodeDisk {
     FSYNC_FAILS
   }
 
-  /** Makes it so from now on, in the node's next lives too. */
+  /** Sets the disk's condition, which persists across restarts of the node. */
   void set(Condition condition);
 
   /**
-   * Whether the disk is still in this condition, and a write or a sync of the node has met it so;
-   * well: whether the node has noticed that it is well.
+   * Returns true if the disk is still in this condition and a write or sync has encountered it. For
+   * {@code WELL}, returns true if the node has noticed that the disk is healthy.
    */
   boolean wasMet(Condition condition);
 }

@@ -17,10 +17,10 @@ import java.util.function.Function;
 import java.util.random.RandomGenerator;
 
 /**
- * The faults that hit one node, by name, and how each becomes an action. Whom else such a fault
- * concerns follows from whom it hits, so that it can be done again.
+ * The factory for named faults that target a single node. Any other nodes involved are derived from
+ * the target, so that the fault can be replayed.
  *
- * <p>Thread safety: for one thread.
+ * <p>Thread safety: not thread-safe.
  */
 record NodeFaults(FaultyNetwork network, Target target, Ticker ticker, RandomGenerator random) {
   private static final List<Duration> JUMPS =
@@ -40,10 +40,10 @@ record NodeFaults(FaultyNetwork network, Target target, Ticker ticker, RandomGen
   private static final String NAME = "name-lost";
   private static final String STOP = "pause-long";
 
-  /** So much of its log a node loses. */
+  /** The period of writes that a node loses from its log. */
   private static final Duration LOST = Duration.ofSeconds(2);
 
-  /** For so long a node really stands still that finds eleven minutes gone. */
+  /** The real duration of a simulated 11-minute pause. */
   private static final Duration STOPPED = Duration.ofSeconds(4);
 
   static boolean isOfClocks(String fault) {
@@ -54,7 +54,7 @@ record NodeFaults(FaultyNetwork network, Target target, Ticker ticker, RandomGen
     return DISKS.containsKey(fault);
   }
 
-  /** Whether a fault takes from one replica what that one alone may have. */
+  /** Returns true if the fault destroys data that may exist on only one replica. */
   static boolean isOfLoss(String fault) {
     return fault.equals(LOG)
         || Kind.of(fault).filter(kind -> kind == Kind.DISK_LOST || kind == Kind.REJOIN).isPresent();
@@ -80,7 +80,7 @@ record NodeFaults(FaultyNetwork network, Target target, Ticker ticker, RandomGen
     return fault.equals(STOP);
   }
 
-  /** Whether a fault is one of these. */
+  /** Returns true if this class handles the fault. */
   static boolean knows(String fault) {
     return isOfClocks(fault)
         || isOfDisks(fault)
@@ -91,9 +91,9 @@ record NodeFaults(FaultyNetwork network, Target target, Ticker ticker, RandomGen
   }
 
   /**
-   * Makes one of these faults an action.
+   * Creates the action for a fault on the given node.
    *
-   * @throws UnsupportedFaultException when it cannot be done to this node
+   * @throws UnsupportedFaultException if the node does not support the fault
    */
   Action action(String fault, String id) {
     Node node = node(id);
@@ -111,9 +111,9 @@ record NodeFaults(FaultyNetwork network, Target target, Ticker ticker, RandomGen
   }
 
   /**
-   * Refuses what the target's nodes cannot have.
+   * Checks that the store's nodes support the fault.
    *
-   * @throws UnsupportedFaultException when it cannot be done
+   * @throws UnsupportedFaultException if they do not
    */
   void require(String fault) {
     Node first = target.nodes().get(0);
@@ -147,14 +147,18 @@ record NodeFaults(FaultyNetwork network, Target target, Ticker ticker, RandomGen
     return new DiskAction(ticker, node, disk, condition, target::awaitServing);
   }
 
-  /** Of the others as many are away as a majority can spare. */
+  /**
+   * Creates a log corruption fault, during which the largest possible minority of nodes is down.
+   */
   private Action logs(Node node) {
     List<Node> away = behind(node).subList(0, (target.nodes().size() - 1) / 2);
     NodeLogs logs = possible(target::logs, node, "the logs of %s cannot be damaged");
     return new LogAction(ticker, node, away, logs, pause(LOST), target::awaitServing);
   }
 
-  /** The node that follows is started without the name. */
+  /**
+   * Creates a name resolution fault, in which the next node is restarted without the victim's name.
+   */
   private Action name(Node node) {
     List<Node> others = behind(node);
     List<Node> rest = others.subList(1, others.size());
@@ -176,7 +180,7 @@ record NodeFaults(FaultyNetwork network, Target target, Ticker ticker, RandomGen
     return new Await(ticker, length);
   }
 
-  /** All other nodes, from the next one on. */
+  /** Returns all other nodes in cyclic order, starting with the next one. */
   private List<Node> behind(Node node) {
     List<Node> nodes = new ArrayList<>(target.nodes());
     Collections.rotate(nodes, -nodes.indexOf(node));

@@ -4,20 +4,23 @@ import java.util.Map;
 import java.util.Optional;
 
 /**
- * The logs on the disk of one node, whose ends can be damaged while the node does not run.
+ * The write-ahead logs of one node, whose tails can be corrupted while the node is down.
  *
- * <p>Thread safety: for one thread.
+ * <p>Thread safety: not thread-safe.
  */
 public interface NodeLogs {
-  /** How long each is now, in bytes, by a name that {@link #damage} knows. */
+  /**
+   * Returns the current length of each log in bytes, keyed by a name that {@link #damage} accepts.
+   */
   Map<String, Long> lengths();
 
   /**
-   * Damages them as a disk and a kill may: what replicas can make good again when this one alone is
-   * hit.
+   * Corrupts the logs as a disk error or a crash might. The other replicas can repair the
+   * corruption as long as only this node is affected.
    *
-   * @param whole how much of each stays as it is at least; nothing of one that is missing
-   * @return what was damaged, for a person; empty when there was nothing to damage
+   * @param whole the length of the prefix of each log that must stay intact; zero for a log that is
+   *     not in the map
+   * @return a human-readable description, or empty if there was nothing to corrupt
    */
   Optional<String> damage(Map<String, Long> whole);
 }

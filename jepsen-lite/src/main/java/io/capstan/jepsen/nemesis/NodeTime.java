@@ -3,14 +3,14 @@ package io.capstan.jepsen.nemesis;
 import java.time.Duration;
 
 /**
- * Elapsed time as one node measures it, which can be moved ahead. Its wall clock is not concerned.
+ * The monotonic clock of one node, which can be advanced. The node's wall clock is not affected.
  *
- * <p>Thread safety: for one thread.
+ * <p>Thread safety: not thread-safe.
  */
 public interface NodeTime {
-  /** Has so much more time gone by for the node, as soon as it looks. */
+  /** Advances the clock by the given amount, effective when the node next reads it. */
   void skip(Duration length);
 
-  /** Whether the node has measured all that was skipped. */
+  /** Returns true if the node has observed all of the skipped time. */
   boolean wasMeasured();
 }

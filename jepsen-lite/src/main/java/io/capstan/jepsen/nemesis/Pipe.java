@@ -10,12 +10,12 @@ import io.grpc.netty.shaded.io.netty.channel.socket.ChannelInputShutdownEvent;
 import io.grpc.netty.shaded.io.netty.channel.socket.SocketChannel;
 
 /**
- * One direction of one connection: reads from one socket, and writes to the other what its link
- * lets through.
+ * One direction of a proxied connection, which copies bytes from one socket to the other through a
+ * {@link LinkGate}.
  *
- * <p>It takes in {@value #TAKEN_BYTES_MAX} bytes or so that are not written yet; what comes
- * meanwhile waits in the sender's socket, and in the end with the sender. The end of a connection
- * is part of what it sends: while the link is cut the other side does not learn of it.
+ * <p>At most about {@value #TAKEN_BYTES_MAX} bytes are buffered; beyond that, TCP backpressure
+ * slows the sender. Closing a connection also goes through the link, so the peer does not see the
+ * close while the link is cut.
  *
  * <p>Thread safety: confined to the network's event loop.
  */
@@ -39,7 +39,9 @@ final class Pipe extends ChannelInboundHandlerAdapter {
     readOn(context.channel());
   }
 
-  /** The same bytes in no more memory than they take, and none that must be given back. */
+  /**
+   * Copies the bytes into an exactly sized buffer that needs no release, and releases the original.
+   */
   private static ByteBuf exactly(ByteBuf bytes) {
     byte[] copy = ByteBufUtil.getBytes(bytes);
     bytes.release();
@@ -54,7 +56,8 @@ final class Pipe extends ChannelInboundHandlerAdapter {
 
   private void write(Channel source, ByteBuf piece) {
     int length = piece.readableBytes();
-    // A target that cannot be written to has ended, which its own pipe tells the source.
+    // A failed write means that the target has closed. The opposite pipe propagates that to the
+    // source.
     var unused =
         target
             .writeAndFlush(piece)
@@ -74,7 +77,7 @@ final class Pipe extends ChannelInboundHandlerAdapter {
     }
   }
 
-  /** The source sends nothing more; when the target has said the same, the connection is over. */
+  /** Propagates a half-close, and closes both sockets once both directions are shut down. */
   private void end(SocketChannel source) {
     var unused = target.shutdownOutput();
     if (source.isOutputShutdown()) {

@@ -17,13 +17,13 @@ import io.grpc.netty.shaded.io.netty.channel.socket.nio.NioSocketChannel;
 import java.net.InetSocketAddress;
 
 /**
- * One port of one node, as one other node finds it: each connection to it is carried on to the
- * node.
+ * A TCP proxy through which one node reaches one port of another node.
  *
- * <p>A connection needs both links to come about. While one of them is cut none is accepted: those
- * who try wait in the kernel, which takes {@value #BACKLOG} or so and lets the others try again.
+ * <p>Opening a connection requires the links in both directions. While either is cut, no connection
+ * is accepted: about {@value #BACKLOG} attempts wait in the kernel's backlog, and the rest must
+ * retry.
  *
- * <p>Thread safety: confined to the network's event loop, but for the constructor.
+ * <p>Thread safety: confined to the network's event loop, except for the constructor.
  */
 final class ProxiedPort {
   private static final int BACKLOG = 8;
@@ -36,12 +36,12 @@ final class ProxiedPort {
   private final Channel listener;
 
   /**
-   * Listens.
+   * Starts listening.
    *
-   * @param address where the other node finds the port
-   * @param target where it is
-   * @param toNode the link of what the other node sends
-   * @param fromNode the link of what the node sends
+   * @param address the address to listen on
+   * @param target the address to forward to
+   * @param toNode the link towards the target
+   * @param fromNode the link from the target
    */
   ProxiedPort(
       EventLoopGroup eventLoop,
@@ -70,7 +70,9 @@ final class ProxiedPort {
             .channel();
   }
 
-  /** Accepts connections, or no more, as the links are. */
+  /**
+   * Accepts connections only while both links are open. Must be called when either link changes.
+   */
   void followLinks() {
     listener.config().setAutoRead(toNode.isOpen() && fromNode.isOpen());
   }

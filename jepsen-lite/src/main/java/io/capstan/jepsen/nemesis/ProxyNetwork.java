@@ -13,14 +13,14 @@ import java.util.TreeMap;
 import java.util.random.RandomGenerator;
 
 /**
- * A network made in user space: nodes find each other as those do who stand beside them, by {@link
- * ClientLinks}. It needs no privileges, but nodes that are Java processes, which are given a table
- * of names.
+ * A user-space network in which nodes reach each other through the same {@link ClientLinks} proxies
+ * as their colocated clients. It needs no privileges, but the nodes must be Java processes, because
+ * each is given its own hosts file.
  *
- * <p>Thread safety: as {@link FaultyNetwork} says, any thread but the network's own.
+ * <p>Thread safety: see {@link FaultyNetwork}. Must not be called from the network's event loop.
  */
 public final class ProxyNetwork implements FaultyNetwork {
-  private static final String DOMAIN = ".capstan.test"; // a name that no network has: RFC 6761
+  private static final String DOMAIN = ".capstan.test"; // Reserved by RFC 6761.
 
   private static final String LOOPBACK = "localhost";
 
@@ -29,15 +29,15 @@ public final class ProxyNetwork implements FaultyNetwork {
   private final boolean anyClient;
   private volatile Map<String, NodePlan> plans = Map.of();
 
-  /** Nodes whose names the others cannot resolve. */
+  /** Nodes whose host names the other nodes cannot resolve. */
   private volatile Set<String> forgotten = Set.of();
 
   /**
-   * A network without nodes.
+   * Creates a network without nodes.
    *
-   * @param ticker what delays and canaries are measured with
-   * @param messages whether whole messages can be lost, doubled and reordered, which costs a second
-   *     proxy for each port of each node
+   * @param ticker the clock for delays and canaries
+   * @param messages whether individual messages can be dropped, duplicated and reordered, which
+   *     requires a second proxy for each port of each node
    */
   public ProxyNetwork(RandomGenerator random, Ticker ticker, boolean messages) {
     this(random, ticker, messages, false);
@@ -50,9 +50,8 @@ public final class ProxyNetwork implements FaultyNetwork {
   }
 
   /**
-   * A network without nodes, whose nodes any client of this machine finds by the addresses that
-   * they give, also one that knows nothing of it. Nothing that happens to links concerns such a
-   * client.
+   * Creates an empty network whose nodes advertise addresses that any client on this machine can
+   * resolve. Link faults do not affect such clients.
    */
   public static ProxyNetwork forAnyClient(RandomGenerator random, Ticker ticker) {
     return new ProxyNetwork(random, ticker, false, true);
@@ -68,8 +67,8 @@ public final class ProxyNetwork implements FaultyNetwork {
   }
 
   /**
-   * One of many ways to write {@code localhost}: letters are capital where the number has a bit.
-   * The nodes' tables of names tell them apart, the machine does not.
+   * Returns a distinct spelling of {@code localhost}, with an uppercase letter for each set bit of
+   * the number. The nodes' hosts files distinguish the spellings; the system resolver does not.
    */
   private static String spelling(int number) {
     StringBuilder name = new StringBuilder(LOOPBACK);
@@ -81,7 +80,7 @@ public final class ProxyNetwork implements FaultyNetwork {
     return name.toString();
   }
 
-  /** Listens in front of the node's ports for each earlier node, and of theirs for this one. */
+  /** Starts the proxies between the new node and each earlier node, in both directions. */
   @Override
   public NodePlan attach(NodePlan plan) {
     NodePlan named = plan.named(nameOf(plan.id()), plan.directory().resolve("hosts"));
@@ -146,8 +145,8 @@ public final class ProxyNetwork implements FaultyNetwork {
   }
 
   /**
-   * Opens connections as a process beside a node would: to that node directly, to the others over
-   * its links. The caller closes it.
+   * Returns a channel factory for a client colocated with a node. It connects to that node directly
+   * and to the others through the node's links. The caller closes it.
    */
   public ChannelFactory channelsBeside(String node) {
     return new NamedChannels(host -> seenFrom(node).addressOf(host));
@@ -164,7 +163,7 @@ public final class ProxyNetwork implements FaultyNetwork {
     return links.links();
   }
 
-  /** After a cut not one byte more is let through. */
+  /** Applies a fault to the given links. No further bytes pass once a link is cut. */
   @Override
   public void disturb(Collection<Link> disturbed, Disturbance how) {
     links.disturb(disturbed, how);
@@ -190,7 +189,7 @@ public final class ProxyNetwork implements FaultyNetwork {
     return links.messagesHit();
   }
 
-  /** Closes every connection, and listens no more. */
+  /** Closes all connections and stops listening. */
   @Override
   public void close() {
     canaries.close();

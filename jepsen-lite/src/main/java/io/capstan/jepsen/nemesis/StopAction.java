@@ -9,9 +9,10 @@ import java.util.Set;
 import java.util.function.Consumer;
 
 /**
- * A node that is stopped for seconds, and finds when it goes on that eleven minutes have gone by.
+ * A fault that simulates a long process pause. The node is suspended for a few seconds, and its
+ * monotonic clock is advanced by 11 minutes before it resumes.
  *
- * <p>Thread safety: for one thread.
+ * <p>Thread safety: not thread-safe.
  */
 final class StopAction implements Action {
   private static final Duration LENGTH = Duration.ofMinutes(11);
@@ -25,8 +26,10 @@ final class StopAction implements Action {
   private OptionalLong healed = OptionalLong.empty();
 
   /**
-   * @param stopped its pause is for how long the node really stands still
-   * @param awaitServing waits until a node serves again
+   * Creates the fault.
+   *
+   * @param stopped its pause sets how long the node is actually suspended
+   * @param awaitServing blocks until a node is serving again
    */
   StopAction(Ticker ticker, Node node, NodeTime time, Await stopped, Consumer<Node> awaitServing) {
     this.ticker = ticker;

@@ -11,9 +11,9 @@ import java.util.Set;
 import java.util.TreeSet;
 
 /**
- * Which links a partition cuts. Pure.
+ * A node ordering from which the links to cut for each partition shape are computed. Immutable.
  *
- * @param nodes ids, in the order in which the partition places them
+ * @param nodes node ids, in the order in which a partition assigns them
  */
 record Topology(List<String> nodes) {
   private static final Map<String, Integer> LEAST_NODES =
@@ -37,36 +37,39 @@ record Topology(List<String> nodes) {
     nodes = List.copyOf(nodes);
   }
 
-  /** How many nodes a fault wants. */
+  /** Returns the minimum number of nodes that a fault needs. */
   static int leastNodes(String fault) {
     return LEAST_NODES.getOrDefault(fault, 1);
   }
 
-  /** All links across the groups. */
+  /** Returns all links between two groups, in both directions. */
   Set<Link> between(List<String> some, List<String> others) {
     Set<Link> links = new HashSet<>();
     some.forEach(one -> links.addAll(Link.around(one, others)));
     return links;
   }
 
-  /** The first node against all others. */
+  /** Returns the links that isolate the first node. */
   Set<Link> one() {
     return between(nodes.subList(0, 1), nodes.subList(1, nodes.size()));
   }
 
-  /** The smaller half, of the first nodes, against the larger. */
+  /** Returns the links between the first (smaller) half and the second half. */
   Set<Link> halves() {
     int half = nodes.size() / 2;
     return between(nodes.subList(0, half), nodes.subList(half, nodes.size()));
   }
 
-  /** Two halves that only the last node reaches both of. */
+  /** Returns the links to cut so that two halves are connected only through the last node. */
   Set<Link> bridge() {
     int half = nodes.size() / 2;
     return between(nodes.subList(0, half), nodes.subList(half, nodes.size() - 1));
   }
 
-  /** In a ring each node reaches a majority, itself counted, and no two the same one. */
+  /**
+   * Returns the links to cut so that each node in a ring sees a different majority that includes
+   * itself.
+   */
   Set<Link> ring() {
     int reach = (nodes.size() / 2 + 1) / 2;
     Set<Link> links = new HashSet<>();
@@ -82,9 +85,10 @@ record Topology(List<String> nodes) {
   }
 
   /**
-   * The groups of nodes that reach each other, both ways, directly or over others.
+   * Returns the groups of nodes that are connected, directly or indirectly, by links open in both
+   * directions.
    *
-   * @return the largest first; of equal ones that of the first node in alphabetic order
+   * @return the groups, largest first; ties are ordered alphabetically by first node
    */
   static List<Set<String>> sides(List<String> nodes, Set<Link> cut) {
     Set<String> left = new TreeSet<>(nodes);

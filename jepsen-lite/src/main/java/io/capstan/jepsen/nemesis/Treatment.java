@@ -4,10 +4,10 @@ import java.util.function.Supplier;
 import java.util.function.UnaryOperator;
 
 /**
- * What a {@link MessageProxy} does with the messages of one method.
+ * The rules that a {@link MessageProxy} applies to the messages of one method.
  *
- * @param toNode asked for the fate of each message to the node
- * @param fromNode the same of each of the node's
- * @param change what becomes of the node's messages on their way
+ * @param toNode supplies the fate of each message to the node
+ * @param fromNode supplies the fate of each message from the node
+ * @param change rewrites each message from the node
  */
 record Treatment(Supplier<Fate> toNode, Supplier<Fate> fromNode, UnaryOperator<byte[]> change) {}

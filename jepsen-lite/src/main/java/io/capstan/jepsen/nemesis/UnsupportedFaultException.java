@@ -1,6 +1,6 @@
 package io.capstan.jepsen.nemesis;
 
-/** A fault that a network or a target cannot do. Its message says who cannot do what. */
+/** Thrown when a network or store does not support a fault. */
 public final class UnsupportedFaultException extends RuntimeException {
   private static final long serialVersionUID = 1;
 

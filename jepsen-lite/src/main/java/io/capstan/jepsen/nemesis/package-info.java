@@ -1,7 +1,8 @@
 /**
- * Faults that a process cannot be made to have by a signal: links between nodes that are cut, are
- * slow, or lose, double and reorder messages ({@link io.capstan.jepsen.nemesis.ProxyNetwork},
- * {@link io.capstan.jepsen.nemesis.netns.NetnsNetwork}), and requests that are delivered twice.
+ * Fault injection. Covers network partitions, delays, and message loss, duplication and reordering
+ * ({@link io.capstan.jepsen.nemesis.ProxyNetwork}, {@link
+ * io.capstan.jepsen.nemesis.netns.NetnsNetwork}), duplicated client requests, and process, clock,
+ * disk and membership faults.
  */
 @NullMarked
 package io.capstan.jepsen.nemesis;

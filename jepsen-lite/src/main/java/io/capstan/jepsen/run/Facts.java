@@ -8,16 +8,16 @@ import java.time.Instant;
 import java.util.List;
 
 /**
- * What judging a run needs beside its plan and its history.
+ * The data needed to check a run, in addition to its plan and history.
  *
- * @param version of Capstan, for the report
- * @param begun the wall clock's time
- * @param enough how much must have happened on each lane
- * @param lanes with what is taken for promised
- * @param nodes ids, in order
- * @param outcomes of the faults, in order
- * @param quietNanos from when on nothing was written
- * @param settled whether the replicas became equal in time
+ * @param version the Capstan version, for the report
+ * @param begun the wall-clock start time
+ * @param enough the minimum activity required on each lane
+ * @param lanes the lanes, with the guarantees to check
+ * @param nodes the node ids, in order
+ * @param outcomes the fault outcomes, in order
+ * @param quietNanos the time after which no writes were sent
+ * @param settled whether the replicas converged in time
  */
 public record Facts(
     String version,
@@ -34,7 +34,7 @@ public record Facts(
     outcomes = List.copyOf(outcomes);
   }
 
-  /** Those of a run that was just recorded. */
+  /** Creates the facts of a newly recorded run. */
   public static Facts of(
       String version, Instant begun, Sufficiency enough, List<Lane> lanes, Run.Recorded recorded) {
     return new Facts(
@@ -48,7 +48,7 @@ public record Facts(
         recorded.settled());
   }
 
-  /** The run, with what its clients were told. */
+  /** Combines these facts with the history's events into a recorded run. */
   public Run.Recorded recorded(List<Event> events) {
     return new Run.Recorded(events, outcomes, quietNanos, settled, nodes);
   }

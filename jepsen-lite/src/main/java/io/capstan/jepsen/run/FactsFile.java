@@ -22,8 +22,8 @@ import java.util.OptionalLong;
 import java.util.Set;
 
 /**
- * {@link Facts} as JSON: one object. Times are by the clock of the run's history, in ns; what was
- * never seen is left out.
+ * The JSON format of {@link Facts}, a single object. Times are in nanoseconds on the clock of the
+ * run's history. Values that were never observed are omitted.
  */
 public final class FactsFile {
   private static final JsonFactory JSON = new JsonFactory();
@@ -141,9 +141,9 @@ public final class FactsFile {
   }
 
   /**
-   * The inverse of {@link #write(Facts, Writer)}.
+   * Parses the format produced by {@link #write(Facts, Writer)}.
    *
-   * @throws MalformedHistoryException with line and column, for anything else
+   * @throws MalformedHistoryException if the input is malformed; includes the line and column
    */
   public static Facts read(Reader in) throws IOException {
     JsonObject json = JsonObject.read(in);

@@ -10,22 +10,24 @@ import java.util.Optional;
 import java.util.stream.StreamSupport;
 
 /**
- * Where the faults are that a server of Capstan can be served with. A release has none; a checkout
- * that was built has.
+ * A locator for the jar with the server's fault injection code. A built checkout contains the jar;
+ * a release does not.
  */
 public final class FaultsJar {
   private static final String PATTERN = "kv-server-faults-*.jar";
 
-  /** From a jar of the distribution in a checkout to where the checkout builds the faults. */
+  /**
+   * The path from a checkout's distribution jars to the directory in which the faults jar is built.
+   */
   private static final Path BUILT = Path.of("../../../../testing/kv-server-faults/target");
 
   private FaultsJar() {}
 
   /**
-   * Looks for it beside the first jar of a class path, and in the checkout that this jar is in.
+   * Searches next to the first class path entry, then in the checkout that contains that entry.
    *
-   * @param classPath of this process
-   * @return empty: there is none
+   * @param classPath the class path of this process
+   * @return the jar, or empty if it is not found
    */
   public static Optional<Path> find(String classPath) {
     Path first = Path.of(classPath.split(File.pathSeparator, 2)[0]).toAbsolutePath();

@@ -28,17 +28,17 @@ import java.util.Set;
 import java.util.function.Consumer;
 
 /**
- * A run from its plan to what it shows; keeps plan, history and facts in a directory before
- * anything is judged, the history while it is made.
+ * The entry point that executes a plan and checks the result. The plan, history and facts are saved
+ * to a directory before checking starts, and the history is written as it is recorded.
  *
- * @param stores makes networks and stores by name
- * @param promised what is taken for promised of every lane; empty: what the store promises
- * @param enough how much must happen on each lane
- * @param heapBytes how much memory judging may take
- * @param version of Capstan, for the report
- * @param progress is told what happens, line by line; from several threads
- * @param needsVerdict whether a store too slow for a VALID verdict is refused after the warm-up. A
- *     search for a violation needs no minimum of requests, and runs anyway
+ * @param stores creates networks and stores by name
+ * @param promised the guarantees to check on every lane; if empty, those that the store claims
+ * @param enough the minimum activity required on each lane
+ * @param heapBytes the memory limit for checking
+ * @param version the Capstan version, for the report
+ * @param progress receives progress messages, one line at a time; called from several threads
+ * @param needsVerdict whether to abort after the warm-up if the store is too slow for a VALID
+ *     verdict. A search for a violation needs no minimum number of requests, and runs anyway
  */
 public record Harness(
     Stores stores,
@@ -48,7 +48,7 @@ public record Harness(
     String version,
     Consumer<String> progress,
     boolean needsVerdict) {
-  /** What judging all lanes may take. */
+  /** The time limit for checking all lanes. */
   public static final Duration JUDGING_MAX = Duration.ofMinutes(1);
 
   /** Creates a harness that runs its plans however slow the store is. */
@@ -62,18 +62,18 @@ public record Harness(
     this(stores, promised, enough, heapBytes, version, progress, false);
   }
 
-  /** The version of Capstan that runs, for the report. */
+  /** Returns the running Capstan version, for the report. */
   public static String release() {
     String version = Harness.class.getPackage().getImplementationVersion();
     return "Capstan " + (version == null ? "development" : version);
   }
 
   /**
-   * Carries out a plan.
+   * Executes a plan and checks its history.
    *
-   * @param directory a new one, which is removed when the plan is refused
-   * @param begun the wall clock's time
-   * @throws RefusedPlanException for a plan that cannot be carried out here
+   * @param directory a new directory, which is removed if the plan is rejected
+   * @param begun the wall-clock start time
+   * @throws RefusedPlanException if the plan cannot be executed on this machine
    */
   public RunResult run(Plan plan, RunDirectory directory, Instant begun) throws IOException {
     Recorder recorder = new Recorder(Ticker.system());
@@ -91,7 +91,7 @@ public record Harness(
     return stores.target(plan, network, directory.nodes(), recorder::nanos);
   }
 
-  /** The same on a network and a store that were not started; the caller closes them. */
+  /** Executes a plan on a network and store that have not been started. The caller closes them. */
   RunResult run(
       Plan plan,
       RunDirectory directory,
@@ -119,7 +119,7 @@ public record Harness(
     return stored.result(Bounds.within(heapBytes, JUDGING_MAX, Ticker.system()));
   }
 
-  /** The lanes of a plan that can be carried out. */
+  /** Validates the plan and returns its lanes. */
   private List<Lane> lanes(Plan plan, Target target, Workload workload, Faults faults) {
     plan.steps().forEach(step -> faults.require(step.fault(), step.on()));
     List<Lane> lanes = lanes(plan, target, workload);
@@ -165,7 +165,7 @@ public record Harness(
     }
   }
 
-  /** The same plan with what its faults really hit. */
+  /** Returns a copy of the plan with the nodes and links that its faults actually targeted. */
   private static Plan done(Plan plan, Run.Recorded recorded) {
     List<Plan.Step> steps = new ArrayList<>();
     for (int i = 0; i < plan.steps().size(); i++) {

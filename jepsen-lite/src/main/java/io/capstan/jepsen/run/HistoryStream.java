@@ -15,10 +15,10 @@ import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Stores what is recorded while it is, some times a second, so that a run that is killed leaves its
- * history.
+ * A background writer that flushes recorded events to a file several times per second, so that a
+ * killed run still leaves its history.
  *
- * <p>Thread safety: {@link #close} is for one thread.
+ * <p>Thread safety: {@link #close} must be called from one thread.
  */
 public final class HistoryStream implements AutoCloseable {
   private static final Duration PAUSE = Duration.ofMillis(250);
@@ -37,10 +37,9 @@ public final class HistoryStream implements AutoCloseable {
   }
 
   /**
-   * Begins.
+   * Creates the file and starts writing to it.
    *
-   * @param file is made
-   * @throws java.nio.file.FileAlreadyExistsException when it is there
+   * @throws java.nio.file.FileAlreadyExistsException if the file exists
    */
   public static HistoryStream open(Path file, Recorder recorder) throws IOException {
     HistoryWriter out =
@@ -73,9 +72,9 @@ public final class HistoryStream implements AutoCloseable {
   }
 
   /**
-   * Stores the rest.
+   * Writes the remaining events and closes the file.
    *
-   * @throws IOException when anything could not be stored
+   * @throws IOException if any write failed, including in the background
    */
   @Override
   public void close() throws IOException {

@@ -18,15 +18,15 @@ import java.util.OptionalLong;
 import java.util.function.Function;
 
 /**
- * An object of a JSON text, whose fields are asked for by name and kind. What is missing or of
- * another kind is refused with the place of the object.
+ * A parsed JSON object with typed field accessors. A missing or mistyped field causes an exception
+ * that includes the object's position.
  */
 final class JsonObject {
   private static final JsonFactory JSON = new JsonFactory();
 
   private final Position at;
 
-  /** Texts, Longs, Booleans, Lists of these, and objects. */
+  /** Values are strings, longs, booleans, lists or nested objects. */
   private final Map<String, Object> fields;
 
   private JsonObject(Position at, Map<String, Object> fields) {
@@ -35,9 +35,9 @@ final class JsonObject {
   }
 
   /**
-   * Reads a text that is one object.
+   * Parses input that consists of exactly one object.
    *
-   * @throws MalformedHistoryException with line and column, for anything else
+   * @throws MalformedHistoryException if the input is malformed; includes the line and column
    */
   static JsonObject read(Reader in) throws IOException {
     try (JsonParser json = JSON.createParser(in)) {
@@ -114,7 +114,7 @@ final class JsonObject {
     return of(Boolean.class, name).orElseThrow(() -> missing(name));
   }
 
-  /** False when it is missing. */
+  /** Returns a boolean field, or false if it is missing. */
   boolean optionalFlag(String name) {
     return of(Boolean.class, name).orElse(false);
   }
@@ -135,12 +135,12 @@ final class JsonObject {
     return list(JsonObject.class, name, list(name));
   }
 
-  /** Makes of a field's text what it stands for. */
+  /** Returns a string field, converted by the parser. */
   <T> T parsed(String name, Function<String, T> parser) {
     return parse(name, text(name), parser);
   }
 
-  /** The same of a list of texts. */
+  /** Returns a list of strings, each converted by the parser. */
   <T> List<T> parsedAll(String name, Function<String, T> parser) {
     return texts(name).stream().map(text -> parse(name, text, parser)).toList();
   }

@@ -20,11 +20,11 @@ import java.util.List;
 import java.util.Map;
 
 /**
- * What a recorded run shows. Pure, but for the clock of its bounds.
+ * The checker of a recorded run. Results are deterministic, except for the time limit.
  *
- * @param lanes with what is to be taken for promised
- * @param enough how much must have happened on each lane
- * @param bounds of judging all lanes, which have their time together
+ * @param lanes the lanes, with the guarantees to check
+ * @param enough the minimum activity required on each lane
+ * @param bounds the resource limits; all lanes share one time limit
  */
 public record Judge(
     Plan plan, Workload workload, List<Lane> lanes, Sufficiency enough, Bounds bounds) {
@@ -32,13 +32,13 @@ public record Judge(
     lanes = List.copyOf(lanes);
   }
 
-  /** Judges every lane. */
+  /** Checks every lane. */
   public List<LaneResult> judge(Run.Recorded recorded) {
     Bounds together = bounds.together();
     return lanes.stream().map(lane -> judge(recorded, lane, together)).toList();
   }
 
-  /** The worst of all lanes. */
+  /** Returns the worst verdict of all lanes. */
   public static Verdict overall(List<LaneResult> lanes) {
     return Verdict.worst(
         lanes.stream()
@@ -63,7 +63,7 @@ public record Judge(
         lane, verdict(lane, judgement, sufficiency), sufficiency, judgement, operations, service);
   }
 
-  /** What happened on a lane. */
+  /** Returns the history of one lane. */
   public static LaneHistory history(Run.Recorded recorded, Lane lane) {
     History history = history(recorded.events(), lane);
     return new LaneHistory(lane, history, quietFrom(history, recorded));
@@ -90,12 +90,15 @@ public record Judge(
     return place;
   }
 
-  /** Without the last reads, which are of no load. */
+  /** Returns the operations without the final reads, which are not part of the load. */
   private static List<Operation> before(List<Operation> operations, Run.Recorded recorded) {
     return operations.stream().filter(one -> one.invoke().nanos() < recorded.quietNanos()).toList();
   }
 
-  /** {@code healthy}, {@code majority}, {@code minority}, or {@code fault} where no side is cut. */
+  /**
+   * Classifies an operation as {@code healthy}, {@code majority}, {@code minority}, or {@code
+   * fault} (during a fault that does not split the cluster).
+   */
   private String period(Operation operation, List<Injection> injections) {
     long nanos = operation.invoke().nanos();
     for (Injection injection : injections) {

@@ -20,13 +20,13 @@ import java.util.concurrent.atomic.LongAdder;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The clients of one lane, each a thread that asks and waits, at most so many requests a second
- * together.
+ * The load generator of one lane. Each client is a thread that sends one request at a time, and the
+ * clients together stay within the plan's rate.
  *
- * <p>A process whose request may have happened is retired: its client goes on as another process,
- * with another session.
+ * <p>After a request with an unknown outcome, the logical process is retired, and the client
+ * continues as a new process with a new session.
  *
- * <p>Thread safety: {@link #start} and {@link #stop} are for one thread.
+ * <p>Thread safety: {@link #start} and {@link #stop} must be called from one thread.
  */
 final class Load {
   private final Target target;
@@ -36,7 +36,7 @@ final class Load {
   private final List<String> nodes;
   private final Recorder recorder;
 
-  /** Gives out process numbers that no other lane has. */
+  /** The source of process numbers, which are unique across lanes. */
   private final AtomicInteger processes;
 
   private final Queue<Request> asked = new ConcurrentLinkedQueue<>();
@@ -66,12 +66,12 @@ final class Load {
     return lane;
   }
 
-  /** How many requests were served. */
+  /** Returns the number of successful requests. */
   long served() {
     return served.sum();
   }
 
-  /** Every request that was handed in. */
+  /** Returns all requests submitted so far. */
   List<Request> asked() {
     return List.copyOf(asked);
   }
@@ -83,9 +83,9 @@ final class Load {
   }
 
   /**
-   * Begins no more requests, and waits for the replies to all.
+   * Stops sending new requests and waits for those in flight.
    *
-   * @throws IllegalStateException when a client failed in a way that no reply has
+   * @throws IllegalStateException if a client threw an unexpected exception
    */
   void stop() {
     ended = true;
@@ -118,7 +118,7 @@ final class Load {
     }
   }
 
-  /** One process, until it is retired. */
+  /** Runs one logical process until it is retired or the load stops. */
   private void live(Workload.Requests requests, Pace pace) {
     int process = processes.getAndIncrement();
     try (StoreClient client = target.client(lane)) {
@@ -131,7 +131,7 @@ final class Load {
     }
   }
 
-  /** Asks once, and records it. */
+  /** Sends one request and records its invocation and completion. */
   Reply ask(StoreClient client, int process, Request request) {
     Event invoke =
         recorder.invoke(

@@ -6,9 +6,10 @@ import java.util.function.BooleanSupplier;
 import java.util.random.RandomGenerator;
 
 /**
- * When a process asks next: at drawn moments that keep the plan's rate, none of them made up for.
+ * A rate limiter for one client, with randomized intervals that average to the plan's rate. Missed
+ * slots do not accumulate.
  *
- * <p>Thread safety: for one thread.
+ * <p>Thread safety: not thread-safe.
  */
 final class Pace {
   private static final long LOOK_NANOS = TimeUnit.MILLISECONDS.toNanos(100);
@@ -26,9 +27,9 @@ final class Pace {
   }
 
   /**
-   * Waits until the next moment.
+   * Blocks until the next request is due.
    *
-   * @return false: it ended before that
+   * @return false if {@code ended} became true first
    */
   boolean await(BooleanSupplier ended) {
     while (!ended.getAsBoolean()) {
@@ -42,7 +43,7 @@ final class Pace {
     return false;
   }
 
-  /** Between a half and one and a half of the mean. */
+  /** Returns a random interval between 0.5 and 1.5 times the mean. */
   private long gap() {
     return meanNanos / 2 + random.nextLong(meanNanos + 1);
   }

@@ -4,18 +4,19 @@ import java.time.Duration;
 import java.util.List;
 
 /**
- * What a run does; the same plan does the same as far as processes and networks let it.
+ * The specification of a run. Runs of the same plan differ only through the nondeterminism of
+ * processes and networks.
  *
- * @param target name of the store
- * @param backend name of the network
- * @param workload its name
- * @param lanes names of the lanes
- * @param nodes how many nodes
- * @param processes how many clients each lane has
- * @param ratePerLane requests a second that each lane's clients begin together, at most
- * @param length of the time in which requests are begun, without start and last reads
- * @param seed of everything that is drawn
- * @param steps the faults
+ * @param target the name of the store
+ * @param backend the name of the network backend
+ * @param workload the name of the workload
+ * @param lanes the names of the lanes
+ * @param nodes the number of nodes
+ * @param processes the number of clients per lane
+ * @param ratePerLane the maximum requests per second on each lane
+ * @param length the duration of the load, excluding startup and the final reads
+ * @param seed the seed for all random choices
+ * @param steps the fault schedule
  */
 public record Plan(
     String target,
@@ -28,7 +29,7 @@ public record Plan(
     Duration length,
     long seed,
     List<Step> steps) {
-  /** A run of more is not made: its history must fit into memory to be judged. */
+  /** The maximum number of requests in a run. The history must fit in memory to be checked. */
   public static final long REQUESTS_MAX = 500_000;
 
   public Plan {
@@ -37,9 +38,9 @@ public record Plan(
   }
 
   /**
-   * That no more requests are planned than can be judged.
+   * Validates the planned number of requests.
    *
-   * @throws IllegalArgumentException when there are more than {@link #REQUESTS_MAX}
+   * @throws IllegalArgumentException if it exceeds {@link #REQUESTS_MAX}
    */
   void requireWithinBound(int lanesUsed) {
     double requests = length.toMillis() / 1e3 * ratePerLane * lanesUsed;
@@ -51,7 +52,7 @@ public record Plan(
     }
   }
 
-  /** The same with other faults. */
+  /** Returns a copy with a different fault schedule. */
   public Plan with(List<Step> others) {
     return new Plan(
         target, backend, workload, lanes, nodes, processes, ratePerLane, length, seed, others);
@@ -85,12 +86,13 @@ public record Plan(
   }
 
   /**
-   * One fault.
+   * A scheduled fault.
    *
-   * @param fault its name, such as {@code partition-leader}
-   * @param at when it begins, from the first request
-   * @param length how long it lasts
-   * @param on ids of nodes, or links as {@code n1->n2}; empty: drawn by the seed, or by who leads
+   * @param fault the fault's name, such as {@code partition-leader}
+   * @param at the start time, relative to the first request
+   * @param length the duration
+   * @param on node ids, or links written as {@code n1->n2}; if empty, the targets depend on the
+   *     seed or the current leader
    */
   public record Step(String fault, Duration at, Duration length, List<String> on) {
     public Step {

@@ -16,10 +16,10 @@ import java.util.ArrayList;
 import java.util.List;
 
 /**
- * Plans as JSON: one object with {@code target}, {@code backend}, {@code workload}, {@code lanes},
- * {@code nodes}, {@code processes}, {@code rate}, {@code millis}, {@code seed} and {@code faults},
- * a list of objects with {@code fault}, {@code at_millis}, {@code for_millis} and {@code on}. Only
- * {@code on} may be left out.
+ * The JSON format of a plan: one object with {@code target}, {@code backend}, {@code workload},
+ * {@code lanes}, {@code nodes}, {@code processes}, {@code rate}, {@code millis}, {@code seed} and
+ * {@code faults}, a list of objects with {@code fault}, {@code at_millis}, {@code for_millis} and
+ * {@code on}. The fields {@code lanes}, {@code seed}, {@code faults} and {@code on} are optional.
  */
 public final class PlanFile {
   private static final JsonFactory JSON = new JsonFactory();
@@ -68,9 +68,9 @@ public final class PlanFile {
   }
 
   /**
-   * The inverse of {@link #write}.
+   * Parses the format produced by {@link #write}.
    *
-   * @throws MalformedHistoryException with line and column, for anything else
+   * @throws MalformedHistoryException if the input is malformed; includes the line and column
    */
   public static Plan read(Reader in) throws IOException {
     try (JsonParser json = JSON.createParser(in)) {
@@ -210,7 +210,7 @@ public final class PlanFile {
     }
   }
 
-  /** What was read so far; empty and 0: not yet. */
+  /** The plan fields parsed so far. Empty or 0 means not yet seen. */
   private static final class PlanFields {
     private String target = "";
     private String backend = "";
@@ -224,7 +224,7 @@ public final class PlanFile {
     private List<Step> steps = List.of();
   }
 
-  /** What was read so far; empty, 0 and -1: not yet. */
+  /** The fault fields parsed so far. Empty, 0 or -1 means not yet seen. */
   private static final class StepFields {
     private String fault = "";
     private long atMillis = -1;

@@ -7,17 +7,17 @@ import java.util.List;
 import java.util.Optional;
 
 /**
- * Fits the length of a plan to a request rate, so that every lane can serve the requests that a
- * verdict needs. Pure.
+ * A planner that fits a plan's length to a request rate, so that every lane can serve the requests
+ * that a verdict needs. Immutable.
  *
  * @param lanes the number of lanes that the run uses
- * @param enough the evidence that each lane needs
+ * @param enough the minimum activity required on each lane
  */
 public record Planner(Plan plan, int lanes, Sufficiency enough) {
   /** A run is extended to at most this length, or to twice its planned length if that is more. */
   private static final Duration EXTENDED_MAX = Duration.ofMinutes(10);
 
-  /** How many more requests are planned than needed, because some fail. */
+  /** The factor by which planned requests exceed the minimum, because some fail. */
   private static final double MARGIN = 1.2;
 
   /** The share of its rate that a lane is expected to serve during a fault. */
@@ -29,7 +29,7 @@ public record Planner(Plan plan, int lanes, Sufficiency enough) {
   /** The factor by which a run can make up for short faults, by prolonging the last one. */
   private static final double LAST_FAULT_SLACK = 1.5;
 
-  /** The last fault is repeated at most this often. */
+  /** The maximum number of repetitions of the last fault. */
   private static final int REPEATS_MAX = 3;
 
   /**
@@ -75,10 +75,10 @@ public record Planner(Plan plan, int lanes, Sufficiency enough) {
   }
 
   /**
-   * Returns true if a lane that keeps its recent pace serves enough requests in the time left.
+   * Returns true if a lane that keeps its recent rate serves enough requests in the time left.
    *
-   * @param served the requests that the lane has served in all
-   * @param recently those of them that it served during the last {@code window}
+   * @param served the total number of requests that the lane has served
+   * @param recently the number that it served during the last {@code window}
    */
   boolean canCatchUp(long served, long recently, Duration window, Duration left) {
     return served + recently * seconds(left) / seconds(window) >= enough.acknowledgedMin();

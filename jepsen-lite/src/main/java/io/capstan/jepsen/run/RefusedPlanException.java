@@ -6,8 +6,8 @@ import io.capstan.jepsen.nemesis.netns.NamespacesUnavailableException;
 import java.util.function.Supplier;
 
 /**
- * A plan that cannot be carried out here, as was found before anything was started. Its message
- * says what is wrong with it, or what is missing.
+ * Thrown before anything is started if a plan cannot be executed on this machine. The message
+ * states what is invalid or missing.
  */
 public final class RefusedPlanException extends RuntimeException {
   private static final long serialVersionUID = 1;
@@ -17,9 +17,9 @@ public final class RefusedPlanException extends RuntimeException {
   }
 
   /**
-   * Makes something that a plan needs.
+   * Runs a setup step for a plan and returns its result.
    *
-   * @throws RefusedPlanException when it says that it cannot be
+   * @throws RefusedPlanException if the step reports an invalid plan or an unavailable backend
    */
   static <T> T preparing(Supplier<T> part) {
     try {

@@ -20,13 +20,13 @@ import java.util.concurrent.atomic.AtomicInteger;
 import java.util.function.Consumer;
 
 /**
- * Carries out a plan: clients ask while faults are done; then all heals, the replicas are waited
- * for, and every node is read once more.
+ * One execution of a plan. Clients send requests while faults are injected. After the last fault
+ * has healed, the run waits for the replicas to converge and performs final reads on every node.
  *
- * <p>Thread safety: for one thread.
+ * <p>Thread safety: not thread-safe.
  */
 public final class Run {
-  /** Replicas that are not equal by then are taken for never becoming so. */
+  /** The time after which replicas that still differ are reported as not converged. */
   private static final Duration SETTLE_MAX = Duration.ofSeconds(25);
 
   private static final Duration SETTLE_PAUSE = Duration.ofMillis(250);
@@ -47,13 +47,13 @@ public final class Run {
   private Plan fitting;
 
   /**
-   * What happened.
+   * The raw record of a run.
    *
-   * @param events of all lanes, in order
-   * @param outcomes of the faults, in order
-   * @param quietNanos from when on nothing was written
-   * @param settled whether the replicas became equal in time
-   * @param nodes ids, in order
+   * @param events the events of all lanes, in order
+   * @param outcomes the fault outcomes, in order
+   * @param quietNanos the time after which no writes were sent
+   * @param settled whether the replicas converged in time
+   * @param nodes the node ids, in order
    */
   public record Recorded(
       List<Event> events,
@@ -69,11 +69,13 @@ public final class Run {
   }
 
   /**
-   * @param target not started; the caller closes it
-   * @param lanes of the target, with what is to be taken for promised
-   * @param enough what each lane must serve to be judged
-   * @param recorder whose clock is the nemesis's too
-   * @param progress is told what happens, line by line
+   * Creates a run.
+   *
+   * @param target the store, not yet started; the caller closes it
+   * @param lanes the store's lanes, with the guarantees to check
+   * @param enough the minimum activity required on each lane
+   * @param recorder the history recorder, which must share its clock with the nemesis
+   * @param progress receives progress messages, one line at a time
    */
   public Run(
       Plan plan,
@@ -96,11 +98,12 @@ public final class Run {
   }
 
   /**
-   * Does it all; takes somewhat longer than the plan's length.
+   * Executes the run, which takes somewhat longer than the plan's length.
    *
-   * @param needsVerdict whether to stop after the warm-up if no VALID verdict is in reach
-   * @throws io.capstan.jepsen.nemesis.UnsupportedFaultException for a fault that cannot be done
-   * @throws io.capstan.client.shell.CommandFailed if the run stops for that reason
+   * @param needsVerdict whether to abort after the warm-up if the store is too slow for a VALID
+   *     verdict
+   * @throws io.capstan.jepsen.nemesis.UnsupportedFaultException if a fault is unsupported
+   * @throws io.capstan.client.shell.CommandFailed if the run is aborted after the warm-up
    */
   public Recorded carryOut(boolean needsVerdict) {
     progress.accept("starting " + plan.nodes() + " nodes");
@@ -129,9 +132,7 @@ public final class Run {
     return new Recorded(recorder.events(), outcomes, quietNanos, settled, ids());
   }
 
-  /**
-   * The plan as it is carried out: slower and longer than it was made where the machine is slow.
-   */
+  /** Returns the effective plan, which has a lower rate and a longer duration on a slow machine. */
   Plan fitting() {
     return fitting;
   }
@@ -171,7 +172,10 @@ public final class Run {
     return outcomes;
   }
 
-  /** All clients at once would drown a slow machine, and it would not recover. */
+  /**
+   * Starts the clients, gradually on a slow machine, which would not recover from the overload of
+   * starting them all at once.
+   */
   private void start(List<Load> loads) {
     for (int client = 0; client < plan.processes(); client++) {
       loads.forEach(Load::start);
@@ -250,10 +254,11 @@ public final class Run {
   }
 
   /**
-   * Each try is of a process of its own: a last read is of no session. An answer that tells of
-   * another node than the one that was asked is none.
+   * Performs one final read, with retries. Each attempt uses a new process number, because final
+   * reads belong to no session. A reply served by a node other than the requested one does not
+   * count.
    *
-   * @return whether it was answered
+   * @return true if the read succeeded
    */
   private boolean readLast(Load load, StoreClient client, Request read, int tries) {
     for (int attempt = 0; attempt < tries; attempt++) {
@@ -267,7 +272,7 @@ public final class Run {
     return false;
   }
 
-  /** Tells every second how it goes. */
+  /** A background thread that reports progress once per second. */
   private final class Ticks implements AutoCloseable {
     private final long start = recorder.nanos();
     private volatile boolean ended;

@@ -18,7 +18,7 @@ import java.util.Optional;
 import java.util.stream.Stream;
 
 /**
- * Where one run keeps its files; no other run writes there.
+ * The output directory of one run, not shared with any other run.
  *
  * @param root an existing directory
  */
@@ -28,15 +28,18 @@ public record RunDirectory(Path root) {
   private static final DateTimeFormatter TIME =
       DateTimeFormatter.ofPattern("yyyyMMdd-HHmmss", Locale.ROOT).withZone(ZoneOffset.UTC);
 
-  /** Names of the same second: those with a greater number are as long, or longer. */
+  /**
+   * Orders the names of runs from the same second by numeric suffix: by length, then
+   * lexicographically.
+   */
   private static final Comparator<String> BY_NUMBER =
       Comparator.comparing(String::length).thenComparing(Comparator.naturalOrder());
 
   /**
-   * Makes a directory of a new name.
+   * Creates a directory with a unique name.
    *
-   * @param parent where runs are kept; made when it is missing
-   * @throws java.nio.file.NotDirectoryException when it is something else
+   * @param parent the directory that contains all runs; created if missing
+   * @throws java.nio.file.NotDirectoryException if {@code parent} exists and is not a directory
    */
   public static RunDirectory create(Path parent, Plan plan, Instant now) throws IOException {
     if (Files.exists(parent) && !Files.isDirectory(parent)) {
@@ -51,16 +54,16 @@ public record RunDirectory(Path root) {
         Files.createDirectory(root);
         return new RunDirectory(root);
       } catch (FileAlreadyExistsException taken) {
-        // Of a run that began in the same second.
+        // Another run started in the same second. Try the next suffix.
       }
     }
     throw new IOException("no free name like " + parent.resolve(name));
   }
 
   /**
-   * The newest run that had a seed, by when it began.
+   * Returns the most recently started run with the given seed.
    *
-   * @param parent where runs are kept; it need not exist
+   * @param parent the directory that contains all runs; need not exist
    */
   public static Optional<RunDirectory> newest(Path parent, long seed) throws IOException {
     if (!Files.isDirectory(parent)) {
@@ -85,7 +88,7 @@ public record RunDirectory(Path root) {
     return name().replaceFirst("-\\D.*", "");
   }
 
-  /** Makes {@code latest} beside it a link to it. */
+  /** Points the {@code latest} symbolic link in the parent directory to this run. */
   void becomeLatest() throws IOException {
     Path latest = root.resolveSibling(LATEST);
     Path temporary = latest.resolveSibling(LATEST + "-" + root.getFileName());
@@ -94,32 +97,32 @@ public record RunDirectory(Path root) {
         temporary, latest, StandardCopyOption.ATOMIC_MOVE, StandardCopyOption.REPLACE_EXISTING);
   }
 
-  /** What was planned. */
+  /** Returns the path of the plan. */
   public Path plan() {
     return root.resolve("plan.json");
   }
 
-  /** The plan with what its faults really hit. */
+  /** Returns the path of the plan with the targets that its faults actually had. */
   public Path done() {
     return root.resolve("done.json");
   }
 
-  /** What clients asked and were told. */
+  /** Returns the path of the history. */
   public Path history() {
     return root.resolve("history.jsonl");
   }
 
-  /** What else its verdicts follow from. */
+  /** Returns the path of the {@link Facts}. */
   public Path facts() {
     return root.resolve("facts.json");
   }
 
-  /** Whether a run has come to its end here. */
+  /** Returns true if the directory contains a completed run. */
   public boolean isWhole() {
     return Files.exists(plan()) && Files.exists(facts()) && Files.exists(history());
   }
 
-  /** Directories of the nodes. */
+  /** Returns the parent of the nodes' directories. */
   public Path nodes() {
     return root.resolve("nodes");
   }
@@ -136,11 +139,7 @@ public record RunDirectory(Path root) {
     }
   }
 
-  /**
-   * Keeps a part of the history.
-   *
-   * @return a new file
-   */
+  /** Writes part of the history to a new file, and returns its path. */
   public Path writeWitness(List<Event> events) throws IOException {
     Path file = newFile("witness", ".jsonl");
     try (HistoryWriter out = new HistoryWriter(Files.newBufferedWriter(file))) {
@@ -151,24 +150,20 @@ public record RunDirectory(Path root) {
     return file;
   }
 
-  /**
-   * Keeps a plan that does less than this run's.
-   *
-   * @return a new file
-   */
+  /** Writes a minimized plan to a new file, and returns its path. */
   public Path writeShrunkPlan(Plan plan) throws IOException {
     Path file = newFile("shrunk-plan", ".json");
     writePlan(file, plan);
     return file;
   }
 
-  /** Makes an empty file of a name that no other has. */
+  /** Creates an empty file with a unique name. */
   private Path newFile(String name, String suffix) throws IOException {
     for (int number = 1; number <= TRIES_MAX; number++) {
       try {
         return Files.createFile(root.resolve(name + (number == 1 ? "" : "-" + number) + suffix));
       } catch (FileAlreadyExistsException taken) {
-        // Of an earlier time.
+        // The name is taken. Try the next suffix.
       }
     }
     throw new IOException("no free name like " + root.resolve(name + suffix));

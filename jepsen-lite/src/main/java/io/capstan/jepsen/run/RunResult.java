@@ -12,16 +12,16 @@ import java.util.List;
 import java.util.Map;
 
 /**
- * What a run showed: everything that a report says.
+ * The result of a run, with all data that a report needs.
  *
- * @param verdict on the whole: the worst of all lanes
- * @param plan what was to be done
- * @param version of Capstan, and of the target where it tells, for a person
- * @param begun when
- * @param nodes ids, in order
- * @param injections the faults, in the order in which they were done
- * @param links what was seen of each disturbed link
- * @param lanes in the order of the plan
+ * @param verdict the overall verdict, which is the worst of all lanes
+ * @param plan the plan of the run
+ * @param version the human-readable version of Capstan, and of the store under test if known
+ * @param begun the wall-clock start time
+ * @param nodes the node ids, in order
+ * @param injections the faults, in injection order
+ * @param links the observations for each affected link
+ * @param lanes the lane results, in plan order
  */
 public record RunResult(
     Verdict verdict,
@@ -40,13 +40,14 @@ public record RunResult(
   }
 
   /**
-   * One row of the report card.
+   * The result of one lane, which is one row of the report card.
    *
-   * @param verdict the worst of what the lane promises; UNKNOWN when too little happened
-   * @param sufficiency whether enough happened
-   * @param operations all, in the order of their starts
-   * @param service by period and side: {@code healthy}, {@code minority}, {@code majority}, {@code
-   *     fault} (a fault that has no sides)
+   * @param verdict the worst verdict among the lane's guarantees; UNKNOWN if there was too little
+   *     activity
+   * @param sufficiency whether there was enough activity for a verdict
+   * @param operations all operations, in invocation order
+   * @param service statistics by period and partition side: {@code healthy}, {@code minority},
+   *     {@code majority}, or {@code fault} (a fault that does not split the cluster)
    */
   public record LaneResult(
       Lane lane,

@@ -6,7 +6,7 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.random.RandomGenerator;
 
-/** When faults are done. Pure. */
+/** A generator of fault schedules. Stateless. */
 public final class Schedule {
   private static final Duration BEFORE = Duration.ofSeconds(4);
   private static final Duration FAULT_MIN = Duration.ofSeconds(7);
@@ -16,7 +16,7 @@ public final class Schedule {
 
   private Schedule() {}
 
-  /** How many faults a time has room for, whatever is drawn; at least one. */
+  /** Returns the number of faults that always fit in the given duration, at least one. */
   public static int room(Duration length) {
     long each = FAULT_MAX.plus(BETWEEN).toMillis();
     long first = BEFORE.plus(FAULT_MAX).plus(BEHIND).toMillis();
@@ -24,11 +24,11 @@ public final class Schedule {
   }
 
   /**
-   * Spreads faults over a time, in turn: each seven to nine seconds long, some seconds apart. In a
-   * time that has no room for one there is one in its middle third.
+   * Schedules faults round-robin, each lasting seven to nine seconds, a few seconds apart. If the
+   * duration is too short for that, one fault covers its middle third.
    *
-   * @param faults names; empty: no fault at all
-   * @param random draws the lengths
+   * @param faults the fault names; may be empty
+   * @param random chooses the fault durations
    */
   public static List<Step> of(List<String> faults, Duration length, RandomGenerator random) {
     List<Step> steps = new ArrayList<>();

@@ -9,20 +9,23 @@ import java.util.Set;
 import java.util.function.Predicate;
 
 /**
- * Takes faults away from a schedule for as long as runs of the rest fail too: all of them, then
- * parts, ever smaller (ddmin, Zeller and Hildebrandt 2002); at last it halves the faults that stay.
+ * A minimizer of failing fault schedules, based on delta debugging (ddmin, Zeller and Hildebrandt
+ * 2002). It first tries removing all faults, then ever smaller subsets, and finally halves the
+ * durations of the remaining faults.
  *
- * <p>No two runs are alike: what did not fail might have, the next time. What is left did fail.
+ * <p>Runs are nondeterministic, so a schedule that passed might fail next time. The resulting
+ * schedule has failed at least once.
  */
 public final class ScheduleShrink {
-  /** A fault is given no less time than this to bite. */
+  /** The minimum fault duration, which leaves time for the fault to take effect. */
   private static final Duration SHORTEST = Duration.ofSeconds(2);
 
   /**
-   * What is left.
+   * A minimized schedule.
    *
-   * @param runs how many were made
-   * @param ended whether everything smaller was tried; false: there were too few runs for that
+   * @param runs the number of runs executed
+   * @param ended true if all smaller candidates were tried, false if the run limit was reached
+   *     first
    */
   public record Shrunk(List<Step> steps, int runs, boolean ended) {
     public Shrunk {
@@ -41,11 +44,12 @@ public final class ScheduleShrink {
   }
 
   /**
-   * Shrinks a schedule.
+   * Minimizes a schedule.
    *
-   * @param steps those of a run that failed
-   * @param fails makes a run with these faults; whether it failed in the same way
-   * @param runsMax how many it may make
+   * @param steps the schedule of a failed run
+   * @param fails executes a run with the given faults, and returns true if it failed in the same
+   *     way
+   * @param runsMax the maximum number of runs
    */
   public static Shrunk of(List<Step> steps, Predicate<List<Step>> fails, int runsMax) {
     ScheduleShrink shrink = new ScheduleShrink(fails, runsMax);
@@ -73,7 +77,10 @@ public final class ScheduleShrink {
     return left;
   }
 
-  /** One of so many parts, or all but one of them; what was given when none of these fails. */
+  /**
+   * Splits the schedule into {@code parts} subsets and returns the first subset or complement that
+   * fails. Returns the input if none does.
+   */
   private List<Step> smaller(List<Step> left, int parts) {
     List<List<Step>> candidates = new ArrayList<>();
     List<List<Step>> rests = new ArrayList<>();

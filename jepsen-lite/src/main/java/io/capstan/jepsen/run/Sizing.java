@@ -5,7 +5,7 @@ import java.util.List;
 
 /**
  * The default cluster size and client count of a run, chosen so that the nodes and the clients can
- * share the machine. Pure.
+ * share the machine. Immutable.
  *
  * @param cpus the number of CPUs of the machine
  */
@@ -36,7 +36,7 @@ public record Sizing(int cpus) {
     return faults.stream().mapToInt(Faults::leastNodes).reduce(fitting, Math::max);
   }
 
-  /** Returns the number of clients per lane. Every node has at least one beside it. */
+  /** Returns the number of clients per lane, enough to colocate at least one with every node. */
   public int processes(int lanes, int nodes) {
     int affordable = CLIENTS_PER_CPU * cpus / Math.max(1, lanes) / GROUP;
     int needed = (nodes + GROUP - 1) / GROUP;

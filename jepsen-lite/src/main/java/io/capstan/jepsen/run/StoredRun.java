@@ -5,14 +5,14 @@ import io.capstan.jepsen.nemesis.Nemesis;
 import io.capstan.jepsen.workload.Workloads;
 import java.util.List;
 
-/** A run that is over, with all that its verdicts follow from. */
+/** A completed run, with all data needed to compute its verdicts. */
 public record StoredRun(Plan plan, Facts facts, Run.Recorded recorded) {
-  /** Who judges it: always the same, whenever that is. */
+  /** Returns the checker for this run, configured from the stored plan and facts. */
   public Judge judge(Bounds bounds) {
     return new Judge(plan, Workloads.named(plan.workload()), facts.lanes(), facts.enough(), bounds);
   }
 
-  /** What it shows. */
+  /** Checks the run and returns the result. */
   public RunResult result(Bounds bounds) {
     List<RunResult.LaneResult> lanes = judge(bounds).judge(recorded);
     return new RunResult(

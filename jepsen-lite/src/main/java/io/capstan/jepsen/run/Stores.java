@@ -26,17 +26,17 @@ import java.util.Optional;
 import java.util.TreeMap;
 
 /**
- * Makes networks and stores by name.
+ * A factory for network backends and stores, selected by name.
  *
- * @param jvm runs Capstan's servers
- * @param settings of every one of these, beside those that a run needs
- * @param timeout of each request of a client
+ * @param jvm the JVM that runs Capstan servers
+ * @param settings settings for every Capstan server, in addition to those that a run needs
+ * @param timeout the timeout of each client request
  */
 public record Stores(ServerJvm jvm, Map<String, String> settings, Duration timeout) {
-  /** Names of networks. */
+  /** The names of the network backends. */
   public static final List<String> BACKENDS = List.of("proxy", "netns", "docker");
 
-  /** Names of stores. */
+  /** The names of the stores. */
   public static final List<String> TARGETS = List.of(CapstanTarget.NAME, EtcdTarget.NAME);
 
   private static final int REPLICAS_MAX = 7;
@@ -48,12 +48,12 @@ public record Stores(ServerJvm jvm, Map<String, String> settings, Duration timeo
   }
 
   /**
-   * What a plan needs.
+   * Validates a plan and returns a factory configured for it.
    *
-   * @param serverFaults faults of Capstan's servers, beside those that the plan's own faults need
-   * @param faultsJar where they are; empty: in the checkout that runs this process
-   * @throws RefusedPlanException for a plan that names what there is not, or what its network
-   *     cannot do by its name alone, and when faults are needed and found nowhere
+   * @param serverFaults server faults to enable, in addition to those that the schedule needs
+   * @param faultsJar the jar with the server faults; if empty, it is searched for in this checkout
+   * @throws RefusedPlanException if the plan contains an unknown name or a fault that its backend
+   *     does not support, or if the faults jar is needed but not found
    */
   public static Stores of(
       Plan plan, List<String> serverFaults, Optional<Path> faultsJar, Duration timeout) {
@@ -86,9 +86,10 @@ public record Stores(ServerJvm jvm, Map<String, String> settings, Duration timeo
   }
 
   /**
-   * Raft logs are so short that they are purged every few seconds, and that a node which was away
-   * for longer needs a copy. A server that has lost rows waits for the longest request before it
-   * looks for them.
+   * Returns the server settings. Raft logs are kept so small that they are purged every few
+   * seconds, so a node that is down for longer needs a snapshot transfer. For log faults, the
+   * maximum request timeout is lowered, because a server that lost rows waits that long before
+   * recovering them.
    */
   private static Map<String, String> settings(Plan plan, Duration timeout) {
     Map<String, String> settings = new TreeMap<>();
@@ -140,7 +141,7 @@ public record Stores(ServerJvm jvm, Map<String, String> settings, Duration timeo
     }
   }
 
-  /** A network without nodes; the caller closes it. */
+  /** Creates a network without nodes. The caller closes it. */
   FaultyNetwork network(Plan plan, Ticker ticker) {
     boolean messages = plan.steps().stream().anyMatch(step -> Faults.isOfMessages(step.fault()));
     return switch (plan.backend()) {
@@ -151,7 +152,7 @@ public record Stores(ServerJvm jvm, Map<String, String> settings, Duration timeo
     };
   }
 
-  /** A store whose nodes are on a network, not started; the caller closes it. */
+  /** Creates a store on the given network without starting it. The caller closes it. */
   Target target(Plan plan, FaultyNetwork network, Path directory, Ticker ticker) {
     return switch (plan.target()) {
       case CapstanTarget.NAME -> capstan(plan, network, directory);

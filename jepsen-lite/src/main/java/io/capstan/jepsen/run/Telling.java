@@ -14,16 +14,16 @@ import java.util.Map;
 import java.util.TreeMap;
 
 /**
- * Whether what happened on a lane tells anything: whether enough was served, each fault bit and
- * healed, another node led where the leader was hit, the replicas became equal, and every last read
- * was answered. Pure.
+ * The check that a lane's history is conclusive: enough requests succeeded, each fault took effect
+ * and healed, each leader fault caused a leader change, the replicas converged, and every final
+ * read succeeded. Immutable.
  */
 record Telling(Plan plan, Sufficiency enough) {
   /**
-   * Judges a lane.
+   * Checks one lane.
    *
-   * @param operations all of the lane
-   * @return VALID, or UNKNOWN with all that was missing
+   * @param operations all operations of the lane
+   * @return VALID, or UNKNOWN with a list of the unmet conditions
    */
   Verdict judge(Lane lane, List<Operation> operations, Run.Recorded recorded) {
     List<String> missing = new ArrayList<>();
@@ -69,7 +69,7 @@ record Telling(Plan plan, Sufficiency enough) {
     }
   }
 
-  /** Keys that a node was asked for at the end, and that no try gave. */
+  /** Returns the number of (node, key) pairs for which no final read attempt succeeded. */
   private static long unansweredLastReads(Lane lane, List<Operation> operations, long quietNanos) {
     Map<String, Boolean> answered = new TreeMap<>();
     for (Operation operation : operations) {

@@ -4,15 +4,18 @@ import java.util.List;
 import java.util.stream.Stream;
 
 /**
- * The throughput of a warm-up so far, and the decisions that follow from it. Pure.
+ * The throughput measured so far during a warm-up, and the decisions based on it. Immutable.
  *
- * @param samples the requests served in each second, on all lanes together
+ * @param samples the number of requests served in each second, summed over all lanes
  */
 record Throughput(Planner planner, List<Long> samples) {
   /** The share of the planned rate at which the store is warm. */
   private static final double WARM = 0.7;
 
-  /** The share of the measured rate that a slow store is asked for. It keeps getting faster. */
+  /**
+   * The share of the measured rate to request from a slow store. It can be high, because the store
+   * keeps getting faster.
+   */
   private static final double UTILIZATION = 0.9;
 
   private static final int SECONDS_MIN = 20;
@@ -21,7 +24,7 @@ record Throughput(Planner planner, List<Long> samples) {
   /** The number of seconds over which a rate is averaged. */
   private static final int WINDOW = 5;
 
-  /** This many clients on all lanes together are too few to overload even a cold store. */
+  /** A total number of clients that is too small to overload even a cold store. */
   static final int CLIENTS_SAFE = 24;
 
   /** No client is added at a higher mean latency. An attempt times out after 667 ms by default. */

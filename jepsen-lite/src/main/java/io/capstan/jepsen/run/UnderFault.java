@@ -5,19 +5,19 @@ import java.util.List;
 import java.util.function.BooleanSupplier;
 
 /**
- * Whether each lane has served enough while faults bit: on a slow machine the last fault must last
- * longer than planned for that, or the run would show nothing.
+ * A check that each lane has served enough requests while faults were in effect. On a slow machine,
+ * the last fault must be extended until it passes, or the run would be inconclusive.
  *
- * <p>Thread safety: for one thread.
+ * <p>Thread safety: not thread-safe.
  */
 final class UnderFault implements BooleanSupplier {
   private final List<Load> loads;
   private final int enough;
 
-  /** Of each lane, while earlier faults bit. */
+  /** The requests that each lane served during earlier faults. */
   private final long[] earlier;
 
-  /** What each lane had served when this fault was first seen to bite. */
+  /** Each lane's served count when the current fault was first observed to take effect. */
   private final long[] before;
 
   private boolean bites;
@@ -29,7 +29,7 @@ final class UnderFault implements BooleanSupplier {
     this.before = new long[loads.size()];
   }
 
-  /** Asked while a fault bites, again and again. */
+  /** Returns true if every lane has served enough. Polled while a fault is in effect. */
   @Override
   public boolean getAsBoolean() {
     boolean all = true;
@@ -47,7 +47,7 @@ final class UnderFault implements BooleanSupplier {
     return Arrays.stream(earlier).min().orElse(enough);
   }
 
-  /** The fault has ended; another one may follow. */
+  /** Records the end of the current fault. */
   void ended() {
     for (int i = 0; bites && i < earlier.length; i++) {
       earlier[i] += loads.get(i).served() - before[i];

@@ -49,9 +49,9 @@ final class WarmUp {
   /**
    * Sends requests until the store is warm.
    *
-   * @param needsVerdict whether to refuse a store that serves too little for a VALID verdict
-   * @return the plan, at a lower rate and stretched if the store does not serve the planned rate
-   * @throws CommandFailed if it is refused
+   * @param needsVerdict whether to abort if the store is too slow for a VALID verdict
+   * @return the plan, at a lower rate and stretched if the store cannot sustain the planned rate
+   * @throws CommandFailed if the run is aborted
    */
   Plan run(List<Lane> lanes, List<String> nodes, boolean needsVerdict) {
     Throughput measured;

@@ -1,4 +1,4 @@
-/** A whole run: what is planned, what happened, and what that shows. */
+/** Planning, execution, storage and checking of a complete test run. */
 @NullMarked
 package io.capstan.jepsen.run;
 

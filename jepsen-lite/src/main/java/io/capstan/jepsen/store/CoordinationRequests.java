@@ -13,9 +13,10 @@ import java.util.Set;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The requests of {@link Coordination}, for one process of any store.
+ * The store-independent implementation of the {@link Coordination} workload's requests, for one
+ * client process.
  *
- * <p>Thread safety: for one thread.
+ * <p>Thread safety: not thread-safe.
  */
 public final class CoordinationRequests implements AutoCloseable {
   private static final Set<String> VERBS =
@@ -37,14 +38,10 @@ public final class CoordinationRequests implements AutoCloseable {
   private final Duration limit;
   private @Nullable WatchedValues watched;
 
-  /** Of the lock that it holds; 0: none. */
+  /** The lease of the currently held lock, or 0 if none is held. */
   private long lease;
 
-  /**
-   * Holds nothing yet.
-   *
-   * @param limit how long it waits for its watch
-   */
+  /** Creates an instance that waits at most {@code limit} for its watch to catch up. */
   public CoordinationRequests(Coordinator store, Duration limit) {
     this.store = store;
     this.limit = limit;
@@ -55,14 +52,14 @@ public final class CoordinationRequests implements AutoCloseable {
   }
 
   /**
-   * Whether a request that was not answered counts as not done. Who asked for a lock does not hold
-   * it.
+   * Returns true if the request counts as failed when it gets no response. This applies to reads,
+   * and to {@code lock}, because the client does not then consider itself the holder.
    */
   public static boolean failsForCertain(Request request) {
     return request.operation().startsWith("read") || request.operation().equals("lock");
   }
 
-  /** Throws what the store throws. */
+  /** Sends the request and blocks for the reply. Exceptions from the store propagate unchanged. */
   public Reply call(Request request) {
     String key = request.key();
     String told = null;
@@ -94,12 +91,15 @@ public final class CoordinationRequests implements AutoCloseable {
     return Reply.ok(told, request.node(), "");
   }
 
-  /** So that the next process of the client knows it too. */
+  /** Derives the lease id from the key, so that the client's next process uses the same id. */
   private static long leaseOf(String key) {
     return (Hashing.sha256().hashString(key, UTF_8).asLong() >>> 1) | 1;
   }
 
-  /** Nobody renews the lease. After a failure it is left to end. */
+  /**
+   * Acquires the lock and returns its fencing token. The lease is never renewed, and is left to
+   * expire after a failure.
+   */
   private long lock(String name) {
     long granted = store.grant(0, Coordination.LEASE);
     long token = store.lock(name, granted);

@@ -7,48 +7,48 @@ import java.util.OptionalLong;
 import java.util.function.Consumer;
 
 /**
- * What a store offers for coordination, as one process beside one node uses it. Methods wait for
- * the answer, and throw the store's own exception without one.
+ * A store's coordination API (leases, locks and watches), as used by one client process through one
+ * node. Methods block for the response, and throw the store's own exception if there is none.
  *
- * <p>Thread safety: for one thread.
+ * <p>Thread safety: not thread-safe.
  */
 public interface Coordinator {
-  /** A row, and the revision that wrote it last. */
+  /** A row and the revision that last modified it. */
   record Row(String key, String value, long revision) {}
 
-  /** A watch. */
+  /** A handle to an active watch. */
   interface Watching {
-    /** Whether it has failed, and tells nothing more. */
+    /** Returns true if the watch has failed and will deliver no more events. */
     boolean hasFailed();
 
     void cancel();
   }
 
-  /** A linearizable read. */
+  /** Performs a linearizable read. */
   Optional<Row> get(String key);
 
-  /** With the lease 0 the row has none. */
+  /** Writes a row attached to the given lease, or to none if {@code lease} is 0. */
   void put(String key, String value, long lease);
 
-  /** With the id 0 the store chooses one. Answers with the id. */
+  /** Grants a lease and returns its id. If {@code id} is 0, the store chooses the id. */
   long grant(long id, Duration time);
 
-  /** False: the lease has ended. */
+  /** Renews a lease. Returns false if it has expired or been revoked. */
   boolean renew(long lease);
 
-  /** Does nothing to one that has ended. */
+  /** Revokes a lease. Does nothing if the lease no longer exists. */
   void revoke(long lease);
 
-  /** Waits for a lock, and answers with its fencing token. */
+  /** Blocks until the lock is acquired, and returns its fencing token. */
   long lock(String name, long lease);
 
-  /** The token of who holds a lock. */
+  /** Returns the fencing token of the lock's current holder, if any. */
   OptionalLong holder(String name);
 
   /**
-   * Watches the puts of some keys.
+   * Watches puts to keys with the given prefix.
    *
-   * @param told is called by one thread at a time, with all puts of one or more revisions
+   * @param told receives all puts of one or more revisions; never called concurrently
    */
   Watching watch(String prefix, long fromRevision, Consumer<List<Row>> told);
 }

@@ -4,14 +4,14 @@ import io.capstan.jepsen.workload.Reply;
 import io.capstan.jepsen.workload.Request;
 
 /**
- * The client of one process: one session, one request at a time.
+ * The store client of one logical process, with one session and at most one request in flight.
  *
- * <p>Thread safety: for one thread.
+ * <p>Thread safety: not thread-safe.
  */
 public interface StoreClient extends AutoCloseable {
   /**
-   * Asks, and waits for the reply, at most as long as the client was made for. When the request's
-   * node is another than the last one's, the session goes there.
+   * Sends a request and blocks for the reply, up to the client's timeout. If the request names a
+   * different node than the previous one, the session moves to that node.
    */
   Reply call(Request request);
 

@@ -11,92 +11,102 @@ import java.util.List;
 import java.util.Optional;
 
 /**
- * A store under test: its nodes, and clients of it.
+ * A store under test, which provides its nodes and creates clients.
  *
- * <p>Thread safety: {@link #start} and {@link #close} are for one thread, the rest for any.
+ * <p>Thread safety: {@link #start} and {@link #close} must be called from one thread; other methods
+ * may be called from any thread.
  */
 public interface Target extends AutoCloseable {
-  /** Its name on the command line, such as {@code capstan}. */
+  /** Returns the name used on the command line, such as {@code capstan}. */
   String name();
 
-  /** Starts every node and waits until all serve and all lanes can be used. */
+  /** Starts all nodes and blocks until they are serving and all lanes are usable. */
   void start();
 
-  /** The nodes, in order; the same for as long as it lives. */
+  /** Returns the nodes in order. The membership of the list never changes. */
   List<? extends Node> nodes();
 
-  /** Nodes that hold nothing, unless a fault has one take the place of another. */
+  /** Returns the spare nodes, which hold no data unless a fault moves replicas to them. */
   default List<? extends Node> spares() {
     return List.of();
   }
 
-  /** The node that leads, by its own account; of several the one of the latest term. */
+  /**
+   * Returns the node that reports being leader. If several do, returns the one with the highest
+   * term.
+   */
   Optional<String> leader();
 
-  /** The ways to use it, from the strongest to the weakest. */
+  /** Returns the supported lanes, from the strongest consistency to the weakest. */
   List<Lane> lanes();
 
-  /** Whether a run that names no lanes has this one, when its workload can be run on others too. */
+  /**
+   * Returns true if the lane is selected by default. Other lanes are selected only by name, or when
+   * the workload suits no default lane.
+   */
   default boolean isUsual(Lane lane) {
     return true;
   }
 
   /**
-   * Makes the client of one process. The caller closes it.
+   * Creates a client for one logical process. The caller closes it.
    *
-   * @param lane one of {@link #lanes}, with whatever promises
+   * @param lane one of {@link #lanes}, possibly with different guarantees
    */
   StoreClient client(Lane lane);
 
   /**
-   * Waits until a node that was started again serves, or could if it were not for the others.
+   * Blocks until a restarted node is serving, or is waiting only for its peers.
    *
-   * @throws io.capstan.client.shell.CommandFailed when it does not, and gets no further for a
-   *     minute
+   * @throws io.capstan.client.shell.CommandFailed if the node is not serving and makes no progress
+   *     for a minute
    */
   void awaitServing(Node node);
 
-  /** The node's wall clock; empty: it cannot be set. */
+  /** Returns the node's wall clock, or empty if it cannot be set. */
   default Optional<NodeClock> clock(Node node) {
     return Optional.empty();
   }
 
-  /** The node's disk; empty: it cannot be made to misbehave. */
+  /** Returns the node's disk, or empty if disk faults are unsupported. */
   default Optional<NodeDisk> disk(Node node) {
     return Optional.empty();
   }
 
-  /** The node's logs; empty: they cannot be damaged. */
+  /** Returns the node's logs, or empty if they cannot be corrupted. */
   default Optional<NodeLogs> logs(Node node) {
     return Optional.empty();
   }
 
-  /** The time that the node measures; empty: it cannot be moved. */
+  /** Returns the node's monotonic clock, or empty if it cannot be advanced. */
   default Optional<NodeTime> time(Node node) {
     return Optional.empty();
   }
 
-  /** A change of a node that the others follow; empty: they cannot. */
+  /** Returns a change of the given type to a node, or empty if the store does not support it. */
   default Optional<NodeChange> change(NodeChange.Kind kind, Node node) {
     return Optional.empty();
   }
 
   /**
-   * Waits until no replica is on its way to another node.
+   * Blocks until no replica is being moved.
    *
-   * @throws IllegalStateException when that takes too long
+   * @throws IllegalStateException on timeout
    */
   default void awaitMoved() {}
 
-  /** A lane with what is promised of it also when one replica loses what it alone has. */
+  /**
+   * Returns the lane with only the guarantees that still hold if one replica loses unreplicated
+   * data.
+   */
   default Lane whenOneForgets(Lane lane) {
     return lane;
   }
 
-  /** Whether all replicas are equal, or as equal as this target can tell. */
+  /** Returns true if all replicas have converged, as far as this store can determine. */
   boolean isSettled();
 
-  /** Ends every node. */
+  /** Stops all nodes. */
   @Override
   void close();
 }

@@ -11,11 +11,11 @@ import java.util.Optional;
 import org.jspecify.annotations.Nullable;
 
 /**
- * All that one process's watch has told, by key: whatever comes is kept, also twice or out of
- * order. Now and then, and after a failure, the watch is begun anew behind the last revision that
- * it told.
+ * The values that one process's watch has delivered, by key, including duplicates and out-of-order
+ * events. The watch is restarted after the last delivered revision periodically and after a
+ * failure.
  *
- * <p>Thread safety: for one thread, beside those of the watch.
+ * <p>Thread safety: for use by one thread; watch callbacks may run concurrently.
  */
 final class WatchedValues implements AutoCloseable {
   private static final int READS_PER_WATCH = 25;
@@ -36,7 +36,7 @@ final class WatchedValues implements AutoCloseable {
     this.prefix = prefix;
   }
 
-  /** The values of a key, once the watch has reached a revision; empty: not in time. */
+  /** Returns a key's values once the watch has reached {@code revision}, or empty on timeout. */
   Optional<List<String>> of(String key, long revision, Duration limit) {
     if (watching == null || watching.hasFailed() || ++reads % READS_PER_WATCH == 0) {
       resume();

@@ -1,4 +1,4 @@
-/** The stores that can be tested: what a run needs to know of each, behind one interface. */
+/** The interfaces through which the harness drives a store under test. */
 @NullMarked
 package io.capstan.jepsen.store;
 

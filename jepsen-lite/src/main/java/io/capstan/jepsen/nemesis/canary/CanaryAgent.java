@@ -14,17 +14,17 @@ import java.util.List;
 import java.util.concurrent.locks.LockSupport;
 
 /**
- * A program that stands beside one node, in the same network, and needs nothing but {@code
- * java.base}: it sends a datagram to every other node at equal distances, and reports each that it
+ * A probe process that runs in one node's network namespace and depends only on {@code java.base}.
+ * It sends a datagram to every other agent at a fixed interval, and reports each datagram that it
  * receives.
  *
- * <p>Arguments: the node's id; the port on which every agent receives; the milliseconds between two
- * datagrams. Each line of standard input has the addresses of all others, separated by spaces, and
- * replaces what the line before said; when standard input ends, so does the program. Each line of
- * standard output is a datagram that came: the sender's id, and how many nanoseconds it was on its
- * way, which means something between processes of one machine.
+ * <p>The arguments are the node id, the port on which all agents receive, and the send interval in
+ * milliseconds. Each line of standard input replaces the list of peer addresses, which are
+ * separated by spaces. The agent exits when standard input closes. Each line of standard output
+ * reports one datagram: the sender's id and the transit time in nanoseconds, which is meaningful
+ * only between processes on the same machine.
  *
- * <p>Thread safety: one thread reads, one sends, one receives.
+ * <p>Thread safety: one thread reads standard input, one sends, and one receives.
  */
 public final class CanaryAgent {
   private static final int DATAGRAM_BYTES_MAX = 512;
@@ -89,7 +89,7 @@ public final class CanaryAgent {
     try {
       socket.send(new DatagramPacket(beat, beat.length, other, port));
     } catch (IOException lost) {
-      // A network that refuses a datagram has lost it: that is what canaries are to show.
+      // A failed send is a lost datagram, which is what canaries are meant to detect.
     }
   }
 

@@ -21,14 +21,15 @@ import java.util.regex.Pattern;
 import java.util.stream.Collectors;
 
 /**
- * The agents beside all nodes, and the newest canary of each link.
+ * The manager of the {@link CanaryAgent} processes, which tracks the latest canary of each link.
  *
- * <p>Thread safety: {@link #newest} and {@link #ended} are for any thread, the rest for one.
+ * <p>Thread safety: {@link #newest} and {@link #ended} may be called from any thread; other methods
+ * must be called from one thread.
  */
 public final class CanaryAgents implements AutoCloseable {
   private static final String MAIN = CanaryAgent.class.getName();
 
-  /** A line of an agent; its JVM may print others. */
+  /** Matches an agent's report. The agent's JVM may print other lines too. */
   private static final Pattern ARRIVAL = Pattern.compile("(\\S+) (-?\\d+)");
 
   private static final long END_SECONDS_MAX = 10;
@@ -38,33 +39,33 @@ public final class CanaryAgents implements AutoCloseable {
   private final Map<String, Agent> agents = new ConcurrentHashMap<>();
   private final Map<Link, Canary> newest = new ConcurrentHashMap<>();
 
-  /** A running agent, and where the others reach it. */
+  /** A running agent and the address at which its peers reach it. */
   private record Agent(String host, Process process, Writer input) {}
 
   /**
-   * No agents yet.
+   * Creates a manager without agents.
    *
-   * @param ticker what arrivals are dated by
-   * @param port on which all agents receive; free at every node
+   * @param ticker the clock that timestamps arrivals
+   * @param port the port on which all agents receive; must be free on every node
    */
   public CanaryAgents(Ticker ticker, int port) {
     this.ticker = ticker;
     this.port = port;
   }
 
-  /** The main class of an agent and its arguments, for whoever makes the command that runs it. */
+  /** Returns the main class and arguments of a node's agent. */
   public List<String> program(String node) {
     return List.of(
         MAIN, node, Integer.toString(port), Integer.toString(FaultyNetwork.CANARY_MILLIS));
   }
 
   /**
-   * Starts the agent beside a node, in the place of one that has ended, and makes those that run
-   * send to it; does not wait until it does.
+   * Starts a node's agent, replacing one that has exited, and sends the new peer list to all
+   * agents. Does not wait for the agent to start sending.
    *
-   * @param host the address at which the others reach it
-   * @param command that runs {@link #program}
-   * @throws UncheckedIOException when it cannot be started
+   * @param host the address at which the other agents reach it
+   * @param command a command that runs {@link #program}
+   * @throws UncheckedIOException if the agent cannot be started
    */
   public void add(String node, String host, List<String> command) {
     try {
@@ -77,7 +78,7 @@ public final class CanaryAgents implements AutoCloseable {
     tellAll();
   }
 
-  /** Tells every agent where the others are. */
+  /** Sends each agent the addresses of its peers. */
   private void tellAll() {
     for (Agent agent : agents.values()) {
       String others =
@@ -89,17 +90,17 @@ public final class CanaryAgents implements AutoCloseable {
         agent.input().write(others + "\n");
         agent.input().flush();
       } catch (IOException ended) {
-        // It cannot be told, and need not be.
+        // The agent has exited and needs no update.
       }
     }
   }
 
-  /** The newest canary of each link on which one has arrived. */
+  /** Returns the latest canary of each link on which one has arrived. */
   public Map<Link, Canary> newest() {
     return Map.copyOf(newest);
   }
 
-  /** Nodes whose agents have ended: on links to and from them silence means nothing. */
+  /** Returns the nodes whose agents have exited. Silence on their links does not indicate a cut. */
   public Set<String> ended() {
     return agents.entrySet().stream()
         .filter(agent -> !agent.getValue().process().isAlive())
@@ -116,7 +117,7 @@ public final class CanaryAgents implements AutoCloseable {
         }
       }
     } catch (IOException e) {
-      // The process has ended, which is told apart from silence by its exit.
+      // The process has exited. ended() distinguishes this from a silent link.
     }
   }
 
@@ -130,7 +131,7 @@ public final class CanaryAgents implements AutoCloseable {
                 new Canary(now.arrivedNanos(), now.travelledNanos(), before.arrived() + 1));
   }
 
-  /** Ends all agents and waits until they are gone. */
+  /** Stops all agents and waits for them to exit. */
   @Override
   public void close() {
     agents.values().forEach(CanaryAgents::end);
@@ -142,7 +143,7 @@ public final class CanaryAgents implements AutoCloseable {
     try {
       agent.input().close();
     } catch (IOException ended) {
-      // Nobody is there to hear it.
+      // The agent has already exited.
     }
   }
 

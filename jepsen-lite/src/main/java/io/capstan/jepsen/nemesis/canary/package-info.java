@@ -1,7 +1,7 @@
 /**
- * Canaries: small messages that go over every link between two nodes all the time, so that it is
- * seen when a link is disturbed and when it is no more, whatever the nodes themselves send. An
- * agent beside each node sends and receives them; this process keeps what the agents report.
+ * Canaries: small probe messages sent continuously over every link, which show when a fault takes
+ * effect and when it heals, independently of the nodes' own traffic. An agent next to each node
+ * sends and receives them, and this process collects the agents' reports.
  */
 @NullMarked
 package io.capstan.jepsen.nemesis.canary;

@@ -7,7 +7,7 @@ import java.util.Optional;
 import java.util.function.Predicate;
 
 /**
- * The containers and networks of one run, which Docker knows by their labels.
+ * The Docker containers and networks of one run, identified by labels.
  *
  * @param run the run's tag
  */
@@ -15,23 +15,23 @@ record Belongings(String run) {
   static final String RUN = "io.capstan.run";
   static final String OWNER = "io.capstan.owner";
 
-  /** The name of something of this run. */
+  /** Returns the Docker name for a resource of this run. */
   String name(String thing) {
     return "capstan-" + run + "-" + thing;
   }
 
-  /** What {@code docker create} and {@code docker network create} are to be told. */
+  /** Returns the label options for {@code docker create} and {@code docker network create}. */
   List<String> labels() {
     return List.of(
         "--label=" + RUN + "=" + run, "--label=" + OWNER + "=" + Owner.thisProcess().label());
   }
 
-  /** Removes all of this run. */
+  /** Removes all containers and networks of this run. */
   void remove() {
     removeThose(label(RUN), run::equals);
   }
 
-  /** Removes what processes have left behind that run no more. */
+  /** Removes containers and networks whose owning process has exited. */
   static void removeAbandoned() {
     removeThose(
         label(OWNER),
@@ -45,7 +45,10 @@ record Belongings(String run) {
     return "{{.Label \"" + key + "\"}}";
   }
 
-  /** Containers first: a network in use cannot be removed. */
+  /**
+   * Removes matching containers, then matching networks, because a network in use cannot be
+   * removed.
+   */
   private static void removeThose(String label, Predicate<String> which) {
     remove(List.of("ps", "--all"), List.of("rm", "--force", "--volumes"), label, which);
     remove(List.of("network", "ls"), List.of("network", "rm"), label, which);
@@ -63,7 +66,7 @@ record Belongings(String run) {
       String unused = Docker.run(removal);
     } catch (DockerException e) {
       if (!Collections.disjoint(ids(list, label, which), ids)) {
-        throw e; // otherwise another process has removed some of them
+        throw e; // Otherwise, another process removed some of them concurrently.
       }
     }
   }

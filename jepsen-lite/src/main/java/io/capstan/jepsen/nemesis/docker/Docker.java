@@ -7,23 +7,23 @@ import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.List;
 
-/** The program {@code docker}, run once for each command. */
+/** A wrapper around the {@code docker} CLI, which starts one process per command. */
 final class Docker {
   static final String PROGRAM = "docker";
 
   private Docker() {}
 
-  /** The same with the words of a list. */
+  /** Runs a command given as a list; see {@link #run(String...)}. */
   static String run(List<String> words) {
     return run(words.toArray(String[]::new));
   }
 
   /**
-   * Runs a command to its end.
+   * Runs a command and waits for it to exit.
    *
-   * @param words of the command, such as {@code ps} and {@code -a}
-   * @return what it printed, without white space around it
-   * @throws DockerException when there is no such program, or it fails
+   * @param words the arguments, such as {@code ps} and {@code -a}
+   * @return the standard output, stripped of surrounding whitespace
+   * @throws DockerException if {@code docker} cannot be run or the command fails
    */
   static String run(String... words) {
     Process process = start(false, words);
@@ -32,7 +32,7 @@ final class Docker {
     return printed;
   }
 
-  /** The same, for what it prints on its standard error too. */
+  /** Runs a command and returns its combined standard output and standard error. */
   static String runForBoth(String... words) {
     Process process = start(true, words);
     String printed = read(process.getInputStream());

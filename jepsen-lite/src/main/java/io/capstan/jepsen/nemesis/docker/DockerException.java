@@ -1,6 +1,6 @@
 package io.capstan.jepsen.nemesis.docker;
 
-/** Docker did not do what it was told. Its message has the command and what Docker said. */
+/** Thrown when a Docker command fails. The message contains the command and its error output. */
 public final class DockerException extends RuntimeException {
   private static final long serialVersionUID = 1;
 

@@ -27,27 +27,28 @@ import java.util.random.RandomGenerator;
 import java.util.stream.Collectors;
 
 /**
- * A network of Docker containers: each node's server runs in one, from Capstan's image. A node has
- * an address of its own on a network that only the nodes share, and publishes its ports on this
- * machine's loopback interface over another one, by which this process reaches it, whatever is cut;
- * clients that stand beside a node reach the others by {@link ClientLinks}, which are cut too.
+ * A network in which each server runs in a Docker container, from the Capstan image. Each node has
+ * its own address on an internal peer network. A second network publishes its ports on the host's
+ * loopback interface, so this process can reach it during any partition. Colocated clients reach
+ * other nodes through {@link ClientLinks}, which are partitioned as well.
  *
- * <p>A node is cut off by taking it off the nodes' network: its connections stay open, packets
- * arrive nowhere, and it comes back under the same address. That is the only disturbance.
+ * <p>The only supported fault is isolating a node by disconnecting it from the peer network. Its
+ * connections stay open, its packets are dropped, and it reconnects with the same address.
  *
- * <p>Both networks of a node belong to a container that does nothing else, and the server's shares
- * them: so they outlive the server's deaths and pauses, and the canaries beside it do too.
+ * <p>A node's two network interfaces belong to an idle placeholder container, whose network
+ * namespace the server's container shares. The interfaces and the canary agent therefore survive
+ * kills and pauses of the server.
  *
- * <p>Nothing of it outlives this process, unless that is killed; the next network of any process
- * then removes what was left.
+ * <p>All Docker resources are removed when this process exits. If it is killed, the next instance
+ * in any process removes them.
  *
- * <p>Thread safety: as {@link FaultyNetwork} says; faults are done one at a time.
+ * <p>Thread safety: see {@link FaultyNetwork}. Faults are applied one at a time.
  */
 public final class DockerNetwork implements FaultyNetwork {
-  /** The image, as {@code deploy/docker/build} names it. */
+  /** The name of the image that {@code deploy/docker/build} creates. */
   public static final String IMAGE = "capstan";
 
-  /** Where canaries arrive; below the ports that nodes are given. */
+  /** The port that receives canaries. It is below the range assigned to nodes. */
   private static final int CANARY_PORT = 11_999;
 
   private static final int TAG_SPACE = 1 << 24;
@@ -63,11 +64,12 @@ public final class DockerNetwork implements FaultyNetwork {
   private volatile Map<String, String> hosts = Map.of();
 
   /**
-   * A network without nodes.
+   * Creates a network without nodes.
    *
-   * @param random for names that no other network of this machine has
-   * @param ticker what canaries are dated by
-   * @throws DockerException when Docker can make none; it says why, and what to do
+   * @param random used to choose names that are unique on this machine
+   * @param ticker the clock that timestamps canaries
+   * @throws DockerException if Docker cannot create the network; the message gives the cause and
+   *     the remedy
    */
   public DockerNetwork(RandomGenerator random, Ticker ticker) {
     unavailable()
@@ -92,12 +94,12 @@ public final class DockerNetwork implements FaultyNetwork {
     String unused = Docker.run(command);
   }
 
-  /** The network over which ports are published. */
+  /** Returns the name of the Docker network that publishes ports. */
   private String outer() {
     return belongings.name("outer");
   }
 
-  /** Why there can be no such network, and what to do; empty: there can be one. */
+  /** Returns why this backend is unavailable and how to fix that, or empty if it is available. */
   public static Optional<String> unavailable() {
     try {
       String unused = Docker.run("version", "--format", "{{.Server.Version}}");
@@ -132,7 +134,7 @@ public final class DockerNetwork implements FaultyNetwork {
         .with("insecure", "true");
   }
 
-  /** Makes the place of a node; gives its address. */
+  /** Starts a node's placeholder container and canary agent, and returns the node's address. */
   private String attach(String node, Set<Integer> ports) {
     if (hosts.containsKey(node)) {
       throw new IllegalStateException(node + " is attached already");
@@ -164,7 +166,7 @@ public final class DockerNetwork implements FaultyNetwork {
     unused = Docker.run("start", place(node));
   }
 
-  /** The container to which the node's networks belong. */
+  /** Returns the name of the placeholder container that owns the node's network interfaces. */
   private String place(String node) {
     return belongings.name(node + "-place");
   }
@@ -179,10 +181,11 @@ public final class DockerNetwork implements FaultyNetwork {
   }
 
   /**
-   * A container with the server of the image; of what runs it otherwise only the heap counts.
+   * Creates a container that runs the image's server. Only the sizing options of {@code jvm} are
+   * used.
    *
-   * @throws UnsupportedFaultException for a server with faults: the image has none
-   * @throws DockerException when the plan is of no node of this network, or the node was made once
+   * @throws UnsupportedFaultException if the plan enables server faults, which the image lacks
+   * @throws DockerException if the plan's node is not attached, or its container already exists
    */
   @Override
   public ServerProcess node(NodePlan plan, ServerJvm jvm) {
@@ -261,7 +264,7 @@ public final class DockerNetwork implements FaultyNetwork {
     return node.equals(other) ? NodePlan.HOST : clientLinks.hostBeside(node, other);
   }
 
-  /** Removes every container and network that it has made; what servers have printed is kept. */
+  /** Saves the servers' console output, then removes all containers and networks of this run. */
   @Override
   public void close() {
     clientLinks.close();
@@ -272,7 +275,7 @@ public final class DockerNetwork implements FaultyNetwork {
     try {
       Runtime.getRuntime().removeShutdownHook(atExit);
     } catch (IllegalStateException shuttingDown) {
-      // The hook is running, or has run.
+      // The shutdown hook is running or has already run.
     }
   }
 }

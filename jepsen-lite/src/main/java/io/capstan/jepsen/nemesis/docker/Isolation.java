@@ -7,14 +7,14 @@ import java.util.List;
 import java.util.Set;
 import java.util.stream.Collectors;
 
-/** Which nodes are to be taken off the network so that exactly some links are cut. */
+/** The mapping from a set of links to cut to the nodes that must be disconnected. */
 final class Isolation {
   private Isolation() {}
 
   /**
-   * The nodes all of whose links are to be cut, both ways.
+   * Returns the nodes whose links are all cut, in both directions.
    *
-   * @throws UnsupportedFaultException when links are left over that are not around one of them
+   * @throws UnsupportedFaultException if a link to cut does not involve one of those nodes
    */
   static Set<String> of(Set<String> nodes, Collection<Link> cut) {
     Set<String> isolated =

@@ -4,10 +4,10 @@ import java.time.Instant;
 import java.util.Optional;
 
 /**
- * A process of this machine that owns containers.
+ * A local process that owns containers.
  *
- * @param pid by which the system knows it while it runs
- * @param startedMillis since the epoch; tells it from a later process of that pid
+ * @param pid the process id
+ * @param startedMillis the start time in epoch milliseconds, which guards against pid reuse
  */
 record Owner(long pid, long startedMillis) {
   static Owner thisProcess() {
@@ -19,11 +19,7 @@ record Owner(long pid, long startedMillis) {
     return new Owner(process.pid(), started);
   }
 
-  /**
-   * What {@link #label} has given.
-   *
-   * @return empty: it is none
-   */
+  /** Parses the format produced by {@link #label}, or returns empty if the label is malformed. */
   static Optional<Owner> parse(String label) {
     int dash = label.indexOf('-');
     try {

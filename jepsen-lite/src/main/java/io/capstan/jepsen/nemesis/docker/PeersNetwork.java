@@ -4,21 +4,21 @@ import java.util.ArrayList;
 import java.util.List;
 
 /**
- * The network that only the nodes share, on which they have fixed addresses.
+ * The internal Docker network that connects the nodes, on which each has a static address.
  *
- * @param name by which Docker knows it
- * @param subnet its first address and the length of its prefix, such as {@code 172.20.0.0/16}
+ * @param name the Docker network name
+ * @param subnet the subnet in CIDR notation, such as {@code 172.20.0.0/16}
  */
 record PeersNetwork(String name, String subnet) {
   static final int NODES_MAX = 250;
 
   private static final int ATTEMPTS_MAX = 5;
 
-  /** Makes one with addresses that nothing else of this machine has. */
+  /** Creates the network on a subnet that is unused on this machine. */
   static PeersNetwork create(Belongings belongings) {
     String name = belongings.name("peers");
     for (int attempt = 1; ; attempt++) {
-      // Addresses may be fixed only in a subnet that was asked for: Docker finds a free one first.
+      // Static addresses require an explicit subnet, so first let Docker pick a free one.
       create(belongings, name, List.of());
       String subnet =
           Docker.run("network", "inspect", "--format", "{{(index .IPAM.Config 0).Subnet}}", name);
@@ -43,7 +43,8 @@ record PeersNetwork(String name, String subnet) {
   }
 
   /**
-   * The address of the node of this number, from 1 to {@link #NODES_MAX}; the first is Docker's.
+   * Returns the address of a node, numbered from 1 to {@link #NODES_MAX}. The subnet's first
+   * address is reserved for Docker.
    */
   String host(int node) {
     if (node > NODES_MAX) {
@@ -52,12 +53,10 @@ record PeersNetwork(String name, String subnet) {
     return subnet.substring(0, subnet.lastIndexOf('.') + 1) + (node + 1);
   }
 
-  /** Plugs a container in. */
   void connect(String container, String host) {
     String unused = Docker.run("network", "connect", "--ip", host, name, container);
   }
 
-  /** Pulls a container's plug. */
   void disconnect(String container) {
     String unused = Docker.run("network", "disconnect", name, container);
   }

@@ -10,11 +10,11 @@ import java.time.Duration;
 import java.util.Set;
 
 /**
- * A server in a container, which keeps its files and what it prints over all its lives.
+ * A server in a Docker container, which keeps its files and console output across restarts.
  *
- * <p>Thread safety: safe for use by several threads; Docker knows its state.
+ * <p>Thread safety: safe for concurrent use; all state is kept by Docker.
  *
- * @param plan how it was made
+ * @param plan the plan that the container was created from
  * @param container the container's name
  */
 record ServerContainer(NodePlan plan, String container) implements ServerProcess {
@@ -41,7 +41,9 @@ record ServerContainer(NodePlan plan, String container) implements ServerProcess
     return state().equals(PAUSED);
   }
 
-  /** As Docker says; empty when the container has been removed. */
+  /**
+   * Returns the state that Docker reports, or an empty string if the container has been removed.
+   */
   private String state() {
     return Docker.run(
         "ps", "--all", "--filter", "name=^/?" + container + "$", "--format", "{{.State}}");
@@ -100,7 +102,10 @@ record ServerContainer(NodePlan plan, String container) implements ServerProcess
     return printed(Integer.toString(lines));
   }
 
-  /** Writes what it has printed to {@link NodePlan#console}: its removal takes that along. */
+  /**
+   * Saves the console output to {@link NodePlan#console}, because removing the container deletes
+   * it.
+   */
   void keepConsole() {
     try {
       Files.createDirectories(plan.directory());

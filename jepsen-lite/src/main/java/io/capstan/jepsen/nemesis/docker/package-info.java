@@ -1,8 +1,7 @@
 /**
- * A network of Docker containers on this machine: every node runs in one, from Capstan's image, and
- * is taken off the network that it shares with the others. For runs against what is shipped; links
- * cannot be cut one by one. Docker is driven by its own program, so that nothing is added to the
- * distribution.
+ * The Docker backend, for testing the shipped image. Each node runs in a local container and is
+ * isolated by disconnecting it from the peer network; individual links cannot be cut. Docker is
+ * controlled through its CLI, so the distribution needs no additional dependency.
  */
 @NullMarked
 package io.capstan.jepsen.nemesis.docker;

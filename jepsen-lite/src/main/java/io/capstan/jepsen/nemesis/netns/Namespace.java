@@ -7,11 +7,11 @@ import java.util.List;
 import java.util.concurrent.TimeUnit;
 
 /**
- * A network namespace without a name: a process holds it, which waits for its standard input to
- * end. So it ends with this process, however that ends, and takes its interfaces and rules along,
- * unless other processes are still in it.
+ * An anonymous network namespace, kept alive by a holder process that exits when its standard input
+ * closes. The namespace, its interfaces and its rules therefore disappear when this process exits
+ * for any reason, unless other processes are still in it.
  *
- * <p>Thread safety: safe for use by several threads.
+ * <p>Thread safety: safe for concurrent use.
  */
 final class Namespace implements AutoCloseable {
   private static final long END_SECONDS_MAX = 10;
@@ -26,9 +26,9 @@ final class Namespace implements AutoCloseable {
   }
 
   /**
-   * Makes one that has no interface but a loopback, which is down.
+   * Creates a namespace that contains only a loopback interface, which is down.
    *
-   * @throws NamespacesUnavailableException when none can be made
+   * @throws NamespacesUnavailableException if the namespace cannot be created
    */
   static Namespace make() {
     try {
@@ -44,27 +44,29 @@ final class Namespace implements AutoCloseable {
     }
   }
 
-  /** The process by which the kernel's tools find it. */
+  /** Returns the pid of the holder process, by which system tools identify the namespace. */
   long pid() {
     return holder.pid();
   }
 
-  /** What a command is to begin with to run in it: a program that becomes the command. */
+  /**
+   * Returns the command prefix that enters the namespace and then execs the rest of the command.
+   */
   List<String> launcher() {
     return List.of("nsenter", "--net=/proc/" + pid() + "/ns/net");
   }
 
-  /** Changes interfaces in it, by commands of ip(8), one a line. */
+  /** Runs ip(8) commands in the namespace, one per line. */
   void ip(String commands) {
     Program.feed(launcher(), List.of("ip", "-batch", "-"), commands);
   }
 
-  /** Changes packet filters in it, by commands of nft(8): all, or, when one fails, none. */
+  /** Runs nft(8) commands in the namespace atomically. */
   void nft(String commands) {
     Program.feed(launcher(), List.of("nft", "-f", "-"), commands);
   }
 
-  /** Lets go of it. */
+  /** Terminates the holder process, which releases the namespace. */
   @Override
   public void close() {
     try {

@@ -1,6 +1,9 @@
 package io.capstan.jepsen.nemesis.netns;
 
-/** Namespaces cannot be made or changed here. Its message says what failed, and what is needed. */
+/**
+ * Thrown when network namespaces cannot be created or configured. The message states what failed
+ * and lists the prerequisites.
+ */
 public final class NamespacesUnavailableException extends RuntimeException {
   private static final long serialVersionUID = 1;
 

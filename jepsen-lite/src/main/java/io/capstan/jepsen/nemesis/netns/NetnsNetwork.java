@@ -24,20 +24,20 @@ import java.util.random.RandomGenerator;
 import java.util.stream.Collectors;
 
 /**
- * A network of kernel namespaces: each node's process runs in one of its own, on an address of its
- * own, whatever program it is. This process reaches every node at its address, whatever is cut; its
- * clients that stand beside a node reach the others by {@link ClientLinks}, which are cut too.
+ * A network in which each node runs in its own Linux network namespace, with its own address. A
+ * node can be any program. This process can reach every node during any partition. Colocated
+ * clients reach other nodes through {@link ClientLinks}, which are partitioned as well.
  *
- * <p>A cut is that of a cable: packets are dropped, nobody is told, and after the healing senders
- * go on when their timers say so, which TCP doubles with each loss. It is the only disturbance:
- * what else a kernel can do to packets is not done to whole messages.
+ * <p>A cut behaves like an unplugged cable: packets are dropped silently, and after healing,
+ * senders resume according to TCP's exponential retransmission backoff. Cuts are the only supported
+ * fault, because the kernel's other faults act on packets rather than on whole messages.
  *
- * <p>Nothing of it outlives this process.
+ * <p>No resources outlive this process.
  *
- * <p>Thread safety: as {@link FaultyNetwork} says.
+ * <p>Thread safety: see {@link FaultyNetwork}.
  */
 public final class NetnsNetwork implements FaultyNetwork {
-  /** Where canaries arrive; below the ports that nodes are given. */
+  /** The port that receives canaries. It is below the range assigned to nodes. */
   private static final int CANARY_PORT = 11_999;
 
   private static final int AGENT_HEAP_MEBIBYTES = 8;
@@ -48,15 +48,15 @@ public final class NetnsNetwork implements FaultyNetwork {
   private final ClientLinks clientLinks;
   private volatile Map<String, Member> members = Map.of();
 
-  /** A node's number, its namespace and where it is. */
+  /** An attached node. */
   private record Member(int number, Namespace namespace, Place place) {}
 
   /**
-   * Where a node's process is to run.
+   * The address and command prefix of a node's process.
    *
-   * @param host the address that it listens at and is called at
-   * @param launcher what its command begins with: a program that becomes the node's (execve(2)), so
-   *     that the process is the node itself
+   * @param host the address that the node listens on and advertises
+   * @param launcher a program that execs the node's command (execve(2)), so that the started
+   *     process is the node itself
    */
   public record Place(String host, List<String> launcher) {
     public Place {
@@ -65,11 +65,11 @@ public final class NetnsNetwork implements FaultyNetwork {
   }
 
   /**
-   * A network without nodes.
+   * Creates a network without nodes.
    *
-   * @param random for names and addresses that no other network of this machine has
-   * @param ticker what canaries are dated by
-   * @throws NamespacesUnavailableException when this process can make none
+   * @param random used to choose names and addresses that are unique on this machine
+   * @param ticker the clock that timestamps canaries
+   * @throws NamespacesUnavailableException if this process cannot create namespaces
    */
   public NetnsNetwork(RandomGenerator random, Ticker ticker) {
     ServerJvm own = ServerJvm.ofThisProcess();
@@ -79,7 +79,7 @@ public final class NetnsNetwork implements FaultyNetwork {
     this.clientLinks = new ClientLinks(random, ticker);
   }
 
-  /** Why this process can make no such network, and what to do; empty: it can. */
+  /** Returns why this backend is unavailable and how to fix that, or empty if it is available. */
   public static Optional<String> unavailable() {
     try (Switch bridge = Switch.make(Randoms.system());
         Namespace node = Namespace.make()) {
@@ -103,9 +103,9 @@ public final class NetnsNetwork implements FaultyNetwork {
   }
 
   /**
-   * Makes a node part of the network, before it is started, whatever program it is.
+   * Adds a node, which can be any program, to the network. Must be called before the node starts.
    *
-   * @param ports where clients call it
+   * @param ports the ports that clients connect to
    */
   public Place attach(String node, Set<Integer> ports) {
     int number = members.size() + 1;
@@ -195,9 +195,9 @@ public final class NetnsNetwork implements FaultyNetwork {
   }
 
   /**
-   * What {@link FaultyNetwork#canaries} says.
+   * Implements {@link FaultyNetwork#canaries}.
    *
-   * @throws IllegalStateException when there is none any more who would send or see them
+   * @throws IllegalStateException if a canary agent has exited
    */
   @Override
   public Map<Link, Canary> canaries() {
@@ -213,7 +213,7 @@ public final class NetnsNetwork implements FaultyNetwork {
     return node.equals(other) ? member(node).place().host() : clientLinks.hostBeside(node, other);
   }
 
-  /** Removes every namespace and interface that it has made; nodes that still run are alone. */
+  /** Releases all namespaces and interfaces. Nodes that are still running are left isolated. */
   @Override
   public void close() {
     clientLinks.close();

@@ -8,16 +8,16 @@ import java.util.List;
 import java.util.Map;
 import java.util.concurrent.TimeUnit;
 
-/** Running one of the system's programs to its end. */
+/** Utilities for running system tools. */
 final class Program {
   private static final long SECONDS_MAX = 10;
 
-  /** Where Debian has what only root is expected to run. */
+  /** The directories in which Debian installs tools meant for root. */
   private static final String MORE_PROGRAMS = ":/usr/sbin:/sbin";
 
   private Program() {}
 
-  /** A program that finds the system's others. */
+  /** Returns a process builder whose {@code PATH} includes the sbin directories. */
   static ProcessBuilder of(List<String> command) {
     ProcessBuilder builder = new ProcessBuilder(command);
     Map<String, String> environment = builder.environment();
@@ -26,10 +26,10 @@ final class Program {
   }
 
   /**
-   * Feeds a script to a program.
+   * Runs a program with a script on its standard input, and waits for it to exit.
    *
-   * @param launcher as {@link Namespace#launcher}; empty: here
-   * @throws NamespacesUnavailableException when it is not there, or fails
+   * @param launcher a prefix from {@link Namespace#launcher}, or empty for the current namespace
+   * @throws NamespacesUnavailableException if the program is missing or fails
    */
   static void feed(List<String> launcher, List<String> program, String script) {
     List<String> command = new ArrayList<>(launcher);

@@ -6,10 +6,10 @@ import java.nio.file.Path;
 import java.util.random.RandomGenerator;
 
 /**
- * Addresses of one network, {@code 198.18.0.1} and so on, out of those that no network outside of a
- * laboratory has (RFC 2544, appendix C.2.2).
+ * A /24 subnet of {@code 198.18.0.0/15}, the range reserved for benchmarking (RFC 2544, appendix
+ * C.2.2).
  *
- * @param number from 0 to 511
+ * @param number the subnet's index, from 0 to 511
  */
 record Subnet(int number) {
   static final int NODES_MAX = 250;
@@ -17,10 +17,10 @@ record Subnet(int number) {
   private static final int OWN = 254;
   private static final int FIRST_ADDRESS = 198 << 24 | 18 << 16;
 
-  /** The routes of this process's namespace: proc(5). */
+  /** The routing table of this process's namespace; see proc(5). */
   private static final Path ROUTES = Path.of("/proc/self/net/route");
 
-  /** One that this process's namespace has no route to. */
+  /** Returns a random subnet to which this process's namespace has no route. */
   static Subnet unused(RandomGenerator random) {
     try {
       String routes = Files.readString(ROUTES);
@@ -35,19 +35,22 @@ record Subnet(int number) {
     }
   }
 
-  /** Of this process. */
+  /** Returns the address of this process. */
   String own() {
     return host(OWN);
   }
 
-  /** Of the node of this number, from 1 to {@link #NODES_MAX}. */
+  /** Returns the address of a node, numbered from 1 to {@link #NODES_MAX}. */
   String host(int node) {
     int address = FIRST_ADDRESS | number << 8 | node;
     return "%d.%d.%d.%d"
         .formatted(address >>> 24, address >> 16 & 0xff, address >> 8 & 0xff, address & 0xff);
   }
 
-  /** As the kernel's table of routes has it: the bytes of the address the other way round. */
+  /**
+   * Returns the subnet address as it appears in the kernel's routing table: byte-reversed
+   * hexadecimal.
+   */
   private String destination() {
     return "%08X".formatted(Integer.reverseBytes(FIRST_ADDRESS | number << 8));
   }

@@ -10,12 +10,12 @@ import java.util.random.RandomGenerator;
 import java.util.stream.Collectors;
 
 /**
- * A bridge in a namespace of its own, which this process's namespace and all nodes' are plugged
- * into, and which drops what it is to carry from one of the nodes to another of them, when told so.
- * The kernel's questions for hardware addresses (ARP) always pass: without an answer to them a link
- * that is open would fail too when the other direction is cut for long.
+ * A Linux bridge in its own namespace that connects this process and all nodes, and drops frames on
+ * the links that are cut. ARP always passes; otherwise, cutting one direction for a long time would
+ * also break the other.
  *
- * <p>Thread safety: {@link #plug} and {@link #close} are for one thread, the rest for any.
+ * <p>Thread safety: {@link #plug} and {@link #close} must be called from one thread; other methods
+ * may be called from any thread.
  */
 final class Switch implements AutoCloseable {
   private static final String RULES =
@@ -29,7 +29,7 @@ final class Switch implements AutoCloseable {
       }
       """;
 
-  /** The interfaces of this process's namespace: proc(5). */
+  /** The interface list of this process's namespace; see proc(5). */
   private static final Path INTERFACES = Path.of("/proc/self/net/dev");
 
   private static final int NAME_SPACE = 1 << 24;
@@ -45,10 +45,10 @@ final class Switch implements AutoCloseable {
   }
 
   /**
-   * Makes one that only this process is plugged into.
+   * Creates a switch to which only this process is connected.
    *
-   * @param random for names and addresses that no other switch of this machine has
-   * @throws NamespacesUnavailableException when that cannot be done here
+   * @param random used to choose names and addresses that are unique on this machine
+   * @throws NamespacesUnavailableException if the switch cannot be created
    */
   static Switch make(RandomGenerator random) {
     Subnet subnet = Subnet.unused(random);
@@ -84,10 +84,10 @@ final class Switch implements AutoCloseable {
   }
 
   /**
-   * Plugs a namespace in.
+   * Connects a node's namespace to the bridge.
    *
-   * @param number of its node
-   * @return its address
+   * @param number the node's number
+   * @return the node's address
    */
   String plug(Namespace node, int number) {
     namespace.ip(
@@ -111,14 +111,14 @@ final class Switch implements AutoCloseable {
     return "node" + number;
   }
 
-  /** A way from a node to another, by their numbers. */
+  /** A directed link between two nodes, identified by their numbers. */
   record Way(int from, int to) {
     private String element() {
       return "\"%s\" . \"%s\"".formatted(port(from), port(to));
     }
   }
 
-  /** Drops what comes on these ways, all from the same moment on. */
+  /** Starts dropping traffic on all of the given links atomically. */
   void cut(Collection<Way> ways) {
     namespace.nft(
         ways.stream()
@@ -126,12 +126,12 @@ final class Switch implements AutoCloseable {
             .collect(Collectors.joining(", ", "add element bridge capstan cut { ", " }\n")));
   }
 
-  /** Drops nothing more. */
+  /** Stops dropping traffic. */
   void heal() {
     namespace.nft("flush set bridge capstan cut\n");
   }
 
-  /** Removes it and its interfaces. */
+  /** Removes the bridge and its interfaces. */
   @Override
   public void close() {
     try {

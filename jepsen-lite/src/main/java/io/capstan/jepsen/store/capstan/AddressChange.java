@@ -7,7 +7,9 @@ import io.capstan.jepsen.cluster.ProcessCluster;
 import io.capstan.jepsen.nemesis.NodeChange;
 import java.time.Duration;
 
-/** Restarts a node at other ports. The cluster recognises it by its disk. */
+/**
+ * A change that restarts a node on different ports. The cluster recognizes the node by its disk.
+ */
 final class AddressChange implements NodeChange {
   private static final Duration KNOWN_MAX = Duration.ofMinutes(1);
 
@@ -35,7 +37,7 @@ final class AddressChange implements NodeChange {
     return !cluster.node(node).address().equals(usual.address()) && isKnown();
   }
 
-  /** Whether the cluster knows where the node is now. */
+  /** Returns true if the cluster metadata has the node's current address. */
   private boolean isKnown() {
     String now = cluster.node(node).address();
     return client.cluster().toCompletableFuture().join().toProto().getNodesList().stream()

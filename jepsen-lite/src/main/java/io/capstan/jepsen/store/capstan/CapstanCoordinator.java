@@ -29,10 +29,10 @@ import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Coordination in the one shard of a keyspace with history.
+ * A {@link Coordinator} that uses the single shard of a keyspace with history.
  *
- * @param shard has the deadline of each request
- * @param limit how long it waits for a lock
+ * @param shard the shard's client, configured with the request deadline
+ * @param limit the timeout for acquiring a lock
  */
 record CapstanCoordinator(ShardHistory shard, Duration limit) implements Coordinator {
   @Override
@@ -146,7 +146,7 @@ record CapstanCoordinator(ShardHistory shard, Duration limit) implements Coordin
     }
   }
 
-  /** Waits for a request, and throws its own failure. */
+  /** Blocks for a request's result, and throws any failure as a {@code CapstanException}. */
   static <T> T await(CompletionStage<T> request) {
     try {
       return request.toCompletableFuture().join();

@@ -25,23 +25,24 @@ import java.util.Set;
 import java.util.stream.Stream;
 
 /**
- * The ways to use Capstan and what docs/guarantees.md promises of each. What is promised whatever
- * the level: nothing acknowledged is lost, comes back or is made up, and replicas become equal.
+ * Capstan's lanes, with the guarantees that docs/guarantees.md gives for each. At every level,
+ * acknowledged writes are not lost, deleted rows do not reappear, no values are invented, and
+ * replicas converge.
  */
 final class CapstanLanes {
   private static final String STRONG_MODE = "STRONG keyspace";
   private static final String EVENTUAL_MODE = "EVENTUAL keyspace";
 
-  /** The EVENTUAL keyspace whose rows are linearizable registers; the target makes it. */
+  /** The EVENTUAL keyspace whose rows are linearizable registers. Created by the target. */
   static final String REGISTERS = "registers";
 
-  /** The EVENTUAL keyspace that keeps siblings; the target makes it. */
+  /** The EVENTUAL keyspace that keeps siblings. Created by the target. */
   static final String SIBLINGS = "siblings";
 
-  /** The STRONG keyspace with history; the target makes it. */
+  /** The STRONG keyspace with history. Created by the target. */
   static final String HISTORY = "history";
 
-  /** Those through the etcd API. */
+  /** The lanes that use the etcd API. */
   static final List<Lane> OF_ETCD_API = EtcdLanes.named("etcd-", "etcd API");
 
   private static final Duration BOUND = Duration.ofSeconds(1);
@@ -50,7 +51,7 @@ final class CapstanLanes {
   private static final Set<Guarantee> SESSION =
       EnumSet.of(READ_YOUR_WRITES, MONOTONIC_READS, MONOTONIC_WRITES, WRITES_FOLLOW_READS);
 
-  /** From the strongest to the weakest. */
+  /** The native lanes, from the strongest consistency to the weakest. */
   static final List<Row> ROWS =
       List.of(
           strong("strong", Level.STRONG, EnumSet.allOf(Guarantee.class)),
@@ -66,11 +67,11 @@ final class CapstanLanes {
           history());
 
   /**
-   * How a lane is used.
+   * The client configuration of a lane.
    *
-   * @param keyspace where its rows are
-   * @param level of its reads
-   * @param quorum of its reads and writes
+   * @param keyspace the keyspace that stores the lane's rows
+   * @param level the consistency level of reads
+   * @param quorum the quorum of reads and writes
    */
   record Row(Lane lane, String keyspace, Level level, Quorum quorum) {}
 
@@ -91,7 +92,10 @@ final class CapstanLanes {
         .orElseThrow(() -> new IllegalArgumentException("no lane " + lane.name()));
   }
 
-  /** What was written to one replica, and is lost there, is lost. */
+  /**
+   * Removes the durability guarantees from a lane with W = ONE, whose writes do not survive data
+   * loss on one replica.
+   */
   static Lane whenOneForgets(Lane lane) {
     if (isOfEtcdApi(lane.name()) || !of(lane).quorum().equals(Quorum.ONE)) {
       return lane;
@@ -123,9 +127,9 @@ final class CapstanLanes {
     Set<Guarantee> all = EnumSet.copyOf(ALWAYS);
     all.addAll(promised);
     String reads = words(level) + ", W = R = " + quorum;
-    // Stamps are the clients', so that servers' wrong clocks change no promise.
+    // Clients assign the stamps, so server clock skew does not affect the guarantees.
     boolean local = quorum.equals(Quorum.ONE);
-    // Any two majorities meet.
+    // Any two majorities intersect.
     Optional<Duration> bound =
         promised.contains(BOUNDED_STALENESS) ? Optional.of(Duration.ZERO) : Optional.empty();
     Lane lane = new Lane(name, EVENTUAL_MODE, reads, all, bound, false, true, local);
@@ -149,7 +153,10 @@ final class CapstanLanes {
     return new Row(lane, HISTORY, Level.STRONG, Quorum.KEYSPACE_DEFAULT);
   }
 
-  /** All that a STRONG keyspace promises of rows that are written one by one. */
+  /**
+   * Returns the register lane, which has all of a STRONG keyspace's guarantees for single-row
+   * writes.
+   */
   private static Row registers() {
     String reads = "STRONG, linearizable registers";
     Lane lane =
@@ -166,7 +173,8 @@ final class CapstanLanes {
   }
 
   /**
-   * Whatever is written to one replica only: none of it is lost when it meets what others wrote.
+   * Returns a lane whose writes go to a single replica and are merged with concurrent writes
+   * without loss.
    */
   private static Row merging(String name, String what) {
     String reads = "EVENTUAL, W = R = ONE, " + what;

@@ -36,14 +36,15 @@ import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
 
 /**
- * One process's client of Capstan: one session, carried from node to node by its token.
+ * The Capstan client of one logical process. Its session follows it from node to node through the
+ * session token.
  *
- * <p>Thread safety: for one thread.
+ * <p>Thread safety: not thread-safe.
  */
 final class CapstanStoreClient implements StoreClient {
   private static final String ELEMENT = "/";
 
-  /** A request has a millisecond at least. */
+  /** The minimum deadline of a request. */
   private static final long DEADLINE_MIN_NANOS = 1_000_000;
 
   private static final Map<String, Level> LEVELS =
@@ -59,14 +60,15 @@ final class CapstanStoreClient implements StoreClient {
   private @Nullable CoordinationRequests coordination;
   private long endNanos;
 
-  /** Makes clients beside nodes. */
+  /** A factory for clients colocated with a node. */
   @FunctionalInterface
   interface Clients {
     CapstanClient beside(String node, CapstanClient.Builder builder);
   }
 
   /**
-   * @param timeout of each request, however many of the store it takes
+   * Creates a client. {@code timeout} covers a whole request, including all store calls that it
+   * needs.
    */
   CapstanStoreClient(CapstanLanes.Row row, Duration timeout, Ticker ticker, Clients clients) {
     this.row = row;
@@ -89,7 +91,7 @@ final class CapstanStoreClient implements StoreClient {
     }
   }
 
-  /** Of a process that stays beside its node. */
+  /** Returns the coordination client, which stays bound to the first node that it is used with. */
   private CoordinationRequests coordination(Keyspace keyspace) {
     if (coordination == null) {
       ShardHistory shard =
@@ -126,7 +128,7 @@ final class CapstanStoreClient implements StoreClient {
     };
   }
 
-  /** A read may name another level than the lane's. */
+  /** Returns the options for a read, which may override the lane's consistency level. */
   private RequestOptions reading(Request request) {
     return request.value() == null
         ? options()
@@ -149,12 +151,18 @@ final class CapstanStoreClient implements StoreClient {
     return shown(answer.receipts(), same ? one : listed(values));
   }
 
-  /** The rows of a key that is written in batches; STRONG keyspaces have one shard here. */
+  /**
+   * Returns the row keys for a batch operation. They share a shard, because STRONG keyspaces have
+   * only one in these tests.
+   */
   private static List<byte[]> rowsOf(String key) {
     return List.of(bytes(key + "#1"), bytes(key + "#2"));
   }
 
-  /** A set is the rows below its key, and has none of its own. */
+  /**
+   * Returns the row key of a set element. A set is stored as one row per element under the set's
+   * key prefix.
+   */
   private static String elementKey(Request request) {
     return request.key() + ELEMENT + value(request);
   }
@@ -163,14 +171,14 @@ final class CapstanStoreClient implements StoreClient {
     Answer<Optional<Value>> answer = keyspace.with(reading(request)).get(bytes(request.key()));
     Optional<Value> row = answer.value();
     if (row.isEmpty() && this.row.keyspace().equals(CapstanLanes.REGISTERS)) {
-      return shown(answer.receipts(), null); // sets need scans
+      return shown(answer.receipts(), null); // Sets would require a scan.
     }
     return row.isPresent()
         ? shown(answer.receipts(), text(row.get().bytes()))
         : elements(keyspace.with(reading(request)), request.key(), answer.receipts());
   }
 
-  /** Of a set to which nothing was ever added there is nothing. */
+  /** Reads a set by scanning its prefix. The reply's value is null if the set is empty. */
   private static Reply elements(Keyspace keyspace, String key, List<Receipt> before) {
     byte[] prefix = bytes(key + ELEMENT);
     List<Receipt> receipts = new ArrayList<>(before);
@@ -188,7 +196,7 @@ final class CapstanStoreClient implements StoreClient {
     return shown(receipts, elements.isEmpty() ? null : listed(elements));
   }
 
-  /** By compare-and-set, again and again while others come first and there is time. */
+  /** Appends with compare-and-set, retrying on conflict until the timeout. */
   private Reply append(Keyspace keyspace, byte[] key, String element) {
     while (ticker.nanos() - endNanos < 0) {
       Optional<Value> row = keyspace.with(strong()).get(key).value();
@@ -213,7 +221,10 @@ final class CapstanStoreClient implements StoreClient {
     return done(answer, answer.value().applied() ? null : "false");
   }
 
-  /** A failure of the read before it leaves the row as it was. */
+  /**
+   * Returns the options for the STRONG read that precedes a compare-and-set. If that read fails,
+   * the row is unchanged.
+   */
   private RequestOptions strong() {
     return options().withLevel(Level.STRONG);
   }
@@ -233,7 +244,7 @@ final class CapstanStoreClient implements StoreClient {
     return client.keyspace(row.keyspace()).with(options());
   }
 
-  /** Those of a part of the request, which has what is left of its time. */
+  /** Returns the options for one store call, with the request's remaining time as the deadline. */
   private RequestOptions options() {
     Duration left = Duration.ofNanos(Math.max(DEADLINE_MIN_NANOS, endNanos - ticker.nanos()));
     return RequestOptions.DEFAULT
@@ -248,7 +259,10 @@ final class CapstanStoreClient implements StoreClient {
     return Reply.ok(value, by, words(answer.receipts()));
   }
 
-  /** Of a read. The rows of one replica are served by that one, whoever passed them on. */
+  /**
+   * Builds the reply to a read. A read from a single replica is attributed to that replica rather
+   * than to the coordinator.
+   */
   static Reply shown(List<Receipt> receipts, @Nullable String value) {
     List<String> by =
         receipts.stream()
@@ -283,7 +297,7 @@ final class CapstanStoreClient implements StoreClient {
     return Objects.requireNonNull(request.value(), request::toString);
   }
 
-  /** The words of {@code [a b c]}. */
+  /** Parses a list of the form {@code [a b c]}. */
   static List<String> listOf(String list) {
     String inner = list.substring(1, list.length() - 1);
     return inner.isEmpty() ? List.of() : List.of(inner.split(" ", -1));

@@ -48,33 +48,42 @@ import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A cluster of Capstan servers. Every node has a replica of everything, so that the side of a
- * partition with most nodes is the one with a majority of replicas.
+ * A Capstan cluster as the store under test. Every node replicates all data, so the side of a
+ * partition with a majority of nodes also has a majority of replicas.
  *
- * <p>Thread safety: as {@link Target} says.
+ * <p>Thread safety: see {@link Target}.
  */
 public final class CapstanTarget implements Target {
   public static final String NAME = "capstan";
 
-  /** The setting that says with which faults servers run. */
+  /** The server setting that lists the enabled server faults. */
   public static final String FAULTS = "faults";
 
   private static final String CLOCK_FILE = "clock.millis";
 
-  /** What to add to {@link #FAULTS} so that clocks can be set; servers run in their directories. */
+  /**
+   * The {@link #FAULTS} entry that enables clock faults. The path is relative to the node's
+   * directory.
+   */
   public static final String CLOCK_FAULT = "clock=" + CLOCK_FILE;
 
   private static final String DISK_FILE = "disk.condition";
 
-  /** What to add to {@link #FAULTS} so that disks can fail; servers run in their directories. */
+  /**
+   * The {@link #FAULTS} entry that enables disk faults. The path is relative to the node's
+   * directory.
+   */
   public static final String DISK_FAULT = "disk=" + DISK_FILE;
 
   private static final String TIME_FILE = "stop.millis";
 
-  /** What to add to {@link #FAULTS} so that time can be moved; servers run in their directories. */
+  /**
+   * The {@link #FAULTS} entry that enables simulated long pauses. The path is relative to the
+   * node's directory.
+   */
   public static final String TIME_FAULT = "stop=" + TIME_FILE;
 
-  /** The keyspaces' rows are in one Raft group, whose leader is what partitions are about. */
+  /** The shard that holds all STRONG rows. Leader faults target the leader of its Raft group. */
   private static final int SHARD = 0;
 
   /** Takes over a second to transfer; the log is purged every second. */
@@ -103,11 +112,12 @@ public final class CapstanTarget implements Target {
   private final Map<String, ManagedChannel> statusChannels = new ConcurrentHashMap<>();
 
   /**
-   * Takes over a cluster that was planned on this network and not started.
+   * Takes ownership of a cluster that is configured on the given network but not yet started.
    *
-   * @param timeout of each request of a client
-   * @param spare whether there is to be one more node, which holds nothing unless a fault says so
-   * @param large whether the STRONG shard is filled with rows that no workload uses
+   * @param timeout the timeout of each client request
+   * @param spare whether to add a spare node, which holds no data unless a fault moves replicas to
+   *     it
+   * @param large whether to fill the STRONG shard with rows that no workload uses
    */
   public CapstanTarget(
       ProcessCluster cluster,
@@ -128,7 +138,7 @@ public final class CapstanTarget implements Target {
     this.members = new Members(everywhere);
   }
 
-  /** Takes over a cluster that needs no large shard. */
+  /** Takes ownership of a cluster that needs no large shard. */
   public CapstanTarget(
       ProcessCluster cluster, FaultyNetwork network, Duration timeout, boolean spare) {
     this(cluster, network, timeout, spare, false);
@@ -214,7 +224,7 @@ public final class CapstanTarget implements Target {
     return usual > 0 ? usual : suited.size();
   }
 
-  /** Whether a run uses the etcd API, which servers then need a port for. */
+  /** Returns true if a run uses the etcd API, for which the servers then need a port. */
   public static boolean usesEtcdApi(String workload, List<String> lanes) {
     return lanes.isEmpty()
         ? !Workloads.OF_ROWS.contains(workload)
@@ -243,7 +253,7 @@ public final class CapstanTarget implements Target {
     return new CapstanStoreClient(row, timeout, Ticker.system(), this::beside);
   }
 
-  /** Once: a keyspace that servers do not have from the start. */
+  /** Creates a keyspace on first use, unless servers have it by default. */
   private synchronized void make(String keyspace) {
     KeyspaceOptions usual = KeyspaceOptions.getDefaultInstance();
     if (keyspace.equals(CapstanLanes.REGISTERS) && made.add(keyspace)) {
@@ -261,7 +271,9 @@ public final class CapstanTarget implements Target {
     }
   }
 
-  /** A client that prefers a node and reaches the others over its links. */
+  /**
+   * Creates a client that prefers the given node and reaches the others through that node's links.
+   */
   private CapstanClient beside(String node, CapstanClient.Builder builder) {
     ChannelFactory channels =
         channelsBeside.computeIfAbsent(
@@ -278,7 +290,10 @@ public final class CapstanTarget implements Target {
         .build();
   }
 
-  /** Where it finds each host that nodes name; ports may change. */
+  /**
+   * Maps each advertised host to the address that a client colocated with the node uses. Ports are
+   * not mapped, because they may change.
+   */
   private Map<String, String> hostsBeside(String node) {
     Map<String, String> hosts = new TreeMap<>();
     for (ServerProcess other : cluster.nodes()) {
@@ -292,7 +307,7 @@ public final class CapstanTarget implements Target {
     cluster.awaitReady(node.id());
   }
 
-  /** Where the servers run with the fault {@code clock}. */
+  /** Returns the node's clock if the server runs with the {@code clock} fault. */
   @Override
   public Optional<NodeClock> clock(Node node) {
     NodePlan plan = cluster.node(node.id()).plan();
@@ -305,7 +320,7 @@ public final class CapstanTarget implements Target {
     return Optional.of(new FileClock(file, metrics, http));
   }
 
-  /** Where the servers run with the fault {@code disk}. */
+  /** Returns the node's disk if the server runs with the {@code disk} fault. */
   @Override
   public Optional<NodeDisk> disk(Node node) {
     NodePlan plan = cluster.node(node.id()).plan();
@@ -318,7 +333,7 @@ public final class CapstanTarget implements Target {
     return Optional.of(new LogFiles(cluster.node(node.id()).plan().data()));
   }
 
-  /** Where the servers run with the fault {@code stop}. */
+  /** Returns the node's monotonic clock if the server runs with the {@code stop} fault. */
   @Override
   public Optional<NodeTime> time(Node node) {
     NodePlan plan = cluster.node(node.id()).plan();
@@ -326,7 +341,7 @@ public final class CapstanTarget implements Target {
     return runsWith(TIME_FAULT, plan) ? Optional.of(new FileTime(file)) : Optional.empty();
   }
 
-  /** Replicas can be moved where there is a spare. */
+  /** Returns the change. Changes that move replicas are available only if there is a spare. */
   @Override
   public Optional<NodeChange> change(NodeChange.Kind kind, Node node) {
     String id = node.id();
@@ -365,7 +380,7 @@ public final class CapstanTarget implements Target {
     return plan.settings().getOrDefault(FAULTS, "").contains(fault);
   }
 
-  /** By the digests of all replicas. */
+  /** Returns true if all replicas report the same digests. */
   @Override
   public boolean isSettled() {
     try {

@@ -7,14 +7,14 @@ import java.nio.file.Path;
 import java.nio.file.StandardCopyOption;
 
 /**
- * A file that tells a server of Capstan which fault it has to have.
+ * A control file that tells a Capstan server which fault to simulate.
  *
- * <p>Thread safety: safe for use by several threads.
+ * <p>Thread safety: safe for concurrent use.
  *
- * @param path what the server looks at
+ * @param path the file that the server reads
  */
 record FaultFile(Path path) {
-  /** Replaces what it says; the server sees the old or the new. */
+  /** Replaces the file's content atomically. */
   void say(String content) {
     try {
       Path written = path.resolveSibling(path.getFileName() + ".new");

@@ -10,11 +10,11 @@ import java.time.Duration;
 import java.util.Optional;
 
 /**
- * The clock of a server that runs with the fault {@code clock=FILE}: it is off by as many
- * milliseconds as the file says.
+ * The clock of a server that runs with the fault {@code clock=FILE}. The file contains the offset
+ * in milliseconds.
  *
- * @param file what the server looks at
- * @param metrics where the server has its metrics
+ * @param file the control file
+ * @param metrics the server's metrics endpoint
  */
 record FileClock(FaultFile file, URI metrics, HttpClient http) implements NodeClock {
   private static final String SKEW = "capstan_clock_skew_millis ";

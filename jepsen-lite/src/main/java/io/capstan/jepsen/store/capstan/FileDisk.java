@@ -8,11 +8,11 @@ import java.nio.file.NoSuchFileException;
 import java.nio.file.Path;
 
 /**
- * The disk of a server that runs with the fault {@code disk=FILE}: it is as the file says, and
- * FILE{@code .hits} says how the server met it, and how often.
+ * The disk of a server that runs with the fault {@code disk=FILE}. The file sets the condition, and
+ * the server reports in {@code FILE.hits} which condition it encountered and how often.
  */
 record FileDisk(FaultFile file) implements NodeDisk {
-  /** Long beside a sync, short beside an election. */
+  /** Much longer than a normal sync, but shorter than an election timeout. */
   private static final int SLOW_MILLIS = 200;
 
   @Override

@@ -9,8 +9,9 @@ import java.nio.file.Path;
 import java.time.Duration;
 
 /**
- * The time of a server that runs with the fault {@code stop=FILE}: it is ahead by as many
- * milliseconds as the file says, and FILE{@code .seen} says how many of them it has measured.
+ * The monotonic clock of a server that runs with the fault {@code stop=FILE}. The file contains the
+ * offset in milliseconds, and the server reports in {@code FILE.seen} the offset that it has
+ * observed.
  */
 record FileTime(FaultFile file) implements NodeTime {
   @Override

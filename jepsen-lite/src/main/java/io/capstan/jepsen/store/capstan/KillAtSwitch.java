@@ -14,17 +14,20 @@ import java.util.Optional;
 import java.util.function.Supplier;
 
 /**
- * A drain during which one node is killed just as the shard's voters change. The nodes' logs tell
- * the moment. The moment and the victim rotate with the drained node and from one such fault to the
- * next.
+ * A drain during which one node is killed just as the shard's voters change. The moment is detected
+ * from the nodes' log output. The moment and the victim vary with the drained node and from one
+ * such fault to the next.
  *
- * <p>Thread safety: for one thread.
+ * <p>Thread safety: not thread-safe.
  */
 final class KillAtSwitch implements NodeChange {
   private static final Duration MOMENT_MAX = Duration.ofSeconds(60);
   private static final Duration LOOK_EVERY = Duration.ofMillis(5);
 
-  /** The spare has installed its snapshot and is about to vote; the old voter is being removed. */
+  /**
+   * Log messages that trigger the kill: the spare has installed its snapshot and is about to become
+   * a voter, or the old voter is being removed.
+   */
   private static final List<String> MOMENTS =
       List.of("Shard 0 goes on from log entry", "Removing %s from the voters of shard 0");
 
@@ -77,7 +80,7 @@ final class KillAtSwitch implements NodeChange {
         && !shard.getReplicasList().contains(SpareChange.SPARE);
   }
 
-  /** Returns the leader, the follower that stays, or the spare. */
+  /** Returns the leader, a remaining follower, or the spare. */
   private String victim() {
     List<String> staying =
         cluster.othersThan(node).stream()

@@ -16,17 +16,17 @@ import java.util.Optional;
 import java.util.stream.Stream;
 
 /**
- * The logs in the directory of a server of Capstan.
+ * The write-ahead logs in a Capstan server's data directory.
  *
- * <p>Of the rows of EVENTUAL keyspaces a byte of a record is changed, which RocksDB cannot read
- * past: all from there on is lost, and others have it. A Raft log must not lose what its replica
- * has answered for, whatever others have; what a kill may leave behind it is the beginning of one
- * more record.
+ * <p>In the RocksDB log of EVENTUAL keyspaces, one byte of a record is flipped. RocksDB cannot read
+ * past it, so all later records are lost and must be recovered from other replicas. A Raft log must
+ * never lose acknowledged entries, so it only gets a torn record appended, as a crash during a
+ * write would leave.
  *
- * @param data the server's own directory
+ * @param data the server's data directory
  */
 record LogFiles(Path data) implements NodeLogs {
-  /** Behind the header of a record of RocksDB, of either length, is its content. */
+  /** An offset into a RocksDB log record that is past the header in both header formats. */
   private static final int INTO_RECORD = 11;
 
   @Override
@@ -65,7 +65,7 @@ record LogFiles(Path data) implements NodeLogs {
     }
   }
 
-  /** RocksDB numbers them. */
+  /** Returns the highest-numbered RocksDB log, which is the newest. */
   private Optional<Path> newestRowLog() {
     return files(data.resolve("eventual"), "").stream()
         .filter(file -> file.toString().endsWith(".log"))

@@ -25,15 +25,15 @@ import java.util.concurrent.CompletionException;
 import java.util.concurrent.CompletionStage;
 
 /**
- * The requests of a process in a keyspace that keeps siblings: sets and counters that merge, or
- * sets as values of which a resolver makes one.
+ * The requests of one process on a keyspace that keeps siblings. They use either CRDT sets and
+ * counters, or sets stored as plain values whose siblings the client merges.
  *
- * <p>Thread safety: for one thread.
+ * <p>Thread safety: not thread-safe.
  */
 final class MergingRequests {
   static final String OF_SIBLINGS = "eventual-siblings";
 
-  /** By node: each has rows of its own with every counter. */
+  /** Counter clients by node. Each client writes its own rows for every counter. */
   private final Map<String, AsyncCounters> counters = new HashMap<>();
 
   Reply perform(AsyncKeyspace rows, String lane, Request request) {
@@ -60,7 +60,7 @@ final class MergingRequests {
     };
   }
 
-  /** A set as one value: what others have added meanwhile stays beside it. */
+  /** Adds an element to a set stored as a single value. Concurrent writes are kept as siblings. */
   private static void add(AsyncSiblings siblings, byte[] key, String element) {
     Siblings found = await(siblings.get(key));
     Set<String> elements = union(found);
@@ -77,7 +77,9 @@ final class MergingRequests {
     return elements;
   }
 
-  /** A key is a set or a counter; whoever reads it need not know which. */
+  /**
+   * Reads a key as a set and, if that is empty, as a counter, so the caller need not know its type.
+   */
   private static Reply read(AsyncKeyspace rows, String lane, byte[] key) {
     List<Receipt> receipts = new ArrayList<>();
     Set<String> elements = new TreeSet<>();

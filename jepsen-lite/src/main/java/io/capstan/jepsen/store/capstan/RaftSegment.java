@@ -10,8 +10,8 @@ import java.nio.file.StandardOpenOption;
 import java.util.Arrays;
 
 /**
- * The open segment of a Raft log: a header, records (length as a varint, content, 4 bytes of a
- * checksum), and zeros where there is room for more.
+ * Fault injection for the open segment of a Raft log. A segment consists of a header, records
+ * (varint length, payload, 4-byte checksum), and zero-filled preallocated space.
  */
 final class RaftSegment {
   private static final int HEADER_BYTES = 8;
@@ -20,10 +20,10 @@ final class RaftSegment {
   private RaftSegment() {}
 
   /**
-   * Puts the first half of a record behind the last one, as a process leaves it that is killed in a
-   * write: it was never synced, so that nobody was told of it.
+   * Simulates a torn write by appending the first half of a copy of the last record. Such a record
+   * was never synced, and so was never acknowledged.
    *
-   * @return whether there was a record to take the half of
+   * @return false if the segment has no record to copy
    */
   static boolean tear(Path segment) {
     try {
@@ -56,7 +56,9 @@ final class RaftSegment {
     }
   }
 
-  /** There was room for all of it, as Ratis takes room in advance. */
+  /**
+   * Writes the record with its second half zeroed, because Ratis preallocates zero-filled space.
+   */
   private static void write(Path segment, int at, byte[] record) throws IOException {
     Arrays.fill(record, record.length / 2, record.length, (byte) 0);
     try (FileChannel file = FileChannel.open(segment, StandardOpenOption.WRITE)) {

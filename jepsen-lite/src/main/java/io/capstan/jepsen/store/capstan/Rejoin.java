@@ -9,7 +9,7 @@ import io.capstan.jepsen.nemesis.NodeChange;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 
-/** A node that loses its disk, and comes back empty under its own name. */
+/** A change in which a node loses its disk and rejoins empty under the same id. */
 record Rejoin(CapstanClient client, ProcessCluster cluster, String node) implements NodeChange {
 
   @Override

@@ -9,14 +9,16 @@ import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 
-/** Backs up the cluster and restores one keyspace beside it, with the command {@code kv}. */
+/**
+ * A change that uses {@code kv} to back up the cluster and restore one keyspace under a new name.
+ */
 final class RestoredCopy implements NodeChange {
   private static final String KEYSPACE = "strong";
   private static final String COPY = "restored";
 
   private static final Duration DROP_MAX = Duration.ofMinutes(1);
 
-  /** Of a request, on a machine that runs all nodes and their clients. */
+  /** The request timeout, which allows for one machine running all nodes and clients. */
   private static final String TIMEOUT = "30s";
 
   private final CapstanClient client;

@@ -13,14 +13,14 @@ import java.io.UncheckedIOException;
 import java.util.List;
 import java.util.stream.Stream;
 
-/** A change for which a spare takes some or all of what a node holds. */
+/** A change that moves some or all of a node's replicas to the spare. */
 abstract class SpareChange implements NodeChange {
-  /** The id of the spare. */
+  /** The node id of the spare. */
   static final String SPARE = "spare";
 
   /**
-   * So much that it takes the whole place of a node that weighs a quarter of the others. With less,
-   * a single shard would stay where it is.
+   * High enough for the spare to fully replace a node whose weight is a quarter of the default.
+   * With a lower weight, a single shard would not move.
    */
   static final String SPARE_WEIGHT = "200";
 
@@ -58,7 +58,7 @@ abstract class SpareChange implements NodeChange {
     return "the cluster says that the spare takes replicas";
   }
 
-  /** What {@link NodeChange.Kind#DRAIN} says. */
+  /** Creates a {@link NodeChange.Kind#DRAIN} change. */
   static NodeChange drain(CapstanClient client, Members members, String node) {
     return new SpareChange(client, members, node) {
       @Override
@@ -73,7 +73,7 @@ abstract class SpareChange implements NodeChange {
     };
   }
 
-  /** What {@link NodeChange.Kind#WEIGHT} says. */
+  /** Creates a {@link NodeChange.Kind#WEIGHT} change. */
   static NodeChange weight(CapstanClient client, Members members, String node) {
     return new SpareChange(client, members, node) {
       @Override
@@ -88,7 +88,7 @@ abstract class SpareChange implements NodeChange {
     };
   }
 
-  /** What {@link NodeChange.Kind#DISK_LOST} says. */
+  /** Creates a {@link NodeChange.Kind#DISK_LOST} change. */
   static NodeChange diskLost(
       CapstanClient client, Members members, String node, ProcessCluster cluster) {
     return new SpareChange(client, members, node) {
@@ -104,7 +104,10 @@ abstract class SpareChange implements NodeChange {
         members.swap(node, SPARE);
       }
 
-      /** The cluster forgets the node once the spare has everything. */
+      /**
+       * Removes the node once the spare has all of its replicas, then adds it as a new member and
+       * moves them back.
+       */
       @Override
       public void end() {
         members.remove(node);

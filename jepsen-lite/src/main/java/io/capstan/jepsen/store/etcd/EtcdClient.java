@@ -26,11 +26,11 @@ import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A client that asks the node that it stands beside, and nobody else: etcd passes on what its
- * leader must see. It sends what changes something once; only what compared first and was told that
- * it missed is tried again. It has no session: etcd knows none.
+ * An etcd client that talks only to its colocated node; etcd forwards requests to the leader as
+ * needed. Writes are sent once, and only a read-modify-write whose comparison failed is retried.
+ * There is no session, because etcd has none.
  *
- * <p>Thread safety: for one thread.
+ * <p>Thread safety: not thread-safe.
  */
 final class EtcdClient implements StoreClient {
   private static final String MISSED = "false";
@@ -42,10 +42,10 @@ final class EtcdClient implements StoreClient {
   private @Nullable CoordinationRequests coordination;
 
   /**
-   * Holds nothing yet.
+   * Creates a client.
    *
-   * @param serializable whether its reads ask the node's own state
-   * @param limit how long a request may take
+   * @param serializable whether reads are served from the node's local state
+   * @param limit the request timeout
    */
   EtcdClient(EtcdNodes nodes, boolean serializable, Duration limit, Ticker ticker) {
     this.nodes = nodes;
@@ -54,7 +54,10 @@ final class EtcdClient implements StoreClient {
     this.ticker = ticker;
   }
 
-  /** What a key is to hold, by what it holds, null: nothing; empty: that is none of its values. */
+  /**
+   * A function from a key's current value (null if absent) to its new value. It returns empty if
+   * the current value is malformed.
+   */
   @FunctionalInterface
   private interface Change {
     Optional<String> of(@Nullable String value);
@@ -74,7 +77,7 @@ final class EtcdClient implements StoreClient {
     }
   }
 
-  /** Of a process that stays beside its node. */
+  /** Returns the coordination client, which stays bound to the first node that it is used with. */
   private CoordinationRequests coordination(String node) {
     if (coordination == null) {
       coordination = new CoordinationRequests(new EtcdCoordinator(nodes, node, limit), limit);
@@ -87,7 +90,7 @@ final class EtcdClient implements StoreClient {
     Optional.ofNullable(coordination).ifPresent(CoordinationRequests::close);
   }
 
-  /** One request. */
+  /** The execution of one request. */
   private final class Call {
     private final String operation;
     private final ByteString key;
@@ -162,9 +165,9 @@ final class EtcdClient implements StoreClient {
     }
 
     /**
-     * Reads, and writes if nobody has written meanwhile, until nobody has.
+     * Performs a read-modify-write, retrying on conflict until the timeout.
      *
-     * @param tells whether what was written is the answer
+     * @param tells whether the reply contains the written value
      */
     private Reply update(Change change, boolean tells) {
       while (ticker.nanos() < endNanos) {
@@ -183,7 +186,7 @@ final class EtcdClient implements StoreClient {
       return Reply.fail("others wrote between each read and its write");
     }
 
-    /** Null deletes. */
+    /** Writes the value if the comparison succeeds. A null value deletes the key. */
     private TxnResponse writeIf(Compare.Builder comparison, @Nullable String value) {
       RequestOp.Builder write =
           value == null
@@ -202,7 +205,7 @@ final class EtcdClient implements StoreClient {
       return DeleteRangeRequest.newBuilder().setKey(key).build();
     }
 
-    /** A read has no effect: whatever has become of it, it may count as not done. */
+    /** Reads the key. Any failure is definite, because a read has no effect. */
     private RangeResponse range(boolean own) {
       try {
         return ask(
@@ -230,7 +233,10 @@ final class EtcdClient implements StoreClient {
     }
   }
 
-  /** That a key was last written by this revision; 0: that there is none. */
+  /**
+   * Returns a comparison that the key was last modified at the given revision, or is absent if it
+   * is 0.
+   */
   private static Compare.Builder writtenBy(long revision) {
     return Compare.newBuilder().setTarget(Compare.CompareTarget.MOD).setModRevision(revision);
   }

@@ -31,9 +31,9 @@ import java.util.function.Consumer;
 import java.util.function.Function;
 
 /**
- * Coordination through the etcd API of one node.
+ * A {@link Coordinator} that uses the etcd API of one node.
  *
- * @param limit of each call
+ * @param limit the timeout of each call
  */
 record EtcdCoordinator(EtcdNodes nodes, String node, Duration limit) implements Coordinator {
   @Override
@@ -62,7 +62,7 @@ record EtcdCoordinator(EtcdNodes nodes, String node, Duration limit) implements 
     return call(channel -> LeaseGrpc.newBlockingStub(channel).leaseGrant(grant)).getID();
   }
 
-  /** A stream of one request and one answer. */
+  /** Renews the lease by using the keep-alive stream for a single request and response. */
   @Override
   public boolean renew(long lease) {
     LeaseKeepAliveRequest renewal = LeaseKeepAliveRequest.newBuilder().setID(lease).build();
@@ -91,7 +91,10 @@ record EtcdCoordinator(EtcdNodes nodes, String node, Duration limit) implements 
             });
   }
 
-  /** The token is the revision that has created the lock's row, as etcd's documentation has it. */
+  /**
+   * Acquires the lock. The fencing token is the create revision of the lock's key, as etcd's
+   * documentation recommends.
+   */
   @Override
   public long lock(String name, long lease) {
     LockRequest lock = LockRequest.newBuilder().setName(bytes(name)).setLease(lease).build();

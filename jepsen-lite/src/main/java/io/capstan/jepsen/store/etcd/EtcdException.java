@@ -4,15 +4,16 @@ import io.grpc.Status;
 import java.util.Objects;
 import java.util.Set;
 
-/** A request to etcd that was not answered, or refused. */
+/** Thrown when etcd rejects a request or does not respond. */
 final class EtcdException extends RuntimeException {
   private static final long serialVersionUID = 1;
 
   /**
-   * Refusals of what was not handed to Raft: no leader is known, the version is not agreed on yet,
-   * too much waits to be applied, Raft itself took nothing in. Tempting, and not among them: {@code
-   * request timed out}, {@code server stopped} and {@code leader changed} leave open what becomes
-   * of a proposal, and {@code database space exceeded} is also said of a write that was applied.
+   * Errors that guarantee the request was never proposed to Raft: there is no leader, the cluster
+   * version is not yet agreed, the apply backlog is too large, or Raft dropped the proposal.
+   * Deliberately excluded are {@code request timed out}, {@code server stopped} and {@code leader
+   * changed}, which leave the outcome unknown, and {@code database space exceeded}, which is also
+   * returned for writes that were applied.
    */
   private static final Set<String> NOT_PROPOSED =
       Set.of(
@@ -28,14 +29,14 @@ final class EtcdException extends RuntimeException {
     this.definite = definite;
   }
 
-  /** It was not sent. */
+  /** Creates a definite failure for a request that was never sent. */
   static EtcdException notSent(String why) {
     return new EtcdException("not sent: " + why, true);
   }
 
   /**
-   * etcd has refused it, or given up, or there is no answer. It checks a request before it proposes
-   * it.
+   * Creates an exception from a gRPC status. {@code INVALID_ARGUMENT} is definite, because etcd
+   * validates a request before proposing it.
    */
   static EtcdException of(Status status) {
     String message = Objects.requireNonNullElse(status.getDescription(), status.getCode().name());
@@ -44,12 +45,12 @@ final class EtcdException extends RuntimeException {
         status.getCode() == Status.Code.INVALID_ARGUMENT || NOT_PROPOSED.contains(message));
   }
 
-  /** The same of a request that has no effect, so that nothing is open. */
+  /** Returns a copy marked as definite, for a request without side effects. */
   EtcdException withoutEffect() {
     return new EtcdException(String.valueOf(getMessage()), true);
   }
 
-  /** Whether what was asked certainly has not happened, and will not. */
+  /** Returns true if the request definitely did not take effect and never will. */
   boolean definite() {
     return definite;
   }

@@ -9,16 +9,15 @@ import java.util.Optional;
 import java.util.Set;
 
 /**
- * The ways to use the etcd API, and what etcd's documentation (<em>KV API guarantees</em>) promises
- * of each. Writes are the same in both: they go through Raft.
+ * The lanes of the etcd API, with the guarantees that etcd's documentation (<em>KV API
+ * guarantees</em>) gives for each. The lanes differ only in reads; all writes go through Raft.
  */
 public final class EtcdLanes {
   /**
-   * Reads of the asked node's own state, which is that of some earlier moment of the log. That
-   * state only moves forward and a node has applied what it acknowledges, so a process that stays
-   * at one node sees a sequential order; one that goes from node to node may see time go back, and
-   * etcd has no sessions to prevent it. So nothing that a process could rely on between its own
-   * operations is promised, only what concerns the log.
+   * The guarantees of serializable reads, which return the node's local state, a prefix of the log.
+   * That state only advances, and a node applies a write before acknowledging it, so a process that
+   * stays on one node observes sequential consistency. A process that switches nodes may read older
+   * data, and etcd has no sessions to prevent that. Session guarantees are therefore excluded.
    */
   private static final Set<Guarantee> OF_SERIALIZABLE =
       Set.of(
@@ -32,10 +31,10 @@ public final class EtcdLanes {
   private EtcdLanes() {}
 
   /**
-   * Those of one store.
+   * Returns the lanes for one store.
    *
-   * @param prefix of their names
-   * @param mode what kind of replication it is, for a person
+   * @param prefix the prefix of the lane names
+   * @param mode a human-readable name of the replication mode
    */
   public static List<Lane> named(String prefix, String mode) {
     Set<Guarantee> all = EnumSet.allOf(Guarantee.class);

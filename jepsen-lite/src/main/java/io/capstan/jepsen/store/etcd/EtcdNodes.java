@@ -22,9 +22,9 @@ import java.util.function.Function;
 import java.util.function.UnaryOperator;
 
 /**
- * Connections to nodes that serve the etcd API, one to each.
+ * A pool with one gRPC channel for each node that serves the etcd API.
  *
- * <p>Thread safety: safe for use by several threads.
+ * <p>Thread safety: safe for concurrent use.
  */
 public final class EtcdNodes implements AutoCloseable {
   private static final Duration CONNECT_MAX = Duration.ofSeconds(1);
@@ -35,27 +35,28 @@ public final class EtcdNodes implements AutoCloseable {
   private final Poll poll = new Poll(Ticker.system(), Duration.ofMillis(50));
 
   /**
-   * Connects to none yet.
+   * Creates a pool that connects lazily.
    *
-   * @param addresses where a client beside a node finds it, {@code host:port} by id
+   * @param addresses maps a node id to the {@code host:port} that a colocated client uses
    */
   public EtcdNodes(UnaryOperator<String> addresses) {
     this.addresses = addresses;
   }
 
   /**
-   * The client of one process.
+   * Creates a client for one logical process.
    *
-   * @param limit how long a request may take
+   * @param limit the request timeout
    */
   public StoreClient client(Lane lane, Duration limit, Ticker ticker) {
     return new EtcdClient(this, lane.localReads(), limit, ticker);
   }
 
   /**
-   * Makes a call, once. Without a connection it is not sent, and so has certainly not happened.
+   * Makes a call without retrying. If there is no connection, the call is not sent and the failure
+   * is definite.
    *
-   * @throws EtcdException when there is no answer, or a refusal
+   * @throws EtcdException if the call is rejected or gets no response
    */
   <T> T call(String node, Duration limit, Function<Channel, T> call) {
     ManagedChannel channel = connected(node);
@@ -80,9 +81,9 @@ public final class EtcdNodes implements AutoCloseable {
   }
 
   /**
-   * For calls without a deadline.
+   * Returns a connected channel, for calls without a deadline.
    *
-   * @throws EtcdException when there is no connection
+   * @throws EtcdException if no connection can be established
    */
   ManagedChannel connected(String node) {
     ManagedChannel channel = channels.computeIfAbsent(addresses.apply(node), factory::open);

@@ -41,12 +41,12 @@ import java.util.stream.Collectors;
 import java.util.stream.IntStream;
 
 /**
- * etcd, as {@code etcd} on the path is, with its settings left as they are (heartbeats of 100 ms,
- * elections after 1,000 ms, every write flushed): processes {@code n1}, {@code n2} and so on of
- * this machine, each with ports and a directory of its own, on a network that reaches members by
- * one address each. Nothing of it outlives this process.
+ * An etcd cluster as the store under test. It runs the {@code etcd} binary on the path with default
+ * settings (100 ms heartbeats, 1,000 ms election timeout, every write synced). The members are
+ * local processes named {@code n1}, {@code n2} and so on, each with its own ports and directory.
+ * The network must give each member a single address. No member outlives this process.
  *
- * <p>Thread safety: as {@link Target} says.
+ * <p>Thread safety: see {@link Target}.
  */
 public final class EtcdTarget implements Target {
   public static final String NAME = "etcd";
@@ -58,7 +58,10 @@ public final class EtcdTarget implements Target {
   private static final int TAIL_LINES = 20;
   private static final Duration SERVING_MAX = Duration.ofSeconds(60);
 
-  /** How long a node that runs may look for a leader before it is taken that there is none. */
+  /**
+   * The time after which a restarted node that finds no leader is assumed to be in a leaderless
+   * cluster.
+   */
   private static final Duration LEADERLESS_MAX = Duration.ofSeconds(10);
 
   private final FaultyNetwork network;
@@ -72,12 +75,12 @@ public final class EtcdTarget implements Target {
   private final ProcessGroup members = new ProcessGroup();
 
   /**
-   * Plans a cluster; no process runs yet.
+   * Configures a cluster without starting it.
    *
-   * @param directory where the nodes' directories go
-   * @param nodes how many form it
-   * @param network how they reach each other; the caller closes it, after the target
-   * @throws UnsupportedFaultException for a network that works by names, or runs an image
+   * @param directory the parent of the nodes' directories
+   * @param nodes the number of members
+   * @param network the network between the members; the caller closes it after the target
+   * @throws UnsupportedFaultException if the network relies on hosts files or Docker images
    */
   public EtcdTarget(Path directory, int nodes, FaultyNetwork network, Ticker ticker) {
     requireNetwork(network.name());
@@ -98,7 +101,7 @@ public final class EtcdTarget implements Target {
     }
   }
 
-  /** Why this machine cannot run etcd, and what to do; empty: it can. */
+  /** Returns why etcd cannot run on this machine and how to fix that, or empty if it can. */
   public static Optional<String> unavailable() {
     try {
       Process version =
@@ -115,9 +118,9 @@ public final class EtcdTarget implements Target {
   }
 
   /**
-   * That it can be tested on a network of this name.
+   * Checks that etcd can be tested on the named network backend.
    *
-   * @throws UnsupportedFaultException for a network that works by names, or runs an image
+   * @throws UnsupportedFaultException if the network relies on hosts files or Docker images
    */
   public static void requireNetwork(String network) {
     String problem =
@@ -145,7 +148,7 @@ public final class EtcdTarget implements Target {
     flags.put("advertise-client-urls", url(plan, plan.ports().client()));
     flags.put("listen-peer-urls", peerUrl(plan));
     flags.put("initial-advertise-peer-urls", peerUrl(plan));
-    // Answers as soon as the process runs; the clients' port does not before there is a leader.
+    // This port responds as soon as the process starts; the client port waits for a leader.
     flags.put("listen-metrics-urls", url(plan, plan.ports().admin()));
     flags.put("initial-cluster", cluster);
     flags.put("initial-cluster-state", "new");
@@ -189,7 +192,7 @@ public final class EtcdTarget implements Target {
     return Optional.ofNullable(leaders.lastEntry()).map(Map.Entry::getValue);
   }
 
-  /** The term in which a node leads, by its own account. */
+  /** Returns the node's term if the node reports being leader. */
   private CompletableFuture<OptionalLong> termLed(ServerProcess node) {
     return CompletableFuture.supplyAsync(
             () ->
@@ -218,7 +221,7 @@ public final class EtcdTarget implements Target {
     return api.client(lane, REQUEST_MAX, ticker);
   }
 
-  /** Where a client beside a node finds it. */
+  /** Returns the address at which a colocated client reaches the node. */
   private String address(String node) {
     return place(node, members.get(node).plan().ports().client());
   }
@@ -252,18 +255,21 @@ public final class EtcdTarget implements Target {
             });
   }
 
-  /** Whether it has read through its leader. */
+  /** Returns true if the node passes etcd's health check, which reads through the leader. */
   private boolean isHealthy(ServerProcess node) {
     return health(address(node.id())).contains("\"true\"");
   }
 
-  /** Whether its process has come so far that it looks for a leader. */
+  /** Returns true if the node has started far enough to search for a leader. */
   private boolean isListening(ServerProcess node) {
     String place = place(node.id(), node.plan().ports().admin());
     return !health(place).isEmpty();
   }
 
-  /** What {@code /health} at a place says; empty when there is no answer in time. */
+  /**
+   * Returns the response of {@code /health} at an address, or an empty string on failure or
+   * timeout.
+   */
   private String health(String place) {
     HttpRequest request =
         HttpRequest.newBuilder(URI.create("http://" + place + "/health"))
@@ -275,7 +281,7 @@ public final class EtcdTarget implements Target {
         .join();
   }
 
-  /** By the hashes that nodes make of all that they hold. */
+  /** Returns true if all members report the same revision and key-value hash. */
   @Override
   public boolean isSettled() {
     try {

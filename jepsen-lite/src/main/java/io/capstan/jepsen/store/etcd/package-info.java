@@ -1,7 +1,7 @@
 /**
- * etcd as a store under test: processes of Debian's etcd-server, and clients of the etcd v3 API,
- * which Capstan serves too. What etcd says is taken as its documentation and its source have it:
- * which refusals are certain, and what each kind of read promises.
+ * etcd as a store under test: processes from Debian's etcd-server package, and clients of the etcd
+ * v3 API, which Capstan also serves. Which errors are definite, and what each type of read
+ * guarantees, follow etcd's documentation and source code.
  */
 @NullMarked
 package io.capstan.jepsen.store.etcd;
