@@ -4,13 +4,13 @@ import io.capstan.server.replication.ratis.RaftGroup;
 import java.time.Duration;
 import java.util.concurrent.CompletionStage;
 
-/** Where entries are handed over to be replicated: a {@link RaftGroup}. */
+/** A replicated log to which entries are submitted. Implemented by {@link RaftGroup}. */
 public interface EntryLog {
   /**
-   * Replicates one entry and applies it. May block for a short time.
+   * Replicates and applies one entry. May block briefly.
    *
-   * @return what the applier made of it on this node, the leader; fails with a {@code
-   *     CapstanException}, which is definite only when the entry was never appended
+   * @return the applier's result on this node, the leader; fails with a {@code CapstanException},
+   *     which is definite only if the entry was never appended
    */
   CompletionStage<Object> submit(byte[] entry);
 

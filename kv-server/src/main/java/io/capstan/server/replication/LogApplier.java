@@ -3,47 +3,51 @@ package io.capstan.server.replication;
 import java.nio.ByteBuffer;
 
 /**
- * The state that one replicated log drives on this node.
+ * The local state machine of one replicated log.
  *
- * <p>Any exception means that this replica no longer knows its own state: the caller must stop it
- * and never skip the entry.
+ * <p>After any exception the replica's state is undefined: the caller must stop the replica and
+ * must never skip the entry.
  *
  * <p>Thread safety: the caller uses one thread at a time.
  */
 public interface LogApplier {
-  /** What people know it by, such as {@code shard 0}. */
+  /** Returns a name for logs and messages, such as {@code shard 0}. */
   String name();
 
   /**
-   * Reads the position that the rows on disk stand at, before the first {@link #apply}.
+   * Restores the state from disk. Must be called before the first {@link #apply}.
    *
-   * @return the last entry whose effects are all there, {@link LogPosition#NOTHING} for none
+   * @return the position of the last fully applied entry, or {@link LogPosition#NOTHING}
    */
   LogPosition restore();
 
   /**
-   * Applies one entry; its effects and the new position become visible together.
+   * Applies one entry. Its effects and the new position become visible atomically.
    *
-   * @param entry the bytes that were submitted; valid during the call only
-   * @return what the submitter gets, when it waits on this node
+   * @param entry the submitted bytes; valid only during the call
+   * @return the result for the submitter, if it is waiting on this node
    */
   Object apply(LogPosition position, ByteBuffer entry);
 
-  /** Passes an entry that carries nothing for this state (configuration, start of a term). */
+  /** Advances past a Raft-internal entry (a configuration, or the first entry of a term). */
   void advance(LogPosition position);
 
   /**
-   * The last entry that the rows themselves say they have, at most the last one applied. Once the
-   * rows are on the disk, the log need not have the entries up to here. For any thread.
+   * Returns the applied position recorded in the row store, which may trail the last applied entry.
+   * Once the store is flushed, the log can be purged up to this position. May be called from any
+   * thread.
    */
   LogPosition recorded();
 
-  /** Notes for {@link #isComplete} that no entry follows until the next {@link #restore}. */
+  /**
+   * Records a clean shutdown for {@link #isComplete}: no entry is applied until the next {@link
+   * #restore}.
+   */
   default void complete() {}
 
   /**
-   * Whether the rows that were restored are surely all that was ever applied here, and none was
-   * applied since. For any thread.
+   * Returns true if the restored rows are known to include every entry ever applied on this node,
+   * and no entry has been applied since. May be called from any thread.
    */
   default boolean isComplete() {
     return false;

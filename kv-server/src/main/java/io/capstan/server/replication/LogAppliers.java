@@ -4,32 +4,34 @@ import java.io.IOException;
 import java.util.Optional;
 
 /**
- * The states that the logs of a node drive, by the lineage of their group.
+ * The state machines of a node's Raft groups, keyed by lineage.
  *
- * <p>A state may be replaced by a copy of another replica's, which lies ready on the disk: see
- * {@link #copy}. Thread safety: the caller uses one thread at a time.
+ * <p>A state machine can be replaced by a snapshot of another replica that is staged on disk; see
+ * {@link #copy}.
+ *
+ * <p>Thread safety: the caller uses one thread at a time.
  */
 @FunctionalInterface
 public interface LogAppliers {
-  /** Makes the state of a group that is being opened, from what is on the disk. */
+  /** Creates the state machine of a group that is being opened, from its on-disk state. */
   LogApplier open(long lineage);
 
-  /** Whether nothing may be removed from the logs now. */
+  /** Returns true if log purging is currently suspended. */
   default boolean keepsLogs() {
     return false;
   }
 
-  /** The last entry in the copy that lies ready for a group; empty when there is none. */
+  /** Returns the last position in the group's staged snapshot, or empty if none is staged. */
   default Optional<LogPosition> copy(long lineage) throws IOException {
     return Optional.empty();
   }
 
-  /** Puts the copy in the place of the state, on the disk. Can be done again after a crash. */
+  /** Replaces the on-disk state with the staged snapshot. Safe to repeat after a crash. */
   default void installCopy(long lineage) throws IOException {}
 
-  /** Removes the state of a group that this node has left, from the disk too. */
+  /** Removes the in-memory and on-disk state of a group that this node has left. */
   default void remove(long lineage) throws IOException {}
 
-  /** Removes the copy. */
+  /** Deletes the staged snapshot. */
   default void removeCopy(long lineage) throws IOException {}
 }

@@ -3,20 +3,19 @@ package io.capstan.server.replication;
 import java.io.IOException;
 
 /**
- * What the entries of a Raft log pass on their way to the disk. Ratis writes and syncs the log by
- * itself; this comes right before each sync.
+ * A hook that runs immediately before Ratis syncs a Raft log to disk.
  *
- * <p>Thread safety: called by the threads that write logs, one for each group; may block.
+ * <p>Thread safety: called by each group's log writer thread; may block.
  */
 @FunctionalInterface
 public interface LogDisk {
-  /** Nothing comes before a sync. */
+  /** A no-op hook. */
   LogDisk SYSTEM = () -> {};
 
   /**
-   * Returns when the sync may begin.
+   * Blocks until the sync may begin.
    *
-   * @throws IOException when it fails: the replica leaves its group
+   * @throws IOException to fail the sync, which stops the replica
    */
   void beforeSync() throws IOException;
 }

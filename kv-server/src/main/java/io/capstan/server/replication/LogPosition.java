@@ -1,12 +1,12 @@
 package io.capstan.server.replication;
 
 /**
- * A place in a Raft log.
+ * The position of an entry in a Raft log.
  *
- * @param term the Raft term of the entry there
- * @param index the entry's index, from 0; -1 with {@link #NOTHING}
+ * @param term the entry's Raft term
+ * @param index the entry's zero-based index; -1 for {@link #NOTHING}
  */
 public record LogPosition(long term, long index) {
-  /** Before the first entry. */
+  /** The position before the first entry. */
   public static final LogPosition NOTHING = new LogPosition(0, -1);
 }

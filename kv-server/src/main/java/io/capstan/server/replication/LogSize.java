@@ -1,15 +1,15 @@
 package io.capstan.server.replication;
 
 /**
- * A part of a log. Entries count on their own, because each of them costs memory, however small.
+ * The size of a portion of a log. Entries are counted separately from bytes because even a small
+ * entry has a fixed memory cost.
  *
- * @param entries about 260 bytes of memory each
+ * @param entries the number of entries, each costing about 260 bytes of memory
  */
 public record LogSize(long bytes, long entries) {
-  /** Of nothing. */
   public static final LogSize NONE = new LogSize(0, 0);
 
-  /** Larger than any log. */
+  /** An unlimited size. */
   public static final LogSize ANY = new LogSize(Long.MAX_VALUE, Long.MAX_VALUE);
 
   public LogSize plus(LogSize other) {
@@ -24,7 +24,7 @@ public record LogSize(long bytes, long entries) {
     return new LogSize(Math.min(bytes, max), entries);
   }
 
-  /** Whether this is larger in either way. */
+  /** Returns true if either the bytes or the entries exceed the limit. */
   public boolean exceeds(LogSize limit) {
     return bytes > limit.bytes || entries > limit.entries;
   }

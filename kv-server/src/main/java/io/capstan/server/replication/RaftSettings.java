@@ -3,13 +3,13 @@ package io.capstan.server.replication;
 import java.time.Duration;
 
 /**
- * What may be tuned of the Raft groups of a node. All peers of a group want the same.
+ * Settings for a node's Raft groups. All peers of a group should use the same values.
  *
- * @param listenHost the local address to listen on; empty: the host of the node's Raft address
- * @param requestTimeout of one call between peers
- * @param waitersMax how many may wait for an index of one group to be applied
- * @param pauseMax Ratis closes the server of a process that stood still for longer
- * @param shard how requests to a shard are gathered and held
+ * @param listenHost the local address to listen on; if empty, the host of the node's Raft address
+ * @param requestTimeout the timeout of one RPC between peers
+ * @param waitersMax the maximum number of requests per group that wait for an index to be applied
+ * @param pauseMax the longest process pause before Ratis closes its server
+ * @param shard the batching and queueing settings of shards
  */
 public record RaftSettings(
     String listenHost,
@@ -20,8 +20,9 @@ public record RaftSettings(
     Duration pauseMax,
     ShardSettings shard) {
   /**
-   * No pause is too long: a process that was stopped for a night comes back as a follower, or as a
-   * leader that steps down. There is no lease that a pause could outlive, and reads check the term.
+   * An effectively unlimited pause. A process that was suspended overnight resumes as a follower,
+   * or as a leader that steps down. This is safe because there are no leader leases and reads
+   * confirm leadership.
    */
   public static final Duration ANY_PAUSE = Duration.ofDays(36_500);
 
@@ -33,7 +34,7 @@ public record RaftSettings(
     }
   }
 
-  /** For three to a few dozen groups on a node. */
+  /** Returns defaults that suit three to a few dozen groups per node. */
   public static RaftSettings defaults() {
     return new RaftSettings(
         "",
@@ -45,7 +46,7 @@ public record RaftSettings(
         ShardSettings.defaults());
   }
 
-  /** A copy that listens on another local address than the one that peers are told. */
+  /** Returns a copy that listens on a local address other than the advertised one. */
   public RaftSettings withListenHost(String host) {
     return new RaftSettings(host, elections, requestTimeout, log, waitersMax, pauseMax, shard);
   }
@@ -73,12 +74,11 @@ public record RaftSettings(
   }
 
   /**
-   * When a follower stands for election: after a random time between two bounds without a word from
-   * a leader.
+   * The bounds of the randomized election timeout.
    *
-   * @param min also twice the interval of heartbeats
-   * @param firstMin instead of {@code min}, until a group has had its first leader
-   * @param firstMax instead of {@code max}, likewise
+   * @param min the lower bound, which is also twice the heartbeat interval
+   * @param firstMin replaces {@code min} until the group has had its first leader
+   * @param firstMax replaces {@code max} until the group has had its first leader
    */
   public record Elections(Duration min, Duration max, Duration firstMin, Duration firstMax) {
     public Elections {
@@ -86,7 +86,7 @@ public record RaftSettings(
       requireOrdered(firstMin, firstMax);
     }
 
-    /** Long enough that a busy small machine does not depose its own leaders. */
+    /** Returns timeouts long enough to avoid spurious elections on a small, busy machine. */
     public static Elections defaults() {
       return new Elections(
           Duration.ofSeconds(1),
@@ -103,16 +103,17 @@ public record RaftSettings(
   }
 
   /**
-   * The size of a group's log, on disk and in memory.
+   * Disk and memory limits for a group's log.
    *
-   * @param entryBytesMax the largest entry; each group keeps a direct buffer of a little more
-   * @param preallocatedBytes by which an open log file grows
-   * @param cachedSegmentsMax closed log files of a group kept in memory
-   * @param cachedBytesMax and their size
-   * @param replayed how much of all logs may be applied before the rows are written to the disk: a
-   *     node that starts applies that much again
-   * @param kept how much of a group's log is kept for replicas that are away; one that misses more
-   *     gets a snapshot
+   * @param entryBytesMax the maximum entry size; each group allocates a slightly larger direct
+   *     buffer
+   * @param preallocatedBytes the increment by which the open segment grows
+   * @param cachedSegmentsMax the maximum number of closed segments cached per group
+   * @param cachedBytesMax the maximum total size of the cached segments
+   * @param replayed how much may be applied, over all logs, before the rows are flushed; this
+   *     bounds log replay at startup
+   * @param kept how much of a group's log is retained for lagging replicas; a replica that is
+   *     further behind receives a snapshot
    */
   public record Log(
       int entryBytesMax,
@@ -121,7 +122,7 @@ public record RaftSettings(
       int cachedBytesMax,
       LogSize replayed,
       LogSize kept) {
-    /** An entry holds the largest batch, a 4 MiB frame. */
+    /** Returns the defaults, with which an entry can hold the largest batch (a 4 MiB frame). */
     public static Log defaults() {
       return new Log(
           5 * MIB,
@@ -132,12 +133,12 @@ public record RaftSettings(
           new LogSize(256 * MIB, 200_000));
     }
 
-    /** Where a log file ends and the next begins: only whole ones are removed. */
+    /** Returns the size at which a segment is rolled. Only whole segments are purged. */
     public int segmentBytesMax() {
       return (int) Math.min(4 * MIB, replayed.bytes() / 4);
     }
 
-    /** A copy with other sizes in bytes. */
+    /** Returns a copy with different byte limits for {@code replayed} and {@code kept}. */
     public Log withBytes(long replayedMax, long keptMax) {
       return new Log(
           entryBytesMax,

@@ -1,9 +1,11 @@
 package io.capstan.server.replication;
 
-/** How a leader makes sure that it still leads before it answers a STRONG read. */
+/** The method by which a leader confirms its leadership before serving a STRONG read. */
 public enum ReadMode {
-  /** Asks a majority for its term (protocols.md R1); when that is slow, as {@link #BARRIER}. */
+  /**
+   * Asks a majority for their terms (protocols.md R1), falling back to {@link #BARRIER} on timeout.
+   */
   TERM_CHECK,
-  /** Lets every read ride in an entry of the log (protocols.md R2). */
+  /** Serves each read after the next log entry has been applied (protocols.md R2). */
   BARRIER
 }

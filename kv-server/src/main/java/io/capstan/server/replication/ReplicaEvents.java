@@ -1,23 +1,23 @@
 package io.capstan.server.replication;
 
 /**
- * Told of what replicas do, for counters and readiness.
+ * A listener for replica events, used for metrics and readiness.
  *
- * <p>Thread safety: called from several threads; must return at once.
+ * <p>Thread safety: called from multiple threads; must not block.
  */
 public interface ReplicaEvents {
-  /** Listens to nothing. */
+  /** A no-op listener. */
   ReplicaEvents NONE = new ReplicaEvents() {};
 
-  /** A replica learned its leader, became able to lead, or first heard from a peer. */
+  /** Called when a replica learns its leader, becomes ready to lead, or first hears from a peer. */
   default void availabilityChanged() {}
 
-  /** A batch was handed to the log. */
+  /** Called when a batch is submitted to the log. */
   default void entrySubmitted(int commands, int bytes) {}
 
-  /** A majority confirmed a round of reads. */
+  /** Called when a majority confirms leadership for a round of reads. */
   default void readsConfirmed(int reads) {}
 
-  /** No majority confirmed a round of reads in time. */
+  /** Called when no majority confirms leadership for a round of reads in time. */
   default void readsNotConfirmed(int reads) {}
 }

@@ -7,17 +7,17 @@ import java.util.concurrent.ScheduledExecutorService;
 import java.util.random.RandomGenerator;
 
 /**
- * The machine as the replicas of a node see it.
+ * The clocks, executors and hooks shared by a node's replicas.
  *
- * @param ticker elapsed time; deadlines are points on it
- * @param clock wall time
- * @param timers for time-outs; its tasks are short
- * @param replies completes what callers wait for, so that neither the thread that applies entries
- *     nor a network thread does a caller's work
- * @param random for nonces; safe for use by several threads
- * @param events what is told to counters
- * @param logDisk what comes before a log is on the disk
- * @param shardClock wall time, checked against the other nodes
+ * @param ticker the monotonic clock against which deadlines are measured
+ * @param clock the wall clock
+ * @param timers the scheduler for timeouts; tasks must be short
+ * @param replies completes callers' futures, which keeps their callbacks off the apply and network
+ *     threads
+ * @param random a thread-safe source of nonces
+ * @param events the listener for metrics
+ * @param logDisk the hook that runs before each log sync
+ * @param shardClock the wall clock, checked against the other nodes
  */
 public record ReplicaRuntime(
     Ticker ticker,

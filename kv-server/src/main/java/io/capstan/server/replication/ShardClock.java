@@ -6,9 +6,9 @@ import java.time.InstantSource;
 import java.util.function.Supplier;
 
 /**
- * The wall clock that STRONG shards go by (protocols.md R9).
+ * The wall clock used by STRONG shards (protocols.md R9).
  *
- * <p>Thread safety: implementations are safe for use by several threads.
+ * <p>Thread safety: implementations are safe for concurrent use.
  */
 public interface ShardClock {
   /** Returns a clock that trusts its source, and stamps entries as release 2 does. */
@@ -20,8 +20,8 @@ public interface ShardClock {
   long millis();
 
   /**
-   * Returns whether most clocks agree, so that {@link #millis} is more than the safer of two
-   * guesses.
+   * Returns true if a majority of clocks agree. Otherwise {@link #millis} is only a conservative
+   * estimate.
    */
   default boolean isConfirmed() {
     return true;

@@ -3,15 +3,15 @@ package io.capstan.server.replication;
 import java.time.Duration;
 
 /**
- * What may be tuned of a STRONG shard.
+ * Settings for a STRONG shard.
  *
- * @param entryCommandsMax the most commands in one entry
- * @param entryBytesTarget where an entry is full; one command alone may be larger
- * @param queueMax the most writes and barriers that wait for their entry
- * @param queueBytesMax the most bytes of commands that wait for their entry
- * @param readsMax the most reads that wait for the next round
- * @param retryAfterMillis what a client is told when a queue is full
- * @param termCheckPatience how long a term check waits for a majority before it gives up
+ * @param entryCommandsMax the maximum number of commands per entry
+ * @param entryBytesTarget the size at which an entry is full; a single command may exceed it
+ * @param queueMax the maximum number of queued writes and barriers
+ * @param queueBytesMax the maximum total size of queued commands
+ * @param readsMax the maximum number of reads waiting for the next leadership confirmation
+ * @param retryAfterMillis the backoff suggested to clients when a queue is full
+ * @param termCheckPatience the timeout of a leadership confirmation
  * @param sessionWaitMax how long a SESSION read waits for this replica to catch up
  */
 public record ShardSettings(
@@ -59,7 +59,7 @@ public record ShardSettings(
         sessionWaitMax);
   }
 
-  /** A copy with other bounds on the queue in front of the log, and on the waiting reads. */
+  /** Returns a copy with different limits for the write queue and for waiting reads. */
   public ShardSettings withQueue(int max, int bytesMax) {
     return new ShardSettings(
         readMode,

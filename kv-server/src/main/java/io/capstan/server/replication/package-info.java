@@ -1,4 +1,4 @@
-/** What a replicated log looks like to the state that it drives, whoever replicates it. */
+/** Interfaces and settings shared by replicated logs and their state machines. */
 @NullMarked
 package io.capstan.server.replication;
 

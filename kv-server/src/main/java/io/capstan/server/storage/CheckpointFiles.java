@@ -14,14 +14,14 @@ import org.rocksdb.Options;
 import org.rocksdb.RocksDBException;
 import org.rocksdb.SstFileReader;
 
-/** The files that {@link RowStore#checkpoint} has made. */
+/** Utilities for the files created by {@link RowStore#checkpoint}. */
 public final class CheckpointFiles {
-  /** Of files with rows, which RocksDB writes once. */
+  /** The suffix of SST files, which are immutable. */
   private static final String ROWS = ".sst";
 
   /**
-   * The end of a file with rows names the process that wrote it and the file's number there, which
-   * no other file has: RocksDB's unique ids are made of them.
+   * The length of the SST file tail that is hashed. The tail identifies the file uniquely: it
+   * contains the writing process and the file number, from which RocksDB derives its unique ids.
    */
   private static final int FINGERPRINT_BYTES = 8 << 10;
 
@@ -31,7 +31,7 @@ public final class CheckpointFiles {
 
   private CheckpointFiles() {}
 
-  /** Lists them, in the order of their names. */
+  /** Returns the files of a checkpoint, sorted by name. */
   public static List<CheckpointFile> list(Path directory) throws IOException {
     List<Path> paths;
     try (Stream<Path> all = Files.list(directory)) {
@@ -51,9 +51,9 @@ public final class CheckpointFiles {
   }
 
   /**
-   * Reads a file with rows, and compares it with its own checksums.
+   * Verifies the checksums of an SST file.
    *
-   * @throws StoreException when it is damaged
+   * @throws StoreException if the file is corrupt
    */
   public static void requireWhole(Path path) {
     try (Options options = new Options();
@@ -70,7 +70,7 @@ public final class CheckpointFiles {
       ByteBuffer end = ByteBuffer.allocate((int) Math.min(FINGERPRINT_BYTES, file.size()));
       file.position(file.size() - end.capacity());
       while (end.hasRemaining() && file.read(end) >= 0) {
-        // until it is whole
+        // Read until the buffer is full.
       }
       return Sha256.begin().digest(end.array());
     }

@@ -2,7 +2,7 @@ package io.capstan.server.storage;
 
 import java.util.HexFormat;
 
-/** A stored value that is not what was written under its key. */
+/** Thrown when a stored value differs from the value that was written under its key. */
 public final class CorruptRowException extends RuntimeException {
   private static final int KEY_BYTES_SHOWN = 64;
 

@@ -9,16 +9,17 @@ import java.util.TreeMap;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A {@link RowStore} in a sorted map, for tests and simulation: no disk, no native code, and a
- * crash on demand.
+ * An in-memory {@link RowStore} for tests and simulation. It needs no disk or native code, and can
+ * simulate a crash.
  *
- * <p>Snapshots share the map until the next write, which then copies it. Thread safety: safe for
- * use by several threads; one lock, held for the map alone.
+ * <p>Snapshots are copy-on-write.
+ *
+ * <p>Thread safety: safe for concurrent use. One lock guards the map.
  */
 public final class MemoryRowStore implements RowStore {
   private NavigableMap<byte[], byte[]> rows;
   private NavigableMap<byte[], byte[]> flushed;
-  // Whether a view, or the flushed state, is the very same map.
+  // True if the map is shared with a view or with the flushed state.
   private boolean shared = true;
   private boolean closed;
 
@@ -31,7 +32,7 @@ public final class MemoryRowStore implements RowStore {
     this.flushed = flushed;
   }
 
-  /** The store that is found after a crash at this moment: what was flushed, and no more. */
+  /** Returns a store that contains only the flushed data, as after a crash. */
   public synchronized MemoryRowStore afterCrash() {
     return new MemoryRowStore(flushed);
   }

@@ -11,14 +11,13 @@ import org.rocksdb.WALRecoveryMode;
 import org.rocksdb.WriteOptions;
 
 /**
- * A RocksDB that is open, with the native memory that it needs.
+ * An open RocksDB database and its native resources.
  *
- * <p>One with a log opens only when the log has all that was synced. RocksDB's default would stop
- * at the first damaged record and open all the same. A process that was killed, and a loss of
- * power, leave a last record that is incomplete; nobody was told that it is there, and it is cut
- * off.
+ * <p>A database with a write-ahead log opens only if the log contains everything that was synced,
+ * whereas RocksDB's default is to stop at the first corrupt record and open anyway. A torn final
+ * record, left by a kill or a power loss, was never acknowledged and is truncated.
  *
- * <p>Thread safety: the caller sees to it that nothing is used after {@link #close}.
+ * <p>Thread safety: the caller must ensure that nothing is used after {@link #close}.
  */
 final class OpenRocks implements AutoCloseable {
   private static final String READING = "While pread ";
@@ -36,10 +35,10 @@ final class OpenRocks implements AutoCloseable {
   }
 
   /**
-   * Opens the files in a directory, and makes them when there are none.
+   * Opens the database in a directory, creating it if it does not exist.
    *
-   * @param mergesFiles false: not even when there are many
-   * @throws RocksDBException with code Corruption when files are damaged, missing or too old
+   * @param mergesFiles false to disable automatic compaction
+   * @throws RocksDBException with code Corruption if files are corrupt, missing or stale
    */
   static OpenRocks open(Path directory, RocksOptions options, boolean mergesFiles)
       throws RocksDBException, IOException {
@@ -94,8 +93,9 @@ final class OpenRocks implements AutoCloseable {
   }
 
   /**
-   * Whether all that was synced lies before the first damaged record. A loss of power may keep any
-   * part of what was not synced. Where nothing says what was, the damaged record must be the last.
+   * Returns true if all synced writes precede the first corrupt record. A power loss can preserve
+   * any part of the unsynced data. If the synced position is unknown, the corrupt record must be
+   * the last.
    */
   private static boolean endsTorn(String directory, RocksSettings settings, long synced) {
     try {
@@ -122,7 +122,7 @@ final class OpenRocks implements AutoCloseable {
     return writeOptions;
   }
 
-  /** Makes everything written so far survive a loss of power. */
+  /** Makes all writes so far durable across a power loss. */
   void makeDurable() throws RocksDBException, IOException {
     if (mark == null) {
       try (FlushOptions flushOptions = new FlushOptions().setWaitForFlush(true)) {
@@ -135,7 +135,7 @@ final class OpenRocks implements AutoCloseable {
     mark.set(last);
   }
 
-  /** Lets go of the files, whatever was made durable. */
+  /** Closes the database without syncing. */
   @Override
   public void close() throws IOException {
     writeOptions.close();
@@ -152,8 +152,8 @@ final class OpenRocks implements AutoCloseable {
   }
 
   /**
-   * Whether a part of a file was damaged, or the disk did not give it back. RocksDB has one status
-   * for every error of a disk but that of no room; only its text says what it was doing.
+   * Returns true if the failure is corruption or a read error. RocksDB reports all I/O errors other
+   * than a full disk with one status, so only the message identifies a read.
    */
   static boolean isUnreadableFile(RocksDBException failure) {
     Status status = failure.getStatus();

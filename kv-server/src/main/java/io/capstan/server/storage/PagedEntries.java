@@ -8,9 +8,9 @@ import java.util.List;
 import java.util.NoSuchElementException;
 
 /**
- * The entries of a range of a view, of which one page at a time is in memory.
+ * An iterator over a range of a view that holds one page in memory at a time.
  *
- * <p>Not for use by several threads.
+ * <p>Not thread-safe.
  */
 final class PagedEntries implements Iterator<Entry> {
   private final RowStore.View view;
@@ -31,9 +31,9 @@ final class PagedEntries implements Iterator<Entry> {
   }
 
   /**
-   * With a page that has been read already.
+   * Creates an iterator whose first page has already been read.
    *
-   * @param first of the range, as far as the limit allows
+   * @param first the first page of the range, read with the same limit
    */
   PagedEntries(
       RowStore.View view, KeyRange range, ScanOrder order, PageLimit limit, List<Entry> first) {

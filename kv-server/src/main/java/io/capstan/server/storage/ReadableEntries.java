@@ -7,15 +7,18 @@ import java.util.Arrays;
 import java.util.List;
 
 /**
- * The entries of a store with damaged files, page by page, without the ranges of keys that cannot
- * be read. A range is left out of all files at once, so no overwritten value shows through.
+ * A paged reader for a store with corrupt files that skips unreadable key ranges. A range is
+ * skipped in all files at once, so overwritten values never reappear.
  *
- * <p>Thread safety: for one thread.
+ * <p>Not thread-safe.
  */
 final class ReadableEntries {
   private static final PageLimit PAGE = new PageLimit(1024, 1 << 20);
 
-  /** How exactly the end of a damaged range is found: keys that share so many bytes go together. */
+  /**
+   * The resolution of the search for the end of a corrupt range. Keys that share a prefix of this
+   * length are skipped together.
+   */
   private static final int PREFIX_BYTES = 32;
 
   private static final byte[] END = RocksRowStore.BEHIND_ALL_KEYS;
@@ -29,7 +32,7 @@ final class ReadableEntries {
     this.view = view;
   }
 
-  /** The next page; empty at the end. */
+  /** Returns the next page, or an empty list at the end. */
   List<Entry> next() {
     while (true) {
       try {
@@ -41,7 +44,7 @@ final class ReadableEntries {
         return page;
       } catch (StoreCorruptException damage) {
         if (limit.equals(PAGE)) {
-          limit = PageLimit.FIRST; // up to the damage, entry by entry
+          limit = PageLimit.FIRST; // approach the corruption one entry at a time
         } else {
           BigInteger readable = firstReadableAfter(number(from));
           if (readable.equals(LAST)) {
@@ -54,7 +57,10 @@ final class ReadableEntries {
     }
   }
 
-  /** An exponential search, because nothing tells which keys a damaged block had. */
+  /**
+   * Returns the next readable position. Uses exponential search, because the key range of a corrupt
+   * block is unknown.
+   */
   private BigInteger firstReadableAfter(BigInteger damaged) {
     BigInteger low = damaged;
     BigInteger high = damaged.add(BigInteger.ONE);
@@ -89,7 +95,7 @@ final class ReadableEntries {
     return new BigInteger(1, Arrays.copyOf(key, PREFIX_BYTES));
   }
 
-  /** The lowest key with this number. */
+  /** Returns the lowest key that maps to the number. */
   private static byte[] key(BigInteger number) {
     byte[] padded = number.setBit(PREFIX_BYTES * Byte.SIZE).toByteArray();
     int end = padded.length;

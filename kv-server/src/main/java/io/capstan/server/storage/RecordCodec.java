@@ -6,8 +6,8 @@ import com.google.protobuf.Parser;
 import java.nio.ByteBuffer;
 
 /**
- * The bytes of a stored record (session memory, applied record, metadata): its message as the body
- * of a {@link SealedValue}.
+ * The codec for stored protobuf records (sessions, the applied record, metadata). The message is
+ * the body of a {@link SealedValue}.
  */
 public final class RecordCodec {
   private RecordCodec() {}
@@ -18,9 +18,9 @@ public final class RecordCodec {
   }
 
   /**
-   * The inverse of {@link #encode}.
+   * Decodes a value produced by {@link #encode}.
    *
-   * @throws CorruptRowException when the value is not one that was encoded for this key
+   * @throws CorruptRowException if the value is corrupt or was encoded for another key
    */
   public static <M extends MessageLite> M decode(byte[] key, byte[] value, Parser<M> parser) {
     ByteBuffer body = SealedValue.open(key, value);

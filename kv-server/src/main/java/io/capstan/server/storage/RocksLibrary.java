@@ -96,7 +96,7 @@ public final class RocksLibrary {
     if (Files.isRegularFile(file) && checksum(file) == jar.getJarEntry().getCrc()) {
       return file;
     }
-    // The file needs no sync: the next start finds a torn one by its checksum.
+    // No sync is needed: the next start detects a torn file by its checksum.
     Path partial = Files.createDirectories(directory).resolve("partial");
     try (InputStream bytes = jar.getInputStream()) {
       try (OutputStream copy =
@@ -120,7 +120,10 @@ public final class RocksLibrary {
     return crc.getValue();
   }
 
-  /** Deletes the file once it is loaded: RocksDB does so only at exit, which a kill skips. */
+  /**
+   * Loads the library from a temporary file and deletes the file immediately. RocksDB would delete
+   * it only at exit, which leaks it if the process is killed.
+   */
   private static void loadFromTemporaryFile() throws IOException {
     Path directory = Files.createTempDirectory("capstan-rocksdb");
     try {

@@ -1,15 +1,15 @@
 package io.capstan.server.storage;
 
 /**
- * What a {@link RocksRowStore} may use, and how it opens.
+ * Memory limits and recovery options for a {@link RocksRowStore}.
  *
- * @param memtableBytes size at which a memtable is written to a file
- * @param memtables how many may exist before writers have to wait
- * @param blockCacheBytes blocks of files kept in memory
- * @param writeAheadLog whether {@link RowStore#flush} brings a log of the batches to the disk,
- *     which is quick, or the memtables themselves; false where another log can repeat the batches
- * @param salvage whether a store whose log has lost batches opens with what is left; otherwise that
- *     is a {@link StoreCorruptException}
+ * @param memtableBytes the size at which a memtable is flushed
+ * @param memtables the number of memtables at which writes stall
+ * @param blockCacheBytes the block cache capacity
+ * @param writeAheadLog if true, {@link RowStore#flush} syncs a write-ahead log, which is fast;
+ *     otherwise it flushes the memtables. False if another log can replay the batches
+ * @param salvage whether to open a store whose log has lost batches, instead of throwing {@link
+ *     StoreCorruptException}
  */
 public record RocksOptions(
     long memtableBytes,
@@ -17,13 +17,13 @@ public record RocksOptions(
     long blockCacheBytes,
     boolean writeAheadLog,
     boolean salvage) {
-  /** For STRONG shards: the Raft log is the write-ahead log. */
+  /** Options for STRONG shards, for which the Raft log serves as the write-ahead log. */
   public static final RocksOptions STRONG = new RocksOptions(64L << 20, 2, 128L << 20, false);
 
-  /** For EVENTUAL shards: nothing else can repeat what was lost. */
+  /** Options for EVENTUAL keyspaces, which have no other log to replay. */
   public static final RocksOptions EVENTUAL = new RocksOptions(64L << 20, 2, 128L << 20, true);
 
-  /** For reading a checkpoint from beginning to end. */
+  /** Options for scanning a checkpoint sequentially. */
   static final RocksOptions CHECKPOINT = new RocksOptions(8L << 20, 2, 16L << 20, false);
 
   private static final long MEMTABLE_BYTES_MIN = 64L << 10;
@@ -42,18 +42,18 @@ public record RocksOptions(
     }
   }
 
-  /** Options for a store that is whole. */
+  /** Creates options with salvage disabled. */
   public RocksOptions(
       long memtableBytes, int memtables, long blockCacheBytes, boolean writeAheadLog) {
     this(memtableBytes, memtables, blockCacheBytes, writeAheadLog, false);
   }
 
-  /** The same for a store that has lost batches. */
+  /** Returns a copy with salvage enabled. */
   public RocksOptions salvaging() {
     return new RocksOptions(memtableBytes, memtables, blockCacheBytes, writeAheadLog, true);
   }
 
-  /** The same for a store that is whole. */
+  /** Returns a copy with salvage disabled. */
   RocksOptions whole() {
     return new RocksOptions(memtableBytes, memtables, blockCacheBytes, writeAheadLog);
   }

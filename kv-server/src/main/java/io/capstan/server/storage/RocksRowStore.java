@@ -23,25 +23,25 @@ import org.rocksdb.Slice;
 import org.rocksdb.WriteBatch;
 
 /**
- * A {@link RowStore} in a RocksDB of one column family, so that all of a batch is in one memtable
- * and a crash leaves the state right after some batch even without a write-ahead log.
+ * A {@link RowStore} backed by RocksDB. It uses a single column family, so each batch goes to one
+ * memtable and a crash leaves the store at a batch boundary even without a write-ahead log.
  *
- * <p>Native memory that was freed must never be touched: every call, of the views too, holds a
- * shared lock for its duration, and {@link #close} takes it exclusively before it frees anything.
+ * <p>To prevent use of freed native memory, every call, including calls on views, holds a shared
+ * lock, and {@link #close} acquires the lock exclusively before freeing anything.
  *
- * <p>Thread safety: safe for use by several threads. Every method may block on the disk.
+ * <p>Thread safety: safe for concurrent use. Every method may block on disk I/O.
  */
 public final class RocksRowStore implements RowStore {
   private static final byte[] FIRST_KEY = {};
 
-  /** Kinds of keys have small numbers. */
+  /** An upper bound on all keys, which start with a small kind byte. */
   static final byte[] BEHIND_ALL_KEYS = {(byte) 0xFF};
 
   private final Path directory;
   private final RocksOptions options;
   private final ReadWriteLock lifetime = new ReentrantReadWriteLock();
   private final Set<RocksView> views = ConcurrentHashMap.newKeySet();
-  // Written under the exclusive lock. Null: closed, or not open again yet after a failure.
+  // Written under the exclusive lock. Null if closed, or not yet reopened after a failure.
   private @Nullable OpenRocks rocks;
   private volatile boolean closed;
   private volatile boolean damagedFile;
@@ -58,22 +58,20 @@ public final class RocksRowStore implements RowStore {
   }
 
   /**
-   * Opens the store in a directory, and makes it when there is none.
+   * Opens the store in a directory, creating it if it does not exist.
    *
-   * @param directory its parent must exist
-   * @throws StoreCorruptException when its files are damaged or missing, or end before what was
-   *     synced
-   * @throws StoreException when it cannot be opened for another reason
+   * @param directory the store's directory, whose parent must exist
+   * @throws StoreCorruptException if files are corrupt or missing, or synced writes were lost
+   * @throws StoreException if the store cannot be opened for another reason
    */
   public static RocksRowStore open(Path directory, RocksOptions options) {
     return new RocksRowStore(directory, options, openFiles(directory, options, true));
   }
 
   /**
-   * Opens what {@link #checkpoint} has made, or a copy of it, to be read alone: files are not
-   * merged.
+   * Opens a {@link #checkpoint}, or a copy of one, for reading. Compaction is disabled.
    *
-   * @throws StoreException when it cannot be opened
+   * @throws StoreException if the checkpoint cannot be opened
    */
   public static RocksRowStore openCheckpoint(Path directory) {
     return new RocksRowStore(
@@ -133,7 +131,7 @@ public final class RocksRowStore implements RowStore {
 
   @Override
   public long diskBytes() {
-    return withMemtables("rocksdb.estimate-live-data-size"); // leaves out files that overlap others
+    return withMemtables("rocksdb.estimate-live-data-size"); // excludes overlapping files
   }
 
   @Override
@@ -181,8 +179,8 @@ public final class RocksRowStore implements RowStore {
     write(removal);
     runWhileOpen(
         open -> {
-          // Files that overlap with others go to level 0, and writers wait when it has many. Whole
-          // files go unread: one of them may be damaged.
+          // Clear the ranges first: overlapping files would be ingested into level 0, and too many
+          // there stall writes. Fully covered files are deleted unread, because one may be corrupt.
           open.makeDurable();
           List<byte[]> ends = new ArrayList<>();
           for (RowKey prefix : prefixes) {
@@ -201,7 +199,7 @@ public final class RocksRowStore implements RowStore {
                       beside);
             }
           }
-          // RocksDB takes the files away, and whoever does this again needs them.
+          // Ingest hard links: RocksDB consumes the files, and a retry needs the originals.
           List<String> links = StagedRows.links(staged);
           if (!links.isEmpty()) {
             try (IngestExternalFileOptions taking =
@@ -224,18 +222,18 @@ public final class RocksRowStore implements RowStore {
   }
 
   /**
-   * Opens the files again, once there is room for what RocksDB writes as it opens; until then reads
-   * go on. Without a log, what was not flushed is lost.
+   * Reopens the database if there is enough free space for recovery; otherwise throws and keeps
+   * serving reads. Without a write-ahead log, unflushed writes are lost.
    *
-   * <p>After one of its files could not be read, the store goes on without merging files: reads get
-   * slower and the disk fuller, and only the damaged rows are missing.
+   * <p>If a file was unreadable, the store reopens with compaction disabled. Reads then slow down
+   * and disk usage grows, but only the corrupt rows are unavailable.
    */
   @Override
   public void reopen() {
     lifetime.writeLock().lock();
     try {
       if (!closed) {
-        new SalvageFiles(directory).finish(); // a copy that has failed may fill the disk
+        new SalvageFiles(directory).finish(); // a failed salvage copy may be filling the disk
         requireRoom();
         free();
         rocks = openFiles(directory, options.whole(), !damagedFile);
@@ -252,7 +250,10 @@ public final class RocksRowStore implements RowStore {
     return Optional.ofNullable(damage);
   }
 
-  /** RocksDB can neither drop a damaged file nor merge it with others. */
+  /**
+   * Copies the readable entries to a new store, because RocksDB can neither drop nor compact a
+   * corrupt file.
+   */
   @Override
   public void salvage(Consumer<RowStore> beforeReplacing) {
     SalvageFiles files = new SalvageFiles(directory);
@@ -313,7 +314,10 @@ public final class RocksRowStore implements RowStore {
     }
   }
 
-  /** Runs a native call that nothing can pull the memory from under. */
+  /**
+   * Runs a native call under the shared lock, so that native memory cannot be freed during the
+   * call.
+   */
   <T> T whileOpen(NativeCall<T> call) {
     lifetime.readLock().lock();
     try {
@@ -334,7 +338,7 @@ public final class RocksRowStore implements RowStore {
     }
   }
 
-  /** Frees a view, unless closing the store has done so. */
+  /** Frees a view, unless closing the store already freed it. */
   void end(RocksView view) {
     lifetime.readLock().lock();
     try {
@@ -346,7 +350,7 @@ public final class RocksRowStore implements RowStore {
     }
   }
 
-  /** What needs the native memory. */
+  /** An operation that accesses native memory. */
   interface NativeCall<T> {
     T run(OpenRocks open) throws RocksDBException, IOException;
   }
@@ -360,8 +364,8 @@ public final class RocksRowStore implements RowStore {
   }
 
   /**
-   * Runs what writes. It reads no file itself: when one cannot be read, RocksDB has met it as it
-   * merged files, and refuses all writes from then on.
+   * Runs a write operation. Writes read no files, so an unreadable-file error here comes from a
+   * background compaction, after which RocksDB rejects all writes.
    */
   private void runWhileOpen(NativeStep step) {
     whileOpen(
@@ -378,7 +382,7 @@ public final class RocksRowStore implements RowStore {
         });
   }
 
-  /** Under the exclusive lock. */
+  /** Frees all views and closes the database. Requires the exclusive lock. */
   private void free() throws IOException {
     OpenRocks open = rocks;
     rocks = null;
@@ -389,7 +393,7 @@ public final class RocksRowStore implements RowStore {
     }
   }
 
-  /** As it opens, RocksDB writes what its log has into a file. */
+  /** Checks that the disk has room for the memtable flush that RocksDB performs during recovery. */
   private void requireRoom() {
     try {
       Path trial = Files.createTempFile(directory, "trial", ".tmp");

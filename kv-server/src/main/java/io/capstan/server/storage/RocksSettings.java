@@ -12,14 +12,15 @@ import org.rocksdb.LRUCache;
 import org.rocksdb.Options;
 import org.rocksdb.WALRecoveryMode;
 
-/** RocksDB's native options, and what they refer to, which must live as long as the database. */
+/** RocksDB's native options and the objects they reference, which must outlive the database. */
 final class RocksSettings implements AutoCloseable {
   private static final double BLOOM_BITS_PER_KEY = 10;
   private static final double MEMTABLE_SHARE_OF_FILTER = 0.01;
-  // RocksDB's own log of what it does, in the database's directory.
+  // Limits for RocksDB's info log in the database directory.
   private static final long LOG_FILE_BYTES_MAX = 4 << 20;
   private static final long LOG_FILES_MAX = 4;
-  // Of the cache, for indexes and filters; RocksDB's own default, which its Java side sets to 0.
+  // The share of the cache reserved for indexes and filters. This is RocksDB's native default; the
+  // Java binding defaults to 0.
   private static final double CACHE_SHARE_OF_INDEXES = 0.5;
 
   private final Cache blockCache;
@@ -31,14 +32,14 @@ final class RocksSettings implements AutoCloseable {
     options =
         optionsFor(wanted)
             .setCreateIfMissing(true)
-            // A file that cannot be read, or written, is an error and not a row less.
+            // Report file read and write errors instead of silently losing rows.
             .setParanoidChecks(true)
             .setWriteBufferSize(wanted.memtableBytes())
             .setMaxWriteBufferNumber(wanted.memtables())
-            // Spares most reads the search of memtables that do not have their key.
+            // Lets most reads skip memtables that do not contain their key.
             .setMemtablePrefixBloomSizeRatio(MEMTABLE_SHARE_OF_FILTER)
             .setMemtableWholeKeyFiltering(true)
-            // Switched off, RocksDB does not hold up writers for the number of files either.
+            // Disabling compaction also disables write stalls based on file counts.
             .setDisableAutoCompactions(!mergesFiles)
             .setMaxLogFileSize(LOG_FILE_BYTES_MAX)
             .setKeepLogFileNum(LOG_FILES_MAX)
@@ -47,8 +48,8 @@ final class RocksSettings implements AutoCloseable {
   }
 
   /**
-   * Indexes and filters are in parts, which are read into the cache as they are needed. As RocksDB
-   * has it by default they are whole, beside the cache, and grow with the rows.
+   * Returns a table format with partitioned indexes and filters, loaded into the block cache on
+   * demand. By default RocksDB holds them whole, outside the cache, where they grow with the data.
    */
   private BlockBasedTableConfig tables() {
     return new BlockBasedTableConfig()
@@ -63,8 +64,9 @@ final class RocksSettings implements AutoCloseable {
   }
 
   /**
-   * With a log, RocksDB also notes how long each closed log file was when it was synced: one that
-   * is gone or shorter keeps the store from opening. The Java side has no setter for that.
+   * Returns the base options. With a write-ahead log, RocksDB tracks the synced length of each
+   * closed log file, so a missing or truncated one prevents opening. The Java binding has no setter
+   * for this option.
    */
   private static Options optionsFor(RocksOptions wanted) {
     if (!wanted.writeAheadLog()) {
@@ -78,7 +80,7 @@ final class RocksSettings implements AutoCloseable {
     }
   }
 
-  /** For the next opening. */
+  /** Returns the options, with the recovery mode set for the next open. */
   Options options(WALRecoveryMode mode) {
     return options.setWalRecoveryMode(mode);
   }

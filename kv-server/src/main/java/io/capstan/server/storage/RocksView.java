@@ -17,14 +17,17 @@ import org.rocksdb.Snapshot;
 import org.rocksdb.Status;
 
 /**
- * A {@link RowStore.View} on a RocksDB snapshot.
+ * A {@link RowStore.View} backed by a RocksDB snapshot.
  *
- * <p>Its native memory is freed by {@link RocksRowStore} alone, once. Thread safety: safe for use
- * by several threads; after the store's lock each call takes the view's own, so that no thread
- * frees what another one reads.
+ * <p>Only {@link RocksRowStore} frees its native memory, exactly once.
+ *
+ * <p>Thread safety: safe for concurrent use. Each call takes the store's lock and then the view's,
+ * so the view cannot be freed during a read.
  */
 final class RocksView implements RowStore.View {
-  /** How many deleted rows an iterator for many ranges reads over before it gives up. */
+  /**
+   * The maximum number of RocksDB tombstones that a multi-range iterator skips before giving up.
+   */
   private static final int DELETED_ROWS_MAX = 64;
 
   private final RocksRowStore store;
@@ -34,7 +37,7 @@ final class RocksView implements RowStore.View {
   private final boolean fillsCache;
   private boolean freed;
 
-  /** The caller sees to it that the database stays open meanwhile. */
+  /** Takes a snapshot. The caller must keep the database open during the call. */
   RocksView(RocksRowStore store, RocksDB db, boolean fillsCache) {
     this.store = store;
     this.db = db;
@@ -75,7 +78,7 @@ final class RocksView implements RowStore.View {
     return Optional.ofNullable(db.get(readOptions, key));
   }
 
-  /** The iterator keeps to the range by itself, so it never walks over what lies beyond. */
+  /** Scans with a bounded iterator, which never steps over keys outside the range. */
   private synchronized List<Entry> scanUnlessFreed(
       byte[] from, byte[] to, ScanOrder order, PageLimit limit) throws RocksDBException {
     requireUsable();
@@ -98,9 +101,9 @@ final class RocksView implements RowStore.View {
   }
 
   /**
-   * One iterator for all ranges, because to make one takes longer than to read a few rows. It does
-   * not know where a range ends, and gives up when it meets many deleted rows, which may lie
-   * beyond: then the range gets an iterator of its own.
+   * Scans all ranges with one iterator, because creating an iterator costs more than reading a few
+   * rows. The iterator is unbounded, so it gives up after many tombstones, which may be outside the
+   * range. That range is then rescanned with a bounded iterator.
    */
   private synchronized List<List<Entry>> scanEachUnlessFreed(
       List<KeyRange> ranges, ScanOrder order, PageLimit limit) throws RocksDBException {
@@ -123,7 +126,7 @@ final class RocksView implements RowStore.View {
     return pages;
   }
 
-  /** Empty: the iterator has given up. */
+  /** Returns the first page of a range, or empty if the iterator skipped too many tombstones. */
   private static Optional<List<Entry>> pageWithin(
       KeyRange range, RocksIterator rows, ScanOrder order, PageLimit limit)
       throws RocksDBException {
@@ -155,7 +158,7 @@ final class RocksView implements RowStore.View {
     }
   }
 
-  /** What comes from where the iterator stands, as long as it is in the range. */
+  /** Reads one page of the range, starting at the iterator's current position. */
   private static List<Entry> page(
       RocksIterator rows, KeyRange range, ScanOrder order, PageLimit limit)
       throws RocksDBException {
@@ -178,12 +181,12 @@ final class RocksView implements RowStore.View {
         rows.prev();
       }
     }
-    // An iterator also ends at a block that it cannot read.
+    // An unreadable block also invalidates the iterator, so check for an error.
     rows.status();
     return page;
   }
 
-  /** Whether a key that comes after others of the range is in it too. */
+  /** Returns true if the key has not passed the end of the range in the scan direction. */
   private static boolean isWithin(KeyRange range, byte[] key, ScanOrder order) {
     return order == ScanOrder.FORWARD
         ? Arrays.compareUnsigned(key, range.to()) < 0

@@ -6,7 +6,8 @@ import io.capstan.version.Version;
 import java.nio.ByteBuffer;
 
 /**
- * The bytes of a {@link Row}, as they are on disk for ever; the body of a {@link SealedValue}:
+ * The codec for a {@link Row}. The on-disk format must never change. It is the body of a {@link
+ * SealedValue}:
  *
  * <pre>
  *   flags (1 byte)  expiry (8, big endian)  length of version (1)  version  payload
@@ -36,9 +37,9 @@ public final class RowCodec {
   }
 
   /**
-   * The inverse of {@link #encode}.
+   * Decodes a value produced by {@link #encode}.
    *
-   * @throws CorruptRowException when the value is not one that was encoded for this key
+   * @throws CorruptRowException if the value is corrupt or was encoded for another key
    */
   public static Row decode(byte[] key, byte[] value) {
     ByteBuffer body = SealedValue.open(key, value);

@@ -5,54 +5,55 @@ import java.nio.ByteBuffer;
 import java.util.Arrays;
 
 /**
- * The key of a stored value, as it is laid out on disk for ever:
+ * The key of a stored value. The on-disk layout must never change:
  *
  * <pre>
  *   kind (1 byte)  keyspace incarnation (4, big endian)  shard (2, big endian)  rest
  * </pre>
  *
- * <p>So the order is by kind, keyspace, shard, rest, and a keyspace of one shard is one range.
+ * <p>Keys sort by kind, keyspace, shard and rest, so a keyspace within one shard is a contiguous
+ * range.
  *
- * @param keyspaceIncarnation an unsigned number; 0 for every kind but {@link Kind#ROW}, {@link
+ * @param keyspaceIncarnation an unsigned number; 0 for all kinds except {@link Kind#ROW}, {@link
  *     Kind#EXPIRY}, {@link Kind#HISTORY} and {@link Kind#VERSION}
  * @param shard from 0 to {@value #SHARD_MAX}
- * @param rest what the kind says
+ * @param rest the kind-specific suffix
  */
 public record RowKey(Kind kind, int keyspaceIncarnation, int shard, ByteString rest) {
   public static final int SHARD_MAX = 0xFFFF;
 
   private static final int PREFIX_BYTES = 7;
 
-  /** What a value is, and what stands at the end of its key. The numbers are never reused. */
+  /** The type of a stored value, which determines the key's suffix. Numbers are never reused. */
   public enum Kind {
-    /** A user's row; the user's key. */
+    /** A user row. The suffix is the user key. */
     ROW(1),
-    /** A session's memory; the session's id, 8 bytes, big endian. */
+    /** A session's deduplication state. The suffix is the session id (8 bytes, big-endian). */
     SESSION(2),
-    /** How far the shard has applied its log; nothing. */
+    /** The shard's applied log position. The suffix is empty. */
     APPLIED(3),
-    /** The cluster's metadata; what its owner says. */
+    /** Cluster metadata. The suffix is defined by the component that owns the record. */
     METADATA(4),
     /**
-     * A row of an EVENTUAL keyspace, kept for another node until that node takes it; the length of
-     * the node's id (1 byte), the id, and the row's own key.
+     * An EVENTUAL row stored for hinted handoff. The suffix is the length of the target node's id
+     * (1 byte), the id, and the row's own key.
      */
     HINT(5),
     /**
-     * That a row of a STRONG keyspace expires, so that rows are found in the order of their expiry;
-     * the expiry (8 bytes, big endian) and the user's key. The value is empty.
+     * An expiry index entry for a STRONG row. The suffix is the expiry (8 bytes, big-endian) and
+     * the user key. The value is empty.
      */
     EXPIRY(6),
     /**
-     * How much is kept for another node; the length of the node's id (1 byte) and the id. The value
-     * is the number of rows and of bytes (8 bytes each, big endian).
+     * The hint totals for one target node. The suffix is the length of the node's id (1 byte) and
+     * the id. The value is the row count and the byte count (8 bytes each, big-endian).
      */
     HINT_TOTAL(7),
-    /** A record of the history of a STRONG keyspace; what {@code HistoryKeys} says. */
+    /** A history record of a STRONG keyspace. The suffix is defined by {@code HistoryKeys}. */
     HISTORY(8),
     /**
-     * One of several versions of a row of an EVENTUAL keyspace; {@link VersionKey}. By itself it is
-     * of a write that has lost against another one.
+     * One of several versions of an EVENTUAL row. The suffix is a {@link VersionKey}; with nothing
+     * appended, it identifies a write that lost a conflict.
      */
     VERSION(50);
 
@@ -85,7 +86,7 @@ public record RowKey(Kind kind, int keyspaceIncarnation, int shard, ByteString r
     }
   }
 
-  /** The inverse of {@link #toBytes}. */
+  /** Parses a key produced by {@link #toBytes}. */
   public static RowKey parse(byte[] key) {
     if (key.length < PREFIX_BYTES) {
       throw new IllegalArgumentException(
@@ -105,12 +106,12 @@ public record RowKey(Kind kind, int keyspaceIncarnation, int shard, ByteString r
     return key;
   }
 
-  /** The first key behind all keys that begin with this one. */
+  /** Returns the lowest key that sorts after all keys with this prefix. */
   public byte[] toBytesBehindPrefix() {
     return behindPrefix(toBytes());
   }
 
-  /** The first key behind this one. */
+  /** Returns the lowest key that sorts after the given key. */
   public static byte[] successor(byte[] key) {
     return Arrays.copyOf(key, key.length + 1);
   }

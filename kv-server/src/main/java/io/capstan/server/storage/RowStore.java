@@ -10,148 +10,152 @@ import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
 /**
- * An ordered map from bytes to bytes; keys are ordered as unsigned bytes.
+ * An ordered map from byte keys to byte values. Keys are compared as unsigned bytes.
  *
- * <p>A batch becomes visible, and survives a crash, as a whole or not at all, and only with every
- * batch before it. What was not flushed may be lost in a crash; what is left is the state right
- * after some batch.
+ * <p>Batches are atomic and ordered, both for visibility and for durability. A crash may lose
+ * unflushed batches, but always leaves the store at a batch boundary.
  *
- * <p>Every method throws {@link StoreException} when the disk fails, {@link StoreCorruptException}
- * when it holds something else than was written, {@link IllegalStateException} after {@link
- * #close}. Thread safety: safe for use by several threads.
+ * <p>Every method throws {@link StoreException} on a disk failure, {@link StoreCorruptException} on
+ * corruption, and {@link IllegalStateException} after {@link #close}.
+ *
+ * <p>Thread safety: safe for concurrent use.
  */
 public interface RowStore extends AutoCloseable {
-  /** Null: the key is absent. */
+  /** Returns the key's value, or null if the key is absent. */
   byte @Nullable [] get(byte[] key);
 
   void write(Batch batch);
 
-  /** The map as it is now, whatever is written later. The caller closes it. */
+  /** Returns a point-in-time view, which the caller must close. */
   View snapshot();
 
-  /** As {@link #snapshot}, for reading much once: what it reads pushes nothing out of memory. */
+  /** Returns a {@link #snapshot} for bulk reads, which does not populate the cache. */
   default View uncachedSnapshot() {
     return snapshot();
   }
 
-  /** Makes everything written so far survive a crash. */
+  /** Makes all writes so far durable. */
   void flush();
 
   /**
-   * About how many bytes its entries take, or will, on the disk; {@link Long#MAX_VALUE}: unknown.
+   * Returns the approximate on-disk size of the entries, including unflushed ones, or {@link
+   * Long#MAX_VALUE} if unknown.
    */
   default long diskBytes() {
     return Long.MAX_VALUE;
   }
 
   /**
-   * The same, with what has been overwritten and is still in its files: an upper bound for a copy
-   * of it.
+   * Returns the approximate size including overwritten data that is not yet compacted. This is an
+   * upper bound on the size of a copy.
    */
   default long fileBytes() {
     return diskBytes();
   }
 
-  /** About how many bytes the entries under some prefixes take on the disk; 0: not known. */
+  /**
+   * Returns the approximate on-disk size of the entries with the given prefixes, or 0 if unknown.
+   */
   default long diskBytes(List<RowKey> prefixes) {
     return 0;
   }
 
   /**
-   * Lets go of the files and opens them again, after a write or a flush failed: a store may refuse
-   * all that come after. Views end. When it fails, it may be called again.
+   * Closes and reopens the store's files, which invalidates all views. Needed after a failed write
+   * or flush, because a store may reject all later writes. May be retried if it fails.
    */
   default void reopen() {}
 
-  /** What was wrong when a file failed its checksum; empty: none has. */
+  /** Returns a description of the checksum failure, or empty if none was detected. */
   default Optional<String> damage() {
     return Optional.empty();
   }
 
   /**
-   * Replaces the files by a copy of all entries that can be read. Views end, and other calls fail
-   * until {@link #reopen}, which must follow, also after a failure. Only for a store with files.
+   * Replaces the store's files with a copy of all readable entries. Invalidates all views. Other
+   * calls fail until {@link #reopen}, which must follow even if this method fails. Supported only
+   * by file-backed stores.
    *
-   * @param beforeReplacing gets the finished copy; the store stays as it was if it throws
+   * @param beforeReplacing receives the finished copy; if it throws, the store is left unchanged
    */
   default void salvage(Consumer<RowStore> beforeReplacing) {
     throw new UnsupportedOperationException("a store without files");
   }
 
   /**
-   * Puts other entries in the place of those under some prefixes, and makes that survive a crash. A
-   * crash in the middle may leave any of both: do it again then. Views lose what is replaced. Only
-   * for a store with files.
+   * Durably replaces the entries under the given prefixes with staged entries. A crash may leave a
+   * mix of old and new entries, in which case the call must be repeated. Open views lose the
+   * replaced entries. Supported only by file-backed stores.
    *
-   * @param directory of {@link StagedRows}, which stay there
+   * @param directory the directory of the {@link StagedRows}, which are left in place
    */
   default void replace(List<RowKey> prefixes, Path directory) {
     throw new UnsupportedOperationException("a store without files");
   }
 
   /**
-   * Keeps the entries as they are now in files of their own, which {@link RocksRowStore#open} opens
-   * as a store. Only for a store with files.
+   * Creates a point-in-time checkpoint that {@link RocksRowStore#open} can open as a store.
+   * Supported only by file-backed stores.
    *
-   * @param directory does not exist, and is on the same disk as the store
+   * @param directory the target, which must not exist and must be on the same disk as the store
    */
   default void checkpoint(Path directory) {
     throw new UnsupportedOperationException("a store without files");
   }
 
-  /** Flushes and lets go of the files; views end too. A second call does nothing. */
+  /** Flushes and closes the store and all of its views. Idempotent. */
   @Override
   void close();
 
-  /** The map as it was at one moment. Thread safety: safe for use by several threads. */
+  /** A point-in-time view of the store. Safe for concurrent use. */
   interface View extends AutoCloseable {
-    /** Null: the key is absent. */
+    /** Returns the key's value, or null if the key is absent. */
     byte @Nullable [] get(byte[] key);
 
     /**
-     * The first entries of a range in this order; none when the range ends before it begins.
+     * Returns the first page of a range in the given order. An inverted range is empty.
      *
-     * @param from lowest key wanted
-     * @param to lowest key above it that is not wanted
-     * @param limit where to end early
+     * @param from the inclusive lower bound
+     * @param to the exclusive upper bound
+     * @param limit the page limit
      */
     List<Entry> scan(byte[] from, byte[] to, ScanOrder order, PageLimit limit);
 
-    /** The same in key order. */
+    /** Returns the first page of a range in ascending key order. */
     default List<Entry> scan(byte[] from, byte[] to, PageLimit limit) {
       return scan(from, to, ScanOrder.FORWARD, limit);
     }
 
     /**
-     * The first entries of each range in this order.
+     * Returns the first page of each range in the given order.
      *
-     * @param limit where each page ends early
+     * @param limit the limit of each page
      */
     default List<List<Entry>> scanEach(List<KeyRange> ranges, ScanOrder order, PageLimit limit) {
       return ranges.stream().map(range -> scan(range.from(), range.to(), order, limit)).toList();
     }
 
     /**
-     * All entries of a range in this order, of which one page at a time is in memory.
+     * Returns all entries of a range in the given order, loading one page at a time.
      *
-     * @param from lowest key wanted
-     * @param to lowest key above it that is not wanted
+     * @param from the inclusive lower bound
+     * @param to the exclusive upper bound
      */
     default Iterable<Entry> entries(byte[] from, byte[] to, ScanOrder order, PageLimit page) {
       return () -> new PagedEntries(this, new KeyRange(from, to), order, page);
     }
 
-    /** The same in key order. */
+    /** Returns all entries of a range in ascending key order, loading one page at a time. */
     default Iterable<Entry> entries(byte[] from, byte[] to, PageLimit page) {
       return entries(from, to, ScanOrder.FORWARD, page);
     }
 
-    /** All entries whose keys begin with the prefix, in key order. */
+    /** Returns all entries with the given key prefix, in ascending key order. */
     default Iterable<Entry> entries(RowKey prefix, PageLimit page) {
       return entries(prefix.toBytes(), prefix.toBytesBehindPrefix(), page);
     }
 
-    /** All entries of each range in this order, of which one page each is in memory. */
+    /** Returns one iterator per range, each loading one page at a time. */
     default List<Iterator<Entry>> entriesOfEach(
         List<KeyRange> ranges, ScanOrder order, PageLimit page) {
       List<List<Entry>> first = scanEach(ranges, order, page);
@@ -162,22 +166,22 @@ public interface RowStore extends AutoCloseable {
       return entries;
     }
 
-    /** A second call does nothing. */
+    /** Releases the view. Idempotent. */
     @Override
     void close();
   }
 
   /**
-   * The keys from one to another.
+   * A half-open range of keys.
    *
-   * @param from lowest key of the range
-   * @param to lowest key above it that is not in the range
+   * @param from the inclusive lower bound
+   * @param to the exclusive upper bound
    */
-  @SuppressWarnings("ArrayRecordComponent") // carried, never compared
+  @SuppressWarnings("ArrayRecordComponent") // never compared
   record KeyRange(byte[] from, byte[] to) {}
 
-  /** A key and what it maps to; whoever gets one owns the arrays. */
-  @SuppressWarnings("ArrayRecordComponent") // carried, never compared
+  /** A key and its value. The recipient owns both arrays. */
+  @SuppressWarnings("ArrayRecordComponent") // never compared
   record Entry(byte[] key, byte[] value) {
     long bytes() {
       return (long) key.length + value.length;
@@ -185,8 +189,8 @@ public interface RowStore extends AutoCloseable {
   }
 
   /**
-   * Where a page ends: before the row that would be one too many, and after the first one that
-   * brings the keys and values to the given number of bytes, so that every page has a row.
+   * The size limit of a page. A page ends after {@code rows} rows, or after the row with which its
+   * keys and values reach {@code bytes}, so even an oversized row fits.
    */
   record PageLimit(int rows, long bytes) {
     public PageLimit {
@@ -195,11 +199,11 @@ public interface RowStore extends AutoCloseable {
       }
     }
 
-    /** One row. */
+    /** A limit of one row. */
     public static final PageLimit FIRST = new PageLimit(1, 1);
   }
 
-  /** Changes that belong together, in order: of two on one key the later one holds. */
+  /** An ordered list of changes that is applied atomically. The last change to a key wins. */
   final class Batch {
     private final List<Change> changes = new ArrayList<>();
 
@@ -213,7 +217,7 @@ public interface RowStore extends AutoCloseable {
       return this;
     }
 
-    /** Removes the keys from {@code from}, included, to {@code to}, excluded. */
+    /** Deletes the keys from {@code from} (inclusive) to {@code to} (exclusive). */
     public Batch deleteRange(byte[] from, byte[] to) {
       changes.add(new Change.DeleteRange(from, to));
       return this;
@@ -225,7 +229,7 @@ public interface RowStore extends AutoCloseable {
   }
 
   /** One change in a batch. */
-  @SuppressWarnings("ArrayRecordComponent") // carried, never compared
+  @SuppressWarnings("ArrayRecordComponent") // never compared
   sealed interface Change {
     record Put(byte[] key, byte[] value) implements Change {}
 

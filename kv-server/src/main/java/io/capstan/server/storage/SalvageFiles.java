@@ -9,10 +9,10 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 
 /**
- * The directories of {@link RowStore#salvage}. The copy is made beside the store and takes its
- * place by two renames. After a crash before the first the copy is dropped; after that it counts.
+ * The directories used by {@link RowStore#salvage}. The copy is built next to the store and swapped
+ * in with two renames. After a crash, the copy is discarded unless the first rename had completed.
  *
- * @param store the directory of the store
+ * @param store the store's directory
  */
 record SalvageFiles(Path store) {
   Path copy() {
@@ -23,17 +23,17 @@ record SalvageFiles(Path store) {
     return store.resolveSibling(store.getFileName() + ".salvage-old.tmp");
   }
 
-  /** Has the copy, which is complete and closed, take the place of the store. */
+  /** Replaces the store with the copy, which must be complete and closed. */
   void replace() throws IOException {
     Files.move(store, replaced(), ATOMIC_MOVE);
     syncNames();
     finish();
   }
 
-  /** Completes a replacement that has begun, and removes whatever else a salvage has left. */
+  /** Completes an interrupted replacement and deletes any leftover salvage files. */
   void finish() throws IOException {
     if (Files.exists(replaced()) && Files.exists(copy()) && !Files.exists(store)) {
-      Files.deleteIfExists(SyncMark.file(store)); // the copy counts its changes from 0
+      Files.deleteIfExists(SyncMark.file(store)); // the copy's sequence numbers restart at 0
       Files.move(copy(), store, ATOMIC_MOVE);
       syncNames();
     }

@@ -3,14 +3,14 @@ package io.capstan.server.storage;
 import com.google.protobuf.ByteString;
 import java.util.Comparator;
 
-/** The order in which the keys of a range are read; keys are compared as unsigned bytes. */
+/** The direction of a range scan. Keys are compared as unsigned bytes. */
 public enum ScanOrder {
-  /** The first key comes first. */
+  /** Ascending key order. */
   FORWARD,
-  /** The last key comes first. */
+  /** Descending key order. */
   REVERSE;
 
-  /** Of two keys, the one that is read first is the lesser. */
+  /** Returns a comparator that sorts keys in scan order. */
   public Comparator<ByteString> comparator() {
     Comparator<ByteString> forward = ByteString.unsignedLexicographicalComparator();
     return this == FORWARD ? forward : forward.reversed();

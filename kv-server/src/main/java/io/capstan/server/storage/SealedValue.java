@@ -5,13 +5,13 @@ import java.util.function.Consumer;
 import java.util.zip.CRC32C;
 
 /**
- * The envelope of every stored value:
+ * The checksummed envelope of every stored value:
  *
  * <pre>
- *   format (1 byte, 1 now)  body  CRC-32C over key, format and body (4 bytes, big endian)
+ *   format (1 byte, currently 1)  body  CRC-32C over key, format and body (4 bytes, big endian)
  * </pre>
  *
- * <p>The key is under the checksum, so that a value found under another key is noticed too.
+ * <p>The checksum covers the key, so a value stored under the wrong key is also detected.
  */
 final class SealedValue {
   private static final byte FORMAT = 1;
@@ -21,9 +21,9 @@ final class SealedValue {
   private SealedValue() {}
 
   /**
-   * A sealed value.
+   * Wraps a body in an envelope.
    *
-   * @param body writes exactly so many bytes
+   * @param body must write exactly {@code bodyBytes} bytes
    */
   static byte[] seal(byte[] key, int bodyBytes, Consumer<ByteBuffer> body) {
     byte[] value = new byte[FORMAT_BYTES + bodyBytes + CHECKSUM_BYTES];
@@ -34,9 +34,9 @@ final class SealedValue {
   }
 
   /**
-   * The body of a value.
+   * Verifies an envelope and returns its body.
    *
-   * @throws CorruptRowException when it is not a value that was sealed under this key
+   * @throws CorruptRowException if the value is corrupt or was sealed for another key
    */
   static ByteBuffer open(byte[] key, byte[] value) {
     if (value.length < FORMAT_BYTES + CHECKSUM_BYTES) {

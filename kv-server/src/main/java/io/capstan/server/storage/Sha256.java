@@ -3,11 +3,11 @@ package io.capstan.server.storage;
 import java.security.MessageDigest;
 import java.security.NoSuchAlgorithmException;
 
-/** SHA-256, which every Java platform has. */
+/** A factory for SHA-256, which every Java platform supports. */
 public final class Sha256 {
   private Sha256() {}
 
-  /** A hash of nothing yet. */
+  /** Returns a new digest. */
   public static MessageDigest begin() {
     try {
       return MessageDigest.getInstance("SHA-256");

@@ -5,7 +5,7 @@ import com.google.protobuf.UnsafeByteOperations;
 import io.capstan.server.storage.RowKey.Kind;
 import java.nio.ByteBuffer;
 
-/** The keys of one shard's values. Thread safety: immutable. */
+/** A factory for the storage keys of one shard. Immutable. */
 public final class ShardKeys {
   private final int shard;
 
@@ -17,50 +17,52 @@ public final class ShardKeys {
     return shard;
   }
 
-  /** Of a user's row; with the empty key, the prefix of all rows of the keyspace. */
+  /** Returns the key of a user row or, for an empty user key, the prefix of the keyspace's rows. */
   public RowKey row(int keyspaceIncarnation, ByteString userKey) {
     return new RowKey(Kind.ROW, keyspaceIncarnation, shard, userKey);
   }
 
-  /** Of the note that a row expires. */
+  /** Returns the key of a row's expiry index entry. */
   public RowKey expiry(int keyspaceIncarnation, long expiryMillis, ByteString userKey) {
     ByteBuffer time = ByteBuffer.allocate(Long.BYTES).putLong(0, expiryMillis);
     ByteString rest = UnsafeByteOperations.unsafeWrap(time).concat(userKey);
     return new RowKey(Kind.EXPIRY, keyspaceIncarnation, shard, rest);
   }
 
-  /** The prefix of all notes that rows of the keyspace expire, which are in order of expiry. */
+  /** Returns the prefix of the keyspace's expiry index, which is ordered by expiry. */
   public RowKey expiries(int keyspaceIncarnation) {
     return new RowKey(Kind.EXPIRY, keyspaceIncarnation, shard, ByteString.EMPTY);
   }
 
-  /** The shard time that {@link #expiry} was given. */
+  /** Extracts the shard time from an {@link #expiry} key. */
   public static long expiryMillisOf(RowKey expiry) {
     return expiry.rest().asReadOnlyByteBuffer().getLong();
   }
 
-  /** The user's key that {@link #expiry} was given. */
+  /** Extracts the user key from an {@link #expiry} key. */
   public static ByteString userKeyOf(RowKey expiry) {
     return expiry.rest().substring(Long.BYTES);
   }
 
-  /** Of a record of a keyspace's history; with the empty key, the prefix of all of them. */
+  /**
+   * Returns the key of a history record or, for an empty key, the prefix of the keyspace's history.
+   */
   public RowKey history(int keyspaceIncarnation, ByteString key) {
     return new RowKey(Kind.HISTORY, keyspaceIncarnation, shard, key);
   }
 
-  /** Of a session's memory. */
+  /** Returns the key of a session's deduplication state. */
   public RowKey session(long session) {
     byte[] id = ByteBuffer.allocate(Long.BYTES).putLong(session).array();
     return new RowKey(Kind.SESSION, 0, shard, UnsafeByteOperations.unsafeWrap(id));
   }
 
-  /** The prefix of all session memories. */
+  /** Returns the prefix of all session keys. */
   public RowKey sessions() {
     return new RowKey(Kind.SESSION, 0, shard, ByteString.EMPTY);
   }
 
-  /** The inverse of {@link #session}. */
+  /** Extracts the session id from a {@link #session} key. */
   public static long sessionOf(byte[] key) {
     RowKey parsed = RowKey.parse(key);
     if (parsed.kind() != Kind.SESSION || parsed.rest().size() != Long.BYTES) {
@@ -69,7 +71,7 @@ public final class ShardKeys {
     return parsed.rest().asReadOnlyByteBuffer().getLong();
   }
 
-  /** Of the record that says how far the shard has applied its log. */
+  /** Returns the key of the shard's applied record. */
   public RowKey applied() {
     return new RowKey(Kind.APPLIED, 0, shard, ByteString.EMPTY);
   }

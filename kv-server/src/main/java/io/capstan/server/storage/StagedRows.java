@@ -14,10 +14,9 @@ import org.rocksdb.RocksDBException;
 import org.rocksdb.SstFileWriter;
 
 /**
- * Entries on their way into a store, in files of their own that nobody reads yet. {@link
- * RowStore#replace} takes them over.
+ * A writer of SST files that {@link RowStore#replace} later ingests into a store.
  *
- * <p>Not for use by several threads.
+ * <p>Not thread-safe.
  */
 public final class StagedRows implements AutoCloseable {
   private static final String SUFFIX = ".sst";
@@ -35,15 +34,15 @@ public final class StagedRows implements AutoCloseable {
   }
 
   /**
-   * Makes no file yet.
+   * Creates a writer. Files are created lazily.
    *
-   * @param directory exists, and is empty
+   * @param directory an existing, empty directory
    */
   public StagedRows(Path directory) {
     this.directory = directory;
   }
 
-  /** Adds an entry, whose key is greater than those of all before. */
+  /** Adds an entry. Keys must be added in strictly ascending order. */
   public void add(byte[] key, byte[] value) {
     try {
       SstFileWriter writer = file == null ? open() : file;
@@ -66,7 +65,7 @@ public final class StagedRows implements AutoCloseable {
     return opened;
   }
 
-  /** Brings all to the disk. */
+  /** Finishes the current file and syncs it to disk. */
   public void finish() {
     try (SstFileWriter last = file) {
       file = null;
@@ -78,7 +77,7 @@ public final class StagedRows implements AutoCloseable {
     }
   }
 
-  /** Frees memory; the files stay. */
+  /** Frees native memory and leaves the files in place. */
   @Override
   public void close() {
     if (file != null) {
@@ -88,7 +87,7 @@ public final class StagedRows implements AutoCloseable {
     environment.close();
   }
 
-  /** Removes a directory of staged rows, which need not exist. */
+  /** Deletes a staging directory if it exists. */
   public static void delete(Path directory) {
     if (!Files.exists(directory)) {
       return;
@@ -102,7 +101,7 @@ public final class StagedRows implements AutoCloseable {
     }
   }
 
-  /** Second names of the files in a directory, in the order of their keys. */
+  /** Creates hard links to the staged files and returns their paths in key order. */
   static List<String> links(Path directory) throws IOException {
     Path links = directory.resolve("links");
     Files.createDirectories(links);

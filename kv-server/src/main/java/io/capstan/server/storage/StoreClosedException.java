@@ -1,6 +1,9 @@
 package io.capstan.server.storage;
 
-/** What was to be read or written is closed: the node ends, or has opened its files anew. */
+/**
+ * Thrown when a store or view is used after being closed, because the node is shutting down or has
+ * reopened the store.
+ */
 public final class StoreClosedException extends IllegalStateException {
   StoreClosedException(String message) {
     super(message);

@@ -2,7 +2,7 @@ package io.capstan.server.storage;
 
 import java.nio.file.Path;
 
-/** A store's files hold something else than was written; nothing in them can be trusted. */
+/** Thrown when a store's files are corrupt and their contents cannot be trusted. */
 public final class StoreCorruptException extends StoreUnreadableException {
   private final String found;
 
@@ -18,7 +18,7 @@ public final class StoreCorruptException extends StoreUnreadableException {
     this.found = String.valueOf(cause.getMessage());
   }
 
-  /** What is wrong with the files, without advice. */
+  /** Returns the description of the corruption, without the advice for operators. */
   public String found() {
     return found;
   }

@@ -2,7 +2,9 @@ package io.capstan.server.storage;
 
 import org.jspecify.annotations.Nullable;
 
-/** The disk or the library below a store failed; what was being written may not be there. */
+/**
+ * Thrown when the disk or the storage engine fails. A write in progress may not have been stored.
+ */
 public class StoreException extends RuntimeException {
   public StoreException(String message, @Nullable Throwable cause) {
     super(message, cause);

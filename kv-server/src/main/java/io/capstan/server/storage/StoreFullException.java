@@ -3,8 +3,8 @@ package io.capstan.server.storage;
 import java.nio.file.Path;
 
 /**
- * The disk of a store has no room for what was written. Reads go on, and so do writes a few seconds
- * after there is room again.
+ * Thrown when a write fails because the disk is full. Reads continue, and writes resume a few
+ * seconds after space is freed.
  */
 public final class StoreFullException extends StoreException {
   StoreFullException(Path directory, Throwable cause) {

@@ -3,8 +3,8 @@ package io.capstan.server.storage;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The disk does not give back a part of a store's files, or not what was written there. Trying
- * again does not help; other parts are as good as before.
+ * Thrown when part of a store's files is unreadable or corrupt. Retrying does not help, but the
+ * rest of the store is unaffected.
  */
 public class StoreUnreadableException extends StoreException {
   StoreUnreadableException(String message, @Nullable Throwable cause) {

@@ -11,15 +11,15 @@ import java.nio.file.Path;
 import java.util.zip.CRC32C;
 
 /**
- * How much a store has had on its disk: the number of the last batch that was synced, in a file
- * beside the store's directory, so that a store that ends earlier is noticed, a lost one too.
+ * The sequence number of a store's last synced batch, kept in a file next to the store's directory
+ * to detect a truncated or missing store.
  *
- * <p>It is written after each sync and not synced itself: it survives the end of the process, and a
- * loss of power may set it back, which only makes it notice less. It is never ahead of the store.
+ * <p>The mark is written after each sync but is not itself synced. It survives a process crash; a
+ * power loss may roll it back, which only weakens detection. It is never ahead of the store.
  *
- * <p>As a file: the number (8 bytes, big endian), and their CRC-32C (4 bytes).
+ * <p>File format: the sequence number (8 bytes, big-endian) and its CRC-32C (4 bytes).
  *
- * <p>Thread safety: safe for use by several threads.
+ * <p>Thread safety: safe for concurrent use.
  */
 final class SyncMark implements AutoCloseable {
   private static final int BYTES = Long.BYTES + Integer.BYTES;
@@ -30,7 +30,7 @@ final class SyncMark implements AutoCloseable {
     this.file = file;
   }
 
-  /** The mark of the store in a directory, which need not exist. */
+  /** Opens the mark for a store directory, which need not exist. */
   static SyncMark of(Path store) throws IOException {
     return new SyncMark(FileChannel.open(file(store), CREATE, READ, WRITE));
   }
@@ -39,7 +39,7 @@ final class SyncMark implements AutoCloseable {
     return store.resolveSibling(store.getFileName() + ".synced");
   }
 
-  /** The last batch that was on the disk; 0 when nothing is known. */
+  /** Returns the last synced sequence number, or 0 if unknown. */
   synchronized long sequence() throws IOException {
     ByteBuffer bytes = ByteBuffer.allocate(BYTES);
     int read = file.read(bytes, 0);
@@ -49,7 +49,7 @@ final class SyncMark implements AutoCloseable {
 
   synchronized void set(long sequence) throws IOException {
     ByteBuffer bytes = ByteBuffer.allocate(BYTES).putLong(sequence).putInt(checksum(sequence));
-    // One write of a few bytes: a process that is killed leaves the old ones or the new.
+    // A single small write is atomic if the process is killed.
     file.write(bytes.flip(), 0);
   }
 

@@ -6,34 +6,33 @@ import io.capstan.version.Stamp;
 import java.nio.ByteBuffer;
 
 /**
- * One version of a user's row in an EVENTUAL keyspace. Its key on disk is of {@link Kind#VERSION}
- * and shard 0, whatever slice the row lies in, and ends with
+ * The key of one version of a user row in an EVENTUAL keyspace. On disk it has kind {@link
+ * Kind#VERSION} and shard 0, regardless of the row's slice, and the following suffix:
  *
  * <pre>
- *   the user's key, with 0 1 for each byte 0   0 0   the version's fields (32 bytes)
+ *   user key (each 0 byte escaped as 0 1)   0 0   version fields (32 bytes)
  * </pre>
  *
- * <p>So the order is by the user's key, then by version.
+ * <p>Keys therefore sort by user key, then by version.
  */
 public record VersionKey(int keyspaceIncarnation, ByteString key, Stamp version) {
   private static final int END_BYTES = 2;
 
-  /** The prefix of all versions of all keys that begin with some bytes. */
+  /** Returns the prefix of all versions of all keys that start with {@code keyPrefix}. */
   public static RowKey prefix(int keyspaceIncarnation, ByteString keyPrefix) {
     return new RowKey(Kind.VERSION, keyspaceIncarnation, 0, escaped(keyPrefix));
   }
 
-  /** The prefix of all versions of one key. */
+  /** Returns the prefix of all versions of one key. */
   public static RowKey allOf(int keyspaceIncarnation, ByteString key) {
     ByteString end = ByteString.copyFrom(new byte[END_BYTES]);
     return new RowKey(Kind.VERSION, keyspaceIncarnation, 0, escaped(key).concat(end));
   }
 
   /**
-   * The inverse of {@link #toRowKey}; whoever appends something to that finds it behind {@link
-   * #toRowKey}'s own bytes.
+   * Parses a key produced by {@link #toRowKey}, ignoring any bytes appended to it.
    *
-   * @throws IllegalArgumentException when it is none
+   * @throws IllegalArgumentException if the key is not a version key
    */
   public static VersionKey parse(RowKey key) {
     ByteString rest = key.rest();
@@ -51,7 +50,7 @@ public record VersionKey(int keyspaceIncarnation, ByteString key, Stamp version)
     return new VersionKey(key.keyspaceIncarnation(), userKey.toByteString(), Stamp.read(fields));
   }
 
-  /** The key on disk. */
+  /** Returns the storage key. */
   public RowKey toRowKey() {
     ByteBuffer fields = ByteBuffer.allocate(Stamp.BYTES);
     version.write(fields);

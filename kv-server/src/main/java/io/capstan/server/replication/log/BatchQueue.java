@@ -11,16 +11,17 @@ import java.util.concurrent.locks.ReentrantLock;
 import org.jspecify.annotations.Nullable;
 
 /**
- * What waits for the next entry of a shard, bounded in number and bytes, in order of arrival.
+ * A FIFO queue of writes and barriers waiting for a shard's next log entry, bounded by count and
+ * bytes.
  *
- * <p>Thread safety: safe for use by several threads; {@link #take} by one, which it blocks.
+ * <p>Thread safety: safe for concurrent use, with a single consumer that blocks in {@link #take}.
  */
 final class BatchQueue {
   private final ShardSettings settings;
 
   private final ReentrantLock lock = new ReentrantLock();
   private final Condition some = lock.newCondition();
-  // The rest is guarded by lock.
+  // The fields below are guarded by lock.
   private final ArrayDeque<Pending> queue = new ArrayDeque<>();
   private int queuedBytes;
   private boolean carrying;
@@ -30,7 +31,10 @@ final class BatchQueue {
     this.settings = settings;
   }
 
-  /** Queues one, or says why it may not be. {@link #wake} must follow. */
+  /**
+   * Enqueues a request and returns null, or returns the reason for rejecting it. The caller must
+   * then call {@link #wake}.
+   */
   @Nullable CapstanException offer(Pending pending) {
     lock.lock();
     try {
@@ -49,7 +53,7 @@ final class BatchQueue {
     }
   }
 
-  /** Ends the wait of {@link #take}, if something is queued. */
+  /** Wakes the thread blocked in {@link #take}. */
   void wake() {
     lock.lock();
     try {
@@ -59,7 +63,7 @@ final class BatchQueue {
     }
   }
 
-  /** Whether nothing waits, and whoever takes has come back for more. */
+  /** Returns true if the queue is empty and the consumer is not processing a batch. */
   boolean isIdle() {
     lock.lock();
     try {
@@ -69,7 +73,6 @@ final class BatchQueue {
     }
   }
 
-  /** How many wait now. */
   int size() {
     lock.lock();
     try {
@@ -80,9 +83,9 @@ final class BatchQueue {
   }
 
   /**
-   * Waits for something to carry, and takes as much of it as fits one entry.
+   * Blocks until the queue is not empty, then removes as many requests as fit in one entry.
    *
-   * @return empty only when the queue is closed
+   * @return the batch, which is empty only if the queue is closed
    */
   List<Pending> take() {
     lock.lock();
@@ -121,7 +124,7 @@ final class BatchQueue {
     return batch;
   }
 
-  /** Whether the same write waits, as it does when a request has arrived twice. */
+  /** Returns true if a duplicate of the write is queued. */
   boolean hasTwinOf(Pending pending) {
     lock.lock();
     try {
@@ -131,7 +134,7 @@ final class BatchQueue {
     }
   }
 
-  /** Removes those whose deadline has passed. */
+  /** Removes and returns the requests whose deadline has passed. */
   List<Pending> removeExpired(long nowNanos) {
     lock.lock();
     try {
@@ -144,7 +147,7 @@ final class BatchQueue {
     }
   }
 
-  /** Lets {@link #take} return, refuses newcomers, and gives back those that were waiting. */
+  /** Closes the queue, unblocks {@link #take}, and returns the requests that were still queued. */
   List<Pending> close() {
     lock.lock();
     try {

@@ -14,10 +14,10 @@ import java.util.concurrent.CompletionStage;
 import java.util.function.Function;
 
 /**
- * Answers a follower's freshness probe with indices that this node, as leader, had committed after
+ * The leader's handler for freshness probes. It responds with commit indexes that were read after
  * the probe arrived.
  *
- * <p>Thread safety: safe for use by several threads; never blocks.
+ * <p>Thread safety: safe for concurrent use; never blocks.
  */
 public final class FreshnessAnswerer {
   private static final long PATIENCE_NANOS = Duration.ofMillis(400).toNanos();
@@ -27,9 +27,9 @@ public final class FreshnessAnswerer {
   private final ReplicaRuntime runtime;
 
   /**
-   * Answers for some shards.
+   * Creates a handler.
    *
-   * @param shards by lineage; empty for one that this node has no replica of
+   * @param shards looks up a shard by lineage; returns empty if this node has no replica of it
    */
   public FreshnessAnswerer(
       Function<Long, Optional<StrongShard>> shards, String clusterId, ReplicaRuntime runtime) {
@@ -38,7 +38,7 @@ public final class FreshnessAnswerer {
     this.runtime = runtime;
   }
 
-  /** Confirms each group that is asked for; the stage never fails. */
+  /** Confirms leadership of each requested group. The returned stage never fails. */
   public CompletionStage<FreshnessResponse> answer(FreshnessRequest request) {
     if (!request.getClusterId().equals(clusterId)) {
       return CompletableFuture.completedFuture(

@@ -22,12 +22,12 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Keeps this node's replicas informed of how stale they may be (protocols.md R10).
+ * A periodic probe that maintains the staleness bounds of this node's replicas (protocols.md R10).
  *
- * <p>At a constant interval, whatever is read, each leader is asked once for all the shards that it
- * leads; a shard that this node leads confirms itself.
+ * <p>At a fixed interval, regardless of read traffic, it sends each leader one request covering all
+ * shards that the leader leads. For shards led by this node, it confirms leadership directly.
  *
- * <p>Thread safety: safe for use by several threads.
+ * <p>Thread safety: safe for concurrent use.
  */
 public final class FreshnessProbe implements AutoCloseable {
   private static final Logger LOG = LoggerFactory.getLogger(FreshnessProbe.class);
@@ -71,7 +71,7 @@ public final class FreshnessProbe implements AutoCloseable {
     }
   }
 
-  /** A task that throws would never run again. */
+  /** Probes and logs any exception, which would otherwise cancel the periodic task. */
   private void probeSafely() {
     try {
       Flushes.after(this::probe);
@@ -80,7 +80,7 @@ public final class FreshnessProbe implements AutoCloseable {
     }
   }
 
-  /** One probe of everything. */
+  /** Probes all shards once. */
   void probe() {
     Map<String, List<StrongShard>> byLeader =
         shards.get().stream().collect(Collectors.groupingBy(shard -> shard.group().leaderNodeId()));
@@ -104,7 +104,7 @@ public final class FreshnessProbe implements AutoCloseable {
 
   private void ask(String leader, List<StrongShard> led) {
     if (!asked.add(leader)) {
-      return; // It has not answered the last probe yet.
+      return; // The previous probe is still in flight.
     }
     FreshnessRequest request =
         FreshnessRequest.newBuilder()
@@ -113,7 +113,8 @@ public final class FreshnessProbe implements AutoCloseable {
             .setNonce(runtime.random().nextLong())
             .addAllGroups(led.stream().map(shard -> shard.group().lineage()).toList())
             .build();
-    // Before the request leaves: what the leader had committed when it arrived is no older.
+    // Take the marks before sending, so that the leader's commit index is at least as recent as
+    // they are.
     Map<Long, Probed> marks = new HashMap<>();
     led.forEach(
         shard -> marks.put(shard.group().lineage(), new Probed(shard, shard.staleness().mark())));

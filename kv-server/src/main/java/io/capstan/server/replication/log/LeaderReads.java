@@ -23,21 +23,21 @@ import org.jspecify.annotations.Nullable;
 /**
  * Linearizable reads at the leader of a shard.
  *
- * <p>A read waits for a round of term checks (protocols.md R1) that began after the read arrived.
- * One round at a time is under way; it answers every read that was queued before it began, and the
- * next one starts when a majority has answered. When a round finds no majority in time although
- * this replica still believes to lead, its reads go through the log (R2), once, within their
- * deadlines.
+ * <p>A read waits for a round of leadership confirmation (a "term check", a variant of ReadIndex;
+ * protocols.md R1) that began after the read arrived. One round is in flight at a time. It covers
+ * every read queued before it began, and the next round starts once a majority has responded. If a
+ * round times out while this replica still considers itself the leader, its reads are retried once
+ * through the log (R2), within their deadlines.
  *
- * <p>While one round follows another, each first asks only the majority that confirmed the last.
+ * <p>Back-to-back rounds first contact only the majority that confirmed the previous round.
  *
- * <p>Thread safety: safe for use by several threads; nothing blocks.
+ * <p>Thread safety: safe for concurrent use; never blocks.
  */
 public final class LeaderReads {
-  /** So many reads of a round are served by one thread, and their answers leave together. */
+  /** The number of a round's reads served by one task. Their responses are flushed together. */
   private static final int READS_PER_TASK = 64;
 
-  /** After so many rounds in a row all voters are asked, to find the quickest ones anew. */
+  /** Once in this many rounds, all voters are contacted to rediscover the fastest ones. */
   private static final int ROUNDS_PER_CHOICE = 32;
 
   private final RaftGroup group;
@@ -49,7 +49,7 @@ public final class LeaderReads {
   private final LongAdder rounds = new LongAdder();
 
   private final Object lock = new Object();
-  // Guarded by lock: the reads of the next round, and whether a round is under way.
+  // Guarded by lock: the reads for the next round, and whether a round is in flight.
   private List<Read> waiting = new ArrayList<>();
   private boolean asking;
 
@@ -69,10 +69,11 @@ public final class LeaderReads {
   }
 
   /**
-   * Confirms that this replica led at a moment after the call, and that it has applied every write
-   * acknowledged before the call.
+   * Confirms that this replica was the leader at some point after the call, and that it has applied
+   * every write acknowledged before the call.
    *
-   * @return fails definitely always: NOT_LEADER, UNAVAILABLE, OVERLOADED, REPLICA_FAILED
+   * @return the read point; failures are always definite: NOT_LEADER, UNAVAILABLE, OVERLOADED or
+   *     REPLICA_FAILED
    */
   public CompletionStage<ReadPoint> confirm(long deadlineNanos) {
     if (settings.readMode() == ReadMode.BARRIER) {
@@ -81,7 +82,10 @@ public final class LeaderReads {
     return confirmByTerm(deadlineNanos);
   }
 
-  /** {@link #confirm} by an entry of the log, which carries this node's clock (protocols.md R9). */
+  /**
+   * Performs {@link #confirm} through a log entry, which carries this node's clock (protocols.md
+   * R9).
+   */
   CompletionStage<ReadPoint> confirmThroughLog(long deadlineNanos) {
     Read read = new Read(deadlineNanos, new CompletableFuture<>());
     throughLog(read);
@@ -89,8 +93,8 @@ public final class LeaderReads {
   }
 
   /**
-   * {@link #confirm} by a round in every read mode: for what is asked all the time, and would fill
-   * the log of a shard that nobody uses.
+   * Performs {@link #confirm} with a term check regardless of the read mode. Intended for periodic
+   * callers, which would otherwise fill the log of an idle shard.
    */
   CompletionStage<ReadPoint> confirmByTerm(long deadlineNanos) {
     Read read = new Read(deadlineNanos, new CompletableFuture<>());
@@ -98,7 +102,7 @@ public final class LeaderReads {
     return read.promise();
   }
 
-  /** Term checks begun so far. */
+  /** Returns the number of confirmation rounds started. */
   public long roundCount() {
     return rounds.sum();
   }
@@ -119,13 +123,15 @@ public final class LeaderReads {
     }
   }
 
-  /** Asks these voters first; none: all at once. */
+  /**
+   * Starts the next round, contacting the given voters first, or all voters if the set is empty.
+   */
   private void nextRound(Set<String> first) {
     for (List<Read> reads = takeWaiting(); !reads.isEmpty(); reads = takeWaiting()) {
       TermRound round = begin(reads, first);
       if (round != null) {
         List<Read> asked = reads;
-        // On the executor: with one voter a round ends at once, and rounds would nest.
+        // Finish on the executor: a single-voter round completes immediately and would recurse.
         round
             .confirmed()
             .thenAccept(
@@ -144,7 +150,7 @@ public final class LeaderReads {
     }
   }
 
-  /** Asks the voters; null when this replica does not even believe to lead. */
+  /** Starts a round, or fails the reads and returns null if this replica is not the leader. */
   private @Nullable TermRound begin(List<Read> reads, Set<String> first) {
     try {
       TermRound round =
@@ -168,7 +174,7 @@ public final class LeaderReads {
     }
     boolean askAll = !confirmed || rounds.sum() % ROUNDS_PER_CHOICE == 0;
     nextRound(askAll ? Set.of() : round.majority());
-    Flushes.now(); // its messages travel while these reads are served
+    Flushes.now(); // overlap the next round with serving these reads
     for (int from = READS_PER_TASK; from < reads.size(); from += READS_PER_TASK) {
       List<Read> part = reads.subList(from, Math.min(reads.size(), from + READS_PER_TASK));
       runtime.replies().execute(() -> release(round, part, confirmed));
@@ -238,7 +244,7 @@ public final class LeaderReads {
         .withRetryAfterMillis(settings.retryAfterMillis());
   }
 
-  /** A read that waits for its confirmation. */
+  /** A read waiting for leadership confirmation. */
   private record Read(long deadlineNanos, CompletableFuture<ReadPoint> promise) {
     void settle(Supplier<ReadPoint> point, @Nullable Throwable failure) {
       if (failure == null) {
@@ -252,7 +258,9 @@ public final class LeaderReads {
       promise.completeExceptionally(definite(failure));
     }
 
-    /** A strong read that was not served in time is unavailable, whatever held it up. */
+    /**
+     * Maps NOT_CAUGHT_UP to UNAVAILABLE, the error for any STRONG read that is not served in time.
+     */
     private static Throwable definite(Throwable failure) {
       Throwable cause =
           failure instanceof CompletionException && failure.getCause() != null

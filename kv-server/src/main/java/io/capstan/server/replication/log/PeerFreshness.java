@@ -4,14 +4,17 @@ import io.capstan.peer.v1.FreshnessRequest;
 import io.capstan.peer.v1.FreshnessResponse;
 import java.util.concurrent.CompletionStage;
 
-/** Asks the node that leads some groups how far a replica must apply to be fresh. */
+/**
+ * A transport for freshness probes, which ask a leader for the index that a replica must apply to
+ * be up to date.
+ */
 @FunctionalInterface
 public interface PeerFreshness {
   /**
    * Sends a request without blocking.
    *
-   * @return the answer; fails when the node cannot be reached or is silent for a second, so that it
-   *     can be asked again
+   * @return the response; fails if the node is unreachable or does not respond within a second, so
+   *     that the probe can be repeated
    */
   CompletionStage<FreshnessResponse> freshness(String nodeId, FreshnessRequest request);
 }

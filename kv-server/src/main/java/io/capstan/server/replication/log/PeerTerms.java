@@ -4,13 +4,13 @@ import io.capstan.peer.v1.TermCheckRequest;
 import io.capstan.peer.v1.TermCheckResponse;
 import java.util.concurrent.CompletionStage;
 
-/** Asks other nodes for the terms of their replicas. */
+/** A transport for term checks, which ask other nodes for their replicas' current terms. */
 @FunctionalInterface
 public interface PeerTerms {
   /**
    * Sends a request without blocking.
    *
-   * @return the answer; fails, or never completes, when the node cannot be reached
+   * @return the response; fails or never completes if the node is unreachable
    */
   CompletionStage<TermCheckResponse> termCheck(String nodeId, TermCheckRequest request);
 }

@@ -5,17 +5,17 @@ import io.capstan.log.v1.Command;
 import io.capstan.server.replication.LogPosition;
 import java.util.concurrent.CompletableFuture;
 
-/** What waits for an entry of the shard's log to carry it. */
+/** A write or read barrier waiting for an entry in the shard's log. */
 sealed interface Pending {
-  /** How much it adds to an entry. */
+  /** Returns the number of bytes that this request adds to an entry. */
   int bytes();
 
   long deadlineNanos();
 
-  /** Ends the wait; without effect when it has ended already. */
+  /** Fails the request unless it has already completed. */
   void fail(CapstanException failure);
 
-  /** Whether both are the same write of a client, which has one outcome. */
+  /** Returns true if the other request is a duplicate of this write (same session and sequence). */
   default boolean isTwinOf(Pending other) {
     return this instanceof Write one
         && other instanceof Write another
@@ -25,7 +25,7 @@ sealed interface Pending {
         && one.command().getSequence() == another.command().getSequence();
   }
 
-  /** A command. */
+  /** A write command. */
   record Write(Command command, int bytes, long deadlineNanos, CompletableFuture<Written> promise)
       implements Pending {
     Write(Command command, long deadlineNanos) {
@@ -38,7 +38,10 @@ sealed interface Pending {
     }
   }
 
-  /** Nothing but the wish to know that the entry was applied here, so that reads may follow. */
+  /**
+   * A read barrier, which adds nothing to the entry and completes once the entry is applied
+   * locally.
+   */
   record Barrier(long deadlineNanos, CompletableFuture<LogPosition> promise) implements Pending {
     Barrier(long deadlineNanos) {
       this(deadlineNanos, new CompletableFuture<>());

@@ -4,17 +4,17 @@ import java.util.List;
 import java.util.OptionalLong;
 
 /**
- * The permission to read this replica's rows now, and what the answer may promise.
+ * Permission to read this replica's rows, with the guarantees that the response may claim.
  *
- * <p>Rows read under it reflect the log at least up to {@link #index}. They may be newer: what a
- * session must remember is {@link StrongShard#visibleIndex} after the read.
+ * <p>The rows reflect the log at least up to {@link #index}. They may be newer, so a session must
+ * record {@link StrongShard#visibleIndex} after the read.
  *
- * @param index the log index that the rows reflect at least
- * @param term the Raft term in which this replica led, or that it was in
- * @param byLeader whether this replica led
- * @param replicas ids of the nodes whose answers the promise rests on, this node's among them
- * @param stalenessBoundMillis how old the rows may be at most; empty: nothing is known
- * @param waitedMicros how long the request waited for the permission
+ * @param index the minimum log index that the rows reflect
+ * @param term the replica's Raft term
+ * @param byLeader whether this replica was the leader
+ * @param replicas the ids of the nodes that confirmed the read, including this node
+ * @param stalenessBoundMillis the maximum staleness of the rows, or empty if unknown
+ * @param waitedMicros how long the request waited for the read point
  */
 public record ReadPoint(
     long index,
@@ -33,13 +33,13 @@ public record ReadPoint(
     return new ReadPoint(index, term, byLeader, replicas, path, stalenessBoundMillis, micros);
   }
 
-  /** What the permission rests on. */
+  /** The way in which a read point was established. */
   public enum Path {
     /** A majority confirmed the leader's term. */
     TERM_CHECK,
-    /** An entry that was appended after the read arrived was applied. */
+    /** An entry appended after the read arrived has been applied. */
     LOG,
-    /** Nobody else was asked. */
+    /** No other replica was contacted. */
     LOCAL
   }
 }

@@ -6,44 +6,47 @@ import io.capstan.v1.Level;
 import java.util.concurrent.CompletionStage;
 
 /**
- * One shard's log as its users see it: writes, and the permission to read at each level.
+ * The request-facing interface of a shard's log: writes, and read points at each consistency level.
  *
- * <p>Thread safety: safe for use by several threads; nothing blocks.
+ * <p>Thread safety: safe for concurrent use; never blocks.
  */
 public interface ShardLog {
-  /** A session floor that says: read at level STRONG. */
+  /** A session floor that forces a STRONG read. */
   long FLOOR_READ_STRONG = Long.MAX_VALUE;
 
   /**
    * Writes one command through the log.
    *
-   * @return fails with NOT_LEADER, OVERLOADED, UNAVAILABLE or REPLICA_FAILED when it certainly
-   *     never happens, with OUTCOME_UNKNOWN otherwise
+   * @return the result; fails with NOT_LEADER, OVERLOADED, UNAVAILABLE or REPLICA_FAILED if the
+   *     write definitely had no effect, and with OUTCOME_UNKNOWN otherwise
    */
   CompletionStage<Written> write(Command command, long deadlineNanos);
 
   /**
-   * The permission to read this replica's rows.
+   * Obtains permission to read this replica's rows at a consistency level.
    *
-   * @param asked not unspecified
-   * @param floorIndex with SESSION: the index that the session has seen, 0 for none, {@link
+   * @param asked the consistency level; must not be unspecified
+   * @param floorIndex for SESSION, the highest index the session has seen, 0 for none, or {@link
    *     #FLOOR_READ_STRONG}
-   * @param boundMillis with BOUNDED
-   * @return fails definitely always: NOT_LEADER, UNAVAILABLE, OVERLOADED, NOT_CAUGHT_UP,
-   *     BOUND_NOT_MET, REPLICA_FAILED
+   * @param boundMillis for BOUNDED, the maximum staleness
+   * @return the read point; failures are always definite: NOT_LEADER, UNAVAILABLE, OVERLOADED,
+   *     NOT_CAUGHT_UP, BOUND_NOT_MET or REPLICA_FAILED
    */
   CompletionStage<ReadPoint> readPoint(
       Level asked, long floorIndex, long boundMillis, long deadlineNanos);
 
   /**
-   * Logs the leader's clock and nothing else, so that what it says has expired is gone
-   * (protocols.md R9); rides in the next entry when there is one.
+   * Advances shard time to the leader's clock, so that rows due by then expire (protocols.md R9).
+   * Piggybacks on the next entry if there is one.
    *
-   * @return the permission to read the rows after that; fails definitely always, with NOT_CAUGHT_UP
-   *     where this replica does not lead
+   * @return a read point after the tick; failures are always definite, and NOT_CAUGHT_UP if this
+   *     replica is not the leader
    */
   CompletionStage<ReadPoint> tick(long deadlineNanos);
 
-  /** {@link RaftGroup#visibleIndex}: what a session that has just read here must remember. */
+  /**
+   * Returns {@link RaftGroup#visibleIndex}, which a session must record after reading from this
+   * replica.
+   */
   long visibleIndex();
 }

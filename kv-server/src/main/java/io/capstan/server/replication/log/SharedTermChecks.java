@@ -14,16 +14,17 @@ import java.util.concurrent.CompletionStage;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Sends the term checks of several groups to one node as one request, when one task has begun them.
- * That request leaves after each of its rounds began, which is all that protocols.md R1 needs.
+ * A decorator that coalesces the term checks started by one task into one request per node. The
+ * shared request is sent after each of its rounds began, which is all that protocols.md R1
+ * requires.
  *
- * <p>Thread safety: safe for use by several threads; nothing blocks.
+ * <p>Thread safety: safe for concurrent use; never blocks.
  */
 public final class SharedTermChecks implements PeerTerms {
   private final PeerTerms peers;
   private final Runnable flush = this::sendAll;
 
-  // Guarded by this. By node.
+  // Keyed by node id. Guarded by this.
   private Map<String, List<Check>> waiting = new HashMap<>();
 
   private record Check(TermCheckRequest request, CompletableFuture<TermCheckResponse> answer) {}
@@ -67,7 +68,9 @@ public final class SharedTermChecks implements PeerTerms {
     }
   }
 
-  /** Only the answer to the shared request gets the nonce that a round expects. */
+  /**
+   * Completes a check, substituting its own nonce only if the response matches the shared request.
+   */
   private static void end(
       Check check,
       TermCheckRequest sent,

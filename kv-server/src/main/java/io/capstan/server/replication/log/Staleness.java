@@ -7,17 +7,17 @@ import java.util.concurrent.atomic.AtomicReference;
 import org.jspecify.annotations.Nullable;
 
 /**
- * How old a replica's rows may be at most (protocols.md R10).
+ * An upper bound on the staleness of a replica's rows (protocols.md R10).
  *
- * <p>A {@link Mark} taken before a leader was asked is proved once the replica has applied what the
- * leader had committed: from then on the rows are no older than the mark. Its age is the larger of
- * what the two clocks say, because a suspended machine stops the monotonic one and an operator may
- * set back the other, plus a margin for their drift.
+ * <p>A {@link Mark} is taken before the leader is probed, and is proved once the replica has
+ * applied the leader's commit index. From then on the rows are at least as recent as the mark. The
+ * mark's age is the larger of the monotonic and wall-clock ages, plus a drift margin, because
+ * suspending the machine stops the monotonic clock and an operator may set the wall clock back.
  *
- * <p>Thread safety: safe for use by several threads.
+ * <p>Thread safety: safe for concurrent use.
  */
 final class Staleness {
-  /** Clocks may run this much apart: one part in a thousand. */
+  /** The assumed maximum clock drift is one part in this many. */
   private static final long DRIFT_DIVISOR = 1000;
 
   private static final long NANOS_PER_MILLI = 1_000_000;
@@ -31,7 +31,7 @@ final class Staleness {
     this.clock = clock;
   }
 
-  /** A moment on both clocks of this node. */
+  /** A reading of this node's monotonic and wall clocks. */
   record Mark(long monotonicNanos, long wallMillis) {
     boolean laterThan(Mark other) {
       return monotonicNanos - other.monotonicNanos > 0;
@@ -42,13 +42,15 @@ final class Staleness {
     return new Mark(ticker.nanos(), clock.millis());
   }
 
-  /** The rows are as fresh as {@code mark}. A mark older than the newest changes nothing. */
+  /**
+   * Records that the rows are at least as recent as {@code mark}, unless a later mark is proved.
+   */
   void proved(Mark mark) {
     newest.accumulateAndGet(
         mark, (held, proved) -> held == null || mark.laterThan(held) ? mark : held);
   }
 
-  /** The bound now; empty while nothing was proved. */
+  /** Returns the current bound, or empty if no mark has been proved. */
   OptionalLong boundMillis() {
     Mark held = newest.get();
     return held == null ? OptionalLong.empty() : OptionalLong.of(boundMillis(held, mark()));
@@ -57,7 +59,7 @@ final class Staleness {
   static long boundMillis(Mark proved, Mark now) {
     long monotonicNanos = Math.max(0, now.monotonicNanos() - proved.monotonicNanos());
     long monotonicMillis = (monotonicNanos + NANOS_PER_MILLI - 1) / NANOS_PER_MILLI;
-    // One more for the fraction that the wall clock does not show.
+    // Add 1 ms because the wall clock truncates to milliseconds.
     long wallMillis = Math.max(0, now.wallMillis() - proved.wallMillis()) + 1;
     long elapsed = Math.max(monotonicMillis, wallMillis);
     return elapsed + elapsed / DRIFT_DIVISOR + 1;

@@ -14,12 +14,12 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 
 /**
- * This node's replica of one STRONG shard: writes, and the permission to read at each level.
+ * This node's replica of one STRONG shard, providing writes and read points at each consistency
+ * level.
  *
- * <p>It holds no rows: whoever gets a {@link ReadPoint} reads them from the store.
+ * <p>It holds no rows: the caller obtains a {@link ReadPoint} and then reads from the store.
  *
- * <p>Thread safety: safe for use by several threads; nothing blocks but {@link #close} and {@link
- * #status}.
+ * <p>Thread safety: safe for concurrent use. Only {@link #close} and {@link #status} block.
  */
 public final class StrongShard implements ShardLog, AutoCloseable {
   private static final long NANOS_PER_MICRO = 1000;
@@ -46,8 +46,8 @@ public final class StrongShard implements ShardLog, AutoCloseable {
   }
 
   /**
-   * Puts a shard on top of its group; its entries are {@code ShardEntry}s. Until the replica has
-   * all that it had before it was stopped, it serves no rows of its own (protocols.md R13).
+   * Starts a shard on a Raft group whose entries are {@code ShardEntry}s. The replica serves no
+   * local reads until it has caught up with its state from before the restart (protocols.md R13).
    */
   public static StrongShard start(
       RaftGroup group,
@@ -55,7 +55,7 @@ public final class StrongShard implements ShardLog, AutoCloseable {
       String clusterId,
       ShardSettings settings,
       ReplicaRuntime runtime) {
-    group.regainLog(); // first: it fails when the replica stops at this moment
+    group.regainLog(); // must come first: throws if the replica is stopping
     WriteBatcher batcher =
         WriteBatcher.start(Long.toUnsignedString(group.lineage()), group, settings, runtime);
     LeaderReads reads = new LeaderReads(group, batcher, peers, clusterId, settings, runtime);
@@ -142,7 +142,7 @@ public final class StrongShard implements ShardLog, AutoCloseable {
             0));
   }
 
-  /** How old this replica's rows may be at most; empty: nothing is known yet. */
+  /** Returns the maximum staleness of this replica's rows, or empty if not yet known. */
   public OptionalLong stalenessBoundMillis() {
     return staleness.boundMillis();
   }
@@ -152,22 +152,22 @@ public final class StrongShard implements ShardLog, AutoCloseable {
     return group.visibleIndex();
   }
 
-  /** The replica as an operator sees it; reads the size of the log from disk. */
+  /** Returns the replica's status for operators. Reads the log size from disk. */
   public GroupStatus status() {
     return group.status();
   }
 
-  /** The batcher, for its counters. */
+  /** Returns the write batcher, for metrics. */
   public WriteBatcher batcher() {
     return batcher;
   }
 
-  /** The linearizable reads, for the freshness protocol and for counters. */
+  /** Returns the linearizable read path, for freshness probes and metrics. */
   public LeaderReads reads() {
     return reads;
   }
 
-  /** The group underneath, which closes with its host. */
+  /** Returns the underlying Raft group, which is closed by its host. */
   public RaftGroup group() {
     return group;
   }
@@ -176,7 +176,7 @@ public final class StrongShard implements ShardLog, AutoCloseable {
     return staleness;
   }
 
-  /** Refuses what waits to be written. The group goes on until its host closes. */
+  /** Rejects queued writes. The Raft group keeps running until its host closes. */
   @Override
   public void close() {
     batcher.close();

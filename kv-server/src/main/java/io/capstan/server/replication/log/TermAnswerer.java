@@ -7,9 +7,10 @@ import io.capstan.server.replication.ratis.RaftGroup;
 import io.capstan.server.replication.ratis.RaftHost;
 
 /**
- * Answers a leader's term check with the terms that this node's replicas are in.
+ * The handler for a leader's term check. It responds with the current terms of this node's
+ * replicas.
  *
- * <p>Thread safety: safe for use by several threads; never blocks.
+ * <p>Thread safety: safe for concurrent use; never blocks.
  */
 public final class TermAnswerer {
   private final RaftHost host;
@@ -20,7 +21,10 @@ public final class TermAnswerer {
     this.clusterId = clusterId;
   }
 
-  /** Reads the terms now; 0 for a group without a running replica here. */
+  /**
+   * Returns the current term of each requested group, or 0 if it has no running replica on this
+   * node.
+   */
   public TermCheckResponse answer(TermCheckRequest request) {
     TermCheckResponse.Builder answer = TermCheckResponse.newBuilder().setNonce(request.getNonce());
     if (request.getClusterId().equals(clusterId)) {

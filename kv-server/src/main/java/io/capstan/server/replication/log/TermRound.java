@@ -17,14 +17,14 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * One term check under way.
+ * One in-flight round of leadership confirmation.
  *
- * <p>Thread safety: safe for use by several threads.
+ * <p>Thread safety: safe for concurrent use.
  */
 final class TermRound {
   private static final Logger LOG = LoggerFactory.getLogger(TermRound.class);
 
-  /** When the voters that were asked first take longer, the others are asked too. */
+  /** The time to wait for the preferred voters before also contacting the others. */
   private static final long FIRST_ALONE_NANOS = TimeUnit.MILLISECONDS.toNanos(20);
 
   private final Leadership leadership;
@@ -48,19 +48,22 @@ final class TermRound {
     return leadership;
   }
 
-  /** True once a majority confirms the term; false once none will, or patience ends. */
+  /**
+   * Returns a stage that completes with true once a majority confirms the term, or with false on
+   * timeout or once all voters have responded without forming a majority.
+   */
   CompletionStage<Boolean> confirmed() {
     return confirmed;
   }
 
-  /** Ids of the nodes counted so far. */
+  /** Returns the ids of the nodes that have confirmed the term so far. */
   List<String> replicas() {
     synchronized (lock) {
       return counted.stream().map(RaftPeerSpec::nodeIdOf).sorted().toList();
     }
   }
 
-  /** The peers that were counted when the round was confirmed. */
+  /** Returns the peers that formed the confirming majority. */
   Set<String> majority() {
     synchronized (lock) {
       return majority;
@@ -68,10 +71,11 @@ final class TermRound {
   }
 
   /**
-   * Asks everybody but self, whose term the {@link Leadership} has just been read from.
+   * Sends the term check to the other voters. This replica's term is already in the {@link
+   * Leadership}.
    *
-   * @param first if these are a majority, the others are asked only when one of them fails or is
-   *     slow
+   * @param first the preferred voters; if they form a majority, the others are contacted only if
+   *     one of them fails or is slow
    */
   void ask(
       String selfPeerId,
@@ -118,7 +122,7 @@ final class TermRound {
     }
   }
 
-  /** A peer that cannot even be asked is one that does not confirm. */
+  /** Sends the request to one peer. A failure to send counts as a missing confirmation. */
   private void ask(PeerTerms peers, String peerId, TermCheckRequest request, Runnable otherwise) {
     try {
       peers

@@ -7,20 +7,21 @@ import java.util.List;
 import java.util.Set;
 
 /**
- * The counting of one term check (protocols.md R1), as plain arithmetic.
+ * The side-effect-free vote counting for one leadership confirmation (protocols.md R1).
  *
- * <p>The leader of term t may serve a read when, after the read arrived, a majority of the voters
- * was still in exactly term t. A later leader needs the vote of a majority, which meets this one,
- * and a voter enters the later term before it votes: so nobody can have led after t before the read
- * arrived. Equal, not "at most": a replica that is starting, or that lost its disk, knows no term.
+ * <p>The leader of term t may serve a read if, after the read arrived, a majority of the voters was
+ * still in exactly term t. A later leader needs votes from a majority, which intersects this one,
+ * and a voter enters the later term before it votes. Hence no later leader was elected before the
+ * read arrived. The term must equal t, rather than be at most t, because a replica that is starting
+ * or has lost its disk reports no term.
  *
- * <p>Compare Raft (Ongaro's dissertation), section 6.4, where the leader's heartbeats ask the same.
+ * <p>See section 6.4 of Ongaro's Raft dissertation, where heartbeats serve the same purpose.
  *
- * @param group the lineage
- * @param term the leader's
- * @param nonce of this round
- * @param current peer ids of the voters
- * @param previous peer ids of the voters before the membership change in progress; empty: none
+ * @param group the group's lineage
+ * @param term the leader's term
+ * @param nonce the nonce of this round
+ * @param current the peer ids of the voters
+ * @param previous the peer ids of the old voters during a membership change; otherwise empty
  */
 record TermVotes(long group, long term, long nonce, Set<String> current, Set<String> previous) {
   TermVotes {
@@ -28,14 +29,17 @@ record TermVotes(long group, long term, long nonce, Set<String> current, Set<Str
     previous = Set.copyOf(previous);
   }
 
-  /** Everybody whose answer may matter. */
+  /** Returns the union of the current and previous voters. */
   Set<String> voters() {
     Set<String> voters = new HashSet<>(current);
     voters.addAll(previous);
     return voters;
   }
 
-  /** Whether an answer confirms the term for the voter that was asked. */
+  /**
+   * Returns true if the response comes from the expected voter and confirms the term for this
+   * round.
+   */
   boolean counts(String askedPeerId, TermCheckResponse answer) {
     if (term <= 0 || answer.getNonce() != nonce) {
       return false;
@@ -47,7 +51,10 @@ record TermVotes(long group, long term, long nonce, Set<String> current, Set<Str
         && answered.get(0).getPeerId().equals(askedPeerId);
   }
 
-  /** Whether these voters are a majority of the current voters, and of the previous ones if any. */
+  /**
+   * Returns true if the peers include a majority of the current voters, and of the previous voters
+   * if there are any.
+   */
   boolean confirmedBy(Set<String> counted) {
     return majority(current, counted) && (previous.isEmpty() || majority(previous, counted));
   }

@@ -24,15 +24,15 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Group commit in front of a shard's log: one entry is on its way, and what arrives meanwhile goes
- * into the next one together.
+ * Group commit for a shard's log. One entry is in flight at a time, and requests that arrive in the
+ * meantime are batched into the next one.
  *
- * <p>An entry is a {@link ShardEntry}. A command is refused (definitely did not happen) only while
- * it waits here; once its entry is handed over, anything but the entry's result makes it
+ * <p>An entry is a {@link ShardEntry}. A command can be refused (it definitely had no effect) only
+ * while it is queued. Once its entry is submitted, anything other than the entry's result makes it
  * OUTCOME_UNKNOWN (protocols.md R7).
  *
- * <p>Thread safety: safe for use by several threads. Callers never block; a thread of the batcher's
- * own hands entries over, which can block for a short time.
+ * <p>Thread safety: safe for concurrent use. Callers never block; a dedicated thread submits the
+ * entries, which can block briefly.
  */
 public final class WriteBatcher implements AutoCloseable {
   private static final Logger LOG = LoggerFactory.getLogger(WriteBatcher.class);
@@ -51,10 +51,10 @@ public final class WriteBatcher implements AutoCloseable {
   private final Thread thread;
 
   private final Sweeper expiry;
-  // Those whose entry is on its way.
+  // The requests in the entry that is in flight.
   private volatile List<Pending> inFlight = List.of();
 
-  /** Starts the batcher of a replica, which need not lead. */
+  /** Creates a batcher without starting its thread. The replica need not be the leader. */
   WriteBatcher(String name, EntryLog log, ShardSettings settings, ReplicaRuntime runtime) {
     this.name = name;
     this.log = log;
@@ -70,7 +70,7 @@ public final class WriteBatcher implements AutoCloseable {
     this.thread = Threads.daemon("batcher-" + name, this::run);
   }
 
-  /** A batcher at work. */
+  /** Creates and starts a batcher. */
   public static WriteBatcher start(
       String name, EntryLog log, ShardSettings settings, ReplicaRuntime runtime) {
     WriteBatcher batcher = new WriteBatcher(name, log, settings, runtime);
@@ -78,7 +78,7 @@ public final class WriteBatcher implements AutoCloseable {
     return batcher;
   }
 
-  /** Writes one command; what it led to comes with the position of its entry. */
+  /** Queues a command and returns its outcome together with the position of its entry. */
   public CompletionStage<Written> write(Command command, long deadlineNanos) {
     Pending.Write write = new Pending.Write(command, deadlineNanos);
     enqueue(write);
@@ -86,10 +86,10 @@ public final class WriteBatcher implements AutoCloseable {
   }
 
   /**
-   * Lets a read ride in the next entry (protocols.md R2).
+   * Attaches a read barrier to the next entry (protocols.md R2).
    *
-   * @return where that entry stands, once it is applied here: this replica led after the call.
-   *     Fails definitely always, because a read leaves no trace
+   * @return the entry's position once it is applied locally, which proves that this replica was the
+   *     leader after the call. Failures are always definite, because a read has no effect
    */
   public CompletionStage<LogPosition> barrier(long deadlineNanos) {
     Pending.Barrier barrier = new Pending.Barrier(deadlineNanos);
@@ -97,22 +97,22 @@ public final class WriteBatcher implements AutoCloseable {
     return barrier.promise();
   }
 
-  /** Writes and barriers that wait for their entry now. */
+  /** Returns the number of queued writes and barriers. */
   public int queued() {
     return queue.size();
   }
 
-  /** Entries handed over so far. */
+  /** Returns the number of entries committed through this batcher. */
   public long entryCount() {
     return entries.sum();
   }
 
-  /** Commands in those entries. */
+  /** Returns the number of commands committed through this batcher. */
   public long commandCount() {
     return commands.sum();
   }
 
-  /** Refuses what waits; what is on its way becomes unknown. */
+  /** Refuses queued requests and fails in-flight writes with OUTCOME_UNKNOWN. */
   @Override
   public void close() {
     fail(queue.close(), pending -> refused("the shard is closing"));
@@ -144,7 +144,7 @@ public final class WriteBatcher implements AutoCloseable {
     }
   }
 
-  /** Carries a batch to its end. */
+  /** Submits a batch as one entry, blocks for the result, and completes the batch's requests. */
   private void carry(List<Pending> batch) {
     List<Pending.Write> writes =
         batch.stream()
@@ -226,7 +226,9 @@ public final class WriteBatcher implements AutoCloseable {
     }
   }
 
-  /** A barrier carries nothing that may happen: it is refused where a command is unknown. */
+  /**
+   * Returns the failure for a request, made definite for a barrier because a barrier has no effect.
+   */
   private static CapstanException reasonFor(
       Pending pending, Function<Pending, CapstanException> reason) {
     CapstanException failure = reason.apply(pending);

@@ -4,9 +4,10 @@ import io.capstan.log.v1.WriteOutcome;
 import io.capstan.server.replication.LogPosition;
 
 /**
- * A command that was applied.
+ * The result of an applied command.
  *
- * @param outcome what it led to, which may be a refusal
- * @param position of the entry that carried it, or that repeated the outcome of an earlier attempt
+ * @param outcome the command's outcome, which may be a refusal
+ * @param position the position of the entry that contained the command, even if it was deduplicated
+ *     as a retry
  */
 public record Written(WriteOutcome outcome, LogPosition position) {}

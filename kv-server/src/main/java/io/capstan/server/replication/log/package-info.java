@@ -1,8 +1,7 @@
 /**
- * The log of a STRONG shard as requests see it: {@link
- * io.capstan.server.replication.log.StrongShard} puts its writes (gathered by {@link
- * io.capstan.server.replication.log.WriteBatcher}) and its reads (confirmed by {@link
- * io.capstan.server.replication.log.LeaderReads}) behind one door.
+ * The request path of a STRONG shard's log. {@link io.capstan.server.replication.log.StrongShard}
+ * is the facade for writes, batched by {@link io.capstan.server.replication.log.WriteBatcher}, and
+ * reads, confirmed by {@link io.capstan.server.replication.log.LeaderReads}.
  */
 @NullMarked
 package io.capstan.server.replication.log;

@@ -5,9 +5,10 @@ import java.util.concurrent.CompletionStage;
 import java.util.concurrent.atomic.LongAdder;
 
 /**
- * This node's own replicas for those who copy slices to it: counts what they store.
+ * A decorator for the local replica that counts the bytes stored while slices are copied to this
+ * node.
  *
- * <p>Thread safety: safe for use by several threads.
+ * <p>Thread safety: safe for concurrent use.
  */
 public final class ArrivingRows extends ForwardingReplica {
   private final LongAdder bytes = new LongAdder();
@@ -16,7 +17,7 @@ public final class ArrivingRows extends ForwardingReplica {
     super(own);
   }
 
-  /** Keys and values of the rows that were copied so far. */
+  /** Returns the total size of the keys and values copied so far. */
   public long bytes() {
     return bytes.sum();
   }

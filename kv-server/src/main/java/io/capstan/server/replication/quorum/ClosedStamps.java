@@ -18,16 +18,17 @@ import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.atomic.AtomicLong;
 
 /**
- * Up to which times this node's replicas take no new rows any more, by keyspace and by the stamps
- * of the rows (protocols.md Q4).
+ * The per-keyspace tombstone GC watermarks, below which this node's replicas reject new rows
+ * (protocols.md Q4).
  *
- * <p>A keyspace is <em>closed</em> up to a time while somebody finds out whether all replicas have
- * the same rows up to it, and <em>purged</em> up to a time once they had: what was deleted before
- * is gone for good, and whoever still brings an earlier row would bring it back.
+ * <p>A keyspace is <em>closed</em> up to a time while a GC round verifies that all replicas have
+ * the same rows up to that time, and <em>purged</em> up to it once the round succeeds. Tombstones
+ * from before the purge time are removed permanently, so accepting an older row could resurrect
+ * deleted data.
  *
- * <p>Both are kept in a file beside the rows, so that a restart changes nothing: one line each.
+ * <p>The watermarks are persisted in a file next to the rows, one per line.
  *
- * <p>Thread safety: safe for use by several threads.
+ * <p>Thread safety: safe for concurrent use.
  */
 public final class ClosedStamps {
   private static final String FILE = "eventual.purges";
@@ -39,20 +40,22 @@ public final class ClosedStamps {
   private final Path file;
   private final Ticker ticker;
   private final AtomicLong refused = new AtomicLong();
-  // Not kept: every state of the cluster says it again.
+  // Not persisted, because every cluster state includes it.
   private final Map<Integer, Long> abandoned = new ConcurrentHashMap<>();
   private volatile Map<Integer, Marks> keyspaces;
 
   /**
-   * What holds for one keyspace.
+   * The watermarks of one keyspace.
    *
-   * @param unboundMillis purges up to this time do not bind the node
-   * @param closings by the round that has asked for them
+   * @param unboundMillis purges up to this time are not enforced on this node
+   * @param closings the pending closings, by GC round
    */
   private record Marks(long purgedMillis, long unboundMillis, Map<Long, Closing> closings) {
     static final Marks NONE = new Marks(0, 0, Map.of());
 
-    /** Up to when old rows are refused because they were purged. */
+    /**
+     * Returns the time before which rows are rejected because of a purge, or 0 if none is enforced.
+     */
     long boundMillis() {
       return purgedMillis > unboundMillis ? purgedMillis : 0;
     }
@@ -65,7 +68,9 @@ public final class ClosedStamps {
       return closed;
     }
 
-    /** No purge binds the node that was decided by now, or may have been. */
+    /**
+     * Returns a copy that is exempt from every purge that was, or may have been, decided so far.
+     */
     Marks unbound() {
       return new Marks(purgedMillis, Math.max(purgedMillis, closedMillis()), closings);
     }
@@ -82,7 +87,7 @@ public final class ClosedStamps {
   private record Closing(long throughMillis, long sinceNanos) {}
 
   /**
-   * A closing about which nothing has been decided for long.
+   * A closing that has been undecided for too long.
    *
    * @param throughMillis stamps before this time are closed
    */
@@ -95,7 +100,7 @@ public final class ClosedStamps {
     this.keyspaces = Map.copyOf(keyspaces);
   }
 
-  /** As an earlier run of the node has left them. */
+  /** Loads the persisted watermarks. */
   public static ClosedStamps of(FileOps files, Path nodeDirectory, Ticker ticker)
       throws IOException {
     Path file = nodeDirectory.resolve(FILE);
@@ -119,7 +124,7 @@ public final class ClosedStamps {
     return new ClosedStamps(files, file, ticker, marks);
   }
 
-  /** Of replicas whose rows are never closed. */
+  /** Returns an instance without watermarks, for replicas that do not run tombstone GC. */
   static ClosedStamps none() {
     return new ClosedStamps(FileOps.system(), Path.of(FILE), Ticker.system(), Map.of());
   }
@@ -130,18 +135,22 @@ public final class ClosedStamps {
     return marks.with(closings);
   }
 
-  /** Rows with stamps before this time are not taken any more, whatever was decided. */
+  /**
+   * Returns the time before which new rows are rejected, because of either a purge or a pending
+   * closing.
+   */
   long closedMillis(int keyspaceIncarnation) {
     return marks(keyspaceIncarnation).closedMillis();
   }
 
-  /** What was deleted before this time is gone from all replicas for good, or may be. */
+  /** Returns the enforced purge time. Tombstones from before it may be gone from all replicas. */
   public long purgedMillis(int keyspaceIncarnation) {
     return marks(keyspaceIncarnation).boundMillis();
   }
 
   /**
-   * What was deleted before this time can be removed here, whether or not older rows are refused.
+   * Returns the time before which tombstones can be removed locally, whether or not the purge is
+   * enforced.
    */
   long removableMillis(int keyspaceIncarnation) {
     return marks(keyspaceIncarnation).purgedMillis();
@@ -152,9 +161,9 @@ public final class ClosedStamps {
   }
 
   /**
-   * An operator has accepted that this node lacks rows: the purges until now say nothing about the
-   * rows that it has, and it takes old ones from whoever has them. Later purges bind it, for their
-   * rounds compare its rows, too.
+   * Stops enforcing past purges, after an operator has accepted that this node lost rows. The node
+   * then accepts old rows from any replica. Later purges are enforced, because their rounds verify
+   * this node's rows too.
    */
   public synchronized void unbind() throws IOException {
     Map<Integer, Marks> all = new TreeMap<>(keyspaces);
@@ -163,10 +172,9 @@ public final class ClosedStamps {
   }
 
   /**
-   * From now on no row with a stamp before this time is taken, until it is decided what becomes of
-   * the round.
+   * Rejects rows stamped before the given time until the GC round is decided.
    *
-   * @param round tells this closing from others
+   * @param round the id of the GC round
    */
   public synchronized void close(int keyspaceIncarnation, long round, long throughMillis)
       throws IOException {
@@ -177,7 +185,7 @@ public final class ClosedStamps {
     keep(keyspaceIncarnation, with(marks(keyspaceIncarnation), round, closing));
   }
 
-  /** A round has come to nothing, and nobody will decide otherwise. */
+  /** Cancels the closing of a GC round that has definitely failed. */
   public synchronized void release(int keyspaceIncarnation, long round) throws IOException {
     Marks marks = marks(keyspaceIncarnation);
     if (marks.closings().containsKey(round)) {
@@ -188,10 +196,10 @@ public final class ClosedStamps {
   }
 
   /**
-   * What the cluster has decided.
+   * Applies the cluster's GC decisions.
    *
-   * @param purgedMillis the latest time up to which the keyspace is purged
-   * @param abandonedMillis no closing up to this time leads to a purge any more
+   * @param purgedMillis the keyspace's latest purge time
+   * @param abandonedMillis closings up to this time can no longer lead to a purge
    */
   public synchronized void decided(int keyspaceIncarnation, long purgedMillis, long abandonedMillis)
       throws IOException {
@@ -205,7 +213,7 @@ public final class ClosedStamps {
     }
   }
 
-  /** A keyspace was dropped. */
+  /** Removes the watermarks of a dropped keyspace. */
   public synchronized void forget(int keyspaceIncarnation) throws IOException {
     abandoned.remove(keyspaceIncarnation);
     if (keyspaces.containsKey(keyspaceIncarnation)) {
@@ -213,25 +221,25 @@ public final class ClosedStamps {
     }
   }
 
-  /** Counts a row that is too old; answers with how many have come. */
+  /** Counts a row that was rejected as too old, and returns the new count. */
   long refuse() {
     return refused.incrementAndGet();
   }
 
   /**
-   * Rows that came though they are too old, since this node started. Each would have brought
-   * something back that was deleted, or some node has lost it without noticing.
+   * Returns the number of rows rejected as too old since this node started. Each one would have
+   * resurrected deleted data, or indicates undetected data loss on some node.
    */
   public long refused() {
     return refused.get();
   }
 
-  /** The keyspaces that something is known of. */
+  /** Returns the incarnations of the keyspaces that have watermarks. */
   public List<Integer> known() {
     return List.copyOf(keyspaces.keySet());
   }
 
-  /** Closings about which nothing has been decided within a time. */
+  /** Returns the closings that have been undecided for longer than {@code within}. */
   public List<Overdue> overdue(Duration within) {
     List<Overdue> overdue = new ArrayList<>();
     keyspaces.forEach(
@@ -255,7 +263,9 @@ public final class ClosedStamps {
     keep(all);
   }
 
-  /** What is on the disk comes first: nobody may be told of what a crash can undo. */
+  /**
+   * Persists the watermarks before publishing them, so that a crash cannot undo a visible change.
+   */
   private void keep(Map<Integer, Marks> all) throws IOException {
     files.writeAtomically(file, toBytes(all));
     keyspaces = Map.copyOf(all);

@@ -7,20 +7,21 @@ import java.util.concurrent.atomic.LongAdder;
 import java.util.function.Function;
 
 /**
- * The bytes that comparisons of replicas put on the network: those of a node's requests and of the
- * answers to them, without what the transport adds.
+ * A counter of anti-entropy traffic: this node's requests and their responses, excluding transport
+ * overhead.
  *
- * <p>Thread safety: safe for use by several threads.
+ * <p>Thread safety: safe for concurrent use.
  */
 public final class ComparedBytes {
   private final LongAdder bytes = new LongAdder();
 
-  /** The same way to another node, with everything counted that goes there or comes back. */
+  /** Wraps a peer connection so that its requests and responses are counted. */
   public Function<ReplicaRequest.Builder, CompletionStage<ReplicaAnswer>> counting(
       Function<ReplicaRequest.Builder, CompletionStage<ReplicaAnswer>> peer) {
     return request -> {
       CompletionStage<ReplicaAnswer> answered = peer.apply(request);
-      bytes.add(request.build().getSerializedSize()); // with what was added to send it
+      // measured after sending, which fills in more fields
+      bytes.add(request.build().getSerializedSize());
       return answered.thenApply(
           answer -> {
             bytes.add(answer.getSerializedSize());
@@ -29,7 +30,7 @@ public final class ComparedBytes {
     };
   }
 
-  /** All of them so far. */
+  /** Returns the total number of bytes counted. */
   public long total() {
     return bytes.sum();
   }

@@ -10,11 +10,11 @@ import java.util.Set;
 import java.util.concurrent.TimeUnit;
 
 /**
- * When each slice is compared with one other node: once in every interval, and again after that
- * node was away. Who has waited longest comes first. A slice whose comparison failed waits by
- * itself, longer each time, and holds up no other.
+ * The anti-entropy schedule for the slices shared with one peer. Each slice is compared once per
+ * interval and after the peer was unreachable, the most overdue first. A slice whose comparison
+ * failed backs off exponentially without delaying the others.
  *
- * <p>Thread safety: safe for use by several threads.
+ * <p>Thread safety: safe for concurrent use.
  */
 final class ComparisonPlan {
   private static final long RETRY_NANOS_MIN = TimeUnit.SECONDS.toNanos(1);
@@ -23,16 +23,17 @@ final class ComparisonPlan {
   private final long intervalNanos;
   private final Map<Shared, Turn> turns = new HashMap<>();
   private boolean away = true;
-  // When to ask anew what both nodes hold.
+  // When to refresh the set of shared slices.
   private long lookNanos;
 
   /**
-   * When a slice is due, and how often it has failed since it was last compared.
+   * A slice's due time and number of consecutive failures.
    *
-   * @param comparedNanos when that was; at first, when the slice came into the plan
+   * @param comparedNanos the time of the last successful comparison, or initially the time the
+   *     slice was added
    */
   private record Turn(long dueNanos, int failures, long comparedNanos) {
-    /** Due by then, unless it waits because it failed. */
+    /** Moves the due time up to {@code nanos}, unless the slice is backing off after a failure. */
     Turn by(long nanos) {
       return failures == 0 && dueNanos - nanos > 0 ? new Turn(nanos, 0, comparedNanos) : this;
     }
@@ -42,12 +43,12 @@ final class ComparisonPlan {
     this.intervalNanos = interval.toNanos();
   }
 
-  /** The other node cannot be reached: all is to be compared when it is back. */
+  /** Records that the peer is unreachable, so that all slices are compared when it returns. */
   synchronized void away() {
     away = true;
   }
 
-  /** Whether something is due. */
+  /** Returns true if a slice is due or the set of shared slices needs refreshing. */
   synchronized boolean isDue(long nowNanos) {
     return away
         || lookNanos - nowNanos <= 0
@@ -55,9 +56,9 @@ final class ComparisonPlan {
   }
 
   /**
-   * The slices that are due, those first that have waited longest.
+   * Returns the slices that are due, the most overdue first.
    *
-   * @param shared what both nodes hold now
+   * @param shared the slices that both nodes currently hold
    */
   synchronized List<Shared> due(List<Shared> shared, long nowNanos) {
     lookNanos = nowNanos + intervalNanos;
@@ -83,9 +84,9 @@ final class ComparisonPlan {
   }
 
   /**
-   * It could not be compared.
+   * Records a failed comparison and schedules a retry.
    *
-   * @return how often in a row
+   * @return the number of consecutive failures
    */
   synchronized int failed(Shared slice, long nowNanos) {
     Turn turn = turns.get(slice);
@@ -100,14 +101,14 @@ final class ComparisonPlan {
     return turns.isEmpty();
   }
 
-  /** How many slices are due, or have failed. */
+  /** Returns the number of slices that are due or have failed. */
   synchronized long left(long nowNanos) {
     return turns.values().stream()
         .filter(turn -> away || turn.failures > 0 || turn.dueNanos - nowNanos <= 0)
         .count();
   }
 
-  /** The longest time that a slice has gone without a comparison. */
+  /** Returns the longest time that any slice has gone without a successful comparison. */
   synchronized long ageNanos(long nowNanos) {
     return turns.values().stream().mapToLong(turn -> nowNanos - turn.comparedNanos).max().orElse(0);
   }

@@ -12,13 +12,13 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Whether this node still has all rows of EVENTUAL keyspaces that it answered for. While it may
- * lack some it counts in no quorum (protocols.md Q5).
+ * A record of whether this node has lost acknowledged rows of EVENTUAL keyspaces. While a loss is
+ * recorded, the node does not count toward any quorum (protocols.md Q5).
  *
- * <p>A loss is noted in a file beside the rows, so that a restart changes nothing: its id in the
- * first line, what was found in the second.
+ * <p>A loss is persisted in a file next to the rows, with its id on the first line and its
+ * description on the second.
  *
- * <p>Thread safety: safe for use by several threads.
+ * <p>Thread safety: safe for concurrent use.
  */
 public final class Completeness {
   private static final Logger LOG = LoggerFactory.getLogger(Completeness.class);
@@ -29,10 +29,10 @@ public final class Completeness {
   private volatile @Nullable Loss loss;
 
   /**
-   * Rows that were there and are not.
+   * A detected loss of rows.
    *
-   * @param id by which an operator can accept this loss and no other
-   * @param found what was wrong with the disk
+   * @param id the id with which an operator accepts this specific loss
+   * @param found a description of the disk problem
    */
   public record Loss(String id, String found) {
     private static Loss parse(byte[] bytes) {
@@ -40,7 +40,7 @@ public final class Completeness {
       return new Loss(lines[0], lines.length > 1 ? lines[1] : "");
     }
 
-    /** The same thing found again is not said twice. */
+    /** Combines this loss with an earlier one, without repeating a description. */
     private Loss with(Loss before) {
       boolean isNew = !before.found.contains(found);
       return new Loss(id, isNew ? before.found + "; " + found : before.found);
@@ -57,20 +57,20 @@ public final class Completeness {
     this.loss = loss;
   }
 
-  /** As an earlier run of the node has left it. */
+  /** Loads the persisted state. */
   public static Completeness of(FileOps files, Path nodeDirectory) throws IOException {
     Path file = nodeDirectory.resolve(FILE);
     return new Completeness(files, file, files.read(file).map(Loss::parse).orElse(null));
   }
 
-  /** What was lost and has not been merged from the others yet; empty: nothing. */
+  /** Returns the loss that has yet to be rebuilt from other replicas, if any. */
   public Optional<Loss> loss() {
     return Optional.ofNullable(loss);
   }
 
   /**
-   * Notes a loss, before anything is made of what is left. With one that was noted before it is a
-   * new one: who accepts a loss has seen all of it.
+   * Durably records a loss. Must be called before the remaining rows are used. A further loss gets
+   * a new id, so that an operator cannot accept it without having seen it.
    */
   public synchronized void lost(String found, RandomGenerator random) throws IOException {
     Loss before = loss;
@@ -86,7 +86,7 @@ public final class Completeness {
         found);
   }
 
-  /** Has the node count again, unless it has lost more since; answers whether it counts. */
+  /** Clears the loss if it is still the given one, and returns whether it was cleared. */
   synchronized boolean regained(Loss merged) throws IOException {
     boolean isAll = merged.equals(loss);
     if (isAll) {
@@ -95,7 +95,7 @@ public final class Completeness {
     return isAll;
   }
 
-  /** From now on the node counts again. */
+  /** Clears the loss, so that the node counts toward quorums again. */
   public synchronized void regained() throws IOException {
     files.delete(file);
     loss = null;

@@ -30,15 +30,15 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * The writes that have lost against others on this node, although the writers of those had not seen
- * them (protocols.md Q11). They are in the store beside the rows, and change in the same batch.
+ * The journal of writes that lost a last-write-wins merge on this node without having been seen by
+ * the winning writer (protocols.md Q11). It is stored with the rows and updated in the same batch.
  *
- * <p>Only the write itself tells what its writer has seen. That is remembered for a while, because
- * the seen version may come here after the write, or come again. Once it is forgotten, a write is
- * kept that need not be; none is left out.
+ * <p>Only the original write carries the version that its writer had seen. Recently seen versions
+ * are remembered, because such a version may arrive after that write, or arrive again. Once one is
+ * forgotten, the journal may record a false conflict, but it never misses a real one.
  *
- * <p>Thread safety: {@link ReplicaWriter}'s thread changes it. Any thread may read the counts, and
- * whether a keyspace has a journal.
+ * <p>Thread safety: modified only by {@link ReplicaWriter}'s thread. Any thread may read the
+ * counters and check whether a keyspace has a journal.
  */
 public final class ConflictJournal {
   private static final Logger LOG = LoggerFactory.getLogger(ConflictJournal.class);
@@ -54,11 +54,11 @@ public final class ConflictJournal {
   private final long bytesMax;
   private final AtomicLong journalled = new AtomicLong();
   private final AtomicLong evicted = new AtomicLong();
-  // By keyspace incarnation.
+  // Keyed by keyspace incarnation.
   private final Map<Integer, Kept> kept = new HashMap<>();
   private final Set<Stamp> seen = Collections.newSetFromMap(new Latest());
 
-  /** Forgets the oldest ones. */
+  /** A bounded map that evicts its oldest entries. */
   private static final class Latest extends LinkedHashMap<Stamp, Boolean> {
     private static final long serialVersionUID = 1;
 
@@ -68,9 +68,9 @@ public final class ConflictJournal {
     }
   }
 
-  /** What the journal has of one keyspace. */
+  /** The in-memory index of one keyspace's journal. */
   private static final class Kept {
-    // The one that has lost first comes first; after a start, the one that was written first.
+    // In the order in which the writes lost; after a restart, in stamp order.
     private final Map<VersionKey, Long> writes = new LinkedHashMap<>();
     private long bytes;
 
@@ -91,19 +91,19 @@ public final class ConflictJournal {
   }
 
   /**
-   * Knows what the store has already.
+   * Loads the journal from the store.
    *
-   * @param writesMax how many writes a keyspace keeps, by its incarnation; 0: it has no journal;
-   *     below 0: that is not known now
+   * @param writesMax maps a keyspace incarnation to its journal's capacity: 0 if it has no journal,
+   *     negative if currently unknown
    */
   ConflictJournal(RowStore store, IntUnaryOperator writesMax) {
     this(store, writesMax, BYTES_MAX);
   }
 
   /**
-   * The same with another bound.
+   * Loads the journal with a custom size limit.
    *
-   * @param bytesMax of what each keyspace has on the disk
+   * @param bytesMax the maximum journal size per keyspace
    */
   ConflictJournal(RowStore store, IntUnaryOperator writesMax, long bytesMax) {
     this.store = store;
@@ -112,22 +112,25 @@ public final class ConflictJournal {
     readAgain();
   }
 
-  /** Writes that came into the journal since this node started. */
+  /** Returns the number of writes added to the journal since this node started. */
   public long journalled() {
     return journalled.get();
   }
 
-  /** Writes that had to leave it since then: for others, or with their slice. */
+  /**
+   * Returns the number of writes evicted since this node started, for space or because their slice
+   * moved.
+   */
   public long evicted() {
     return evicted.get();
   }
 
-  /** Whether a keyspace has one. */
+  /** Returns true if the keyspace has a journal. */
   boolean isOn(int keyspaceIncarnation) {
     return writesMax.applyAsInt(keyspaceIncarnation) > 0;
   }
 
-  /** Two rows of a key are merged, and the batch writes the result. */
+  /** Adds the journal changes that result from merging two rows to the batch. */
   void merged(RowStore.Batch batch, byte[] diskKey, @Nullable Row present, Row arriving) {
     Stamp last = arriving.seen();
     if (present == null && last == null) {
@@ -152,7 +155,9 @@ public final class ConflictJournal {
     return new VersionKey(row.keyspaceIncarnation(), row.rest(), version);
   }
 
-  /** Somebody has seen it, and written then: it is no conflict. */
+  /**
+   * Removes a write from the journal because a later writer had seen it, so it is not a conflict.
+   */
   private void withdraw(RowStore.Batch batch, VersionKey write) {
     Kept journal = kept.get(write.keyspaceIncarnation());
     if (journal != null && journal.remove(write)) {
@@ -180,7 +185,7 @@ public final class ConflictJournal {
     journalled.incrementAndGet();
   }
 
-  /** Evicts what is too much, the oldest first, in the batch that has made it so. */
+  /** Adds evictions to the batch, oldest first, until every journal is within its limits. */
   void trim(RowStore.Batch batch) {
     kept.forEach(
         (incarnation, journal) -> {
@@ -197,7 +202,7 @@ public final class ConflictJournal {
     evicted.incrementAndGet();
   }
 
-  /** Removes what is of dropped keyspaces, and what is too much since a keyspace was altered. */
+  /** Deletes the journals of dropped keyspaces and trims those whose limit was lowered. */
   void removeDropped(IntPredicate isDropped) {
     RowStore.Batch batch = new RowStore.Batch();
     for (int incarnation : kept.keySet().stream().filter(isDropped::test).toList()) {
@@ -209,7 +214,7 @@ public final class ConflictJournal {
     write(batch);
   }
 
-  /** Evicts what is of a slice that leaves this node. */
+  /** Evicts the writes of a slice that is moving off this node. */
   void removeSlice(int slice) {
     RowStore.Batch batch = new RowStore.Batch();
     for (Kept journal : kept.values()) {
@@ -227,7 +232,7 @@ public final class ConflictJournal {
     }
   }
 
-  /** Forgets what it knows: after a failure the store may have lost the latest batches. */
+  /** Reloads the journal from the store, which may have lost recent batches in a failure. */
   void readAgain() {
     kept.clear();
     seen.clear();

@@ -23,9 +23,9 @@ import io.capstan.version.Version;
 import java.util.Arrays;
 
 /**
- * The reader of the journal that {@link ConflictJournal} writes.
+ * A paged reader for the {@link ConflictJournal}.
  *
- * <p>Thread safety: safe for use by several threads. It reads from the disk.
+ * <p>Thread safety: safe for concurrent use. Reads block on disk I/O.
  */
 public final class ConflictPages {
   private static final PageLimit STEP = new PageLimit(64, 1 << 20);
@@ -39,9 +39,9 @@ public final class ConflictPages {
   }
 
   /**
-   * One page of a keyspace's journal.
+   * Returns one page of a keyspace's journal.
    *
-   * @throws CapstanException CORRUPT_ROW, REPLICA_FAILED
+   * @throws CapstanException CORRUPT_ROW or REPLICA_FAILED
    */
   public ListConflictsResponse page(int keyspaceIncarnation, ListConflictsRequest request) {
     try {

@@ -24,18 +24,19 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Compares this node's replicas with every other node's: after that node came into reach, and again
- * at every interval. Of two nodes the one with the lower id does it for both. A slice that cannot
- * be compared ends the turn of that node; the next turn goes on behind it, and it is tried again
- * later.
+ * The anti-entropy service. It compares this node's replicas with each peer's when the peer becomes
+ * reachable and at a fixed interval. In each pair of nodes, the one with the lower id repairs both.
  *
- * <p>Thread safety: safe for use by several threads.
+ * <p>A failed slice ends the current pass for that peer. The next pass continues with the remaining
+ * slices, and the failed one is retried later.
+ *
+ * <p>Thread safety: safe for concurrent use.
  */
 public final class Convergence implements AutoCloseable {
   private static final Logger LOG = LoggerFactory.getLogger(Convergence.class);
   private static final long ROUND_MILLIS = 500;
 
-  /** Refusals by a node that knows another placement of the slice. */
+  /** The errors returned by a node that has a different placement for the slice. */
   private static final Set<Failure> MOVED = Set.of(Failure.EPOCH_STALE, Failure.NOT_A_REPLICA);
 
   private final Replica here;
@@ -51,21 +52,21 @@ public final class Convergence implements AutoCloseable {
   private final AtomicBoolean busy = new AtomicBoolean();
   private final AtomicLong repaired = new AtomicLong();
   private final AtomicLong failed = new AtomicLong();
-  // By node.
+  // Keyed by node id.
   private final Map<String, ComparisonPlan> plans = new ConcurrentHashMap<>();
-  // Nodes that were warned of, and with which no comparison has succeeded since.
+  // Nodes for which a warning was logged and no comparison has succeeded since.
   private final Set<String> failing = new HashSet<>();
 
-  /** A slice of a keyspace that this node and another one hold. */
+  /** A slice of a keyspace that this node shares with a peer. */
   public record Shared(int keyspaceIncarnation, int slice) {}
 
   /**
-   * Begins to look for nodes in reach.
+   * Creates and starts the service.
    *
-   * @param shared what another node holds too
-   * @param others the nodes that this one compares itself with
-   * @param patience for each question to another node
-   * @param background may be blocked
+   * @param shared returns the slices shared with a node
+   * @param others supplies the nodes with which this node initiates anti-entropy
+   * @param patience the timeout of each request to a peer
+   * @param background runs blocking work
    */
   public Convergence(
       Replica here,
@@ -92,22 +93,25 @@ public final class Convergence implements AutoCloseable {
             this::round, ROUND_MILLIS, ROUND_MILLIS, TimeUnit.MILLISECONDS);
   }
 
-  /** Rows that comparisons have stored, here or there, since this node started. */
+  /** Returns the number of rows repaired on either side since this node started. */
   public long repaired() {
     return repaired.get();
   }
 
-  /** Comparisons of a slice that failed since this node started. */
+  /** Returns the number of failed slice comparisons since this node started. */
   public long failed() {
     return failed.get();
   }
 
-  /** How many slices are due to be compared, or have failed to, by node. */
+  /** Returns, for each peer, the number of slices that are due or have failed. */
   public Map<String, Long> slicesLeft() {
     return byNode(plan -> plan.left(ticker.nanos()));
   }
 
-  /** Within how many seconds every shared slice was compared and repaired, by node. */
+  /**
+   * Returns, for each peer, the longest time in seconds since any shared slice was last compared
+   * and repaired.
+   */
   public Map<String, Long> agreementAgeSeconds() {
     return byNode(plan -> TimeUnit.NANOSECONDS.toSeconds(plan.ageNanos(ticker.nanos())));
   }
@@ -175,8 +179,8 @@ public final class Convergence implements AutoCloseable {
   }
 
   /**
-   * Whether one of the two nodes has given the slice away, or has yet to hear that the slice has
-   * taken a step of its move.
+   * Returns true if the failure means that one of the nodes no longer holds the slice, or has not
+   * yet learned of a step in its move.
    */
   private static boolean hasMoved(Exception failure) {
     return failure instanceof ReplicaLostException lost

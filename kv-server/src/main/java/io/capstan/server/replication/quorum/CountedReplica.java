@@ -10,12 +10,11 @@ import java.util.concurrent.CompletionStage;
 import java.util.function.Supplier;
 
 /**
- * This node's own replicas as coordinators meet them, this node's too. While they may lack rows
- * (protocols.md Q5) they serve no read, and take writes without counting: a row is stored, and the
- * answer is a refusal, {@link Failure#NOT_CAUGHT_UP}, which every coordinator takes for a replica
- * that has not answered.
+ * The view of the local replica used by all coordinators, which keeps it out of quorums while it
+ * may be missing rows (protocols.md Q5). In that state it rejects reads, and stores writes but
+ * responds with {@link Failure#NOT_CAUGHT_UP}, which coordinators treat as no response.
  *
- * <p>Thread safety: safe for use by several threads.
+ * <p>Thread safety: safe for concurrent use.
  */
 public final class CountedReplica extends ForwardingReplica {
   private final Completeness completeness;
@@ -25,7 +24,10 @@ public final class CountedReplica extends ForwardingReplica {
     this.completeness = completeness;
   }
 
-  /** Whether a failed store means that the row is there all the same, on the replica's disk. */
+  /**
+   * Returns true if a store failure means that the row was stored but does not count toward the
+   * quorum.
+   */
   static boolean isStoredUncounted(Throwable failure) {
     return CapstanException.from(failure).failure() == Failure.NOT_CAUGHT_UP;
   }
@@ -50,7 +52,10 @@ public final class CountedReplica extends ForwardingReplica {
     return whole(() -> super.page(request));
   }
 
-  /** Two nodes that have lost the same rows have equal sums, and must not count as merged. */
+  /**
+   * Fails during a loss, because two nodes that lost the same rows have equal digests and must not
+   * appear repaired.
+   */
   @Override
   public CompletionStage<SliceSum> sum(int keyspaceIncarnation, int slice) {
     return whole(() -> super.sum(keyspaceIncarnation, slice));
@@ -66,7 +71,10 @@ public final class CountedReplica extends ForwardingReplica {
     return whole(() -> super.others(known));
   }
 
-  /** Looks before the read and after it: rows may come back meanwhile, or go with a repair. */
+  /**
+   * Checks for a loss both before and after the read, because a rebuild or salvage may run
+   * concurrently.
+   */
   private <T> CompletionStage<T> whole(Supplier<CompletionStage<T>> read) {
     return completeness.loss().isPresent()
         ? CompletableFuture.failedFuture(refusal())

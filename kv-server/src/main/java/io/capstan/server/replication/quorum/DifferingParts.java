@@ -4,21 +4,23 @@ import io.capstan.error.Failure;
 import java.util.concurrent.CompletionStage;
 
 /**
- * Finds the parts of a slice in which two replicas differ: from the roots of their hash trees down,
- * where their sums differ (DeCandia et al., <em>Dynamo</em>, 2007, section 4.7).
+ * A top-down Merkle tree comparison that finds the parts of a slice in which two replicas differ
+ * (DeCandia et al., <em>Dynamo</em>, 2007, section 4.7).
  *
- * <p>Thread safety: confine it to one thread, which it blocks.
+ * <p>Thread safety: confined to one thread, which it blocks.
  *
- * @param isProof whether parts that are found equal must be so for sure
+ * @param isProof whether to use long digests, so that equal digests can be relied on
  */
 record DifferingParts(Replica here, Replica there, Patience patience, boolean isProof) {
   private static final int STEP_BITS = 4;
 
   /**
-   * Looks twice: a write that has reached one of the two only is at the other one soon.
+   * Returns the parts that differ. They are checked twice, to filter out differences caused by
+   * in-flight writes.
    *
-   * @param salt another one for each attempt
-   * @return {@link SliceParts#ALL} when one of the two has no hash trees
+   * @param salt the digest salt, which should differ between attempts
+   * @return the differing parts, or {@link SliceParts#ALL} if either replica does not support
+   *     Merkle trees
    */
   SliceParts find(int keyspaceIncarnation, int slice, long salt)
       throws ReplicaLostException, InterruptedException {
@@ -39,7 +41,7 @@ record DifferingParts(Replica here, Replica there, Patience patience, boolean is
       }
     } catch (ReplicaLostException e) {
       if (e.refusal().filter(why -> why.failure() == Failure.OPERATION_UNSUPPORTED).isPresent()) {
-        return SliceParts.ALL; // a release without hash trees
+        return SliceParts.ALL; // a release without Merkle trees
       }
       throw e;
     }

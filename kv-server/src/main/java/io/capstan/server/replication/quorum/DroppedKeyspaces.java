@@ -8,14 +8,14 @@ import io.capstan.server.storage.RowStore.PageLimit;
 import java.util.List;
 import java.util.function.IntPredicate;
 
-/** Removes the rows of EVENTUAL keyspaces that were dropped; for {@link ReplicaWriter} alone. */
+/** Cleanup of the rows of dropped EVENTUAL keyspaces. Used only by {@link ReplicaWriter}. */
 final class DroppedKeyspaces {
   private DroppedKeyspaces() {}
 
   /**
-   * Looks which keyspaces have rows in the store, and removes those of dropped ones.
+   * Deletes the rows of every dropped keyspace found in the store.
    *
-   * @param isDropped of a keyspace's incarnation
+   * @param isDropped tests a keyspace incarnation
    */
   static void remove(RowStore store, IntPredicate isDropped) {
     RowStore.Batch batch = new RowStore.Batch();

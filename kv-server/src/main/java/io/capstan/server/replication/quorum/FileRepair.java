@@ -28,14 +28,14 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Gets rid of a file that the disk has damaged (protocols.md Q9): the store is replaced by a copy
- * of what can be read, and the rest is a loss that {@link Rebuild} brings back.
+ * Automatic repair of a corrupt store file (protocols.md Q9). The store is replaced with a copy of
+ * its readable rows, and {@link Rebuild} restores the rest from other replicas.
  *
- * <p>The node counts in no quorum meanwhile. So it begins only when all other replicas of all its
- * slices can read them. Of two nodes that begin together, at least one backs off: each refuses the
- * other's questions before it asks its own, as in Dekker's algorithm.
+ * <p>The node does not count toward quorums in the meantime, so the repair starts only if all other
+ * replicas of all its slices are readable. If two nodes start at the same time, at least one backs
+ * off, because each rejects the other's checks before making its own, as in Dekker's algorithm.
  *
- * <p>Thread safety: safe for use by several threads.
+ * <p>Thread safety: safe for concurrent use.
  */
 public final class FileRepair implements AutoCloseable {
   private static final Logger LOG = LoggerFactory.getLogger(FileRepair.class);
@@ -43,10 +43,10 @@ public final class FileRepair implements AutoCloseable {
 
   private static final Duration AFTER_OBSTACLE = Duration.ofSeconds(30);
 
-  /** So that a disk which keeps failing does not keep the node out of its quorums. */
+  /** Limits how often a repeatedly failing disk takes the node out of its quorums. */
   private static final Duration BETWEEN_COPIES = Duration.ofHours(1);
 
-  /** With fewer other replicas there is no majority without this one. */
+  /** With fewer other replicas, there is no majority without this one. */
   private static final int OTHERS_MIN = 2;
 
   private final RowStore store;
@@ -71,11 +71,11 @@ public final class FileRepair implements AutoCloseable {
   private String told = "";
 
   /**
-   * Begins to watch the store.
+   * Starts monitoring the store.
    *
-   * @param held all slices that this node holds; empty: it does not know yet
-   * @param spareBytes what the disk has free beyond its reserve
-   * @param background may be blocked
+   * @param held supplies all slices that this node holds, or empty if not yet known
+   * @param spareBytes supplies the free disk space beyond the reserve
+   * @param background runs blocking work
    */
   public FileRepair(
       RowStore store,
@@ -105,7 +105,10 @@ public final class FileRepair implements AutoCloseable {
             this::round, ROUND.toMillis(), ROUND.toMillis(), TimeUnit.MILLISECONDS);
   }
 
-  /** The node's own replicas, which tell no sums while it is about to repair its files. */
+  /**
+   * Wraps the local replica so that it rejects digest requests while a repair is starting or
+   * running.
+   */
   public Replica guard(Replica own) {
     return new ForwardingReplica(own) {
       @Override
@@ -118,12 +121,12 @@ public final class FileRepair implements AutoCloseable {
     };
   }
 
-  /** Whether a damaged file waits for its repair. */
+  /** Returns true if a corrupt file is awaiting repair. */
   public boolean isDamaged() {
     return store.damage().isPresent();
   }
 
-  /** How often the store was replaced by a copy, since this node started. */
+  /** Returns the number of completed repairs since this node started. */
   public long repairs() {
     return repairs.get();
   }
@@ -135,7 +138,7 @@ public final class FileRepair implements AutoCloseable {
             try {
               repairIfDue();
             } catch (InterruptedException e) {
-              Thread.currentThread().interrupt(); // the node stops
+              Thread.currentThread().interrupt(); // the node is shutting down
             } catch (ExecutionException | RuntimeException e) {
               LOG.error("The damaged file could not be repaired; again within an hour", e);
             } finally {
@@ -153,7 +156,8 @@ public final class FileRepair implements AutoCloseable {
     }
     if (!noticed) {
       noticed = true;
-      writer.trees().forget(slice -> true); // so that others find out which slices are damaged
+      // force a rescan, so that peers learn which slices are corrupt
+      writer.trees().forget(slice -> true);
     }
     underWay = true;
     dueNanos = ticker.nanos() + AFTER_OBSTACLE.toNanos();
@@ -192,7 +196,10 @@ public final class FileRepair implements AutoCloseable {
     }
   }
 
-  /** Why there should be no copy now; empty: it fits, and the others have what it leaves out. */
+  /**
+   * Returns the reason to postpone the repair, or empty if the copy fits on disk and the other
+   * replicas are intact.
+   */
   private Optional<String> obstacle() throws InterruptedException {
     if (spareBytes.getAsLong() < store.fileBytes()) {
       return Optional.of("the disk has no room for a copy of the rows beside its reserve");

@@ -5,9 +5,9 @@ import java.util.Optional;
 import java.util.concurrent.CompletionStage;
 
 /**
- * Replicas that do everything as others do, for classes that change a part of it.
+ * A base class for decorators that forwards calls to another replica.
  *
- * <p>Thread safety: safe for use by several threads.
+ * <p>Thread safety: safe for concurrent use.
  */
 abstract class ForwardingReplica implements Replica {
   private final Replica forwarded;

@@ -7,18 +7,18 @@ import io.capstan.server.storage.RowKey;
 import java.security.MessageDigest;
 
 /**
- * What one row adds to the sums of its slice.
+ * One row's contribution to the Merkle tree of its slice.
  *
- * @param part of the slice, by {@link SliceTree#BITS_MAX} bits
- * @param removableFromMillis from when on no reader wants the row; {@link Long#MAX_VALUE}: it is a
- *     value that stays
+ * @param part the row's part of the slice, at a depth of {@link SliceTree#BITS_MAX} bits
+ * @param removableFromMillis the time at which the row was deleted or expires, or {@link
+ *     Long#MAX_VALUE} for a permanent value
  */
 record HashedRow(int part, SliceSum sum, boolean isDeleted, long removableFromMillis) {
   /**
-   * The share of a row as it is on disk.
+   * Hashes a row in its on-disk form.
    *
-   * @param row what {@code value} holds
-   * @param sha256 used here alone
+   * @param row the decoded {@code value}
+   * @param sha256 a scratch digest that must not be used concurrently
    */
   static HashedRow of(byte[] diskKey, byte[] value, Row row, MessageDigest sha256) {
     byte[] key = RowKey.parse(diskKey).rest().toByteArray();

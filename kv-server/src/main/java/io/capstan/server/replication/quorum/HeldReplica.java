@@ -8,18 +8,19 @@ import java.util.concurrent.CompletionStage;
 import java.util.function.IntPredicate;
 
 /**
- * This node's own replicas for its comparisons with others. A slice may go to other nodes while it
- * is compared: rows that were still copied here would stay for ever.
+ * A decorator for the local replica that rejects anti-entropy writes to slices that this node no
+ * longer holds. A slice can move while it is being compared, and rows stored afterward would never
+ * be removed.
  *
- * <p>Thread safety: safe for use by several threads.
+ * <p>Thread safety: safe for concurrent use.
  */
 public final class HeldReplica extends ForwardingReplica {
   private final IntPredicate holds;
 
   /**
-   * Changes what these replicas store.
+   * Wraps the local replica.
    *
-   * @param holds whether this node holds a slice now
+   * @param holds tests whether this node currently holds a slice
    */
   public HeldReplica(Replica own, IntPredicate holds) {
     super(own);

@@ -19,10 +19,10 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Brings kept rows to the nodes they are for, as soon as those can be reached: one page at a time
- * for each node, so that a node that returns is not flooded.
+ * The delivery side of hinted handoff. It sends hints as soon as their target is reachable, one
+ * page at a time per node, so that a returning node is not flooded.
  *
- * <p>Thread safety: safe for use by several threads.
+ * <p>Thread safety: safe for concurrent use.
  */
 public final class HintDelivery implements AutoCloseable {
   private static final Logger LOG = LoggerFactory.getLogger(HintDelivery.class);
@@ -33,11 +33,12 @@ public final class HintDelivery implements AutoCloseable {
   private final Function<String, Optional<Replica>> replicas;
   private final Executor background;
   private final Set<String> busy = ConcurrentHashMap.newKeySet();
-  // Whose hints were given up, and none has been read since: the damage may reach beyond them.
+  // Nodes whose hints failed to read, with no successful read since. Suppresses repeated warnings,
+  // because corruption may extend beyond the discarded hints.
   private final Set<String> warned = ConcurrentHashMap.newKeySet();
   private final ScheduledFuture<?> rounds;
 
-  /** Begins to look for nodes that can be reached. */
+  /** Creates and starts the delivery service. */
   public HintDelivery(
       HintStore hints,
       Function<String, Optional<Replica>> replicas,
@@ -83,7 +84,7 @@ public final class HintDelivery implements AutoCloseable {
     }
   }
 
-  /** What is behind the damage would not be reached by trying again. */
+  /** Discards a node's hints, because a retry could not get past the corruption. */
   private void giveUp(String node, RuntimeException damage) {
     var unused =
         hints
@@ -113,9 +114,9 @@ public final class HintDelivery implements AutoCloseable {
   }
 
   /**
-   * What is for a keyspace that was dropped is not wanted any more, nor what is for a slice that
-   * the node has given away, or so old that all replicas have it or have removed it; and a node
-   * that has lost rows stores what it refuses to count.
+   * Returns true if a hint can be deleted despite the failure: its keyspace was dropped, its slice
+   * has moved off the node, it is older than the purge time, or the node stored it without counting
+   * toward quorums.
    */
   private static boolean isOver(Throwable failure) {
     Failure refusal = CapstanException.from(failure).failure();

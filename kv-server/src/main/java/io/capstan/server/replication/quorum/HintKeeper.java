@@ -3,11 +3,11 @@ package io.capstan.server.replication.quorum;
 import io.capstan.server.core.Row;
 
 /**
- * Where a coordinator leaves what a replica could not take: {@link HintStore}.
+ * A sink for the hints of writes that a replica could not store. Implemented by {@link HintStore}.
  *
- * <p>Thread safety: safe for use by several threads; never blocks.
+ * <p>Thread safety: safe for concurrent use; never blocks.
  */
 public interface HintKeeper {
-  /** Keeps a row for a node. */
+  /** Stores a row for later delivery to a node. */
   void keep(String node, ReplicaKey key, Row row);
 }

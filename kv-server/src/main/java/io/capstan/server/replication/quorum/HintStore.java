@@ -22,15 +22,15 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Rows kept for nodes that could not take them (DeCandia et al., <em>Dynamo</em>, section 4.6),
- * beside the node's own rows and by the same writer. Of two rows of a key the later one is kept; in
- * a keyspace with a journal of conflicts both are, each with what its writer had seen.
+ * The storage for hinted handoff (DeCandia et al., <em>Dynamo</em>, section 4.6). Hints share the
+ * store and the writer of the node's own rows. Only the latest row per key is kept, except in a
+ * keyspace with a conflict journal, where every write is kept with the version that its writer had
+ * seen.
  *
- * <p>There are bounds for each node, in rows and in bytes; beyond them, and on a full disk, a hint
- * is not kept, which is counted, and the comparison of slices has to find the row ({@link
- * SliceComparison}).
+ * <p>Hints are limited per target node, by rows and by bytes. A hint that exceeds a limit or finds
+ * the disk full is dropped and counted, leaving the row to anti-entropy ({@link SliceComparison}).
  *
- * <p>Thread safety: safe for use by several threads.
+ * <p>Thread safety: safe for concurrent use.
  */
 public final class HintStore implements HintKeeper {
   private static final Logger LOG = LoggerFactory.getLogger(HintStore.class);
@@ -45,16 +45,16 @@ public final class HintStore implements HintKeeper {
   private final BooleanSupplier hasRoom;
   private final AtomicLong dropped = new AtomicLong();
 
-  /** A row that a node has yet to take. */
-  @SuppressWarnings("ArrayRecordComponent") // carried, never compared
+  /** A row awaiting delivery. */
+  @SuppressWarnings("ArrayRecordComponent") // never compared
   record Hint(byte[] diskKey, ReplicaKey key, Row row) {}
 
   /**
-   * Knows what the store holds already.
+   * Creates a hint store that includes the hints already on disk.
    *
-   * @param rowsMax for each node
-   * @param bytesMax for each node, of keys and values
-   * @param hasRoom whether this node's disk has room for more
+   * @param rowsMax the maximum number of hints per node
+   * @param bytesMax the maximum size of keys and values per node
+   * @param hasRoom tests whether this node's disk has free space
    */
   public HintStore(
       RowStore store, ReplicaWriter writer, long rowsMax, long bytesMax, BooleanSupplier hasRoom) {
@@ -66,7 +66,10 @@ public final class HintStore implements HintKeeper {
     this.hasRoom = hasRoom;
   }
 
-  /** Makes the next one count what a store holds that may have lost some of it. */
+  /**
+   * Invalidates the stored totals, so that hints are recounted when next loaded. Used when the
+   * store may have lost data.
+   */
   public static void countAnew(RowStore store) {
     HintTotals.distrust(store);
   }
@@ -90,33 +93,34 @@ public final class HintStore implements HintKeeper {
                 });
   }
 
-  /** Forgets a hint, unless a later row of the key was kept meanwhile. */
+  /** Deletes a delivered hint, unless a newer row has replaced it. */
   CompletionStage<Void> delivered(String node, Hint hint) {
     return writer
         .remove(hint.diskKey(), hint.row().version(), SYNC_WITHIN)
         .thenAccept(removed -> {});
   }
 
-  /** Whether hints can be read, and forgotten once they are delivered. */
+  /** Returns true if the writer is healthy, so that hints can be read and deleted. */
   boolean isWell() {
     return writer.failure().isEmpty();
   }
 
-  /** Forgets all hints for a node without reading them. */
+  /** Deletes all hints for a node without reading them. */
   CompletionStage<Void> giveUp(String node) {
     return writer.removeHints(prefix(node).toBytes(), SYNC_WITHIN).thenAccept(removed -> {});
   }
 
-  /** Forgets what is kept for nodes that are no members any more. */
+  /** Deletes the hints for nodes that are no longer members. */
   public void keepFor(Set<String> members) {
     for (String node : pending().keySet()) {
       if (!members.contains(node)) {
-        var unused = giveUp(node).exceptionally(failure -> null); // a later state does it again
+        // retried on the next cluster state
+        var unused = giveUp(node).exceptionally(failure -> null);
       }
     }
   }
 
-  /** Some of the hints for a node, in key order. */
+  /** Returns the first page of a node's hints, in key order. */
   List<Hint> some(String node, int most) {
     RowKey prefix = prefix(node);
     List<Hint> hints = new ArrayList<>();
@@ -139,7 +143,7 @@ public final class HintStore implements HintKeeper {
             entry.key(), new ReplicaKey(key.keyspaceIncarnation(), key.shard(), key.rest()), row);
   }
 
-  /** How many rows are kept, by node; nodes with none are left out. */
+  /** Returns the number of hints for each node that has any. */
   public Map<String, Long> pending() {
     Map<String, Long> pending = new TreeMap<>();
     totals
@@ -153,17 +157,17 @@ public final class HintStore implements HintKeeper {
     return pending;
   }
 
-  /** Hints kept now, for all nodes. */
+  /** Returns the number of hints for all nodes. */
   public long total() {
     return totals.all().values().stream().mapToLong(HintTotals.Total::rows).sum();
   }
 
-  /** Bytes of the hints kept now, for all nodes. */
+  /** Returns the size of the hints for all nodes. */
   public long totalBytes() {
     return totals.all().values().stream().mapToLong(HintTotals.Total::bytes).sum();
   }
 
-  /** Hints that were not kept, since this node started. */
+  /** Returns the number of hints dropped since this node started. */
   public long dropped() {
     return dropped.get();
   }

@@ -18,10 +18,10 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * How many rows are kept for each other node, and how many bytes. They are in the store beside the
- * rows, and change in the same batch, so that nobody has to read the rows to know.
+ * The row and byte counts of the hints for each node. They are persisted in the same batch as the
+ * hints, so that no scan is needed to obtain them.
  *
- * <p>Thread safety: {@link ReplicaWriter}'s thread changes them, any thread reads them.
+ * <p>Thread safety: modified only by {@link ReplicaWriter}'s thread; readable from any thread.
  */
 final class HintTotals {
   private static final Logger LOG = LoggerFactory.getLogger(HintTotals.class);
@@ -29,10 +29,10 @@ final class HintTotals {
   private static final long STEP_BYTES = 1 << 20;
 
   private final Map<String, Total> totals = new ConcurrentHashMap<>();
-  // Since the last batch was written; of the writer's thread.
+  // The changes in the current batch. Confined to the writer's thread.
   private final Map<String, Total> changes = new HashMap<>();
 
-  /** Keys and payloads, without what the store adds. */
+  /** A hint count, and the size of the keys and payloads without storage overhead. */
   record Total(long rows, long bytes) {
     static final Total NONE = new Total(0, 0);
 
@@ -45,14 +45,14 @@ final class HintTotals {
     }
   }
 
-  /** What the store says; where it says nothing yet, or is not to be believed, the rows count. */
+  /** Loads the stored totals, or counts the hints if the totals are missing or invalid. */
   static HintTotals of(RowStore store) {
     HintTotals totals = new HintTotals();
     totals.readAgain(store);
     return totals;
   }
 
-  /** Forgets what was counted: after a failure the store may have lost the latest rows. */
+  /** Reloads the totals from the store, which may have lost recent writes in a failure. */
   void readAgain(RowStore store) {
     totals.clear();
     if (!takeNoted(store)) {
@@ -60,7 +60,7 @@ final class HintTotals {
     }
   }
 
-  /** False: the store says nothing, or cannot be read there. */
+  /** Loads the stored totals. Returns false if they are missing or unreadable. */
   private boolean takeNoted(RowStore store) {
     try {
       if (store.get(key("").toBytes()) == null) {
@@ -76,7 +76,7 @@ final class HintTotals {
     }
   }
 
-  /** Makes the next start count the rows: for a store that may have lost some of them. */
+  /** Invalidates the stored totals, so that the next load recounts the hints. */
   static void distrust(RowStore store) {
     store.write(new RowStore.Batch().delete(key("").toBytes()));
   }
@@ -89,19 +89,19 @@ final class HintTotals {
     return Map.copyOf(totals);
   }
 
-  /** Notes that a kept row takes the place of another one; null: none. */
+  /** Records that one hint replaces another. Either is null if absent. */
   void changed(RowKey hint, @Nullable Row before, @Nullable Row after) {
     Total change = size(hint, after).minus(size(hint, before));
     changes.merge(node(hint), change, Total::plus);
   }
 
-  /** Notes that all rows kept for a node go, those too that this batch has kept. */
+  /** Records that all hints for a node are deleted, including those added in this batch. */
   void removed(RowKey prefix) {
     String node = node(prefix);
     changes.put(node, Total.NONE.minus(of(node)));
   }
 
-  /** Adds what has changed to the batch that changes it. */
+  /** Adds the updated totals to the batch. */
   void addTo(RowStore.Batch batch) {
     changes.forEach((node, change) -> put(batch, node, of(node).plus(change)));
     if (!changes.isEmpty()) {
@@ -109,7 +109,7 @@ final class HintTotals {
     }
   }
 
-  /** The batch is written, or has failed. */
+  /** Commits the pending changes if the batch was written, and otherwise discards them. */
   void settle(boolean written) {
     if (written) {
       changes.forEach((node, change) -> totals.merge(node, change, Total::plus));
@@ -149,7 +149,7 @@ final class HintTotals {
     try {
       return size(hint, RowCodec.decode(entry.key(), entry.value()));
     } catch (CorruptRowException e) {
-      return new Total(1, hint.rest().size()); // whoever delivers it finds that out
+      return new Total(1, hint.rest().size()); // delivery will detect the corruption
     }
   }
 
@@ -159,7 +159,7 @@ final class HintTotals {
         : new Total(1, (long) hint.rest().size() + row.payload().size());
   }
 
-  /** Both kinds of keys begin with the length of the node's id, and the id. */
+  /** Extracts the node id from a hint key or totals key. Both start with the length-prefixed id. */
   private static String node(RowKey key) {
     return key.rest().substring(1, 1 + Byte.toUnsignedInt(key.rest().byteAt(0))).toStringUtf8();
   }

@@ -11,11 +11,11 @@ import java.nio.ByteBuffer;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A write that is kept for another node by its version, and not only by its key: none takes the
- * place of another one, so that the journal of that node learns of each (protocols.md Q11). On disk
- * it is the version's key, with the fields of the version that the writer had seen behind it.
+ * The key of a hint that is stored per version rather than per user key, so that no hint replaces
+ * another and the target's conflict journal sees every write (protocols.md Q11). On disk it is the
+ * version key followed by the fields of the seen version.
  *
- * @param seen null: none
+ * @param seen the version that the writer had seen, or null
  */
 record HintedVersion(VersionKey write, @Nullable Stamp seen) {
   static HintedVersion of(ReplicaKey key, Row row) {
@@ -23,7 +23,7 @@ record HintedVersion(VersionKey write, @Nullable Stamp seen) {
         new VersionKey(key.keyspaceIncarnation(), key.key(), LastWriteWins.stamp(row)), row.seen());
   }
 
-  /** The inverse of {@link #toBytes}. */
+  /** Parses a key produced by {@link #toBytes}. */
   static HintedVersion parse(RowKey key) {
     VersionKey write = VersionKey.parse(key);
     ByteString behind = key.rest().substring(write.toRowKey().rest().size());
@@ -41,7 +41,7 @@ record HintedVersion(VersionKey write, @Nullable Stamp seen) {
     return all.array();
   }
 
-  /** The write as its coordinator had it. */
+  /** Reconstructs the hint, including the version that its writer had seen. */
   HintStore.Hint hint(byte[] diskKey, Row row) {
     int slice = Token.sliceOf(write.key().toByteArray());
     return new HintStore.Hint(

@@ -12,12 +12,12 @@ import java.util.Set;
 import org.jspecify.annotations.Nullable;
 
 /**
- * What one replica has in some parts of a slice, for another one to say what it has there
- * otherwise.
+ * A summary of one replica's rows in some parts of a slice, sent to another replica to obtain the
+ * differences.
  *
- * @param start first key that counts; empty: from the beginning
- * @param end first key that does not count any more; empty: to the end
- * @param rows short hashes of keys and stamps
+ * @param start the inclusive lower bound; empty means unbounded
+ * @param end the exclusive upper bound; empty means unbounded
+ * @param rows a 32-bit hash of the key and stamp of each row
  */
 public record KnownRows(
     int keyspaceIncarnation,
@@ -31,7 +31,7 @@ public record KnownRows(
     rows = Set.copyOf(rows);
   }
 
-  /** A page of versions of these parts. */
+  /** Returns a request for a versions-only page of the given parts. */
   static PageRequest page(
       int keyspaceIncarnation, int slice, SliceParts parts, ByteString start, ByteString end) {
     return new PageRequest(
@@ -48,9 +48,9 @@ public record KnownRows(
   }
 
   /**
-   * What a page has.
+   * Summarizes a page.
    *
-   * @param start of the page
+   * @param start the page's start key
    */
   static KnownRows of(
       int keyspaceIncarnation, int slice, SliceParts parts, ByteString start, RowPage page) {
@@ -60,12 +60,12 @@ public record KnownRows(
     return new KnownRows(keyspaceIncarnation, slice, parts, start, end, rows);
   }
 
-  /** A page of the same keys at the replica that is asked. */
+  /** Returns the request with which the receiving replica reads the same range. */
   PageRequest page() {
     return page(keyspaceIncarnation, slice, parts, start, end);
   }
 
-  /** What is otherwise in a page of the same keys. */
+  /** Returns the differences between this summary and a page of the same range. */
   Others others(RowPage page) {
     Set<Integer> missing = new HashSet<>(rows);
     List<RowPage.Entry> others = new ArrayList<>();
@@ -83,19 +83,21 @@ public record KnownRows(
   }
 
   /**
-   * What a replica has otherwise.
+   * The differences reported by the responding replica.
    *
-   * @param rows that the asking replica does not have so; only their keys and the times of their
-   *     stamps count; {@code next} is where this answer ends
-   * @param missing of the known rows those that are not here so; behind the end of the answer that
-   *     says nothing
+   * @param rows the responder's rows that are not in the summary; only their keys and stamp times
+   *     are meaningful, and {@code next} marks the end of the range covered
+   * @param missing the hashes in the summary that the responder lacks; meaningless for rows beyond
+   *     the range covered
    */
   public record Others(RowPage rows, Set<Integer> missing) {
     public Others {
       missing = Set.copyOf(missing);
     }
 
-    /** The first key that nothing was said of. */
+    /**
+     * Returns the first key that the response does not cover, or null if it covers the whole range.
+     */
     @Nullable ByteString next() {
       return rows.next();
     }

@@ -24,14 +24,14 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * This node's own replicas.
+ * The {@link Replica} backed by this node's store.
  *
- * <p>Thread safety: safe for use by several threads.
+ * <p>Thread safety: safe for concurrent use.
  */
 public final class LocalReplica implements Replica {
   private static final Logger LOG = LoggerFactory.getLogger(LocalReplica.class);
 
-  /** A removal that a crash undoes is found again. */
+  /** The sync delay for removals. A removal that is lost in a crash is repeated later. */
   private static final Duration REMOVED_WITHIN = Duration.ofMillis(100);
 
   private final ReplicaWriter writer;
@@ -44,12 +44,13 @@ public final class LocalReplica implements Replica {
   private final Source source;
 
   /**
-   * Makes the replicas of one node.
+   * Creates the local replica.
    *
-   * @param full why the disk has no room for more rows; empty: it has
-   * @param syncWithin a keyspace's time in which a row must be on the disk; zero: before the answer
-   * @param readers for what reads many rows
-   * @param summers for what reads all rows of a slice, which must not hold up pages
+   * @param full supplies the reason why the disk cannot take more rows, or empty if it can
+   * @param syncWithin maps a keyspace incarnation to its maximum sync delay; zero means sync before
+   *     responding
+   * @param readers runs page reads
+   * @param summers runs full-slice scans, so that they do not delay page reads
    */
   public LocalReplica(
       ReplicaWriter writer,
@@ -82,8 +83,8 @@ public final class LocalReplica implements Replica {
   }
 
   /**
-   * The same for rows that this node takes from a replica that counts, because it has lost them, or
-   * never had them: these may be as old as they are (protocols.md Q4).
+   * Returns a view that accepts rows older than the purge time, for copying rows that this node
+   * lost or never had from a complete replica (protocols.md Q4).
    */
   public LocalReplica takingOldRows() {
     return new LocalReplica(
@@ -95,7 +96,7 @@ public final class LocalReplica implements Replica {
     return writer.failure().isEmpty();
   }
 
-  /** On a full disk deletes go on: what they leave is small, and frees room later. */
+  /** Accepts tombstones even on a full disk, because they are small and free space later. */
   @Override
   public boolean hasRoomFor(Row row) {
     return row.isDeleted() || full.get().isEmpty();
@@ -109,23 +110,23 @@ public final class LocalReplica implements Replica {
     }
     try {
       return writer.store(key.toBytes(), row, source, syncWithin.apply(key.keyspaceIncarnation()));
-    } catch (CapstanException gone) { // the keyspace, meanwhile
+    } catch (CapstanException gone) { // the keyspace was dropped concurrently
       return CompletableFuture.failedFuture(gone);
     }
   }
 
-  /** Stores a row that was merged with the others', over one that cannot be read. */
+  /** Stores a row merged from the other replicas, overwriting an unreadable one. */
   CompletionStage<Stored> mend(ReplicaKey key, Row row) {
     return writer.store(
         key.toBytes(), row, Source.ALL_REPLICAS, syncWithin.apply(key.keyspaceIncarnation()));
   }
 
-  /** Removes a row if it still has this version. */
+  /** Removes a row if it still has the given version. */
   CompletionStage<Stored> remove(ReplicaKey key, Version version) {
     return writer.remove(key.toBytes(), version, REMOVED_WITHIN);
   }
 
-  /** Rows that were found damaged since the last call, by those who read whole slices. */
+  /** Returns the keys of the corrupt rows that slice scans have found since the last call. */
   List<ReplicaKey> takeDamaged() {
     return writer.trees().takeDamaged().stream()
         .map(diskKey -> RowKey.parse(diskKey.toByteArray()))
@@ -145,7 +146,7 @@ public final class LocalReplica implements Replica {
     }
   }
 
-  /** When more pages are wanted than can be read, none is read in vain. */
+  /** Skips requests that time out while queued, so that no work is wasted under overload. */
   @Override
   public CompletionStage<RowPage> page(PageRequest request) {
     long askedNanos = ticker.nanos();
@@ -196,12 +197,12 @@ public final class LocalReplica implements Replica {
     return writer.trees().of(new Shared(keyspaceIncarnation, slice));
   }
 
-  /** Damage is found here, and told to whoever asked. */
+  /** Runs a read, translating storage failures into errors for the caller. */
   private <T> T whole(Supplier<T> read) {
     try {
       return read.get();
     } catch (CorruptRowException | StoreException e) {
-      if (writer.failure().isPresent()) { // known already, and the files may not even be open
+      if (writer.failure().isPresent()) { // already reported, and the store may be closed
         throw CapstanException.of(
             Failure.REPLICA_FAILED, "the rows of this node cannot be read now: " + e.getMessage());
       }

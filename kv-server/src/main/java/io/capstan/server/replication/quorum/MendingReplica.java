@@ -20,16 +20,16 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * This node's own replicas, which get a row back that the disk has damaged: a write to it is merged
- * with what the other replicas have, and takes its place. Without enough of them it fails, because
- * the damaged row may be the later one.
+ * A decorator for the local replica that repairs corrupt rows from the other replicas, and consults
+ * them about rows older than the purge time. A write to a corrupt row fails unless enough replicas
+ * respond, because the corrupt row may be the newer one.
  *
- * <p>Thread safety: safe for use by several threads.
+ * <p>Thread safety: safe for concurrent use.
  */
 public final class MendingReplica extends ForwardingReplica {
   private static final Logger LOG = LoggerFactory.getLogger(MendingReplica.class);
 
-  /** In the place of a damaged row that nobody else has any more. */
+  /** The tombstone that replaces a corrupt row that no other replica has. */
   private static final Row NOTHING = Row.tombstone(new Stamp(HybridTime.ZERO, 0, 0, 0));
 
   private final LocalReplica own;
@@ -38,28 +38,28 @@ public final class MendingReplica extends ForwardingReplica {
   private final IntFunction<Part> parts;
   private final LocalReplica takingOldRows;
 
-  /** How much of a slice this node has. */
+  /** The completeness of this node's copy of a slice. */
   public enum Part {
-    /** It has given the slice away: rows that still came would stay for ever. */
+    /** The slice has moved away, so rows stored now would never be removed. */
     NONE,
-    /** It has yet to get rows, so that it cannot say what was never there. */
+    /** The node is still missing rows, so the absence of a row proves nothing. */
     SOME,
-    /** All that it must have. */
+    /** The node has all the rows that it should. */
     WHOLE
   }
 
   /**
    * The other replicas of a key.
    *
-   * @param needed how many of them know together what this one had answered for
+   * @param needed how many of them must respond to cover every write that this replica acknowledged
    */
   public record Others(List<Replica> replicas, int needed) {}
 
   /**
-   * Changes what these replicas do with rows that they cannot judge alone.
+   * Wraps the local replica.
    *
-   * @param closed counts the old rows that are refused
-   * @param parts what this node has of a slice now
+   * @param closed counts the rows rejected as too old
+   * @param parts returns how much of a slice this node currently holds
    */
   public MendingReplica(
       LocalReplica own,
@@ -84,7 +84,7 @@ public final class MendingReplica extends ForwardingReplica {
                     : CompletableFuture.failedFuture(failure));
   }
 
-  /** Stores a row; one that seems too old only when others have it. */
+  /** Stores a row. A row that is too old is accepted only if enough other replicas have it. */
   private CompletionStage<Stored> judged(ReplicaKey key, Row row) {
     return own.store(key, row)
         .exceptionallyCompose(
@@ -95,9 +95,10 @@ public final class MendingReplica extends ForwardingReplica {
   }
 
   /**
-   * Takes what the others have in the place of an old row when half of the replicas or more have
-   * it, so that this one must have lost it (protocols.md Q4). When most lack it, it was removed
-   * from all, and would come back. Replicas that lack rows have no vote, this one neither.
+   * Decides on a row older than the purge time by polling the other replicas (protocols.md Q4). If
+   * at least half of the replicas have the row or a newer one, this replica must have lost it and
+   * stores their latest row. If a majority lacks it, it was purged and is rejected. Incomplete
+   * replicas, including this one, do not vote.
    */
   private CompletionStage<Stored> judge(ReplicaKey key, Row row, Throwable refusal) {
     Others asked = others.apply(key);
@@ -123,8 +124,8 @@ public final class MendingReplica extends ForwardingReplica {
   }
 
   /**
-   * Stores what the others have. A row that was deleted since is refused all the same, so that it
-   * goes where it came from.
+   * Stores the other replicas' latest row. If that is a tombstone, the incoming row is still
+   * rejected, so that the sender deletes it.
    */
   private CompletionStage<Stored> take(ReplicaKey key, Row row, Row latest, Throwable refusal) {
     CompletionStage<Stored> taken = held(key, () -> takingOldRows.store(key, latest));
@@ -136,7 +137,7 @@ public final class MendingReplica extends ForwardingReplica {
         : taken.thenApply(done -> new Stored(Fate.SUPERSEDED, done.hadValue()));
   }
 
-  /** Stores a row, unless the slice has gone to other nodes while these were asked. */
+  /** Stores a row, unless the slice moved away while the other replicas were being polled. */
   private CompletionStage<Stored> held(ReplicaKey key, Supplier<CompletionStage<Stored>> store) {
     return parts.apply(key.slice()) == Part.NONE
         ? CompletableFuture.failedFuture(
@@ -147,7 +148,7 @@ public final class MendingReplica extends ForwardingReplica {
 
   private CompletionStage<Stored> refuse(ReplicaKey key, Throwable refusal) {
     long count = closed.refuse();
-    if (Long.bitCount(count) == 1) { // the first, the second, the fourth: an old disk brings many
+    if (Long.bitCount(count) == 1) { // log at powers of two: a stale disk sends many such rows
       LOG.warn(
           "A row that was deleted and purged has come again, in slice {} of keyspace incarnation {},"
               + " and is refused ({} since the start). Some node may run on an old copy of its rows",
@@ -162,7 +163,7 @@ public final class MendingReplica extends ForwardingReplica {
     return LastWriteWins.merge(a, b).row();
   }
 
-  /** Reading a whole slice finds rows that nobody has written or read for long. */
+  /** Returns the slice's digest, first repairing any corrupt rows that the scan finds. */
   @Override
   public CompletionStage<SliceSum> sum(int keyspaceIncarnation, int slice) {
     return own.sum(keyspaceIncarnation, slice)
@@ -182,10 +183,10 @@ public final class MendingReplica extends ForwardingReplica {
   }
 
   /**
-   * Puts what the others have in the place of a damaged row. One that has come since is then judged
-   * as any other.
+   * Replaces a corrupt row with the other replicas' latest row, and then stores the incoming row as
+   * usual.
    *
-   * @param row that has come since; null: none has
+   * @param row the incoming row, or null if there is none
    */
   private CompletionStage<Stored> mend(ReplicaKey key, @Nullable Row row, Throwable failure) {
     Others asked = others.apply(key);
@@ -205,13 +206,13 @@ public final class MendingReplica extends ForwardingReplica {
   }
 
   /**
-   * What others have.
+   * The other replicas' responses.
    *
-   * @param rows of those that have answered
-   * @param incomplete how many have lost rows, and so cannot say
+   * @param rows the row of each replica that responded
+   * @param incomplete the number of replicas that have lost rows and so cannot vote
    */
   private record Found(List<Optional<Row>> rows, int incomplete) {
-    /** Those that are another one, or a later one of its key. */
+    /** Returns the rows that are at least as recent as the given one. */
     List<Row> asLateAs(Row row) {
       return rows.stream()
           .flatMap(Optional::stream)

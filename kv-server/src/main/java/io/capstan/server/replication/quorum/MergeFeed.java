@@ -18,15 +18,15 @@ import java.util.concurrent.CompletionStage;
 import java.util.concurrent.TimeUnit;
 
 /**
- * The latest changes that this node has merged in one EVENTUAL keyspace, numbered in their order.
- * The oldest are forgotten, so a slow watcher costs no more memory than a quick one.
+ * A bounded, sequence-numbered buffer of the changes that this node has recently merged in one
+ * EVENTUAL keyspace. The oldest changes are evicted, so a slow watcher costs no extra memory.
  *
- * <p>Thread safety: safe for use by several threads.
+ * <p>Thread safety: safe for concurrent use.
  */
 final class MergeFeed {
   static final long BYTES_MAX = 8 << 20;
 
-  /** What keeping a change costs beside its key and value. */
+  /** The estimated memory overhead per change, in addition to its key and value. */
   private static final int OVERHEAD_BYTES = 200;
 
   private static final int LOOKED_AT_MAX = 10_000;
@@ -42,9 +42,9 @@ final class MergeFeed {
   private record Waiter(CompletableFuture<Boolean> ended) {}
 
   /**
-   * Has no changes yet.
+   * Creates an empty feed.
    *
-   * @param id that no earlier feed of the node has had
+   * @param id an id that differs from those of the node's earlier feeds
    */
   MergeFeed(long id) {
     this.id = id;
@@ -68,7 +68,7 @@ final class MergeFeed {
     return (long) OVERHEAD_BYTES + change.getSerializedSize();
   }
 
-  /** Ends all waits. */
+  /** Wakes all waiters. */
   void wake() {
     List<Waiter> woken;
     synchronized (this) {
@@ -78,7 +78,10 @@ final class MergeFeed {
     woken.forEach(waiter -> waiter.ended().complete(true));
   }
 
-  /** Ends when there may be a change from a number on, or the time is over. */
+  /**
+   * Returns a stage that completes when a change at or after {@code from} may be available, or on
+   * timeout.
+   */
   synchronized CompletionStage<?> await(long from, long nanos) {
     if (from < next) {
       return CompletableFuture.completedFuture(true);
@@ -95,7 +98,7 @@ final class MergeFeed {
     waiting.remove(waiter);
   }
 
-  /** One page, without waiting. */
+  /** Returns one page of changes without waiting. */
   synchronized ReadMergesResponse page(ReadMergesRequest request) {
     long first = next - changes.size();
     long wanted = request.hasFrom() ? request.getFrom().getNext() : next;

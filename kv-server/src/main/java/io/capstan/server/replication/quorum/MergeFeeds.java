@@ -17,10 +17,10 @@ import java.util.concurrent.Executor;
 import java.util.concurrent.TimeUnit;
 
 /**
- * The feeds that watches of EVENTUAL keyspaces read (protocols.md Q12). A keyspace has one only
- * while somebody reads it.
+ * The change feeds that serve watches on EVENTUAL keyspaces (protocols.md Q12). A keyspace has a
+ * feed only while it is being watched.
  *
- * <p>Thread safety: safe for use by several threads.
+ * <p>Thread safety: safe for concurrent use.
  */
 public final class MergeFeeds {
   static final Duration UNREAD_MAX = Duration.ofMinutes(1);
@@ -33,16 +33,16 @@ public final class MergeFeeds {
   private record InUse(MergeFeed feed, long readNanos) {}
 
   /**
-   * Has no feed yet.
+   * Creates an instance with no feeds.
    *
-   * @param readers go on after a wait
+   * @param readers resumes reads after a wait
    */
   MergeFeeds(Ticker ticker, Executor readers) {
     this.ticker = ticker;
     this.readers = readers;
   }
 
-  /** A page of changes; when there is none, after a wait for them. */
+  /** Returns a page of changes, long-polling if there are none. */
   public CompletionStage<ReadMergesResponse> read(int keyspace, ReadMergesRequest request) {
     long now = ticker.nanos();
     forgetUnread(now);
@@ -69,7 +69,10 @@ public final class MergeFeeds {
         .thenComposeAsync(woken -> read(feed, rest, endNanos), readers);
   }
 
-  /** Takes the rows that a batch has written. A row that is removed was deleted long before. */
+  /**
+   * Publishes the rows written by a batch. Purged rows are skipped, because their deletion happened
+   * long before.
+   */
   void merged(List<SliceTrees.Change> rows) {
     if (feeds.isEmpty()) {
       return;

@@ -28,11 +28,11 @@ import java.util.function.IntPredicate;
 import org.jspecify.annotations.Nullable;
 
 /**
- * What {@link ReplicaWriter} writes at once: each row merged with the one that is there, or that an
- * earlier task of the batch has left. For its thread alone.
+ * One write batch of {@link ReplicaWriter}. Each row is merged with the stored row, or with the
+ * result of an earlier task in the batch. Confined to the writer's thread.
  */
 final class MergedBatch {
-  /** In the place of a task whose stage has failed already. */
+  /** A placeholder result for a task whose stage has already failed. */
   private static final Stored FAILED = new Stored(LastWriteWins.Fate.SUPERSEDED, false);
 
   private final RowStore store;
@@ -47,13 +47,13 @@ final class MergedBatch {
   private final List<Stored> done = new ArrayList<>();
 
   /**
-   * What is to be done with one key.
+   * A store or remove operation on one key.
    *
-   * @param row to be stored; null: the one of version {@code removes} is to go, and without that
-   *     all hints whose keys begin with this one
-   * @param source where the row comes from
+   * @param row the row to store. If null, the row with version {@code removes} is removed; if that
+   *     is null too, all hints with {@code key} as their prefix are removed
+   * @param source the origin of the row
    */
-  @SuppressWarnings("ArrayRecordComponent") // carried, never compared
+  @SuppressWarnings("ArrayRecordComponent") // never compared
   record Task(
       byte[] key,
       @Nullable Row row,
@@ -70,13 +70,13 @@ final class MergedBatch {
     }
   }
 
-  /** Where a row comes from, which decides how old it may be. */
+  /** The origin of a row, which determines how old it may be. */
   enum Source {
-    /** A client's write, or a copy of it that was late. */
+    /** A client write, or a delayed copy of one. */
     WRITE,
-    /** Another replica, which had all rows that the cluster has agreed on. */
+    /** A copy from a replica that has all the rows on which the cluster has agreed. */
     REPLICA,
-    /** All that the other replicas have, merged: it may replace a row that cannot be read. */
+    /** The merged result of the other replicas, which may overwrite an unreadable row. */
     ALL_REPLICAS
   }
 
@@ -94,10 +94,10 @@ final class MergedBatch {
   }
 
   /**
-   * Writes a batch, and leaves the sync to the caller. The stage of a task that cannot be judged
-   * fails here, and the others are none the worse for it.
+   * Writes a batch without syncing it. A task that is rejected has its stage failed here, without
+   * affecting the other tasks.
    *
-   * @return what became of each task
+   * @return the result of each task, in order
    */
   static List<Stored> write(
       RowStore store,
@@ -116,7 +116,7 @@ final class MergedBatch {
       conflicts.trim(batch.changes);
       if (!batch.changes.changes().isEmpty()) {
         trees.write(batch.changes, batch.rows);
-        trees.forget(batch.unreadable::contains); // nobody knows what their sums had of such a row
+        trees.forget(batch.unreadable::contains); // the unreadable row's hash cannot be subtracted
         feeds.merged(batch.rows);
       }
       written = true;
@@ -136,7 +136,10 @@ final class MergedBatch {
     }
   }
 
-  /** The caller's own look may be older than the drop, and its row have waited here. */
+  /**
+   * Rejects a row of a dropped keyspace. The drop may have happened after the caller's check, while
+   * the task was queued.
+   */
   private void fence(Task task) {
     RowKey key = RowKey.parse(task.key());
     if (key.kind() == Kind.ROW && isDropped.test(key.keyspaceIncarnation())) {
@@ -169,7 +172,7 @@ final class MergedBatch {
     }
   }
 
-  /** Reads nothing, so that damaged ones go too. */
+  /** Deletes hints by range without reading them, so that corrupt ones are deleted too. */
   private Stored removeHints(Task task) {
     RowKey prefix = RowKey.parse(task.key());
     changes.deleteRange(task.key(), prefix.toBytesBehindPrefix());
@@ -187,7 +190,7 @@ final class MergedBatch {
       }
       return new Stored(removed ? LastWriteWins.Fate.STORED : LastWriteWins.Fate.SUPERSEDED, false);
     }
-    // By the write's own time: this node's clock may be off, and every replica is to say the same.
+    // Use the write's own time, not the local clock, so that all replicas give the same answer.
     long writtenMillis = LastWriteWins.stamp(row).time().millis();
     boolean hadValue = before != null && before.isLiveAt(writtenMillis);
     Merged merged = LastWriteWins.merge(before, row);
@@ -204,9 +207,10 @@ final class MergedBatch {
   }
 
   /**
-   * Whether a row is one of those that all replicas have had and removed since.
+   * Returns true if the row should be ignored because all replicas have already purged it.
    *
-   * @throws CapstanException for a row that is too old to be taken
+   * @throws CapstanException STAMP_TOO_OLD if the row is older than the purge time, or UNAVAILABLE
+   *     if a pending GC round has closed its time
    */
   private boolean isForgotten(Task task, Row row, @Nullable Row before) {
     RowKey key = RowKey.parse(task.key());
@@ -228,7 +232,7 @@ final class MergedBatch {
         return true;
       }
       if (row.isDeleted()) {
-        return false; // others know of it for some time yet
+        return false; // other replicas still retain this tombstone
       }
     }
     if (task.source() == Source.WRITE) {
@@ -240,7 +244,7 @@ final class MergedBatch {
     return false;
   }
 
-  /** Whether a row was deleted or has expired, and all replicas have forgotten it or will. */
+  /** Returns true if the row was deleted or expired before the purge time. */
   private static boolean isGone(Row row, long purgedMillis) {
     return LastWriteWins.removableFromMillis(row) < purgedMillis;
   }

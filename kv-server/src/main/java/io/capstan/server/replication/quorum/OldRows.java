@@ -15,27 +15,27 @@ import java.util.concurrent.CompletionStage;
 import java.util.random.RandomGenerator;
 
 /**
- * Whether all replicas of a slice have the same rows up to a time, when none of them takes new ones
- * any more that are so old (protocols.md Q4). Equal hash trees say so. Where they differ, because
- * there are writes under way, the rows themselves are compared.
+ * The tombstone GC check that all replicas of a slice have the same rows up to a time, once they
+ * have stopped accepting rows that old (protocols.md Q4). Equal Merkle trees prove this. Where the
+ * trees differ, for example because of in-flight writes, the rows are compared individually.
  *
- * <p>Thread safety: confine it to one thread, which it blocks.
+ * <p>Thread safety: confined to one thread, which it blocks.
  *
- * @param patience for each question
- * @param random for sums that nobody can foresee
+ * @param patience the timeout of each request
+ * @param random the source of unpredictable digest salts
  */
 public record OldRows(Patience patience, RandomGenerator random) {
-  /** What a replica has of a key. */
+  /** One replica's version of a key. */
   private record Found(Stamp stamp, long removableFromMillis) {}
 
-  /** Where more rows differ, the replicas are not up to date, and there is no hurry. */
+  /** If more rows than this differ, the replicas are out of date and the check fails for now. */
   private static final int ROWS_MAX = 10_000;
 
   /**
-   * Asks the replicas.
+   * Returns true if the replicas agree on all old rows.
    *
-   * @param replicas all that there are
-   * @param throughMillis stamps before this time count
+   * @param replicas all replicas of the slice
+   * @param throughMillis only stamps before this time are considered
    */
   public boolean areSame(
       int keyspaceIncarnation, int slice, List<Replica> replicas, long throughMillis)
@@ -66,7 +66,10 @@ public record OldRows(Patience patience, RandomGenerator random) {
     return same;
   }
 
-  /** What is the same at the first replica and at each other one is the same at all. */
+  /**
+   * Returns the parts in which any replica differs from the first. All other parts are equal on all
+   * replicas.
+   */
   private SliceParts differing(int keyspaceIncarnation, int slice, List<Replica> replicas)
       throws ReplicaLostException, InterruptedException {
     int bits = SliceTree.BITS_MAX;
@@ -75,14 +78,16 @@ public record OldRows(Patience patience, RandomGenerator random) {
       SliceParts parts =
           new DifferingParts(replicas.get(0), other, patience, true)
               .find(keyspaceIncarnation, slice, random.nextLong());
-      // Each pair may know parts of another size.
+      // Each pair of trees may have a different depth, so expand to the maximum.
       int spread = 1 << (bits - parts.bits());
       parts.numbers().stream().forEach(part -> differing.set(part * spread, (part + 1) * spread));
     }
     return new SliceParts(bits, differing);
   }
 
-  /** False: there are too many. */
+  /**
+   * Adds a replica's rows in the given parts to {@code found}. Returns false if there are too many.
+   */
   private boolean read(
       int keyspaceIncarnation,
       int slice,
@@ -117,10 +122,10 @@ public record OldRows(Patience patience, RandomGenerator random) {
   }
 
   /**
-   * Whether nobody lacks what another one has of a key from before that time, or all that there is
-   * of it would be removed. What has expired is not brought to a replica that lacks it.
+   * Returns true if every replica has the key's latest old row or a newer one, or if all of the
+   * key's rows would be purged. Expired rows are not copied to replicas that lack them.
    *
-   * @param found what each replica has that has the key
+   * @param found the version from each replica that has the key
    */
   private static boolean isSettled(List<Found> found, int replicas, long throughMillis) {
     if (found.stream().allMatch(each -> each.removableFromMillis() < throughMillis)) {

@@ -5,18 +5,18 @@ import io.capstan.server.storage.ScanOrder;
 import java.util.List;
 
 /**
- * The rows that a page of a scan is for.
+ * A request for one page of a scan.
  *
- * @param slices all held by the asked replica
- * @param prefix only keys that begin with it; empty: all
- * @param start first key wanted; empty: from the beginning
- * @param end first key no longer wanted; empty: to the end
- * @param order from which side the range is read
- * @param rows the most rows in the page
- * @param bytes where the page ends early, in bytes of keys and payloads
- * @param versionsOnly without payloads
- * @param parts of the slices; other rows are left out
- * @param timeoutMillis how long the caller waits for the page: later nobody wants it
+ * @param slices the slices to scan, all held by the target replica
+ * @param prefix the required key prefix; empty matches all keys
+ * @param start the inclusive lower bound; empty means unbounded
+ * @param end the exclusive upper bound; empty means unbounded
+ * @param order the scan direction
+ * @param rows the maximum number of rows
+ * @param bytes the size of keys and payloads at which the page ends early
+ * @param versionsOnly whether to omit payloads
+ * @param parts the parts of the slices to include
+ * @param timeoutMillis how long the caller waits for the page
  */
 public record PageRequest(
     int keyspaceIncarnation,
@@ -39,7 +39,7 @@ public record PageRequest(
     }
   }
 
-  /** For a caller that waits as long as it takes. */
+  /** Creates a request for whole slices, without a timeout. */
   public PageRequest(
       int keyspaceIncarnation,
       List<Integer> slices,
@@ -64,7 +64,7 @@ public record PageRequest(
         NO_TIMEOUT);
   }
 
-  /** The same for a caller that waits so long. */
+  /** Returns a copy with the given timeout. */
   PageRequest within(long millis) {
     return new PageRequest(
         keyspaceIncarnation,
@@ -80,7 +80,7 @@ public record PageRequest(
         millis);
   }
 
-  /** The same of some parts of the slices alone. */
+  /** Returns a copy restricted to the given parts. */
   PageRequest of(SliceParts some) {
     return new PageRequest(
         keyspaceIncarnation,

@@ -14,9 +14,9 @@ import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
 /**
- * One page of a scan under way, until its answer.
+ * An in-flight quorum read of one scan page.
  *
- * <p>Thread safety: safe for use by several threads; effects are carried out without the lock.
+ * <p>Thread safety: safe for concurrent use. Effects are executed outside the lock.
  */
 final class PageRun implements QuorumOperations.Run {
   private final QuorumOperations owner;
@@ -133,7 +133,10 @@ final class PageRun implements QuorumOperations.Run {
     return quorum.answered(node);
   }
 
-  /** What another attempt would meet again is what the caller should hear. */
+  /**
+   * Records a replica's failure. A non-retryable error is kept for the caller, because a retry
+   * would hit it again.
+   */
   private List<PageEffect> lost(String node, CapstanException failure) {
     if (failure.failure().definite() && !failure.failure().retryable()) {
       fault = failure;

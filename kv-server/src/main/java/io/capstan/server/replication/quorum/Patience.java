@@ -8,22 +8,22 @@ import java.util.concurrent.TimeUnit;
 import java.util.concurrent.TimeoutException;
 
 /**
- * How a thread waits for other nodes' answers.
+ * A timeout and a wait strategy for blocking on responses from other nodes.
  *
- * @param limit for each answer
- * @param waiting blocks the thread; a simulation goes on with other events instead
+ * @param limit the timeout of each response
+ * @param waiting the wait strategy, which blocks the thread or, in a simulation, runs other events
  */
 public record Patience(Duration limit, Waiting waiting) {
   private static final Duration EVER = Duration.ofDays(10_000);
 
-  /** Blocks the calling thread until a future is done. */
+  /** A strategy for waiting on a future. */
   public interface Waiting {
-    /** What the future ends with, if it does within the limit. */
+    /** Waits up to {@code limit} for the future and returns its result. */
     <T> T await(CompletableFuture<T> future, Duration limit)
         throws ExecutionException, TimeoutException, InterruptedException;
   }
 
-  /** As threads do. */
+  /** The strategy that blocks the calling thread. */
   public static final Waiting BLOCKING =
       new Waiting() {
         @Override
@@ -33,21 +33,21 @@ public record Patience(Duration limit, Waiting waiting) {
         }
       };
 
-  /** Of a real thread. */
+  /** Returns an instance that blocks the calling thread. */
   public static Patience of(Duration limit) {
     return new Patience(limit, BLOCKING);
   }
 
-  /** An answer, if it comes in time. */
+  /** Waits up to the limit for a response. */
   <T> T await(CompletionStage<T> answer)
       throws ExecutionException, TimeoutException, InterruptedException {
     return waiting.await(answer.toCompletableFuture(), limit);
   }
 
   /**
-   * The answer of a replica.
+   * Waits up to the limit for a replica's response.
    *
-   * @throws ReplicaLostException when there is none in time, or it is a refusal
+   * @throws ReplicaLostException if the request times out or fails
    */
   public <T> T answer(CompletionStage<T> answer) throws ReplicaLostException, InterruptedException {
     try {
@@ -59,7 +59,7 @@ public record Patience(Duration limit, Waiting waiting) {
     }
   }
 
-  /** The end of work that has limits of its own. */
+  /** Waits, effectively without a timeout, for work that enforces its own timeouts. */
   public <T> T awaitEnd(CompletionStage<T> work) throws ExecutionException, InterruptedException {
     try {
       return waiting.await(work.toCompletableFuture(), EVER);
@@ -68,12 +68,12 @@ public record Patience(Duration limit, Waiting waiting) {
     }
   }
 
-  /** Lets some time pass. */
+  /** Sleeps for the given time. */
   void pause(Duration time) throws InterruptedException {
     try {
       waiting.await(new CompletableFuture<Void>(), time);
     } catch (ExecutionException | TimeoutException expected) {
-      // Nothing completes the future.
+      // The future never completes, so the wait always times out.
     }
   }
 }

@@ -19,15 +19,15 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * How far this node's wall clock is from the other members'.
+ * A monitor of the skew between this node's wall clock and those of the other members.
  *
- * <p>Each of them is asked for its clock twice a second. It read it somewhere between the question
- * and the answer; what counts is the least difference that fits (Marzullo and Owicki,
- * <em>Maintaining the Time in a Distributed System</em>, 1983), so that a slow answer accuses
- * nobody. Between two answers the other's clock is taken to run on with this node's ticker: a jump
- * of this node's own clock shows at once, and also while nobody can be reached.
+ * <p>Each member is polled twice a second. Its clock was read at some point between request and
+ * response, so the smallest offset consistent with that interval is used (Marzullo and Owicki,
+ * <em>Maintaining the Time in a Distributed System</em>, 1983), and a slow response is not mistaken
+ * for skew. Between polls, the peer's clock is extrapolated with the local ticker, so a jump of the
+ * local wall clock is detected immediately, even if no peer is reachable.
  *
- * <p>Thread safety: safe for use by several threads; never blocks.
+ * <p>Thread safety: safe for concurrent use; never blocks.
  */
 public final class PeerClocks implements AutoCloseable {
   private static final Logger LOG = LoggerFactory.getLogger(PeerClocks.class);
@@ -44,31 +44,37 @@ public final class PeerClocks implements AutoCloseable {
   private final Set<String> failing = ConcurrentHashMap.newKeySet();
   private final ScheduledFuture<?> rounds;
 
-  /** The majority's time when this object was created, as of the last reading; 0: unknown. */
+  /**
+   * The majority's time at this object's creation, as estimated from the last reading; 0 if
+   * unknown.
+   */
   private volatile long majorityAtStartMillis;
 
   private volatile Runnable firstReading = () -> {};
 
-  /** What this node's clock says, and its ticker before and after. */
+  /** A local wall-clock reading, bracketed by two ticker readings. */
   record Now(long beforeNanos, long millis, long afterNanos) {}
 
-  /** What a clock said, in milliseconds since 1970, at some moment of this node's ticker. */
+  /** A peer's clock in epoch milliseconds, read between two local ticker values. */
   record Reading(long millis, long askedNanos, long answeredNanos) {
-    /** The least that a clock must be ahead of the one that was read; negative: behind. */
+    /**
+     * Returns the smallest possible offset of the local clock from the peer's; negative if the
+     * local clock is behind.
+     */
     long aheadMillis(Now now) {
       long difference = now.millis - millis;
-      // Whole milliseconds: each clock may be almost one further than it says.
+      // Allow for truncation: each clock may be almost 1 ms ahead of its reading.
       long least = difference - wholeMillis(now.afterNanos - askedNanos) - 2;
       long most = difference - wholeMillis(now.beforeNanos - answeredNanos) + 1;
       return least > 0 ? least : Math.min(0, most);
     }
 
-    /** Of this and one that was answered later, the one that was asked for later. */
+    /** Returns whichever of the two readings was requested later. */
     Reading newer(Reading answeredLater) {
       return answeredLater.askedNanos - askedNanos >= 0 ? answeredLater : this;
     }
 
-    /** How long ago it was asked for, at most. */
+    /** Returns an upper bound on the reading's age. */
     long ageMillis(Now now) {
       return wholeMillis(now.afterNanos - askedNanos);
     }
@@ -79,11 +85,11 @@ public final class PeerClocks implements AutoCloseable {
   }
 
   /**
-   * Begins to ask.
+   * Creates the monitor and starts polling.
    *
-   * @param others the other members now
-   * @param ask asks one for its clock, in milliseconds since 1970; must not block
-   * @param clock this node's
+   * @param others supplies the other current members
+   * @param ask requests a member's clock in epoch milliseconds; must not block
+   * @param clock the local wall clock
    */
   public PeerClocks(
       Supplier<List<String>> others,
@@ -112,7 +118,8 @@ public final class PeerClocks implements AutoCloseable {
         askOne(node);
         failing.remove(node);
       } catch (RuntimeException e) {
-        // Thrown on, it would end the rounds for ever. Logged once until the node can be asked.
+        // An uncaught exception would cancel the periodic task. Log once until the node can be
+        // polled again.
         if (failing.add(node)) {
           LOG.warn("{} cannot be asked for its clock", node, e);
         }
@@ -137,18 +144,16 @@ public final class PeerClocks implements AutoCloseable {
   }
 
   /**
-   * What this node's clock says, and how far that is ahead of the clocks of most members, both in
-   * milliseconds.
+   * The local time and its offset from the majority of clocks, in milliseconds.
    *
-   * @param aheadMillis negative: behind. More than half of the members whose clock is known, this
-   *     one included, are no further off. Of two that differ neither can know which is right, and
-   *     each says that it is off
-   * @param readAgoMillis how long ago the newest of the others' clocks that count was asked for; 0
-   *     when none is known
+   * @param aheadMillis the offset, negative if the local clock is behind. More than half of the
+   *     known clocks, including the local one, are within this distance. If only two clocks are
+   *     known and they differ, both nodes report the offset
+   * @param readAgoMillis the age of the most recent peer reading, or 0 if there is none
    */
   public record Compared(long nowMillis, long aheadMillis, long readAgoMillis) {}
 
-  /** This node's clock now, compared. */
+  /** Returns the local time and its offset from the majority of clocks. */
   public Compared compared() {
     Now now = new Now(ticker.nanos(), clock.millis(), ticker.nanos());
     List<Long> nearestFirst = new ArrayList<>();
@@ -168,8 +173,7 @@ public final class PeerClocks implements AutoCloseable {
 
   /**
    * Returns the latest time that a majority of the known clocks has reached, or empty if no other
-   * clock is known. That is the median, and the earlier one of two. A jump of this node's clock
-   * does not move it.
+   * clock is known. This is the lower median, and a jump of the local clock does not affect it.
    */
   public OptionalLong majorityMillis() {
     long atStart = majorityAtStartMillis;
@@ -185,7 +189,7 @@ public final class PeerClocks implements AutoCloseable {
     return close > 1 && 2 * close > times.size();
   }
 
-  /** Returns what each known clock says now, including this node's, the earliest first. */
+  /** Returns the current time on each known clock, including the local one, in ascending order. */
   private List<Long> times(Now now) {
     List<Long> times = new ArrayList<>(List.of(now.millis));
     for (String node : others.get()) {
@@ -209,12 +213,17 @@ public final class PeerClocks implements AutoCloseable {
     return TimeUnit.NANOSECONDS.toMillis(nanos - startedNanos);
   }
 
-  /** Whether all other members' clocks are known, or cannot be had for now. */
+  /**
+   * Returns true if all other members' clocks are known or the startup grace period has elapsed.
+   */
   public boolean isSettled() {
     return readings.keySet().containsAll(others.get()) || hasTried();
   }
 
-  /** Whether this node has run for so long that who was not reached yet cannot be, for now. */
+  /**
+   * Returns true once the startup grace period has elapsed, after which members that have not
+   * responded count as unreachable.
+   */
   public boolean hasTried() {
     return ticker.nanos() - startedNanos >= FIRST_TRY_NANOS;
   }

@@ -27,19 +27,18 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Removes from this node what was deleted, and rows that have expired, once the cluster has decided
- * that no replica needs to know of them any more; and does this node's part in finding that out
- * (protocols.md Q4).
+ * The local side of tombstone GC (protocols.md Q4). It takes part in the cluster's GC rounds, and
+ * removes tombstones and expired rows once a round has established that no replica needs them.
  *
- * <p>Thread safety: safe for use by several threads.
+ * <p>Thread safety: safe for concurrent use.
  */
 public final class Purge {
   private static final Logger LOG = LoggerFactory.getLogger(Purge.class);
 
-  /** After so long no other slice is begun. */
+  /** A run starts no further slice after this time. */
   private static final long RUN_NANOS = Duration.ofSeconds(2).toNanos();
 
-  /** To find what can be removed, whole slices are read: a rest is so many times as long. */
+  /** The ratio of rest time to work time. GC scans whole slices, so it is throttled. */
   private static final int REST = 9;
 
   private static final long REST_NANOS_MAX = Duration.ofMinutes(1).toNanos();
@@ -55,19 +54,20 @@ public final class Purge {
   private final Executor blocking;
   private final AtomicLong removed = new AtomicLong();
   private final Ticker ticker;
-  // Confined to the thread that runs this.
+  // Confined to the thread that calls run().
   private int next;
   private long restsUntilNanos;
 
   /**
-   * Removes nothing yet.
+   * Creates an instance.
    *
-   * @param lacksRows whether this node has lost rows that it has not got back yet
-   * @param mending the same rows, of which damaged ones are mended
-   * @param youngestMillis by this node's clock, the latest time up to which nobody writes any more;
-   *     fails when the clock is off
-   * @param newRefused why nothing may happen that the first release does not know; empty: it may
-   * @param blocking runs one task at a time
+   * @param lacksRows tests whether this node has lost rows that are not yet rebuilt
+   * @param mending a view of the local replica that repairs corrupt rows
+   * @param youngestMillis supplies the latest time, by the local clock, before which no write can
+   *     still be in flight; throws if the clock is unreliable
+   * @param newRefused supplies the reason why features unknown to release 1 are disallowed, or
+   *     empty if they are allowed
+   * @param blocking a serial executor for blocking work
    */
   public Purge(
       ClosedStamps closed,
@@ -94,8 +94,8 @@ public final class Purge {
   }
 
   /**
-   * Takes no rows any more with stamps before a time. When the stage completes, all that were taken
-   * are on the disk, and stay until the round is decided.
+   * Stops accepting rows stamped before the given time, until the round is decided. When the stage
+   * completes, all rows accepted so far are durable.
    */
   CompletionStage<Void> close(int keyspaceIncarnation, long round, long throughMillis) {
     return CompletableFuture.supplyAsync(
@@ -128,7 +128,7 @@ public final class Purge {
     }
   }
 
-  /** The round has come to nothing. */
+  /** Cancels the closing of a failed round. */
   CompletionStage<Void> release(int keyspaceIncarnation, long round) {
     return CompletableFuture.runAsync(
         () -> keep(() -> closed.release(keyspaceIncarnation, round)), blocking);
@@ -147,7 +147,10 @@ public final class Purge {
     }
   }
 
-  /** From when on any row could be removed, by keyspace, as far as its slices have been read. */
+  /**
+   * Returns, for each keyspace, a lower bound on when a row becomes removable, based on the slices
+   * scanned so far.
+   */
   public Map<Integer, Long> removableFromMillis() {
     Map<Integer, Long> keyspaces = new HashMap<>();
     writer
@@ -163,21 +166,22 @@ public final class Purge {
     return keyspaces;
   }
 
-  /** Rows that say that their key was deleted. */
+  /** Returns the number of tombstones in the slices scanned so far. */
   public long deletedRows() {
     return writer.trees().present().values().stream().mapToLong(SliceTree::deleted).sum();
   }
 
-  /** Rows removed since this node started. */
+  /** Returns the number of rows removed since this node started. */
   public long removedRows() {
     return removed.get();
   }
 
   /**
-   * Removes what can be removed by now, and reads slices that nobody has read since the node
-   * started. Blocks for a while; the next call that does not come too soon goes on behind this one.
+   * Removes purgeable rows, and scans slices that have not been scanned since startup. Blocks while
+   * it works, and does nothing during the rest period that follows. The next run resumes with the
+   * following slice.
    *
-   * @param held what this node holds
+   * @param held the slices that this node holds
    */
   public void run(List<Shared> held) throws InterruptedException {
     long begun = ticker.nanos();
@@ -198,9 +202,9 @@ public final class Purge {
   }
 
   /**
-   * How long to rest after work for purges, which reads many rows where clients write all the time.
-   * Long work was often a wait for a node that is back by now: so the rest is cut at a minute, but
-   * is never shorter than the work.
+   * Returns how long to rest after GC work, which reads many rows under a steady write load. Long
+   * work is often just a wait for a node that has since returned, so the rest is capped at one
+   * minute or the duration of the work, whichever is longer.
    */
   public static long restNanos(long workNanos) {
     return Math.min(REST * workNanos, Math.max(REST_NANOS_MAX, workNanos));

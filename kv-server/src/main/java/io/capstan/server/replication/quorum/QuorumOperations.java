@@ -23,10 +23,11 @@ import java.util.function.Function;
 import java.util.function.IntPredicate;
 
 /**
- * The coordinator of operations on EVENTUAL shards: it does what {@link QuorumWrite}, {@link
- * QuorumRead} and {@link PageQuorum} say, and tells them what came of it.
+ * The coordinator of quorum operations on EVENTUAL slices. It drives the {@link QuorumWrite},
+ * {@link QuorumRead} and {@link PageQuorum} state machines by executing their effects and feeding
+ * back the results.
  *
- * <p>Thread safety: safe for use by several threads.
+ * <p>Thread safety: safe for concurrent use.
  */
 public final class QuorumOperations implements SliceQuorums, AutoCloseable {
   private final Function<String, Optional<Replica>> replicas;
@@ -37,20 +38,22 @@ public final class QuorumOperations implements SliceQuorums, AutoCloseable {
   private final IntPredicate hasRegisters;
   private final RunsUnderWay runs;
 
-  /** An operation under way. */
+  /** An in-flight operation. */
   interface Run {
-    /** Whether it needs no more sweeps. */
+    /** Returns true if the operation needs no more sweeps. */
     boolean hasEnded();
 
-    /** Looks at the time. */
+    /** Handles any deadline or hedge timer that has expired. */
     void sweep(long nowNanos);
   }
 
   /**
-   * Makes the coordinator of one node.
+   * Creates a node's coordinator.
    *
-   * @param replicas of a node, this one included; empty: it is no member
-   * @param hedgeAfter how long replicas may take before as many others are asked, again and again
+   * @param replicas looks up the replica on a node, including this one; returns empty for a
+   *     non-member
+   * @param hedgeAfter the interval after which hedged requests are sent to further replicas,
+   *     repeatedly
    */
   public QuorumOperations(
       Function<String, Optional<Replica>> replicas,
@@ -62,9 +65,9 @@ public final class QuorumOperations implements SliceQuorums, AutoCloseable {
   }
 
   /**
-   * The same, for registers too.
+   * Creates a coordinator that also supports register keyspaces.
    *
-   * @param hasRegisters of a keyspace's incarnation
+   * @param hasRegisters tests a keyspace incarnation
    */
   public QuorumOperations(
       Function<String, Optional<Replica>> replicas,
@@ -82,7 +85,7 @@ public final class QuorumOperations implements SliceQuorums, AutoCloseable {
     this.runs = new RunsUnderWay(ticker, timers);
   }
 
-  /** The same coordinator for one request, which sees each node's replicas through a wrapper. */
+  /** Creates a per-request view of a coordinator that wraps each node's replica. */
   private QuorumOperations(QuorumOperations all, BiFunction<String, Replica, Replica> wrapper) {
     this.replicas = node -> all.replicas.apply(node).map(replica -> wrapper.apply(node, replica));
     this.hints = all.hints;
@@ -108,7 +111,10 @@ public final class QuorumOperations implements SliceQuorums, AutoCloseable {
         (node, replica) -> once.computeIfAbsent(node, unused -> new StoreOnceReplica(replica)));
   }
 
-  /** What a refusal of an operation on one row advises first; registers always need a majority. */
+  /**
+   * Returns the error message fragment that suggests a smaller quorum, or an empty string if none
+   * is possible. Registers always need a majority.
+   */
   String advice(ReplicaKey key, int needed) {
     return needed == 1 || hasRegisters.test(key.keyspaceIncarnation())
         ? ""
@@ -146,12 +152,12 @@ public final class QuorumOperations implements SliceQuorums, AutoCloseable {
     return run.result();
   }
 
-  /** Whether a node's replicas seem to be there now. */
+  /** Returns true if the node's replica currently appears reachable. */
   public boolean isReachable(String node) {
     return replicas.apply(node).filter(Replica::isReachable).isPresent();
   }
 
-  /** Whether there is any use in sending a node a row. */
+  /** Returns true if the node appears reachable and has disk space for the row. */
   boolean canStore(String node, Row row) {
     return replicas
         .apply(node)
@@ -163,12 +169,12 @@ public final class QuorumOperations implements SliceQuorums, AutoCloseable {
     return ticker.nanos();
   }
 
-  /** Notes how long a node took, by {@link #now}. */
+  /** Records a node's response time, given the {@link #now} at which the request was sent. */
   void answered(String node, long askedNanos) {
     times.note(node, askedNanos);
   }
 
-  /** How long replicas took to answer lately. */
+  /** Returns the recent response times of the replicas. */
   public ReplicaTimes times() {
     return times;
   }
@@ -180,7 +186,9 @@ public final class QuorumOperations implements SliceQuorums, AutoCloseable {
             () -> CapstanException.of(Failure.UNAVAILABLE, "node " + node + " is no member"));
   }
 
-  /** Asks a node's replicas; fails at once when they cannot be reached. */
+  /**
+   * Sends a request to a node's replica. The stage fails immediately if the node is unreachable.
+   */
   <T> CompletionStage<T> ask(String node, Function<Replica, CompletionStage<T>> question) {
     try {
       Replica replica = replica(node);

@@ -9,20 +9,22 @@ import java.util.concurrent.Executor;
 import java.util.concurrent.RejectedExecutionException;
 
 /**
- * Has the rows that a batch is about to replace read by several threads, when they are not in
- * memory: a disk serves many reads at once nearly as fast as one. The writer, which needs them one
- * after the other, then finds them in memory.
+ * A parallel prefetcher for the uncached rows that a batch is about to replace. A disk serves many
+ * concurrent reads almost as fast as one, and the writer's sequential reads then hit the cache.
  *
  * <p>Thread safety: confined to the writer's thread.
  */
 final class ReadAhead {
-  /** How many threads read. */
+  /** The number of prefetch threads. */
   static final int THREADS = 8;
 
   private static final int PROBES = 2;
   private static final int ROWS_MIN = 8;
 
-  /** From memory a row takes a few microseconds, and some dozen on a busy machine. */
+  /**
+   * The latency above which a read counts as a cache miss. A hit takes a few microseconds, or a few
+   * dozen on a busy machine.
+   */
   private static final long COLD_NANOS = 60_000;
 
   private final RowStore store;
@@ -35,7 +37,7 @@ final class ReadAhead {
     this.readers = readers;
   }
 
-  /** Reads the first rows to see how long that takes; has the others read if it is long. */
+  /** Times the first few reads, and prefetches the remaining rows if they were slow. */
   void begin(List<Task> batch) {
     if (batch.size() < ROWS_MIN) {
       return;
@@ -53,7 +55,7 @@ final class ReadAhead {
         readers.execute(() -> readFrom(first, batch));
       }
     } catch (RejectedExecutionException stopping) {
-      // The writer, which ends after its readers, reads the last rows itself.
+      // The readers shut down before the writer, which then reads the rows itself.
     }
   }
 
@@ -67,7 +69,7 @@ final class ReadAhead {
     try {
       var unused = store.get(task.key());
     } catch (StoreException | IllegalStateException e) {
-      // The writer finds that out by itself, unless the store is closed.
+      // The writer's own read reports the failure, unless the store is closed.
     }
   }
 }

@@ -5,11 +5,12 @@ import java.util.Optional;
 import java.util.Set;
 
 /**
- * How a read ended well.
+ * The result of a successful quorum read.
  *
- * @param row the merged one, a deleted or expired one too; empty: no replica that answered has one
- * @param answered the replicas that the answer rests on
- * @param settled whether a majority of all replicas has the row, so that every later read of a
- *     majority finds it
+ * @param row the merged row, which may be a tombstone or expired; empty if no responding replica
+ *     has one
+ * @param answered the replicas whose responses were used
+ * @param settled whether a majority of all replicas has the row, so that every later majority read
+ *     finds it
  */
 public record ReadResult(Optional<Row> row, Set<String> answered, boolean settled) {}

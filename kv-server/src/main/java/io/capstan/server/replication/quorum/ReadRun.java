@@ -14,10 +14,10 @@ import java.util.concurrent.CompletionStage;
 import java.util.function.Supplier;
 
 /**
- * One read under way. It stays so after its answer until its deadline, or until all that were asked
- * have answered, so that late ones are repaired.
+ * An in-flight quorum read. After responding, it stays active until all contacted replicas have
+ * responded or its deadline passes, so that late responders also get read repair.
  *
- * <p>Thread safety: safe for use by several threads; effects are carried out without the lock.
+ * <p>Thread safety: safe for concurrent use. Effects are executed outside the lock.
  */
 final class ReadRun implements QuorumOperations.Run {
   private final QuorumOperations owner;
@@ -127,7 +127,8 @@ final class ReadRun implements QuorumOperations.Run {
   }
 
   /**
-   * What cannot be repaired now is found again by the next read, or by the comparison of slices.
+   * Performs read repair on one replica. A failed repair is left to the next read or to
+   * anti-entropy.
    */
   private void repair(String node, Row row) {
     var unused =

@@ -31,24 +31,27 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Brings back the rows that this node has lost, and then lets it count again: every slice is merged
- * with so many other replicas that one of them has each write that this one answered for
- * (protocols.md Q5). It begins once nothing is under way any more that the node may have answered
- * for before the loss.
+ * The recovery of rows that this node has lost, after which it counts toward quorums again
+ * (protocols.md Q5). Each slice is merged with enough other replicas that one of them has every
+ * write that this node acknowledged. The rebuild starts only after all requests from before the
+ * loss have ended.
  *
- * <p>Merging adds what one side lacks, on both sides, so that a loss takes no row from anybody.
+ * <p>Merging adds missing rows on both sides, so the loss does not spread to other replicas.
  *
- * <p>Thread safety: safe for use by several threads.
+ * <p>Thread safety: safe for concurrent use.
  */
 public final class Rebuild implements AutoCloseable {
   private static final Logger LOG = LoggerFactory.getLogger(Rebuild.class);
   private static final long ROUND_MILLIS = 500;
   private static final long PAUSE_NANOS_MAX = Duration.ofSeconds(30).toNanos();
 
-  /** Each waits for other nodes most of the time, and may hold two pages of rows. */
+  /**
+   * The number of slices merged concurrently. Each mostly waits for peers, and may hold two pages
+   * of rows.
+   */
   private static final int SLICES_AT_ONCE = 4;
 
-  /** How many threads it can use: one waits for the others. */
+  /** The number of threads that a rebuild can use, including one that waits for the others. */
   public static final int THREADS = 1 + SLICES_AT_ONCE;
 
   private final Completeness completeness;
@@ -61,11 +64,11 @@ public final class Rebuild implements AutoCloseable {
   private final Executor background;
   private final ScheduledFuture<?> rounds;
   private final AtomicBoolean busy = new AtomicBoolean();
-  // Each set is confined to whoever merges that slice, the map to the thread that waits for all.
+  // Each set is confined to the thread merging its slice, and the map to the coordinating thread.
   private final Map<Shared, Set<String>> merged = new HashMap<>();
   private final Map<Pair, String> obstacles = Collections.synchronizedMap(new LinkedHashMap<>());
   private final AtomicLong rows = new AtomicLong();
-  // The loss that all this is about. Guarded by busy.
+  // The loss being rebuilt. Guarded by busy.
   private Optional<Completeness.Loss> loss;
   private long pauseNanos;
   private volatile long dueNanos;
@@ -75,20 +78,22 @@ public final class Rebuild implements AutoCloseable {
    * A slice of a keyspace that this node holds.
    *
    * @param others the other nodes that hold it
-   * @param needed how many of them it must be merged with; more than there are when none can tell
-   *     what was lost
+   * @param needed how many of them it must be merged with; exceeds their number if the loss cannot
+   *     be recovered
    */
   public record Held(Shared slice, List<String> others, int needed) {}
 
-  /** What is merged at a time. */
+  /** A slice and the peer with which it is merged. */
   private record Pair(Shared slice, String node) {}
 
   /**
-   * Begins to look for nodes in reach.
+   * Creates and starts the rebuild service.
    *
-   * @param held all slices that this node holds; empty: it does not know yet
-   * @param patience for each question to another node, and no write takes longer
-   * @param background may be blocked; {@link #THREADS} is all that it needs, and two the least
+   * @param held supplies all slices that this node holds, or empty if not yet known
+   * @param patience the timeout of each request to a peer, which must also bound the duration of
+   *     any write
+   * @param background runs blocking work; needs at least two threads and uses at most {@link
+   *     #THREADS}
    */
   public Rebuild(
       Completeness completeness,
@@ -138,7 +143,7 @@ public final class Rebuild implements AutoCloseable {
     }
   }
 
-  /** For a loss while the node runs: what was merged before it counts for nothing. */
+  /** Restarts the rebuild after a new loss, which invalidates all earlier progress. */
   private void beginAnew() {
     loss = completeness.loss();
     merged.clear();
@@ -165,7 +170,7 @@ public final class Rebuild implements AutoCloseable {
     synchronized (obstacles) {
       obstacle = obstacles.values().stream().findFirst().orElse(null);
     }
-    // A slice that cannot be merged, for a damaged row, is not to be read over and over.
+    // Back off without progress, so that a slice with a corrupt row is not rescanned continuously.
     pauseNanos = count() > before ? 0 : Math.min(PAUSE_NANOS_MAX, 2 * pauseNanos + 500_000_000);
     dueNanos = ticker.nanos() + pauseNanos;
   }
@@ -179,7 +184,10 @@ public final class Rebuild implements AutoCloseable {
     }
   }
 
-  /** Whether the slice has been merged with as many others as it must be, {@code with} these. */
+  /**
+   * Merges a slice with the peers not yet in {@code with}, adding each one that succeeds. Returns
+   * true once there are enough.
+   */
   private boolean merge(Held slice, Set<String> with, Set<String> silent) {
     try {
       for (String node : slice.others()) {
@@ -189,7 +197,7 @@ public final class Rebuild implements AutoCloseable {
       }
       return with.size() >= slice.needed();
     } catch (InterruptedException e) {
-      Thread.currentThread().interrupt(); // the node stops
+      Thread.currentThread().interrupt(); // the node is shutting down
       return false;
     }
   }
@@ -199,9 +207,9 @@ public final class Rebuild implements AutoCloseable {
   }
 
   /**
-   * Merges a slice with a node, if it answers.
+   * Merges a slice with one peer, and returns true on success.
    *
-   * @param silent takes the node when it is not worth asking for other slices now
+   * @param silent receives the peer if it should be skipped for the other slices in this pass
    */
   private boolean merge(Shared slice, String node, Set<String> silent) throws InterruptedException {
     Optional<Replica> there = replicas.apply(node).filter(Replica::isReachable);
@@ -225,7 +233,7 @@ public final class Rebuild implements AutoCloseable {
     }
   }
 
-  /** Whether the other node has lost rows too. */
+  /** Returns true if the peer has also lost rows. */
   private static boolean refusesAll(ReplicaLostException failure) {
     return failure
         .refusal()
@@ -250,7 +258,7 @@ public final class Rebuild implements AutoCloseable {
     }
   }
 
-  /** What keeps the node from counting again, as far as another one has said; empty: nothing. */
+  /** Returns a peer failure that is blocking the rebuild, if any. */
   public Optional<String> obstacle() {
     return Optional.ofNullable(obstacle);
   }

@@ -23,9 +23,9 @@ import java.util.stream.IntStream;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Another node's replicas, asked over the stream to it.
+ * A {@link Replica} on another node, accessed over the stream to that node.
  *
- * <p>Thread safety: safe for use by several threads.
+ * <p>Thread safety: safe for concurrent use.
  */
 public final class RemoteReplica implements Replica {
   private final BooleanSupplier reachable;
@@ -33,10 +33,10 @@ public final class RemoteReplica implements Replica {
   private final Function<ReplicaRequest.Builder, CompletionStage<ReplicaAnswer>> peer;
 
   /**
-   * Asks nothing yet.
+   * Creates a client for a remote replica.
    *
-   * @param reachable whether there is a stream that makes progress
-   * @param peer sends a request, which has no id yet
+   * @param reachable tests whether a stream exists and is making progress
+   * @param peer assigns an id to a request and sends it
    */
   public RemoteReplica(
       BooleanSupplier reachable,
@@ -177,13 +177,13 @@ public final class RemoteReplica implements Replica {
     return peer.apply(request.setKeyspaceIncarnation(keyspaceIncarnation));
   }
 
-  /** Whether the node's disk has room, as far as its answers say. */
+  /** The remote node's disk space status, inferred from its responses. */
   private static final class Room {
-    // How long a node that has said that its disk is full is not asked to store more.
+    // How long to stop sending rows to a node that has reported a full disk.
     private static final long FULL_NANOS = 1_000_000_000;
 
     private final Ticker ticker;
-    // Null: it has not said so, or stored a row since.
+    // Null if the node has not reported a full disk, or has stored a row since.
     private volatile @Nullable Long fullSinceNanos;
 
     Room(Ticker ticker) {

@@ -5,11 +5,10 @@ import java.time.Duration;
 import java.util.function.LongSupplier;
 
 /**
- * Holds a node's comparisons and its rebuild, together, to a number of bytes per second. The size
- * of an answer is known only afterwards, so each step waits for the bytes that it has already
- * moved.
+ * A byte-rate limiter shared by a node's anti-entropy and rebuild. The size of a response is known
+ * only afterward, so each step waits for the bytes that it has already transferred.
  *
- * <p>Thread safety: safe for use by several threads, which it blocks.
+ * <p>Thread safety: safe for concurrent use; blocks the calling thread.
  */
 public final class RepairBudget implements SliceComparison.Pace {
   private static final long SECOND_NANOS = Duration.ofSeconds(1).toNanos();
@@ -24,9 +23,9 @@ public final class RepairBudget implements SliceComparison.Pace {
   private long paidUntilNanos;
 
   /**
-   * Begins with one second's bytes saved up, which is the most that it ever saves.
+   * Creates a limiter that starts with its maximum burst of one second's worth of bytes.
    *
-   * @param movedBytes the total so far
+   * @param movedBytes supplies the total number of bytes transferred so far
    */
   public RepairBudget(
       long bytesPerSecond, LongSupplier movedBytes, Ticker ticker, Patience patience) {

@@ -9,48 +9,48 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 
 /**
- * One node's replicas as a coordinator sees them, its own or another node's.
+ * A coordinator's interface to the slice replicas on one node, local or remote.
  *
- * <p>A stage that fails says nothing of whether the row was stored. Stages may complete on any
- * thread, which must not be blocked.
+ * <p>If a stage fails, the row may or may not have been stored. Stages may complete on any thread,
+ * and dependent stages must not block.
  *
- * <p>Thread safety: safe for use by several threads.
+ * <p>Thread safety: safe for concurrent use.
  */
 public interface Replica {
-  /** Whether it seems to be there now: what is sent has a chance to be answered. */
+  /** Returns true if the replica currently appears able to respond. */
   boolean isReachable();
 
-  /** Whether its disk seems to have room for a row, if it can be reached. */
+  /**
+   * Returns true if the replica appears to have disk space for the row, regardless of reachability.
+   */
   default boolean hasRoomFor(Row row) {
     return true;
   }
 
-  /** Stores a row unless a later one is there. */
+  /** Stores a row unless the replica has a newer one. */
   CompletionStage<Stored> store(ReplicaKey key, Row row);
 
-  /** Its row, a deleted or expired one too. */
+  /** Returns the row of a key, even if it is a tombstone or has expired. */
   CompletionStage<Optional<Row>> read(ReplicaKey key);
 
-  /** A page of its rows in key order, deleted and expired ones too. */
+  /** Returns a page of rows in scan order, including tombstones and expired rows. */
   CompletionStage<RowPage> page(PageRequest request);
 
-  /** The sum over one slice of a keyspace. */
+  /** Returns the digest of one slice of a keyspace. */
   CompletionStage<SliceSum> sum(int keyspaceIncarnation, int slice);
 
-  /** Short sums of parts of a slice. */
+  /** Returns the Merkle tree digests of parts of a slice. */
   default CompletionStage<TreeAnswer> tree(TreeQuestion question) {
     return CompletableFuture.failedFuture(
         CapstanException.of(Failure.OPERATION_UNSUPPORTED, "this replica has no hash trees"));
   }
 
-  /** What it has otherwise than the caller. */
+  /** Returns the differences between this replica's rows and the caller's. */
   default CompletionStage<KnownRows.Others> others(KnownRows known) {
     return page(known.page()).thenApply(known::others);
   }
 
-  /**
-   * The same for a question that is part of a trace; the node that answers shows its work there.
-   */
+  /** Returns a view whose requests are traced as children of the given span. */
   default Replica under(Span question) {
     return this;
   }

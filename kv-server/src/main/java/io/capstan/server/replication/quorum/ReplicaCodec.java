@@ -17,7 +17,7 @@ import java.util.List;
 import java.util.Optional;
 import java.util.Set;
 
-/** Rows as replicas exchange them. Pure. */
+/** The stateless codec for rows exchanged between replicas. */
 final class ReplicaCodec {
   private ReplicaCodec() {}
 
@@ -40,10 +40,10 @@ final class ReplicaCodec {
   }
 
   /**
-   * The inverse of {@link #encode}.
+   * Decodes a row produced by {@link #encode}.
    *
-   * @return empty: no row
-   * @throws CapstanException MALFORMED_FRAME when it is no row of an EVENTUAL keyspace
+   * @return the row, or empty if the message represents no row
+   * @throws CapstanException MALFORMED_FRAME if it is not a valid row of an EVENTUAL keyspace
    */
   static Optional<Row> decode(ReplicaRow row) {
     ByteString version = row.getVersion();
@@ -96,7 +96,10 @@ final class ReplicaCodec {
     return answer.setRows(encode(new RowPage(List.of(), others.next()))).build();
   }
 
-  /** Reads either form: an earlier release sends whole stamps, whatever it was asked for. */
+  /**
+   * Decodes either response form. An earlier release sends full stamps even if only times were
+   * requested.
+   */
   static KnownRows.Others decode(OtherRows answer) {
     if (answer.getKeysCount() != answer.getTimesCount()) {
       throw malformed("the numbers of keys and times differ");

@@ -4,13 +4,13 @@ import com.google.protobuf.ByteString;
 import io.capstan.server.storage.ShardKeys;
 
 /**
- * A user's key, with where it lies.
+ * A user key qualified by its keyspace and slice.
  *
- * @param keyspaceIncarnation of an EVENTUAL keyspace
- * @param slice of the token space, from the key's hash
+ * @param keyspaceIncarnation the incarnation of an EVENTUAL keyspace
+ * @param slice the slice (token range) that contains the key's hash
  */
 public record ReplicaKey(int keyspaceIncarnation, int slice, ByteString key) {
-  /** The key on disk. */
+  /** Returns the storage key. */
   byte[] toBytes() {
     return new ShardKeys(slice).row(keyspaceIncarnation, key).toBytes();
   }

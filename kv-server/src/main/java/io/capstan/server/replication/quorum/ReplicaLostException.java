@@ -3,7 +3,10 @@ package io.capstan.server.replication.quorum;
 import io.capstan.error.CapstanException;
 import java.util.Optional;
 
-/** One of two replicas that are compared has refused to answer, or does not answer any more. */
+/**
+ * Thrown when a request to a replica fails or times out during anti-entropy or other background
+ * work.
+ */
 public final class ReplicaLostException extends Exception {
   private static final long serialVersionUID = 1;
 
@@ -11,12 +14,12 @@ public final class ReplicaLostException extends Exception {
     super(cause);
   }
 
-  /** What the replica said; empty: nothing, or something that nobody expects. */
+  /** Returns the replica's error response, or empty after a timeout or an unexpected exception. */
   public Optional<CapstanException> refusal() {
     return getCause() instanceof CapstanException refusal ? Optional.of(refusal) : Optional.empty();
   }
 
-  /** What the replica said, or what went wrong instead, for people. */
+  /** Returns a human-readable description of the failure. */
   public String reason() {
     return refusal().map(Throwable::getMessage).orElse("" + getCause());
   }

@@ -25,12 +25,12 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 
 /**
- * What other coordinators ask of this node's replicas.
+ * The handler for other coordinators' requests to this node's replicas.
  *
- * <p>A keyspace's incarnation fences its requests, and the placement of a slice those of callers
- * that act by an earlier one, whose quorum may be none any more (protocols.md Q6).
+ * <p>Requests are fenced by keyspace incarnation and by slice placement, because a caller with an
+ * outdated placement may no longer form a valid quorum (protocols.md Q6).
  *
- * <p>Thread safety: safe for use by several threads.
+ * <p>Thread safety: safe for concurrent use.
  */
 public final class ReplicaRequests {
   private final Replica own;
@@ -38,19 +38,19 @@ public final class ReplicaRequests {
   private final Tracing tracing;
   private final Purge purge;
 
-  /** Refuses what is not to be carried out any more. */
+  /** A check that rejects requests based on outdated metadata. */
   public interface Fence {
     /**
      * Checks a request.
      *
-     * @param epoch that its sender acts by
-     * @throws CapstanException for a keyspace's incarnation that is gone or not known yet, and for
-     *     a slice that has moved since
+     * @param epoch the sender's metadata epoch
+     * @throws CapstanException if the keyspace incarnation is dropped or not yet known, or the
+     *     slice has moved since that epoch
      */
     void check(int keyspaceIncarnation, int slice, long epoch);
   }
 
-  /** Makes the answerer of one node. */
+  /** Creates a node's request handler. */
   public ReplicaRequests(Replica own, Fence fence, Tracing tracing, Purge purge) {
     this.own = own;
     this.fence = fence;
@@ -58,7 +58,7 @@ public final class ReplicaRequests {
     this.purge = purge;
   }
 
-  /** Answers one request; a refusal is an answer, and the stage never fails. */
+  /** Handles one request. Errors are returned in the response, so the stage never fails. */
   public CompletionStage<ReplicaAnswer> answer(ReplicaRequest request) {
     CompletionStage<ReplicaAnswer.Builder> answer;
     try {
@@ -141,7 +141,8 @@ public final class ReplicaRequests {
         .store(key, ReplicaCodec.present(mutation.getRow()))
         .thenApply(
             stored -> {
-              // Again: whoever gets the slice may have read it while the row waited for the disk.
+              // Check again: the slice's new owner may have copied it while the row was waiting to
+              // be synced.
               fence.check(key.keyspaceIncarnation(), key.slice(), request.getEpoch());
               var answer = ReplicaAnswer.newBuilder();
               answer
@@ -186,8 +187,8 @@ public final class ReplicaRequests {
   }
 
   /**
-   * Of several slices this node answers for those that it holds. Other replicas have the rest: a
-   * scan groups slices by the replicas that they had when it began.
+   * Checks that this node holds at least one of the slices. Other replicas cover the rest, because
+   * a scan groups slices by their placement at the time it began.
    */
   private void checkPage(int incarnation, List<Integer> slices, long epoch) {
     CapstanException notHeld = null;

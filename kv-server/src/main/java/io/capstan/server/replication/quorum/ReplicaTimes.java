@@ -7,25 +7,25 @@ import java.util.TreeMap;
 import java.util.concurrent.ConcurrentHashMap;
 
 /**
- * How long the replicas of each node took to answer lately, so that a slow one can be named.
+ * The recent maximum response time of each node's replica, used to identify slow nodes.
  *
- * <p>Thread safety: safe for use by several threads.
+ * <p>Thread safety: safe for concurrent use.
  */
 public final class ReplicaTimes {
-  /** What is older counts no more. */
+  /** The age at which a measurement expires. */
   public static final Duration LATELY = Duration.ofSeconds(10);
 
   private final Ticker ticker;
   private final Map<String, Longest> longest = new ConcurrentHashMap<>();
 
-  /** The longest answer since a moment. */
+  /** A maximum response time and when it was observed. */
   private record Longest(long nanos, long atNanos) {}
 
   public ReplicaTimes(Ticker ticker) {
     this.ticker = ticker;
   }
 
-  /** Notes an answer, or that there was none. */
+  /** Records the duration of a completed or failed request. */
   void note(String node, long askedNanos) {
     long now = ticker.nanos();
     long took = now - askedNanos;
@@ -39,7 +39,7 @@ public final class ReplicaTimes {
     return now - known.atNanos > LATELY.toNanos();
   }
 
-  /** The longest answer of each node that was asked lately. */
+  /** Returns the maximum response time of each recently contacted node. */
   public Map<String, Duration> longest() {
     long now = ticker.nanos();
     Map<String, Duration> lately = new TreeMap<>();

@@ -29,15 +29,16 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * The one writer of this node's rows in EVENTUAL keyspaces: in each turn it takes what has queued
- * up, merges each row with the one that is there, writes all in one batch and brings them to the
- * disk with one sync. That there is one turn at a time is what makes read, merge and write one
- * step, and what keeps rows of a dropped keyspace from being written behind their removal.
+ * The single writer of this node's rows in EVENTUAL keyspaces. Each turn drains the queue, merges
+ * each row with the stored one, writes one batch and syncs once (group commit). Turns run one at a
+ * time, which makes read-merge-write atomic and prevents writes to a dropped keyspace after its
+ * rows are deleted.
  *
- * <p>After a failed write or sync every store is refused until the disk is well again: once a
- * second the files are opened anew, so that what is written next rests on what is on the disk.
+ * <p>After a failed write or sync, all writes are rejected until the disk recovers. The writer
+ * tries to reopen the store once a second, so that later writes build on the state that is actually
+ * on disk.
  *
- * <p>Thread safety: safe for use by several threads. Callers never block.
+ * <p>Thread safety: safe for concurrent use. Callers never block.
  */
 public final class ReplicaWriter implements AutoCloseable {
   private static final Logger LOG = LoggerFactory.getLogger(ReplicaWriter.class);
@@ -59,10 +60,10 @@ public final class ReplicaWriter implements AutoCloseable {
   private final WriterQueue queue;
   private final StampConflicts stampConflicts = new StampConflicts();
 
-  // Confined to the turns. When to sync next, or while the disk fails to look whether it is well
-  // again; null: nothing is due.
+  // The time of the next sync or, after a failure, of the next recovery attempt; null if nothing is
+  // due. Confined to the writer's thread.
   private @Nullable Long dueNanos;
-  // The turn at that time.
+  // The timer that starts a turn at that time.
   private @Nullable Future<?> alarm;
   private long alarmNanos;
 
@@ -94,11 +95,11 @@ public final class ReplicaWriter implements AutoCloseable {
   }
 
   /**
-   * A writer with a thread of its own, of rows that are never purged.
+   * Starts a writer on a new thread, without tombstone GC.
    *
-   * @param isDropped of a keyspace's incarnation, now; once dropped it stays so
-   * @param replies completes what callers wait for
-   * @param queuedBytesMax of rows that wait to be written, beyond which stores are refused
+   * @param isDropped tests whether a keyspace incarnation is dropped; once true, it must stay true
+   * @param replies completes callers' futures
+   * @param queuedBytesMax the maximum size of queued rows, beyond which writes are rejected
    */
   public static ReplicaWriter start(
       RowStore store,
@@ -109,7 +110,7 @@ public final class ReplicaWriter implements AutoCloseable {
     return on(thread(), store, ticker, isDropped, ClosedStamps.none(), replies, queuedBytesMax);
   }
 
-  /** A thread for one writer. */
+  /** Returns a new single-threaded executor for one writer. */
   public static ScheduledExecutorService thread() {
     ScheduledThreadPoolExecutor thread =
         new ScheduledThreadPoolExecutor(1, Threads.daemon("capstan-replica-writer"));
@@ -117,16 +118,16 @@ public final class ReplicaWriter implements AutoCloseable {
     return thread;
   }
 
-  /** Threads that read for one writer. */
+  /** Returns a new thread pool for one writer's prefetching. */
   public static ExecutorService readers() {
     return Threads.fixed("capstan-fetch", ReadAhead.THREADS);
   }
 
   /**
-   * As {@link #start}, on a given thread.
+   * Creates a writer like {@link #start}, but on the given executor.
    *
-   * @param closedStamps up to which times rows are not taken any more
-   * @param turns has one thread, which may be blocked and ends with the writer
+   * @param closedStamps the watermarks below which rows are rejected
+   * @param turns a single-threaded executor that may be blocked and is shut down with the writer
    */
   public static ReplicaWriter on(
       ScheduledExecutorService turns,
@@ -149,11 +150,11 @@ public final class ReplicaWriter implements AutoCloseable {
   }
 
   /**
-   * The same, with a journal of conflicts.
+   * Creates a writer with a conflict journal and prefetching.
    *
-   * @param conflictsMax how many it keeps of a keyspace, by incarnation; 0: none; below 0: that is
-   *     not known now
-   * @param readers read rows that are about to be replaced
+   * @param conflictsMax maps a keyspace incarnation to its journal's capacity: 0 if it has no
+   *     journal, negative if currently unknown
+   * @param readers prefetches rows that are about to be replaced
    */
   public static ReplicaWriter on(
       ScheduledExecutorService turns,
@@ -178,50 +179,52 @@ public final class ReplicaWriter implements AutoCloseable {
   }
 
   /**
-   * Stores a row unless a later one is there. The stage fails with KEYSPACE_GONE when its keyspace
-   * was dropped before the row is written.
+   * Stores a row unless a newer one exists. The stage fails with KEYSPACE_GONE if the keyspace is
+   * dropped before the row is written.
    *
-   * @param key on disk
-   * @param syncWithin zero: the stage completes once the row is on the disk; otherwise at once, and
-   *     the disk follows within this time
+   * @param key the storage key
+   * @param syncWithin if zero, the stage completes once the row is synced; otherwise it completes
+   *     once the row is written, and the sync follows within this time
    */
   CompletionStage<Stored> store(byte[] key, Row row, Duration syncWithin) {
     return store(key, row, Source.WRITE, syncWithin);
   }
 
-  /** As {@link #store}, for rows that come from elsewhere. */
+  /** Stores a row from the given source; see {@link #store}. */
   CompletionStage<Stored> store(byte[] key, Row row, Source source, Duration syncWithin) {
     return enqueue(new Task(key, row, null, source, syncWithin, new CompletableFuture<>()));
   }
 
-  /** Removes a row if it still has this version, without waiting for the disk. */
+  /**
+   * Removes a row if it still has the given version. The sync follows within {@code syncWithin}.
+   */
   CompletionStage<Stored> remove(byte[] key, Version version, Duration syncWithin) {
     return enqueue(
         new Task(key, null, version, Source.WRITE, syncWithin, new CompletableFuture<>()));
   }
 
-  /** Removes all hints whose keys begin with this one, whether or not they can be read. */
+  /** Removes all hints with the given key prefix, even if they are unreadable. */
   CompletionStage<Stored> removeHints(byte[] prefix, Duration syncWithin) {
     return enqueue(
         new Task(prefix, null, null, Source.WRITE, syncWithin, new CompletableFuture<>()));
   }
 
   /**
-   * Removes the rows of dropped keyspaces, and conflicts that are too many, soon: call it after a
-   * keyspace was dropped or altered.
+   * Schedules the deletion of dropped keyspaces' rows and the trimming of conflict journals. Call
+   * this after a keyspace is dropped or altered.
    */
   public void removeDropped() {
     queue.removeDropped();
   }
 
-  /** Removes the rows of a slice, in all keyspaces. */
+  /** Removes the rows of a slice from all keyspaces. */
   public CompletionStage<Void> removeSlice(int slice) {
     return queue.remove(slice);
   }
 
   /**
-   * Brings everything to the disk that was taken before this call. What is written later has seen
-   * what {@link ClosedStamps} say now.
+   * Syncs all rows accepted before this call. Rows written afterward are checked against the
+   * current {@link ClosedStamps}.
    */
   public CompletionStage<Void> flush() {
     Throwable cause = failure;
@@ -229,10 +232,10 @@ public final class ReplicaWriter implements AutoCloseable {
   }
 
   /**
-   * Has the store replaced by a copy of what can be read of it. Rows are refused meanwhile, as on a
-   * disk that fails.
+   * Replaces the store with a copy of its readable rows. Writes are rejected in the meantime, as
+   * after a disk failure.
    *
-   * @param noteLoss runs before the copy is used
+   * @param noteLoss runs before the copy replaces the store
    */
   CompletionStage<Void> salvage(Runnable noteLoss) {
     return CompletableFuture.runAsync(
@@ -251,42 +254,42 @@ public final class ReplicaWriter implements AutoCloseable {
         turns);
   }
 
-  /** The rows that are not on the disk yet. */
+  /** Returns the tracker of rows that are written but not yet synced. */
   UnsyncedRows unsynced() {
     return unsynced;
   }
 
-  /** The hash trees of the slices. */
+  /** Returns the Merkle trees of the slices. */
   SliceTrees trees() {
     return trees;
   }
 
-  /** What is kept for other nodes. */
+  /** Returns the hint totals. */
   HintTotals hints() {
     return hints;
   }
 
-  /** The writes that have lost against others here. */
+  /** Returns the conflict journal. */
   public ConflictJournal conflicts() {
     return conflicts;
   }
 
-  /** What watches read. */
+  /** Returns the change feeds for watches. */
   public MergeFeeds feeds() {
     return feeds;
   }
 
-  /** How often a row arrived whose stamp a different row had already. */
+  /** Returns the number of rows that arrived with the same stamp as a different stored row. */
   public long stampConflicts() {
     return stampConflicts.count();
   }
 
-  /** Why nothing can be stored now; empty: it can. */
+  /** Returns the failure that currently prevents writes, if any. */
   public Optional<Throwable> failure() {
     return Optional.ofNullable(failure);
   }
 
-  /** Writes what has queued up, then stops; what comes later is refused. */
+  /** Writes the queued rows and stops. Later writes are rejected. */
   @Override
   public void close() {
     if (!queue.close()) {
@@ -312,7 +315,7 @@ public final class ReplicaWriter implements AutoCloseable {
     queue.endTurn(failure == null, this::setAlarm);
   }
 
-  /** Has a turn begin when something is due, even if nothing has queued up by then. */
+  /** Schedules a turn for the due time, even if nothing is queued by then. */
   private void setAlarm() {
     Long due = dueNanos;
     if (due == null) {
@@ -328,7 +331,7 @@ public final class ReplicaWriter implements AutoCloseable {
     alarm = turns.schedule(queue::wake, due - ticker.nanos(), TimeUnit.NANOSECONDS);
   }
 
-  /** The last turn. */
+  /** Drains the queue and syncs, as the final turn. */
   private void end() {
     if (alarm != null) {
       alarm.cancel(false);
@@ -362,7 +365,8 @@ public final class ReplicaWriter implements AutoCloseable {
       sync(batch);
       unsynced.synced();
       replies.execute(() -> complete(batch, done));
-    } catch (RuntimeException | LinkageError e) { // of a library that was replaced meanwhile
+      // LinkageError: a library was replaced while running
+    } catch (RuntimeException | LinkageError e) {
       LOG.error("Rows of EVENTUAL keyspaces are refused until the disk is well again", e);
       refuseUntilReopened(e);
       fail(batch, e);
@@ -377,7 +381,7 @@ public final class ReplicaWriter implements AutoCloseable {
     unsynced.failed(refusal(cause));
   }
 
-  /** A batch that fails has written nothing: what was there can still be shown. */
+  /** Writes a batch. A failed batch writes nothing, so reads of its keys are unblocked. */
   private List<Stored> write(List<Task> batch) {
     boolean written = false;
     unsynced.begin(batch);
@@ -424,13 +428,13 @@ public final class ReplicaWriter implements AutoCloseable {
       hints.readAgain(store);
       conflicts.readAgain();
       store.flush();
-      unsynced.synced(); // what is there now
+      unsynced.synced(); // everything now in the store is synced
       failure = null;
       dueNanos = null;
-      removeDropped(); // a removal may have been cut short
+      removeDropped(); // a removal may have been interrupted
       LOG.info("Rows of EVENTUAL keyspaces are written again");
     } catch (StoreCorruptException e) {
-      // Only a start notes what was lost, and has it merged from the others.
+      // Only startup records the loss and triggers a rebuild.
       failure =
           new StoreException("rows were lost: restart this node, it takes them from others", e);
       dueNanos = ticker.nanos() + Long.MAX_VALUE / 2;
@@ -442,7 +446,10 @@ public final class ReplicaWriter implements AutoCloseable {
     }
   }
 
-  /** Rows behind one that cannot be read stay on the disk; nobody is served them. */
+  /**
+   * Deletes the rows of dropped keyspaces. Rows after an unreadable one stay on disk but are never
+   * served.
+   */
   private void removeRowsOfDropped() {
     try {
       trees.remove(
@@ -469,7 +476,9 @@ public final class ReplicaWriter implements AutoCloseable {
     }
   }
 
-  /** One sync for all, when one of them wants it now or the last one is due. */
+  /**
+   * Syncs once for the whole batch, if a task requires an immediate sync or a deferred sync is due.
+   */
   private void sync(List<Task> batch) {
     long now = ticker.nanos();
     for (Task task : batch) {

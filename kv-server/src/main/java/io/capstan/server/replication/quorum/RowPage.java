@@ -14,35 +14,35 @@ import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A page of rows in the order of its scan.
+ * A page of rows in scan order.
  *
- * @param next the first key behind the page; null: there is none
+ * @param next the first key after the page, or null if this is the last page
  */
 public record RowPage(List<Entry> rows, @Nullable ByteString next) {
   public RowPage {
     rows = List.copyOf(rows);
   }
 
-  /** A row under the user's key. */
+  /** A row and its user key. */
   public record Entry(ByteString key, Row row) {
-    /** Its share of a page's bytes. */
+    /** Returns the size of the key and payload. */
     int bytes() {
       return key.size() + row.payload().size();
     }
   }
 
-  /** About what its rows take in memory. */
+  /** Returns the approximate in-memory size of the rows. */
   long bytes() {
     return rows.stream().mapToLong(Entry::bytes).sum();
   }
 
   /**
-   * The rows of several replicas' pages before the first place at which one of those ends, the
-   * later one of each key.
+   * Merges several replicas' pages, keeping the newest row of each key. The result ends where the
+   * first of those pages ends.
    *
-   * @param pages of one start and this order
-   * @param rowsMax the most rows, 1 or more
-   * @param bytesMax where it ends early, after one row at least
+   * @param pages pages with the same start key, in the given order
+   * @param rowsMax the maximum number of rows; at least 1
+   * @param bytesMax the size at which the page ends early, after at least one row
    */
   public static RowPage merge(
       Collection<RowPage> pages, ScanOrder order, int rowsMax, long bytesMax) {

@@ -11,11 +11,10 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * The operations of one coordinator that are under way. While there are any, they are swept: each
- * looks at the time, again and again. An idle node does not wake up for it.
+ * The in-flight operations of one coordinator, which are swept periodically for deadlines and
+ * hedging. No timer runs while there are none.
  *
- * <p>Thread safety: safe for use by several threads. A sweep begins after the one before has ended,
- * and sees what that one wrote.
+ * <p>Thread safety: safe for concurrent use. Each sweep happens-after the previous one.
  */
 final class RunsUnderWay implements AutoCloseable {
   private static final Logger LOG = LoggerFactory.getLogger(RunsUnderWay.class);
@@ -23,7 +22,10 @@ final class RunsUnderWay implements AutoCloseable {
 
   private final Ticker ticker;
 
-  /** Not a hash table: that stays as large as it once was, and a sweep would walk all of it. */
+  /**
+   * A queue rather than a hash table, which never shrinks and would be traversed in full by every
+   * sweep.
+   */
   private final Queue<Run> runs = new ConcurrentLinkedQueue<>();
 
   private final Sweeper sweeper;

@@ -18,28 +18,28 @@ import java.util.concurrent.CompletionStage;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Brings two nodes' replicas of a slice together: where their hash trees differ it walks both in
- * key order, and stores the later row of each key on the other side. What no hint and no read has
- * repaired is found here.
+ * Anti-entropy for one slice between two nodes. Where their Merkle trees differ, it compares the
+ * rows in key order and copies the newer row of each key to the other side. This repairs whatever
+ * hinted handoff and read repair have missed.
  *
- * <p>Writes that go on meanwhile look like differences and cost a needless store at most.
+ * <p>Concurrent writes appear as differences and cost at most a redundant store.
  *
- * <p>Thread safety: confine it to one thread, which it blocks.
+ * <p>Thread safety: confined to one thread, which it blocks.
  */
 public final class SliceComparison {
   private static final Comparator<ByteString> ORDER =
       ByteString.unsignedLexicographicalComparator();
 
-  /** Each may be of the longest value. */
+  /** The limit on concurrent row copies, each of which may carry a maximum-size value. */
   private static final int COPIES_AT_ONCE = 16;
 
-  /** Of one of several comparisons that go on side by side. */
+  /** The lower limit on concurrent row copies, for comparisons that run in parallel. */
   private static final int COPIES_OF_ONE = 4;
 
-  /** Of rows that are under way at a time. */
+  /** The maximum size of the rows in flight during a bulk copy. */
   private static final long PAGE_BYTES = 256 << 10;
 
-  /** A last page with fewer rows is not worth a pause. */
+  /** A final page with fewer rows than this is not followed by a pause. */
   private static final int FEW_ROWS = 32;
 
   private final Replica here;
@@ -55,16 +55,16 @@ public final class SliceComparison {
     REBUILD
   }
 
-  /** Slows a comparison down. */
+  /** A throttle for comparisons. */
   public interface Pace {
-    /** Called when a page of rows has been copied; may block. */
+    /** Called after a page of rows has been copied. May block. */
     void afterPage() throws InterruptedException;
   }
 
   /**
-   * Compares nothing yet.
+   * Creates an unthrottled comparison.
    *
-   * @param patience for each question
+   * @param patience the timeout of each request
    */
   public SliceComparison(Replica here, Replica there, Patience patience) {
     this(here, there, patience, Purpose.REPAIR, () -> {});
@@ -79,35 +79,39 @@ public final class SliceComparison {
     this.pace = pace;
   }
 
-  /** One of the routine comparisons. */
+  /** Returns a comparison for routine anti-entropy. */
   static SliceComparison forRepair(Replica here, Replica there, Patience patience, Pace pace) {
     return new SliceComparison(here, there, patience, Purpose.REPAIR, pace);
   }
 
-  /** One for a slice that comes to this node; several go on side by side. */
+  /** Returns a comparison for a slice that is moving to this node. Several may run in parallel. */
   public static SliceComparison forMove(Replica here, Replica there, Patience patience, Pace pace) {
     return new SliceComparison(here, there, patience, Purpose.MOVE, pace);
   }
 
-  /** One for a slice that has left this node: it does not copy the whole slice back. */
+  /**
+   * Returns a comparison for a slice that has moved off this node. It never bulk-copies the slice
+   * back.
+   */
   public static SliceComparison forLeaving(
       Replica here, Replica there, Patience patience, Pace pace) {
     return new SliceComparison(here, there, patience, Purpose.LEAVE, pace);
   }
 
   /**
-   * One that succeeds when this node has what the other has, whose disk may be full or failing. But
-   * an other one that cannot say yet whether an old row was removed is asked again.
+   * Returns a comparison for a rebuild, which succeeds once this node has the peer's rows, even if
+   * the peer's disk is full or failing. It fails, to be retried, if the peer cannot yet tell
+   * whether an old row was purged.
    */
   static SliceComparison forHere(Replica here, Replica there, Patience patience, Pace pace) {
     return new SliceComparison(here, there, patience, Purpose.REBUILD, pace);
   }
 
   /**
-   * Compares one slice of a keyspace and repairs what differs.
+   * Compares one slice of a keyspace and repairs the differences.
    *
-   * @return how many rows were stored, here or there
-   * @throws ReplicaLostException when one of the two does not answer
+   * @return the number of rows stored on either side
+   * @throws ReplicaLostException if a request to either replica fails or times out
    */
   public int compare(int keyspaceIncarnation, int slice)
       throws ReplicaLostException, InterruptedException {
@@ -125,15 +129,16 @@ public final class SliceComparison {
   }
 
   /**
-   * Whether to copy the whole slice. A new replica is seldom empty: clients write to it before it
-   * copies the rest. An old one with few rows may just be the first to have purged the others.
+   * Returns true if the whole slice should be copied. A new replica is rarely empty, because
+   * clients write to it before the copy. An established replica with few rows may simply have
+   * purged first.
    */
   private boolean needsAll(Sums sums) {
     long rows = sums.mine().rows();
     return 2 * rows < sums.theirs().rows() && (rows == 0 || purpose != Purpose.REPAIR);
   }
 
-  /** Finds the rows that differ by the hash trees, and copies them one by one. */
+  /** Finds the differing rows with the Merkle trees and copies them individually. */
   private int repairDifferences(int keyspaceIncarnation, int slice, Sums sums)
       throws ReplicaLostException, InterruptedException {
     if (sums.mine().equals(sums.theirs())) {
@@ -143,7 +148,7 @@ public final class SliceComparison {
         new DifferingParts(here, there, patience, false)
             .find(keyspaceIncarnation, slice, sums.salt());
     if (parts.isEmpty() && sums.equals(sums(keyspaceIncarnation, slice))) {
-      parts = SliceParts.ALL; // no write was under way, so that short sums were equal by chance
+      parts = SliceParts.ALL; // the roots are unchanged, so the short digests collided
     }
     if (parts.isEmpty()) {
       return 0;
@@ -152,7 +157,7 @@ public final class SliceComparison {
       return walk(keyspaceIncarnation, slice);
     }
     int repaired = exchange(keyspaceIncarnation, slice, parts);
-    // Two different rows may have the same short hash.
+    // Two different rows may have the same short hash, so fall back to a full scan.
     return repaired > 0 || !sums.equals(sums(keyspaceIncarnation, slice))
         ? repaired
         : walk(keyspaceIncarnation, slice);
@@ -161,7 +166,7 @@ public final class SliceComparison {
   private Sums sums(int keyspaceIncarnation, int slice)
       throws ReplicaLostException, InterruptedException {
     CompletionStage<SliceSum> ours = here.sum(keyspaceIncarnation, slice);
-    // The other's first: who refuses says so at once.
+    // Wait for the peer first, because a rejection arrives immediately.
     SliceSum theirs = patience.answer(there.sum(keyspaceIncarnation, slice));
     return new Sums(patience.answer(ours), theirs);
   }
@@ -173,7 +178,7 @@ public final class SliceComparison {
     }
   }
 
-  /** Takes the rows page by page, for a replica that lacks most. */
+  /** Copies all of the peer's rows page by page, for a local replica that lacks most of them. */
   private int takeAll(int keyspaceIncarnation, int slice)
       throws ReplicaLostException, InterruptedException {
     int taken = 0;
@@ -195,7 +200,7 @@ public final class SliceComparison {
     return taken;
   }
 
-  /** Copies the few rows that are here, and asks for none. */
+  /** Copies the few local rows to the peer without fetching any. */
   private int giveAll(int keyspaceIncarnation, int slice)
       throws ReplicaLostException, InterruptedException {
     int given = 0;
@@ -209,7 +214,7 @@ public final class SliceComparison {
     return given;
   }
 
-  /** Compares versions, and copies the rows whose versions differ. */
+  /** Scans both replicas and copies the rows whose versions differ. */
   private int walk(int keyspaceIncarnation, int slice)
       throws ReplicaLostException, InterruptedException {
     int repaired = 0;
@@ -230,7 +235,8 @@ public final class SliceComparison {
   }
 
   /**
-   * Says what is here in some parts of the slice, hears what is otherwise there, and copies that.
+   * Sends the peer a summary of the local rows in the given parts, and repairs the differences that
+   * it reports.
    */
   private int exchange(int keyspaceIncarnation, int slice, SliceParts parts)
       throws ReplicaLostException, InterruptedException {
@@ -294,8 +300,8 @@ public final class SliceComparison {
   }
 
   /**
-   * Copies rows that differ. The other node may have sent only the times of its stamps, so rows of
-   * the same time go both ways.
+   * Copies the differing rows. The peer may have sent only the times of its stamps, so rows with
+   * equal times are copied in both directions.
    */
   private int repair(
       int incarnation,
@@ -326,7 +332,10 @@ public final class SliceComparison {
     return repaired;
   }
 
-  /** A move has no budget of bytes, and its pauses are too long for a few rows. */
+  /**
+   * Applies the throttle, except during a move, which has no byte budget and whose pauses are too
+   * long for a few rows.
+   */
   private void keepToBudget() throws InterruptedException {
     if (purpose != Purpose.MOVE && purpose != Purpose.LEAVE) {
       pace.afterPage();
@@ -352,10 +361,11 @@ public final class SliceComparison {
   }
 
   /**
-   * Copies a row as it is by now, which may have gone with its keyspace. One that is too old for a
-   * replica was removed from most, and goes here too (protocols.md Q4).
+   * Copies a key's current row, which may no longer exist if its keyspace was dropped. If the
+   * target rejects the row as too old, most replicas have purged it, so it is deleted at the source
+   * too (protocols.md Q4).
    *
-   * @return whether anything has changed
+   * @return whether anything changed
    */
   private static CompletionStage<Boolean> copy(ReplicaKey key, Replica from, Replica to) {
     return from.read(key)
@@ -380,7 +390,7 @@ public final class SliceComparison {
         : CompletableFuture.failedFuture(refusal);
   }
 
-  /** How many of the copies were news. */
+  /** Waits for the copies, clears the list, and returns how many of them changed a row. */
   private int awaitAll(List<CompletionStage<Boolean>> copies)
       throws ReplicaLostException, InterruptedException {
     int news = 0;

@@ -6,11 +6,11 @@ import java.util.BitSet;
 import java.util.List;
 
 /**
- * Parts of a slice: of its keys those whose hashes go on, behind the bits that name the slice, with
- * certain ones.
+ * A set of Merkle tree nodes at one depth. Each part contains the slice's keys whose hashes share
+ * the same bits after those that select the slice.
  *
- * @param bits how many bits tell the parts apart
- * @param numbers of the parts, as these bits write them; not to be changed
+ * @param bits the depth, as the number of hash bits that identify a part
+ * @param numbers the part numbers; must not be modified
  */
 public record SliceParts(int bits, BitSet numbers) {
   /** The whole slice. */
@@ -22,7 +22,7 @@ public record SliceParts(int bits, BitSet numbers) {
     }
   }
 
-  /** Parts by their numbers. */
+  /** Returns the parts with the given numbers. */
   public static SliceParts of(int bits, Iterable<Integer> numbers) {
     BitSet set = new BitSet();
     for (int number : numbers) {
@@ -38,17 +38,17 @@ public record SliceParts(int bits, BitSet numbers) {
     return numbers.isEmpty();
   }
 
-  /** Whether a key of the slice is in one of them. */
+  /** Returns true if a key of the slice belongs to one of these parts. */
   boolean include(ByteString key) {
     return bits == 0 ? !isEmpty() : numbers.get(Token.partOf(key.toByteArray(), bits));
   }
 
   /**
-   * The parts below these whose sums differ.
+   * Returns the descendants of these parts whose digests differ.
    *
-   * @param below how many more bits tell them apart
-   * @param sums of all parts below these, in order
-   * @param others the same of another replica
+   * @param below the number of levels to descend
+   * @param sums the digests of all descendants at that depth, in order
+   * @param others the corresponding digests from another replica
    */
   SliceParts differing(int below, List<Long> sums, List<Long> others) {
     BitSet differing = new BitSet();

@@ -10,54 +10,55 @@ import java.util.Map;
 import java.util.concurrent.CompletionStage;
 
 /**
- * The replicas of EVENTUAL slices as a coordinator's operations use them: {@link QuorumOperations}.
+ * Quorum reads and writes on the replicas of EVENTUAL slices. Implemented by {@link
+ * QuorumOperations}.
  *
- * <p>Thread safety: safe for use by several threads; nothing blocks.
+ * <p>Thread safety: safe for concurrent use; never blocks.
  */
 public interface SliceQuorums {
   /**
-   * Stores a row on all replicas, and answers when enough have it.
+   * Sends a row to all replicas, and completes when a write quorum has stored it.
    *
    * @param nodes the N replicas
-   * @param needed W
-   * @param deadlineNanos on the ticker
-   * @return fails with UNAVAILABLE when too few can be reached, with OUTCOME_UNKNOWN when too few
-   *     answered
+   * @param needed the write quorum W
+   * @param deadlineNanos the deadline on the ticker
+   * @return the result; fails with UNAVAILABLE if too few replicas are reachable, or
+   *     OUTCOME_UNKNOWN if too few acknowledge
    */
   CompletionStage<WriteResult> write(
       ReplicaKey key, Row row, List<String> nodes, int needed, long deadlineNanos);
 
   /**
-   * Reads a row from as many replicas as are needed, for the session as many more as it takes.
+   * Reads a row from a read quorum, and from further replicas if the session's floor requires it.
    *
-   * @param nodes the N replicas, those to ask first in front
-   * @param needed R
-   * @param deadlineNanos on the ticker
-   * @return fails with UNAVAILABLE when too few answered, with NOT_CAUGHT_UP when none that did has
-   *     what the session has seen
+   * @param nodes the N replicas, in order of preference
+   * @param needed the read quorum R
+   * @param deadlineNanos the deadline on the ticker
+   * @return the result; fails with UNAVAILABLE if too few replicas respond, or NOT_CAUGHT_UP if no
+   *     response satisfies the floor
    */
   CompletionStage<ReadResult> read(
       ReplicaKey key, List<String> nodes, int needed, SessionFloor floor, long deadlineNanos);
 
   /**
-   * Reads a page of so many replicas' rows as its slices need.
+   * Reads a page from enough replicas to satisfy the quorum of each slice.
    *
-   * @param needs of the request's slices
-   * @param deadlineNanos on the ticker
-   * @return the pages, by node; fails with UNAVAILABLE when too few answered, unless one of them
-   *     has refused for good: then as that one did
+   * @param needs the quorums required for the request's slices
+   * @param deadlineNanos the deadline on the ticker
+   * @return the pages by node; if too few replicas respond, fails with a replica's non-retryable
+   *     error if there was one, and otherwise with UNAVAILABLE
    */
   CompletionStage<Map<String, RowPage>> pages(
       PageRequest request, Collection<PageQuorum.Need> needs, long deadlineNanos);
 
-  /** The same for one request, each of whose questions to a replica is a part of its span. */
+  /** Returns a view for one request, whose calls to replicas are traced as children of its span. */
   default SliceQuorums under(Span request) {
     return this;
   }
 
   /**
-   * The same for one row that is written to overlapping sets of replicas: a replica that is in
-   * several gets it once. One thread begins all of these writes.
+   * Returns a view for writing one row to overlapping replica sets, which sends the row to each
+   * replica only once. All of these writes must be started by the same thread.
    */
   default SliceQuorums storingOnce() {
     return this;

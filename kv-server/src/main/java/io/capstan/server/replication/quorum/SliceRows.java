@@ -23,16 +23,16 @@ import java.util.PriorityQueue;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The reader of this node's rows in EVENTUAL keyspaces, deleted and expired ones too.
+ * The reader of this node's rows in EVENTUAL keyspaces, including tombstones and expired rows.
  *
- * <p>Thread safety: safe for use by several threads, while {@link ReplicaWriter} writes. Every
+ * <p>Thread safety: safe for concurrent use, including while {@link ReplicaWriter} writes. Every
  * method may read from disk.
  */
 public final class SliceRows {
   private static final int STEP_ROWS = 256;
   private static final long STEP_BYTES = 256 << 10;
 
-  /** A page of some parts of a slice ends after so many rows that are in others. */
+  /** A page that is restricted to some parts of a slice ends after skipping this many rows. */
   private static final int LEFT_OUT_MAX = 1 << 16;
 
   private final RowStore store;
@@ -41,7 +41,7 @@ public final class SliceRows {
     this.store = store;
   }
 
-  /** About what all rows take on the disk. */
+  /** Returns the approximate size of all rows on disk. */
   public long diskBytes() {
     return store.diskBytes();
   }
@@ -51,9 +51,9 @@ public final class SliceRows {
     return Optional.ofNullable(store.get(diskKey)).map(value -> RowCodec.decode(diskKey, value));
   }
 
-  /** A page of the rows of some slices at one moment, in order across all of them. */
+  /** Returns a page from one snapshot, merged in scan order across the requested slices. */
   RowPage page(PageRequest request) {
-    // Versions alone are what comparisons ask for, which walk through all rows.
+    // Versions-only pages come from anti-entropy, which scans all rows, so bypass the cache.
     try (RowStore.View view =
         request.versionsOnly() ? store.uncachedSnapshot() : store.snapshot()) {
       PriorityQueue<Cursor> cursors =
@@ -71,7 +71,7 @@ public final class SliceRows {
     }
   }
 
-  /** The rows of a slice that the request is for. */
+  /** Returns the storage key range that the request covers in one slice. */
   private static KeyRange range(PageRequest request, int slice) {
     ShardKeys keys = new ShardKeys(slice);
     int incarnation = request.keyspaceIncarnation();
@@ -112,10 +112,10 @@ public final class SliceRows {
   }
 
   /**
-   * The sum over one slice of a keyspace, as it is now.
+   * Computes the digest of one slice of a keyspace by scanning it.
    *
-   * @param purgedMillis what was deleted or has expired before this time does not count: each
-   *     replica removes it when it comes to it
+   * @param purgedMillis rows deleted or expired before this time are excluded, because each replica
+   *     removes them at its own pace
    */
   public SliceSum sum(int keyspaceIncarnation, int slice, long purgedMillis) {
     MessageDigest sha256 = Sha256.begin();
@@ -136,7 +136,7 @@ public final class SliceRows {
     return LastWriteWins.removableFromMillis(row) < purgedMillis;
   }
 
-  /** Whether there is any row of a slice of a keyspace. */
+  /** Returns true if the store has any row in a slice of a keyspace. */
   public boolean hasRows(int keyspaceIncarnation, int slice) {
     RowKey prefix = new ShardKeys(slice).row(keyspaceIncarnation, ByteString.EMPTY);
     try (RowStore.View view = store.snapshot()) {
@@ -144,7 +144,7 @@ public final class SliceRows {
     }
   }
 
-  /** Removes all rows of a slice; for {@link ReplicaWriter} alone. */
+  /** Deletes all rows of a slice. Called only by {@link ReplicaWriter}. */
   static void remove(RowStore store, int slice) {
     RowStore.Batch batch = new RowStore.Batch();
     try (RowStore.View view = store.snapshot()) {
@@ -160,7 +160,7 @@ public final class SliceRows {
     return new PageLimit(rows, STEP_BYTES);
   }
 
-  /** A place in the rows of one slice, which are read a few at a time. */
+  /** A paged cursor over the rows of one slice. */
   private static final class Cursor {
     private final Iterator<Entry> rows;
     private @Nullable Entry at;
@@ -169,7 +169,7 @@ public final class SliceRows {
       this.rows = rows;
     }
 
-    /** Goes to the next row; false: there is none. */
+    /** Moves to the next row, and returns false if there is none. */
     boolean advance() {
       at = rows.hasNext() ? rows.next() : null;
       return at != null;

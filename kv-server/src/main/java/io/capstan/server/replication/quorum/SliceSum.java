@@ -4,31 +4,31 @@ import java.nio.ByteBuffer;
 import java.security.MessageDigest;
 
 /**
- * A sum over the rows of a slice that does not depend on their order: replicas with the same rows
- * have the same sum (protocols.md Q9, over a whole slice).
+ * An order-independent digest of a slice's rows. Replicas with the same rows have the same digest
+ * (protocols.md Q9).
  *
- * @param rows how many rows
- * @param high sum of the first words of the rows' hashes, modulo 2^64
- * @param low sum of the second words
+ * @param rows the number of rows
+ * @param high the sum of the first 64-bit words of the row hashes, modulo 2^64
+ * @param low the sum of the second words
  */
 public record SliceSum(long rows, long high, long low) {
-  /** Of no rows. */
+  /** The digest of an empty slice. */
   public static final SliceSum EMPTY = new SliceSum(0, 0, 0);
 
-  /** The sum over the rows of both. */
+  /** Returns the digest of the rows of both. */
   public SliceSum plus(SliceSum other) {
     return new SliceSum(rows + other.rows, high + other.high, low + other.low);
   }
 
-  /** The sum without that of some of its rows. */
+  /** Returns the digest after removing a subset of the rows. */
   SliceSum minus(SliceSum some) {
     return new SliceSum(rows - some.rows, high - some.high, low - some.low);
   }
 
   /**
-   * This sum and one more row, as it is on disk.
+   * Returns the digest after adding one row in its on-disk form.
    *
-   * @param sha256 used here alone
+   * @param sha256 a scratch digest that must not be used concurrently
    */
   SliceSum plus(byte[] key, byte[] value, MessageDigest sha256) {
     sha256.update(ByteBuffer.allocate(Integer.BYTES).putInt(0, key.length));

@@ -6,38 +6,35 @@ import java.util.ArrayList;
 import java.util.List;
 
 /**
- * The hash tree of one slice of a keyspace (Merkle, <em>A Digital Signature Based on a Conventional
- * Encryption Function</em>, 1987; protocols.md Q9). A leaf is the sum of the hashes of its rows,
- * and what is above leaves is their sum: so a row that changes takes one addition, in whatever
- * order rows come.
+ * The Merkle tree of one slice of a keyspace (Merkle, <em>A Digital Signature Based on a
+ * Conventional Encryption Function</em>, 1987; protocols.md Q9). A leaf is the sum of its rows'
+ * hashes and an inner node is the sum of its leaves, so updates take constant time and their order
+ * does not matter.
  *
- * <p>Only the leaves are kept. While rows are read for the first time there are many; {@link #fit}
- * leaves as many as the rows are worth.
+ * <p>Only the leaves are stored. The tree has its maximum depth during the initial scan, after
+ * which {@link #fit} shrinks it to suit the row count.
  *
- * <p>Thread safety: safe for use by several threads.
+ * <p>Thread safety: safe for concurrent use.
  */
 final class SliceTree {
-  /** How many bits tell leaves apart at most. */
+  /** The maximum depth of the tree. */
   static final int BITS_MAX = 14;
 
   private static final int BITS_MIN = 4;
   private static final int ROWS_OF_A_LEAF = 2;
 
-  // Guarded by this. Of each leaf two words; none before the first row, as many slices have no
-  // rows.
+  // Guarded by this. Two words per leaf, allocated lazily because many slices are empty.
   private int bits = BITS_MAX;
   private long[] leaves = {};
   private SliceSum total = SliceSum.EMPTY;
   private long deleted;
   private long removableFromMillis = Long.MAX_VALUE;
 
-  /** A row is there now. */
   synchronized void add(HashedRow row) {
     change(row, 1);
     removableFromMillis = Math.min(removableFromMillis, row.removableFromMillis());
   }
 
-  /** A row is not there any more. */
   synchronized void remove(HashedRow row) {
     change(row, -1);
   }
@@ -57,7 +54,7 @@ final class SliceTree {
     }
   }
 
-  /** Keeps so many leaves as the rows are worth. */
+  /** Shrinks the tree to a depth that suits the row count. */
   synchronized void fit() {
     int wanted = BITS_MIN;
     while (wanted < bits && total.rows() > (long) ROWS_OF_A_LEAF << wanted) {
@@ -73,37 +70,40 @@ final class SliceTree {
     bits = wanted;
   }
 
-  /** Whether there are far more rows by now than the leaves are made for. */
+  /** Returns true if the row count far exceeds what the tree was sized for. */
   synchronized boolean isOutgrown() {
     return bits < BITS_MAX && total.rows() > (long) ROWS_OF_A_LEAF << (bits + 2);
   }
 
-  /** The sum of all rows. */
+  /** Returns the root digest. */
   synchronized SliceSum total() {
     return total;
   }
 
-  /** How many of the rows say that a key was deleted. */
+  /** Returns the number of tombstones. */
   synchronized long deleted() {
     return deleted;
   }
 
-  /** No row could be removed before that time. {@link Long#MAX_VALUE}: none ever, as it is now. */
+  /**
+   * Returns a lower bound on when any row becomes removable, or {@link Long#MAX_VALUE} if no
+   * current row ever does.
+   */
   synchronized long removableFromMillis() {
     return removableFromMillis;
   }
 
-  /** Forgets from when on rows can be removed: whoever looks at all of them now says it anew. */
+  /** Resets the removal bound, before a full scan recomputes it. */
   synchronized void lookAnew() {
     removableFromMillis = Long.MAX_VALUE;
   }
 
-  /** There is a row that can be removed from that time on. */
+  /** Lowers the removal bound for a row that becomes removable at the given time. */
   synchronized void removableFrom(long millis) {
     removableFromMillis = Math.min(removableFromMillis, millis);
   }
 
-  /** Short sums of the parts that a question names. */
+  /** Returns the salted digests of the requested parts. */
   synchronized TreeAnswer answer(TreeQuestion question) {
     int wanted = question.parts().bits() + question.below();
     if (question.below() < 0 || wanted > bits) {
@@ -127,7 +127,7 @@ final class SliceTree {
     return new TreeAnswer(bits, sums);
   }
 
-  /** The salted sum of a part that is so many bits above the leaves. */
+  /** Returns the salted digest of a part that is {@code above} levels above the leaves. */
   private long sum(int part, int above, long salt) {
     long high = 0;
     long low = 0;

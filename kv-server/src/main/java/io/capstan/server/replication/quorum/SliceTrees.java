@@ -27,12 +27,12 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * The hash trees of this node's slices (protocols.md Q9). They are in memory alone: the first who
- * asks for a tree has its slice read, and from then on {@link ReplicaWriter} changes it with the
- * rows. Once a day a slice is read again, which finds what a disk has damaged in silence.
+ * The in-memory Merkle trees of this node's slices (protocols.md Q9). A tree is built by scanning
+ * its slice on first use, and {@link ReplicaWriter} then keeps it up to date. Each slice is
+ * rescanned once a day, which serves as a scrub for silent corruption.
  *
- * <p>Thread safety: safe for use by several threads. The lock is held while a batch is written, so
- * that a tree that is begun knows exactly which batches come later.
+ * <p>Thread safety: safe for concurrent use. The lock is held while a batch is written, so a tree
+ * under construction receives exactly the batches that follow its snapshot.
  */
 final class SliceTrees {
   private static final Logger LOG = LoggerFactory.getLogger(SliceTrees.class);
@@ -42,9 +42,9 @@ final class SliceTrees {
   private final RowStore store;
   private final Ticker ticker;
   private final ReentrantLock lock = new ReentrantLock();
-  // One slice is read at a time.
+  // Allows one slice scan at a time.
   private final ReentrantLock reading = new ReentrantLock();
-  // Keys on disk, of rows that could not be read.
+  // The storage keys of unreadable rows.
   private final Set<ByteString> damaged =
       new ConcurrentSkipListSet<>(ByteString.unsignedLexicographicalComparator());
 
@@ -54,16 +54,16 @@ final class SliceTrees {
 
   private record Kept(SliceTree tree, long readNanos) {}
 
-  /** A tree whose rows are being read, as they were when it was begun. */
+  /** A tree that is being built from a snapshot. */
   private record Growing(Shared slice, SliceTree tree) {}
 
   /**
-   * A row that a batch replaces.
+   * A row change in a batch.
    *
-   * @param before null: there was none
-   * @param after null: there is none any more
+   * @param before the old row, or null if there was none
+   * @param after the new row, or null if it is removed
    */
-  @SuppressWarnings("ArrayRecordComponent") // carried, never compared
+  @SuppressWarnings("ArrayRecordComponent") // never compared
   record Change(byte[] diskKey, @Nullable Row before, @Nullable Row after) {}
 
   SliceTrees(RowStore store, Ticker ticker) {
@@ -71,7 +71,7 @@ final class SliceTrees {
     this.ticker = ticker;
   }
 
-  /** Writes a batch, and changes the trees with it. */
+  /** Writes a batch and updates the trees atomically. */
   void write(RowStore.Batch batch, List<Change> changes) {
     lock.lock();
     try {
@@ -106,7 +106,7 @@ final class SliceTrees {
     return HashedRow.of(diskKey, RowCodec.encode(diskKey, row), row, sha256);
   }
 
-  /** Removes rows of whole slices, whose trees go with them. */
+  /** Runs the removal of whole slices and discards their trees. */
   void remove(Predicate<Shared> slices, Runnable removal) {
     lock.lock();
     try {
@@ -117,7 +117,7 @@ final class SliceTrees {
     }
   }
 
-  /** Forgets trees of which the disk may have other rows; the next who asks has them read again. */
+  /** Discards trees that may no longer match the disk. They are rebuilt on next use. */
   void forget(Predicate<Shared> slices) {
     lock.lock();
     try {
@@ -130,7 +130,7 @@ final class SliceTrees {
     }
   }
 
-  /** The trees that there are by now. */
+  /** Returns the trees that have been built so far. */
   Map<Shared, SliceTree> present() {
     lock.lock();
     try {
@@ -142,7 +142,7 @@ final class SliceTrees {
     }
   }
 
-  /** The tree of a slice, which may have to be read from the disk. */
+  /** Returns the tree of a slice, scanning the slice if necessary. */
   SliceTree of(Shared slice) {
     reading.lock();
     try {
@@ -171,7 +171,9 @@ final class SliceTrees {
     }
   }
 
-  /** Null: the slice was removed meanwhile. */
+  /**
+   * Builds a tree by scanning its slice. Returns null if the tree was discarded during the scan.
+   */
   private @Nullable SliceTree read(Shared slice) {
     Growing begun = new Growing(slice, new SliceTree());
     RowStore.View view;
@@ -238,7 +240,7 @@ final class SliceTrees {
     }
   }
 
-  /** Keys on disk of rows that were found damaged since the last call. */
+  /** Returns the storage keys of the corrupt rows found since the last call. */
   List<ByteString> takeDamaged() {
     List<ByteString> taken = new ArrayList<>();
     damaged.removeIf(taken::add);

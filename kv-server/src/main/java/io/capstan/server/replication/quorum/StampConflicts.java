@@ -7,17 +7,17 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * The alarm for different rows with the same stamp, which only a faulty writer sends (protocols.md
- * Q1).
+ * A counter and warning for different rows with the same stamp, which only a faulty writer produces
+ * (protocols.md Q1).
  *
- * <p>Thread safety: safe for use by several threads.
+ * <p>Thread safety: safe for concurrent use.
  */
 final class StampConflicts {
   private static final Logger LOG = LoggerFactory.getLogger(StampConflicts.class);
 
   private final AtomicLong count = new AtomicLong();
 
-  /** Counts those of a batch that was written. The log has the 1st, the 2nd, the 4th and so on. */
+  /** Counts the conflicts in a written batch, logging whenever the total reaches a power of two. */
   void note(List<Stored> batch) {
     for (Stored stored : batch) {
       if (stored.fate() == Fate.CONFLICT) {

@@ -8,11 +8,11 @@ import java.util.function.LongSupplier;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A clock that says nothing for a while after it was first read, and after it has jumped. The
- * clocks of all nodes may be hours off at the same time: until NTP has set them after a start, or
- * because the source of the time is wrong.
+ * A clock that is unavailable for a period after its first reading and after each jump. The clocks
+ * of all nodes can be hours off at once, before NTP sets them at boot or because the time source is
+ * wrong.
  *
- * <p>Thread safety: safe for use by several threads.
+ * <p>Thread safety: safe for concurrent use.
  */
 public final class SteadyClock implements LongSupplier {
   private final LongSupplier clock;
@@ -20,10 +20,10 @@ public final class SteadyClock implements LongSupplier {
   private final Duration delay;
   private final Ticker ticker;
   private @Nullable Reading last;
-  // From when on it counts.
+  // The ticker time from which the clock is trusted.
   private long steadyNanos;
 
-  /** What the clock showed at a time. */
+  /** A wall-clock reading and the ticker time at which it was taken. */
   private record Reading(long millis, long nanos) {
     long jumpTo(Reading later) {
       long passed = Duration.ofNanos(later.nanos - nanos).toMillis();
@@ -32,12 +32,12 @@ public final class SteadyClock implements LongSupplier {
   }
 
   /**
-   * Has not read the clock yet.
+   * Wraps a clock.
    *
-   * @param clock in milliseconds since 1970
-   * @param kept how far what is decided by the clock lies in the past: jumps of half of it are
-   *     harmless
-   * @param delay for how long it says nothing
+   * @param clock supplies epoch milliseconds
+   * @param kept how far in the past the decisions based on this clock apply; jumps of up to half of
+   *     this are harmless
+   * @param delay how long the clock is unavailable
    */
   public SteadyClock(LongSupplier clock, Duration kept, Duration delay, Ticker ticker) {
     this.clock = clock;
@@ -47,9 +47,9 @@ public final class SteadyClock implements LongSupplier {
   }
 
   /**
-   * Reads the clock. Only jumps between two calls are noticed.
+   * Returns the current time. Only jumps between two calls are detected.
    *
-   * @throws CapstanException CLOCK_SKEW when the clock was set lately, or as the clock itself
+   * @throws CapstanException CLOCK_SKEW during the delay, or any error from the underlying clock
    */
   @Override
   public synchronized long getAsLong() {

@@ -5,10 +5,10 @@ import java.util.concurrent.CompletionStage;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A replica for one write that needs several quorums: it gets the row once, and its answer counts
- * in each quorum that it belongs to.
+ * A decorator for a write that needs several quorums. It sends the row once and reuses the response
+ * for each quorum that includes the replica.
  *
- * <p>Thread safety: confined to the thread that begins the write.
+ * <p>Thread safety: confined to the thread that starts the write.
  */
 final class StoreOnceReplica extends ForwardingReplica {
   private @Nullable Sent sent;

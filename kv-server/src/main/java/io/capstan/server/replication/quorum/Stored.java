@@ -3,14 +3,13 @@ package io.capstan.server.replication.quorum;
 import io.capstan.server.core.quorum.LastWriteWins.Fate;
 
 /**
- * What a replica did with a row.
+ * The result of storing a row on one replica.
  *
- * @param fate of the row that arrived
- * @param hadValue a row was there that was neither deleted nor, at the time of the stamp that
- *     arrived, expired; of a removal false
+ * @param fate the merge outcome of the incoming row
+ * @param hadValue whether a live row existed at the time of the incoming stamp; false for a removal
  */
 public record Stored(Fate fate, boolean hadValue) {
-  /** A later row was there, and holds. */
+  /** Returns true if the replica kept a newer row instead. */
   public boolean superseded() {
     return fate == Fate.SUPERSEDED;
   }

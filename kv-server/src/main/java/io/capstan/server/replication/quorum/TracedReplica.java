@@ -8,19 +8,19 @@ import java.util.concurrent.CompletionStage;
 import java.util.function.Function;
 
 /**
- * One node's replicas as one traced request meets them: each answer is a span.
+ * A decorator that records a span for each replica call of a traced request.
  *
- * <p>Thread safety: safe for use by several threads.
+ * <p>Thread safety: safe for concurrent use.
  */
 final class TracedReplica extends ForwardingReplica {
   private final Function<String, Span> begin;
   private final Function<Span, Replica> replica;
 
   /**
-   * Answers nothing yet.
+   * Wraps a replica.
    *
-   * @param begin the span of an answer, by what is done
-   * @param replica does it, as a part of that span
+   * @param begin starts a span, given the operation's name
+   * @param replica returns the replica to call within that span
    */
   private TracedReplica(
       Replica own, Function<String, Span> begin, Function<Span, Replica> replica) {
@@ -29,7 +29,7 @@ final class TracedReplica extends ForwardingReplica {
     this.replica = replica;
   }
 
-  /** Those of a node that a coordinator asks: a span is from the question to its answer. */
+  /** Returns a coordinator-side wrapper, whose spans last from request to response. */
   static Replica asked(Replica replica, String node, Span request) {
     return new TracedReplica(
         replica,
@@ -37,7 +37,7 @@ final class TracedReplica extends ForwardingReplica {
         replica::under);
   }
 
-  /** This node's own: a span is what the work itself takes. */
+  /** Returns a replica-side wrapper, whose spans cover only the local work. */
   static Replica answering(Replica own, Span question) {
     return new TracedReplica(
         own, verb -> question.begin(Span.Kind.SERVER, verb, ""), unused -> own);

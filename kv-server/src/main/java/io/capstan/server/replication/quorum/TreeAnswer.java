@@ -3,10 +3,10 @@ package io.capstan.server.replication.quorum;
 import java.util.List;
 
 /**
- * Short sums of parts of a slice.
+ * The Merkle tree digests returned for a {@link TreeQuestion}.
  *
- * @param leafBits how many bits tell the smallest parts apart that this replica has sums of
- * @param sums in the order of the parts, of 16 bits, or of 64 for a proof
+ * @param leafBits the depth of the responding replica's tree
+ * @param sums the digests in part order: 16 bits each, or 64 bits for a proof
  */
 public record TreeAnswer(int leafBits, List<Long> sums) {
   public TreeAnswer {

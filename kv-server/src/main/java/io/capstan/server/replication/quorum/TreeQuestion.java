@@ -1,12 +1,13 @@
 package io.capstan.server.replication.quorum;
 
 /**
- * Asks for sums of what is below some parts of a slice.
+ * A request for the Merkle tree digests below some parts of a slice.
  *
- * @param parts whose are wanted
- * @param below how many more bits tell the parts apart that are summed
- * @param salt two sums that differ have the same short one with one salt of 65,536
- * @param isProof whether sums are to be as long as it takes to rely on them
+ * @param parts the parts to descend from
+ * @param below the number of levels to descend
+ * @param salt the digest salt; two different subtrees have the same short digest for one salt in
+ *     65,536
+ * @param isProof whether to return 64-bit digests, whose equality can be relied on
  */
 public record TreeQuestion(
     int keyspaceIncarnation, int slice, SliceParts parts, int below, long salt, boolean isProof) {}

@@ -14,10 +14,11 @@ import java.util.concurrent.atomic.AtomicLong;
 import java.util.stream.Stream;
 
 /**
- * Rows that can be read by now and are not on the disk yet. Whoever reads one waits for the sync: a
- * majority that has shown a row must have it after a loss of power, too (protocols.md Q7, Q8).
+ * The rows that are readable but not yet synced. A read of such a row waits for the sync, because a
+ * majority that has returned a row must still have it after a power loss (protocols.md Q7, Q8).
  *
- * <p>Thread safety: {@link ReplicaWriter}'s thread begins and ends batches, any thread asks.
+ * <p>Thread safety: only {@link ReplicaWriter}'s thread begins and ends batches; any thread may
+ * query.
  */
 final class UnsyncedRows {
   private static final long WAITING_BYTES_MAX = 64L << 20;
@@ -30,15 +31,15 @@ final class UnsyncedRows {
   private record Batch(Set<ByteBuffer> keys, CompletableFuture<Void> synced) {}
 
   /**
-   * Knows of none.
+   * Creates an empty tracker.
    *
-   * @param replies goes on with what waited
+   * @param replies resumes waiting reads
    */
   UnsyncedRows(Executor replies) {
     this.replies = replies;
   }
 
-  /** These are about to be written; called before anybody can read them. */
+  /** Registers the rows of a batch. Must be called before they become readable. */
   void begin(List<Task> tasks) {
     Set<ByteBuffer> keys = new HashSet<>();
     for (Task task : tasks) {
@@ -49,7 +50,7 @@ final class UnsyncedRows {
     batch = keys.isEmpty() ? NONE : new Batch(keys, new CompletableFuture<>());
   }
 
-  /** They are on the disk. */
+  /** Releases the reads waiting for the current batch. */
   void synced() {
     Batch ended = batch;
     batch = NONE;
@@ -58,17 +59,17 @@ final class UnsyncedRows {
     }
   }
 
-  /** Nobody knows whether they are; until the files are opened anew they are not shown. */
+  /** Fails reads of the current batch, whose durability is unknown until the store is reopened. */
   void failed(Throwable cause) {
     Batch failed = batch;
     replies.execute(() -> failed.synced().completeExceptionally(cause));
   }
 
   /**
-   * The answer once all that it shows is on the disk. Fails with OVERLOADED when too much waits
-   * already: a disk may stand still.
+   * Returns the response once all rows in it are synced. Fails with OVERLOADED if too many bytes
+   * are already waiting, which bounds memory when the disk stalls.
    *
-   * @param bytes about what the answer takes in memory
+   * @param bytes the approximate in-memory size of the response
    */
   <T> CompletionStage<T> once(T answer, long bytes, Stream<byte[]> shown) {
     Batch now = batch;
@@ -86,7 +87,7 @@ final class UnsyncedRows {
         .thenApply(done -> answer);
   }
 
-  /** The answer once all is on the disk that could be read before this call. */
+  /** Returns the response once the current batch, if any, is synced. */
   <T> CompletionStage<T> onceAll(T answer) {
     return batch.synced().thenApply(done -> answer);
   }

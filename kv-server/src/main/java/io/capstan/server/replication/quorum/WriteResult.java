@@ -4,16 +4,16 @@ import java.util.HashSet;
 import java.util.Set;
 
 /**
- * How a write ended well.
+ * The result of a successful quorum write.
  *
- * @param stored the replicas that had stored it when it was answered
- * @param hinted the replicas that it was kept for so far
- * @param superseded a later write was there
- * @param existed one of the replicas had a value
+ * @param stored the replicas that had stored the row when the write completed
+ * @param hinted the replicas for which a hint had been created by then
+ * @param superseded whether a replica already had a newer row
+ * @param existed whether any replica had a live value
  */
 public record WriteResult(
     Set<String> stored, Set<String> hinted, boolean superseded, boolean existed) {
-  /** What came of the same write at these replicas and at others. */
+  /** Combines this result with that of the same write on another replica set. */
   public WriteResult plus(WriteResult other) {
     return new WriteResult(
         union(stored, other.stored),

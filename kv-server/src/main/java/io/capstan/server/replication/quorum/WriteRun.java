@@ -13,10 +13,10 @@ import java.util.concurrent.CompletionStage;
 import java.util.function.Supplier;
 
 /**
- * One write under way. It stays so after its answer, until every replica has stored the row or has
- * a hint.
+ * An in-flight quorum write. After responding, it stays active until every replica has either
+ * stored the row or has a hint.
  *
- * <p>Thread safety: safe for use by several threads; effects are carried out without the lock.
+ * <p>Thread safety: safe for concurrent use. Effects are executed outside the lock.
  */
 final class WriteRun implements QuorumOperations.Run {
   private final QuorumOperations owner;
@@ -28,7 +28,7 @@ final class WriteRun implements QuorumOperations.Run {
   // Guarded by this.
   private final QuorumWrite write;
   private final Set<String> hinted = new TreeSet<>();
-  // In reach, but without room; written before the first step alone.
+  // Reachable nodes with a full disk. Written only before the first step.
   private final Set<String> full = new TreeSet<>();
 
   WriteRun(QuorumOperations owner, ReplicaKey key, Row row, QuorumWrite write, long deadlineNanos) {

@@ -14,10 +14,10 @@ import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
 
 /**
- * What a {@link ReplicaWriter} has yet to do. As long as there is something, a turn is on its way:
- * one at a time.
+ * The work queue of a {@link ReplicaWriter}. While work is pending, exactly one turn is scheduled
+ * or running.
  *
- * <p>Thread safety: safe for use by several threads. Callers never block.
+ * <p>Thread safety: safe for concurrent use. Callers never block.
  */
 final class WriterQueue {
   private static final int BATCH_ROWS_MAX = 1024;
@@ -35,17 +35,17 @@ final class WriterQueue {
   private long bytes;
   private boolean closed;
   private boolean removalDue;
-  // Whether a turn goes on, or is on its way.
+  // Whether a turn is scheduled or running.
   private boolean turning;
 
-  /** A slice whose rows are to go. */
+  /** A pending removal of a slice's rows. */
   record Leaving(int slice, CompletableFuture<Void> removed) {}
 
   /**
-   * An empty queue.
+   * Creates an empty queue.
    *
-   * @param turn ends with {@link #endTurn}
-   * @param bytesMax of rows that wait to be written, beyond which tasks are refused
+   * @param turn the task that processes the queue; it must finish by calling {@link #endTurn}
+   * @param bytesMax the maximum size of queued rows, beyond which tasks are rejected
    */
   WriterQueue(Executor turns, Runnable turn, long bytesMax) {
     this.turns = turns;
@@ -53,7 +53,7 @@ final class WriterQueue {
     this.bytesMax = bytesMax;
   }
 
-  /** Adds a row that is to be written; gives the refusal when there is no room for it. */
+  /** Enqueues a task and returns null, or returns the error if the queue is full or closed. */
   @Nullable CapstanException offer(Task task) {
     lock.lock();
     try {
@@ -85,12 +85,12 @@ final class WriterQueue {
     }
   }
 
-  /** Has the rows of a slice go. */
+  /** Schedules the removal of a slice's rows. */
   CompletableFuture<Void> remove(int slice) {
     return add(leaving, removed -> new Leaving(slice, removed));
   }
 
-  /** Has everything brought to the disk that was offered before. */
+  /** Schedules a sync of the store. */
   CompletableFuture<Void> flush() {
     return add(flushes, flushed -> flushed);
   }
@@ -115,7 +115,7 @@ final class WriterQueue {
     return CapstanException.of(Failure.UNAVAILABLE, "this node stops");
   }
 
-  /** Has the rows of dropped keyspaces go. */
+  /** Schedules the removal of dropped keyspaces' rows. */
   void removeDropped() {
     lock.lock();
     try {
@@ -126,7 +126,7 @@ final class WriterQueue {
     }
   }
 
-  /** Has a turn begin soon, whether or not there is something to do. */
+  /** Schedules a turn, even if no work is queued. */
   void wake() {
     lock.lock();
     try {
@@ -136,7 +136,7 @@ final class WriterQueue {
     }
   }
 
-  /** The caller holds the lock. */
+  /** Schedules a turn unless one is active. Requires the lock. */
   private void takeTurn() {
     if (!turning && !closed) {
       turning = true;
@@ -145,10 +145,10 @@ final class WriterQueue {
   }
 
   /**
-   * A turn has ended.
+   * Ends a turn, and schedules another if work remains.
    *
-   * @param isDiskWell while it is not, only rows are taken, to be refused
-   * @param idle what to do when there is nothing to do now, and the queue is open
+   * @param isDiskWell if false, only queued rows trigger another turn, which rejects them
+   * @param idle runs if no turn is scheduled and the queue is open
    */
   void endTurn(boolean isDiskWell, Runnable idle) {
     lock.lock();
@@ -165,7 +165,7 @@ final class WriterQueue {
     }
   }
 
-  /** The rows that have queued up, or the first part of them. */
+  /** Removes and returns the next batch of tasks. */
   List<Task> take() {
     lock.lock();
     try {
@@ -175,7 +175,7 @@ final class WriterQueue {
         bytes -= task.bytes();
         batch.add(task);
         if (task.removesAll()) {
-          break; // what comes next must find them gone
+          break; // later tasks must see the deletion
         }
       }
       return batch;
@@ -184,7 +184,7 @@ final class WriterQueue {
     }
   }
 
-  /** Whether the rows of dropped keyspaces are to go; from then on they are not. */
+  /** Returns and clears the flag that requests the removal of dropped keyspaces. */
   boolean takeRemoval() {
     lock.lock();
     try {
@@ -196,12 +196,12 @@ final class WriterQueue {
     }
   }
 
-  /** Takes a slice whose rows are to go. Null: there is none. */
+  /** Removes and returns the next slice removal, or null if there is none. */
   @Nullable Leaving takeLeaving() {
     return poll(leaving);
   }
 
-  /** Takes one who waits for the disk. Null: there is none. */
+  /** Removes and returns the next flush request, or null if there is none. */
   @Nullable CompletableFuture<Void> takeFlush() {
     return poll(flushes);
   }
@@ -215,7 +215,7 @@ final class WriterQueue {
     }
   }
 
-  /** Refuses everything from now on; false: it did already. */
+  /** Rejects all further work. Returns false if the queue was already closed. */
   boolean close() {
     lock.lock();
     try {

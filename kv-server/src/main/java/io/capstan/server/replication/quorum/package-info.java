@@ -1,8 +1,8 @@
 /**
- * EVENTUAL shards: this node's replicas of slices, the coordinator that asks several replicas and
- * counts, and what brings replicas together again that missed writes. What to do after each event
- * is decided by {@link io.capstan.server.core.quorum}; here it is done. Start with {@link
- * io.capstan.server.replication.quorum.QuorumOperations}.
+ * Quorum replication for EVENTUAL keyspaces: this node's slice replicas, the quorum coordinator,
+ * hinted handoff, anti-entropy and tombstone GC. The state machines in {@link
+ * io.capstan.server.core.quorum} make the decisions, and this package executes them. Start with
+ * {@link io.capstan.server.replication.quorum.QuorumOperations}.
  */
 @NullMarked
 package io.capstan.server.replication.quorum;

@@ -5,12 +5,13 @@ import org.apache.ratis.thirdparty.com.google.protobuf.ByteString;
 import org.jspecify.annotations.Nullable;
 
 /**
- * What applying an entry led to, on its way to the submitter in the same process: as an object, not
- * as bytes.
+ * A Ratis message that passes the result of applying an entry to the in-process submitter without
+ * serializing it.
  *
- * <p>Ratis keeps the message in its retry cache after the reply, so the result is handed out once.
+ * <p>Ratis keeps the message in its retry cache after the reply, so the result is released when
+ * taken.
  *
- * <p>Thread safety: safe for use by several threads.
+ * <p>Thread safety: safe for concurrent use.
  */
 final class Applied implements Message {
   private @Nullable Object result;
@@ -19,7 +20,7 @@ final class Applied implements Message {
     this.result = result;
   }
 
-  /** The result, null from the second call on. */
+  /** Returns the result on the first call and null afterward. */
   synchronized @Nullable Object take() {
     Object taken = result;
     result = null;

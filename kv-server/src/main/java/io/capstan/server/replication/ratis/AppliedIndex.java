@@ -16,16 +16,17 @@ import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
 /**
- * How far a replica has applied its log, and who waits for it to get further.
+ * A replica's applied index and the requests waiting for it to advance.
  *
- * <p>A replica that was started again may have less than it had before, and then has caught up with
- * nobody until it has all of that again (protocols.md R13).
+ * <p>A restarted replica may be behind its state from before the restart. No wait completes until
+ * it has reapplied those entries (protocols.md R13).
  *
- * <p>Nobody polls: waiters stand in order of their index and are woken by the entry they wait for,
- * by their deadline, or by the end of the replica. Their futures complete on {@link
+ * <p>There is no polling. Waiters are ordered by index and complete when their entry is applied,
+ * their deadline passes or the replica stops. Their futures complete on {@link
  * ReplicaRuntime#replies}.
  *
- * <p>Thread safety: safe for use by several threads; {@link #begin} and {@link #advance} by one.
+ * <p>Thread safety: safe for concurrent use, but only one thread may call {@link #begin} and {@link
+ * #advance}.
  */
 final class AppliedIndex {
   private final ReplicaRuntime runtime;
@@ -41,7 +42,7 @@ final class AppliedIndex {
   private volatile long visible = LogPosition.NOTHING.index();
   private volatile @Nullable CapstanException stopped;
 
-  /** What the replica may have had before it was stopped, and has yet to apply; null: nothing. */
+  /** The last entry that may have been applied before the restart, or null once it is reapplied. */
   private volatile @Nullable LogPosition missing;
 
   private volatile boolean compared;
@@ -55,17 +56,17 @@ final class AppliedIndex {
     return applied;
   }
 
-  /** The highest index whose effects anybody can have seen. */
+  /** Returns the highest index whose effects a read may have observed. */
   long visible() {
     return visible;
   }
 
-  /** From here on, effects of the entry at {@code index} may be seen. */
+  /** Records that the effects of the entry at {@code index} may be visible from now on. */
   void begin(long index) {
     visible = index;
   }
 
-  /** The replica may have had all entries up to this one before it was stopped. */
+  /** Records that entries up to {@code last} may have been applied before the restart. */
   void regain(LogPosition last) {
     synchronized (lock) {
       missing = hasAgain(last) ? null : last;
@@ -73,32 +74,34 @@ final class AppliedIndex {
     }
   }
 
-  /** Whether it was asked what the replica had, and the replica has all of that. */
+  /** Returns true if {@link #regain} was called and the replica has caught up to that position. */
   boolean hasRegained() {
     return compared && missing == null;
   }
 
   /**
-   * Whether everything up to an entry that was applied once is applied. Only what was not committed
-   * is cut off a log, and only by a leader whose own entries are of a later term: once one of those
-   * is applied, so is whatever was committed of earlier terms.
+   * Returns true if every committed entry up to {@code last} is applied. A log is truncated only by
+   * a leader of a later term, and only uncommitted entries are removed. So once an entry of a later
+   * term is applied, all committed entries of earlier terms are too.
    */
   private boolean hasAgain(LogPosition last) {
     return applied.index() >= last.index() || applied.term() > last.term();
   }
 
-  /** Why the rows may be older than what the replica has shown; null: they are not. */
+  /**
+   * Returns NOT_CAUGHT_UP if the rows may be older than those served before the restart, or null.
+   */
   @Nullable CapstanException behindItself() {
     LogPosition last = missing;
     return last == null ? null : behind(last);
   }
 
   /**
-   * Waits until the entry at {@code index} is applied, and all that the replica had before it was
-   * stopped.
+   * Waits asynchronously until the entry at {@code index} and all entries from before the restart
+   * are applied.
    *
-   * @return the position applied by then; fails with NOT_CAUGHT_UP at the deadline, OVERLOADED, or
-   *     what {@link #stop} was given
+   * @return the applied position; fails with NOT_CAUGHT_UP at the deadline, with OVERLOADED, or
+   *     with the reason passed to {@link #stop}
    */
   CompletionStage<LogPosition> await(long index, long deadlineNanos) {
     CapstanException failure = stopped;
@@ -120,7 +123,7 @@ final class AppliedIndex {
       if (failure != null) {
         return CompletableFuture.failedFuture(failure);
       }
-      // Again, under the lock: advance() may have passed by since.
+      // Recheck under the lock, because advance() may have run in the meantime.
       if (missing == null && applied.index() >= index) {
         return CompletableFuture.completedFuture(applied);
       }
@@ -135,7 +138,7 @@ final class AppliedIndex {
     return waiter.promise().whenComplete((position, failure) -> timer.cancel(false));
   }
 
-  /** Takes the next position. */
+  /** Sets the applied position and completes the waiters that it satisfies. */
   void advance(LogPosition position) {
     List<Waiter> reached = new ArrayList<>();
     synchronized (lock) {
@@ -151,7 +154,7 @@ final class AppliedIndex {
     complete(reached, waiter -> waiter.promise().complete(position));
   }
 
-  /** Ends the wait of everybody, now and from now on. The first reason stays. */
+  /** Fails all current and future waiters. Future waiters receive the first reason given. */
   void stop(CapstanException reason) {
     List<Waiter> left;
     synchronized (lock) {

@@ -5,16 +5,16 @@ import org.apache.ratis.server.RaftServer;
 import org.apache.ratis.util.LifeCycle;
 
 /**
- * Has a follower stand for election now, as Ratis does when its election timeout has passed: the
- * replica asks for pre-votes, and only a majority of them leads to a new term and to votes.
+ * A trigger that makes a follower start an election immediately, as Ratis does on an election
+ * timeout. The replica starts with a pre-vote, and enters a new term only if a majority grants it.
  */
 final class Candidacy {
   private Candidacy() {}
 
   /**
-   * Whether the replica has had its role for the shortest election timeout at least. Sooner nobody
-   * makes it, or has it make another, stand: Ratis may still be ending an election of before
-   * (protocols.md R3, open risk).
+   * Returns true if the replica has held its role for at least the minimum election timeout. Until
+   * then it must not start an early election or transfer leadership, because Ratis may still be
+   * finishing an earlier election (protocols.md R3, open risk).
    */
   static boolean isFarFromTheLast(RaftServer.Division replica) {
     return replica.getInfo().getRoleInfoProto().getRoleElapsedTimeMs()
@@ -22,13 +22,13 @@ final class Candidacy {
   }
 
   /**
-   * Stands, if the replica is a follower in this term and no append is in progress: what Ratis
-   * itself demands, and protocols.md R3 relies on.
+   * Starts an election if the replica is a follower in the given term and no append is in progress.
+   * Ratis requires the same conditions, and protocols.md R3 relies on them.
    *
-   * @throws IllegalStateException when this version of Ratis cannot do it
+   * @throws IllegalStateException if this version of Ratis does not support it
    */
   static void stand(RaftServer.Division replica, long term) {
-    synchronized (replica) { // which Ratis holds too, from its look at the role to the change
+    synchronized (replica) { // Ratis also holds this lock from the role check to the transition
       DivisionInfo info = replica.getInfo();
       if (info.getLifeCycleState() == LifeCycle.State.RUNNING
           && info.isFollower()

@@ -23,26 +23,27 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Tells one follower soon how far the log is committed, and sends again what it did not answer.
+ * A log appender that promptly propagates the commit index to its follower and retransmits
+ * unacknowledged entries.
  *
- * <p>A follower applies an entry when a later message says that it is committed. Ratis 3.3.0 has
- * nothing to send when no entry follows, and the follower waits for the next heartbeat: half an
- * election timeout, during which its reads are old and those of a session wait. Here a heartbeat
- * goes unless an entry follows soon and carries the news; and again when the follower does not say
- * that it has heard. Soon is twice the time that the last entry took, between 1 and 10 ms: writers
- * that were just answered are back by then.
+ * <p>A follower applies an entry once a later message marks it committed. If no further entry
+ * follows, Ratis 3.3.0 waits for the next heartbeat (half an election timeout), during which the
+ * follower's reads are stale and SESSION reads wait. This appender sends a heartbeat unless another
+ * entry follows shortly, and repeats it until the follower reports the new commit index. The delay
+ * is twice the latency of the last entry, clamped to between 1 and 10 ms, which gives writers that
+ * were just acknowledged time to send their next request.
  *
- * <p>A leader sends entries until they are answered (Ongaro and Ousterhout 2014, section 5.3).
- * Ratis 3.3.0 forgets a request that was not answered in time, and takes its entries for sent: when
- * a majority's answers are lost the group stands still, with a leader, until another entry follows.
- * Here the last of such entries is sent again, after pauses that double, for a follower whose disk
- * stands still answers nothing either.
+ * <p>A leader must retry entries until they are acknowledged (Ongaro and Ousterhout 2014, section
+ * 5.3). Ratis 3.3.0 drops a request that times out but treats its entries as sent, so if a
+ * majority's responses are lost, the group stalls until the next entry. This appender retransmits
+ * the last entry, with exponential backoff because a follower with a stalled disk does not respond
+ * either.
  *
  * <p>Ratis restarts an appender that throws, but then ignores that follower's acknowledgments. This
  * appender survives a purge of the entries that it is reading, and makes the leader step down after
  * any other failure.
  *
- * <p>Thread safety: as Ratis's; the fields belong to the appender's thread.
+ * <p>Thread safety: same as the superclass. The fields are confined to the appender's thread.
  */
 final class CommitAppender extends GrpcLogAppender {
   private static final Logger LOG = LoggerFactory.getLogger(CommitAppender.class);
@@ -58,17 +59,20 @@ final class CommitAppender extends GrpcLogAppender {
   private Timestamp noticedAt = Timestamp.currentTime();
   private long patienceMillis = PATIENCE_MILLIS_MIN;
 
-  /** The last entry that was sent, and when. */
+  /** The index and send time of the last entry sent. */
   private long sentTo = -1;
 
   private Timestamp sentAt = Timestamp.currentTime();
 
-  /** How often it was sent again in vain, and what was answered before that. */
+  /** The number of retransmissions without progress, and the acknowledged index at the last one. */
   private int sentAgain;
 
   private long answeredBefore = -1;
 
-  /** Whether the follower needs entries that are not in the log any more, and when it was told. */
+  /**
+   * Whether the follower needs a snapshot because its entries were purged, and when it was
+   * notified.
+   */
   private boolean needsCopy;
 
   private Timestamp toldToCopyAt = Timestamp.currentTime().addTimeMs(-PAUSE_MILLIS);
@@ -136,7 +140,7 @@ final class CommitAppender extends GrpcLogAppender {
     return NamedVotersRpc.unwrap(getServer().getRaftServer().getServerRpc());
   }
 
-  /** Ratis 3.3.0 would ask a follower that needs a copy without a pause whether it has one. */
+  /** Rate-limits snapshot notifications, which Ratis 3.3.0 would otherwise send in a tight loop. */
   @Override
   public @Nullable TermIndex shouldNotifyToInstallSnapshot() {
     TermIndex firstAvailable = super.shouldNotifyToInstallSnapshot();
@@ -148,7 +152,10 @@ final class CommitAppender extends GrpcLogAppender {
     return firstAvailable;
   }
 
-  /** Whether the follower has said that its rows have all before an entry that is here. */
+  /**
+   * Returns true if the follower's snapshot ends just before {@code next} and the leader's log
+   * still reaches back to that index.
+   */
   private boolean hasAllBefore(long next) {
     return getFollower().getSnapshotIndex() == next - 1
         && next > RaftLog.LEAST_VALID_LOG_INDEX
@@ -211,9 +218,10 @@ final class CommitAppender extends GrpcLogAppender {
   }
 
   /**
-   * The last entry alone once more: a follower that has it says so, and one that lacks something
-   * before it says that, which Ratis mends. The next index stays: Ratis's answers raise it without
-   * the lock that is held here.
+   * Builds a request that retransmits only the last entry. A follower that has the entry
+   * acknowledges it, and one that lacks earlier entries reports an inconsistency, which Ratis
+   * repairs. The next index is left unchanged, because Ratis's response handler raises it without
+   * the lock held here.
    */
   private AppendEntriesRequestProto lastEntryAgain(long callId) throws RaftLogIOException {
     LogEntryProto entry;
@@ -228,7 +236,10 @@ final class CommitAppender extends GrpcLogAppender {
         .newAppendEntriesRequestProto(getFollower(), List.of(entry), getPrevious(sentTo), callId);
   }
 
-  /** Whether all was sent, nothing is waited for, and the end was not answered. */
+  /**
+   * Returns true if all entries were sent, no request is pending, the last entry is unacknowledged,
+   * and the backoff has elapsed.
+   */
   private boolean isLastEntryDueAgain() {
     return answered() < sentTo
         && !hasPendingDataRequests()
@@ -236,7 +247,10 @@ final class CommitAppender extends GrpcLogAppender {
         && sentAt.elapsedTimeMs() >= pauseMillis();
   }
 
-  /** A follower that has committed an entry has it, and refuses it as inconsistent. */
+  /**
+   * Returns the highest index that the follower is known to have. Its commit index counts too,
+   * because a follower rejects an entry that it has already committed as inconsistent.
+   */
   private long answered() {
     return Math.max(getFollower().getMatchIndex(), getFollower().getCommitIndex());
   }
@@ -275,7 +289,10 @@ final class CommitAppender extends GrpcLogAppender {
         && (getRaftLog().getLastCommittedIndex() > told || toldAt.elapsedTimeMs() >= PAUSE_MILLIS);
   }
 
-  /** A follower with entries under way may not have them on disk yet; its answer wakes this. */
+  /**
+   * Returns true if the follower's commit index lags and no entries are in flight. In-flight
+   * entries may not be on its disk yet, and its response wakes this appender.
+   */
   private boolean lacksNews() {
     return getRaftLog().getLastCommittedIndex() > getFollower().getCommitIndex()
         && !hasPendingDataRequests();

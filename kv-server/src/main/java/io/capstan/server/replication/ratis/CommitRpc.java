@@ -13,7 +13,8 @@ import org.apache.ratis.server.leader.LogAppender;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Ratis's gRPC transport with {@link CommitAppender}; Ratis makes it from the name of this class.
+ * Ratis's gRPC transport, extended with {@link CommitAppender}. Ratis instantiates it by class
+ * name.
  */
 final class CommitRpc implements RpcType {
   @Override

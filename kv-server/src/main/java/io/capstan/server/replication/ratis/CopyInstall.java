@@ -6,14 +6,17 @@ import java.io.IOException;
 import java.nio.file.Path;
 import java.util.Optional;
 
-/** Puts a copy of another node's rows in the place of a group's own, while the group is closed. */
+/**
+ * The installation of a snapshot from another node in place of a group's rows. The group must be
+ * closed.
+ */
 final class CopyInstall {
   private CopyInstall() {}
 
   /**
-   * Replaces the rows by the copy that lies ready.
+   * Replaces the rows with the staged snapshot.
    *
-   * @return false when there is none, or it is too old
+   * @return false if no snapshot is staged or it is too old
    */
   static boolean run(LogAppliers appliers, long lineage, Path log) throws IOException {
     Optional<LogPosition> copy = appliers.copy(lineage);
@@ -23,7 +26,8 @@ final class CopyInstall {
     LogSegments segments = LogSegments.in(log);
     boolean used = segments.canGoOnFrom(copy.get());
     if (used) {
-      boolean goesOn = segments.has(copy.get()); // first: a damaged log must not cost the rows
+      // check first, so a corrupt log fails before the rows are replaced
+      boolean goesOn = segments.has(copy.get());
       appliers.installCopy(lineage);
       if (!goesOn) {
         segments.goOnFrom(copy.get());

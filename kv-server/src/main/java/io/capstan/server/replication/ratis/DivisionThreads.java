@@ -5,22 +5,22 @@ import java.util.stream.Stream;
 import org.apache.ratis.protocol.RaftGroupMemberId;
 
 /**
- * The threads of one replica that Ratis leaves behind, which are only known by their names: it
- * waits for the writer of a log for three seconds alone, and forgets the evictor of the log's cache
- * when the log cannot be opened.
+ * Cleanup of a replica's threads that Ratis leaks and that can be found only by name. Ratis waits
+ * only three seconds for the log writer, and does not stop the cache evictor if the log fails to
+ * open.
  */
 final class DivisionThreads {
-  /** For a thread that has done its work and is about to end. */
+  /** The grace period for a thread that has finished its work and is about to exit. */
   private static final Duration LAST_STEPS = Duration.ofMillis(500);
 
   private DivisionThreads() {}
 
-  /** Whether nothing writes to the replica's log any more. */
+  /** Returns true if all of the replica's log writer threads have exited. */
   static boolean writersHaveEnded(RaftGroupMemberId replica) {
     return named(replica + "-SegmentedRaftLogWorker").allMatch(each -> ends(each, LAST_STEPS));
   }
 
-  /** Ends what else would keep a log in memory that could not be opened. */
+  /** Interrupts the cache evictor, which would otherwise retain a log that failed to open. */
   static void endCacheEviction(RaftGroupMemberId replica) {
     named(replica + "-cacheEviction").forEach(Thread::interrupt);
   }
@@ -30,7 +30,7 @@ final class DivisionThreads {
         .filter(thread -> thread.getName().startsWith(prefix));
   }
 
-  /** Waits for a thread; false when it runs on. */
+  /** Waits up to {@code limit} for a thread to exit, and returns whether it did. */
   static boolean ends(Thread thread, Duration limit) {
     try {
       thread.join(limit.toMillis());

@@ -5,10 +5,11 @@ import io.capstan.server.replication.LogPosition;
 import io.capstan.server.replication.LogSize;
 
 /**
- * Up to where the rows of one replica are on the disk, and how much of its log is in memory alone.
+ * A tracker of the log position up to which a replica's rows are flushed, and of the amount applied
+ * since.
  *
- * <p>Thread safety: safe for use by several threads; {@link #applied} by one, {@link #flush} by
- * one.
+ * <p>Thread safety: safe for concurrent use, but {@link #applied} and {@link #flush} must each be
+ * called by a single thread.
  */
 final class DurableRows {
   private final LogApplier applier;
@@ -20,36 +21,38 @@ final class DurableRows {
     this.applier = applier;
   }
 
-  /** The rows were read from the disk, and are at this position. */
+  /** Sets the position of the rows restored from disk. */
   void begin(LogPosition restored) {
     position = restored;
   }
 
-  /** An entry was applied. */
+  /** Records that an entry of the given size was applied. */
   void applied(int bytes) {
     applied = applied.plus(new LogSize(bytes, 1));
   }
 
-  /** The last entry that is in the rows on the disk. */
+  /** Returns the position of the last entry whose rows are flushed. */
   LogPosition position() {
     return position;
   }
 
-  /** What was applied, and may have to be applied again after a crash. */
+  /**
+   * Returns the amount of log applied since the last flush, which a crash may force to be replayed.
+   */
   LogSize inMemory() {
     return applied.minus(flushed);
   }
 
-  /** To be called before the rows are flushed. */
+  /** Captures the current position. Must be called before the rows are flushed. */
   Flush flush() {
-    // In this order: what is applied in between counts as not flushed.
+    // Read the size first, so that entries applied in between count as unflushed.
     LogSize size = applied;
     return new Flush(this, size, applier.recorded());
   }
 
-  /** A flush that has begun. */
+  /** A flush in progress. */
   record Flush(DurableRows rows, LogSize size, LogPosition recorded) {
-    /** The flush has succeeded. */
+    /** Records that the flush succeeded. */
     void done() {
       rows.flushed = size;
       rows.position = recorded;

@@ -23,30 +23,33 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Has the followers elect a new leader at once when the old one's process is gone, where they would
- * otherwise wait for an election timeout.
+ * Fast leader failover: followers start an election as soon as the leader's process has died,
+ * instead of waiting for the election timeout.
  *
- * <p>A process is gone when it has hung up and its Raft port refuses connections: then there is no
- * Raft server, and so no leader. That a machine does not answer proves nothing, and leaves the
- * election to the timeout.
+ * <p>The process is considered dead if its streams have closed and its Raft port refuses
+ * connections, which means that no Raft server is running. An unresponsive machine proves nothing
+ * and is left to the election timeout.
  *
- * <p>A follower refuses pre-votes while it believes in the old leader, which it does until it has
- * stood for election itself. So the followers stand in turn: each when it has refused the one
- * before it, and the last one wins the votes of the others. It takes a majority that has seen the
- * leader go, and a follower that is mistaken deposes nobody.
+ * <p>A follower rejects pre-votes while it still trusts the old leader, which it does until it has
+ * started an election itself. Followers therefore campaign in turn, each after rejecting its
+ * predecessor, and the last one wins the others' votes. A majority must have detected the failure,
+ * so a mistaken follower cannot depose a live leader.
  *
- * <p>Thread safety: safe for use by several threads.
+ * <p>Thread safety: safe for concurrent use.
  */
 final class EarlyElections implements PeerCalls.Listener {
   private static final Logger LOG = LoggerFactory.getLogger(EarlyElections.class);
 
-  /** A process closes its port soon after its connections, or not at all. */
+  /**
+   * The time to wait for the port to close. A dying process closes it shortly after its
+   * connections.
+   */
   private static final Duration CLOSING_MAX = Duration.ofMillis(500);
 
   private static final Duration LOOK_EVERY = Duration.ofMillis(20);
   private static final int CONNECT_MILLIS_MAX = 100;
 
-  /** When a follower stands though nobody has asked it: much longer than an election. */
+  /** The delay before the next follower campaigns unprompted; much longer than an election. */
   private static final Duration TURN = Duration.ofMillis(500);
 
   private static final int TURNS = 3;
@@ -58,14 +61,14 @@ final class EarlyElections implements PeerCalls.Listener {
   private final Map<RaftGroupId, Refusal> refusals = new ConcurrentHashMap<>();
   private final Ticker ticker = Ticker.system();
 
-  /** A pre-vote that was refused, perhaps before it was known here that the leader is gone. */
+  /** A rejected pre-vote, which may have arrived before this node detected the leader's failure. */
   private record Refusal(RaftPeerId candidate, long nanos) {}
 
   /**
-   * Makes those of one server.
+   * Creates the instance for one server.
    *
-   * @param groups that are open there
-   * @param addresses of voters that have moved, by their ids
+   * @param groups supplies the server's open groups
+   * @param addresses looks up the current address of a voter that has moved, by peer id
    */
   EarlyElections(
       Supplier<Collection<RaftGroup>> groups, Function<String, Optional<String>> addresses) {
@@ -113,7 +116,10 @@ final class EarlyElections implements PeerCalls.Listener {
         && Candidacy.isFarFromTheLast(replica);
   }
 
-  /** A replica that is only just joining its group does not know that yet. */
+  /**
+   * Returns true if the peer is a voter in the replica's configuration, which a joining replica may
+   * not have received yet.
+   */
   private static boolean votes(RaftServer.Division replica, RaftPeerId voter) {
     return replica.getRaftConf().getCurrentPeers().stream()
         .anyMatch(peer -> peer.getId().equals(voter));
@@ -136,7 +142,7 @@ final class EarlyElections implements PeerCalls.Listener {
 
   private void replace(List<Orphan> left) {
     if (left.isEmpty()) {
-      return; // it has handed over before it ended
+      return; // the leader transferred leadership before exiting
     }
     LOG.info("{} is gone: {} Raft groups need a leader", left.get(0).leader(), left.size());
     left.forEach(orphan -> orphans.put(orphan.group(), orphan));

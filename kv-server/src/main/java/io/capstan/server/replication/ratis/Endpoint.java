@@ -15,15 +15,15 @@ record Endpoint(String host, int port) {
         return new Endpoint(hostPort.substring(0, colon), port);
       }
     } catch (NumberFormatException e) {
-      // Falls through to the one message that says what an address looks like.
+      // Reported by the exception below.
     }
     throw new IllegalArgumentException("\"" + hostPort + "\" is not an address like host:6800");
   }
 
   /**
-   * Finds out now whether the port can be had.
+   * Checks that the port can be bound.
    *
-   * <p>Ratis ends the whole process when it cannot listen, so it must not be the one to find out.
+   * <p>This must run before Ratis starts, because Ratis terminates the process if it cannot bind.
    */
   void requireFree() throws IOException {
     InetSocketAddress address = new InetSocketAddress(host, port);

@@ -12,25 +12,25 @@ import org.apache.ratis.thirdparty.io.grpc.ServerInterceptor;
 import org.apache.ratis.thirdparty.io.grpc.Status;
 
 /**
- * Lets no follower say that it has entries which it has yet to fsync.
+ * An interceptor that prevents a follower from acknowledging entries before they are fsynced.
  *
- * <p>Ratis 3.3.0 answers an append that it has seen before from memory: with success, also while
- * the entries are still on their way to the disk, and when they could not be written. Here such an
- * answer ends the stream instead, and the leader sends the entries again.
+ * <p>Ratis 3.3.0 answers a duplicate append from memory and reports success, even if the entries
+ * are not yet on disk or failed to be written. This interceptor closes the stream instead, so that
+ * the leader resends the entries.
  *
- * <p>Ratis also reports a commit index that covers such entries. Peers remember that index, and
- * would take the node for an older copy of itself after a crash (protocols.md R4), so it is capped
- * here.
+ * <p>Ratis also reports a commit index that covers such entries. Peers remember that index and,
+ * after a crash, would conclude that the node's disk was rolled back (protocols.md R4), so it is
+ * capped here.
  *
- * <p>Thread safety: safe for use by several threads.
+ * <p>Thread safety: safe for concurrent use.
  */
 final class FlushedAnswers implements ServerInterceptor {
   private final ToLongFunction<RaftGroupId> flushed;
 
   /**
-   * Makes the guard of one server.
+   * Creates the interceptor for one server.
    *
-   * @param flushed the last index that is on disk in the log of a group that is open here
+   * @param flushed returns the last durable log index of an open group
    */
   FlushedAnswers(ToLongFunction<RaftGroupId> flushed) {
     this.flushed = flushed;
@@ -42,7 +42,7 @@ final class FlushedAnswers implements ServerInterceptor {
     return next.startCall(new Guarded<>(call), headers);
   }
 
-  /** A call; what is said on it after it was ended here goes nowhere. */
+  /** A call that discards all messages after it is closed. */
   private final class Guarded<Q, P> extends SimpleForwardingServerCall<Q, P> {
     // Guarded by this.
     private boolean ended;

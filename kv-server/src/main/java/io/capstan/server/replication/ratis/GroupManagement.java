@@ -13,9 +13,9 @@ import org.apache.ratis.protocol.RaftPeerId;
 import org.apache.ratis.server.RaftServer;
 
 /**
- * Has a Ratis server of this process take up groups, and let go of them.
+ * A client that adds groups to, and removes them from, the in-process Ratis server.
  *
- * <p>Thread safety: safe for use by several threads; every call blocks.
+ * <p>Thread safety: safe for concurrent use; every call blocks.
  */
 final class GroupManagement {
   private final RaftPeerId self;
@@ -26,14 +26,14 @@ final class GroupManagement {
     this.self = self;
   }
 
-  /** Opens a group; a log that is there is kept. */
+  /** Opens a group, keeping its existing log if there is one. */
   void add(RaftServer server, RaftGroupId id, Collection<RaftPeer> peers) throws IOException {
     RaftGroup group = RaftGroup.valueOf(id, peers);
     long call = callIds.incrementAndGet();
     manage(server, GroupManagementRequest.newAdd(clientId, self, call, group, false), "open " + id);
   }
 
-  /** Closes a group if the server has it, and leaves its files. */
+  /** Closes a group if it is open, without deleting its files. */
   void remove(RaftServer server, RaftGroupId id) throws IOException {
     for (RaftGroupId each : server.getGroupIds()) {
       if (each.equals(id)) {

@@ -3,10 +3,11 @@ package io.capstan.server.replication.ratis;
 import java.util.List;
 
 /**
- * A Raft group as it is when it starts: afterwards its own log says who votes.
+ * The initial configuration of a Raft group. After bootstrap, the group's log determines its
+ * voters.
  *
- * @param lineage the group's number in the cluster, never reused, not 0
- * @param peers all first voters, the same list on each of them
+ * @param lineage the group's id in the cluster; nonzero and never reused
+ * @param peers the initial voters; must be identical on all of them
  */
 public record GroupSpec(long lineage, List<RaftPeerSpec> peers) {
   public GroupSpec {

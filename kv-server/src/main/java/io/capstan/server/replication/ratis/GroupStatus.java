@@ -4,14 +4,14 @@ import io.capstan.server.replication.LogPosition;
 import org.jspecify.annotations.Nullable;
 
 /**
- * One replica of a Raft group as its node sees it.
+ * The status of a local Raft replica.
  *
- * @param leaderNodeId empty: not known
- * @param leader whether this replica leads
- * @param ready whether it leads and has applied an entry of its own term, so that it may serve
- * @param committed the last index it knows to be committed; -1 for none
- * @param failure why the replica stopped; null while it runs
- * @param logBytes what its log occupies on disk
+ * @param leaderNodeId the leader's node, or empty if unknown
+ * @param leader whether this replica is the leader
+ * @param ready whether it is the leader and has applied an entry of its own term, and so can serve
+ * @param committed the commit index, or -1 if none
+ * @param failure why the replica stopped, or null if it is running
+ * @param logBytes the size of its log on disk
  */
 public record GroupStatus(
     long lineage,

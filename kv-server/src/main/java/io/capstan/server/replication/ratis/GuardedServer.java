@@ -16,10 +16,10 @@ import org.apache.ratis.thirdparty.io.grpc.ServerInterceptor;
 import org.apache.ratis.thirdparty.io.netty.handler.ssl.SslContext;
 
 /**
- * Makes Ratis's server for the groups of a node, with all that requests of other voters go through.
+ * A builder of a node's Ratis server, including the interceptors for peer requests.
  *
- * @param groups that are open here, by id
- * @param machines with restored state, by group; also of those that are about to open
+ * @param groups looks up an open group by id
+ * @param machines looks up a restored state machine, including those of groups about to open
  */
 record GuardedServer(
     RaftPeerId self,
@@ -27,9 +27,9 @@ record GuardedServer(
     Function<RaftGroupId, Optional<RaftGroup>> groups,
     Function<RaftGroupId, Optional<RatisStateMachine>> machines) {
   /**
-   * Makes it; it listens when it is started.
+   * Builds the server without starting it.
    *
-   * @param open all groups that are open at the time of a call
+   * @param open supplies the currently open groups
    */
   RaftServer build(RaftProperties properties, Supplier<Collection<RaftGroup>> open)
       throws IOException {

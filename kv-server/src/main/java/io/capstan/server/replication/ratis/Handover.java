@@ -30,13 +30,13 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Gives the leadership of groups away, before their node stops (Ongaro's dissertation, section
- * 3.10). While Ratis does that it refuses writes, and clients try again.
+ * Leadership transfer before a node stops (Ongaro's dissertation, section 3.10). Ratis rejects
+ * writes during a transfer, and clients retry.
  */
 final class Handover {
   private static final Logger LOG = LoggerFactory.getLogger(Handover.class);
 
-  /** A follower that is up to date leads within milliseconds, or something is wrong with it. */
+  /** The transfer timeout. A healthy, up-to-date follower takes over within milliseconds. */
   private static final Duration TRANSFER_MAX = Duration.ofSeconds(1);
 
   private static final Duration LOOK_EVERY = Duration.ofMillis(5);
@@ -44,10 +44,10 @@ final class Handover {
   private Handover() {}
 
   /**
-   * Gives away what is led here, all at once; returns when the new leaders serve, or when that has
-   * failed.
+   * Transfers leadership of the given groups in parallel. Blocks until the new leaders are ready,
+   * or the transfers fail or time out.
    *
-   * @param heirs which nodes may lead
+   * @param heirs tests whether a node may become the leader
    */
   static void of(Collection<RaftServer.Division> replicas, Predicate<String> heirs) {
     List<RaftServer.Division> led =
@@ -65,7 +65,8 @@ final class Handover {
       LOG.info("Not every group has a new leader yet; they elect one when this node is gone");
       LOG.debug("Why not", e);
     }
-    // A new leader serves when a majority has its first entry, which may take this replica.
+    // A new leader is ready once its first entry commits, which may need this replica's
+    // acknowledgment.
     var unused =
         new Poll(Ticker.system(), LOOK_EVERY)
             .until(TRANSFER_MAX, () -> led.stream().allMatch(Handover::hasCommittedInItsTerm));
@@ -107,7 +108,7 @@ final class Handover {
     }
   }
 
-  /** The follower with the longest log that is known to be committed, of those that answer. */
+  /** Returns the eligible, responsive follower with the highest known commit index. */
   private static Optional<RaftPeerId> successor(
       RaftServer.Division replica, Predicate<String> heirs) {
     Map<ByteString, Long> committed =
@@ -137,7 +138,7 @@ final class Handover {
               if (reply.isSuccess()) {
                 LOG.info("{} leads {} now", to, group);
               } else {
-                // Often because it stops at the same time.
+                // Often the successor is shutting down too.
                 LOG.info("{} does not take over {}: {}", to, group, reply.getException());
               }
             });

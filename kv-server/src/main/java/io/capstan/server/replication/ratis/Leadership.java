@@ -3,13 +3,12 @@ package io.capstan.server.replication.ratis;
 import java.util.Set;
 
 /**
- * What a leader believed at one moment.
+ * A point-in-time view of a leader's state.
  *
- * @param term its term
- * @param committed the last index it knew to be committed, after an entry of its own term was
- * @param current peer ids of the voters
- * @param previous peer ids of the voters that a membership change in progress is leaving; empty
- *     outside of one
+ * @param term the leader's term
+ * @param committed the commit index, read after an entry of this term had committed
+ * @param current the peer ids of the voters
+ * @param previous the peer ids of the old voters during a membership change; otherwise empty
  */
 public record Leadership(long term, long committed, Set<String> current, Set<String> previous) {
   public Leadership {

@@ -5,8 +5,9 @@ import io.capstan.server.replication.LogPosition;
 /**
  * The end of a log.
  *
- * @param last its last entry
- * @param bytes what its last entry with commands holds; empty: there is none in the last files
+ * @param last the position of the last entry
+ * @param bytes the payload of the last command entry in the last nonempty segment, or empty if that
+ *     segment has none
  */
-@SuppressWarnings("ArrayRecordComponent") // carried, never compared
+@SuppressWarnings("ArrayRecordComponent") // never compared
 public record LogEnd(LogPosition last, byte[] bytes) {}

@@ -16,12 +16,11 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Removes the beginning of a group's log: entries that are in the rows on this node's disk, and
- * that every voter is known to have committed.
+ * Raft log compaction. It removes the prefix of a group's log that is flushed to this node's rows
+ * and known to be committed on every voter.
  *
- * <p>A voter that is away, or that was not heard of since this node started, may need all that is
- * there. So its entries are kept, up to a size; beyond that, a replica that needs them gets a
- * snapshot.
+ * <p>A voter that is down, or has not been heard from since this node started, may need the entire
+ * log. Its entries are retained up to a size limit, beyond which it must catch up from a snapshot.
  */
 final class LogPurge {
   private static final Logger LOG = LoggerFactory.getLogger(LogPurge.class);
@@ -29,20 +28,19 @@ final class LogPurge {
   private LogPurge() {}
 
   /**
-   * Purges the log of a group that is open.
+   * Purges the log of an open group.
    *
-   * @param durable up to where the rows are on the disk
-   * @param held the last entry that a node has which copies the shard now; {@link Long#MAX_VALUE}
-   *     when none does
-   * @param kept the most that is kept for a voter that is away
+   * @param durable the position up to which the rows are flushed
+   * @param held the lowest index held for a snapshot transfer, or {@link Long#MAX_VALUE} if none
+   * @param kept the maximum amount of log retained for a lagging voter
    */
   static void of(
       RaftServer.Division division, Path log, LogPosition durable, long held, LogSize kept)
       throws IOException {
     List<Segment> segments = Segment.in(log);
-    // Not the last entry that all have: the leader names it before it sends the next one.
+    // Keep the last entry that all voters have: the next append refers to it as the previous entry.
     long unneeded = Math.max(committedByAll(division) - 1, lastBeyond(segments, kept));
-    // A replica that is being added is no voter yet, so only the hold protects its entries.
+    // A replica that is being added is not yet a voter, so only the hold protects its entries.
     long last = Math.min(unneeded, Math.min(held, durable.index()) - 1);
     if (!segments.isEmpty() && !segments.get(0).isOpen() && segments.get(0).end() <= last) {
       var unused = division.getRaftLog().purge(last);
@@ -50,12 +48,13 @@ final class LogPurge {
   }
 
   /**
-   * Removes what exceeds the size, before the log is opened: each of its entries would take memory.
+   * Deletes flushed segments beyond the size limit before the log is opened, because Ratis holds
+   * every entry's metadata in memory.
    */
   static void beforeStart(Path log, LogPosition durable, LogSize kept) throws IOException {
     List<Segment> segments = Segment.in(log);
     long last = Math.min(lastBeyond(segments, kept), durable.index() - 1);
-    // In order, so that no gap is left; never the newest.
+    // Delete oldest first to avoid gaps, and never delete the newest segment.
     for (Segment segment : segments.subList(0, Math.max(0, segments.size() - 1))) {
       if (segment.isOpen() || segment.end() > last) {
         return;
@@ -67,7 +66,7 @@ final class LogPurge {
     }
   }
 
-  /** The last entry of the newest file with which the closed ones exceed the size; -1 for none. */
+  /** Returns the last index of the newest closed segment that does not fit in the limit, or -1. */
   private static long lastBeyond(List<Segment> segments, LogSize kept) {
     LogSize size = LogSize.NONE;
     for (int i = segments.size() - 1; i >= 0; i--) {
@@ -80,7 +79,7 @@ final class LogPurge {
     return -1;
   }
 
-  /** The last entry that every voter is known to have committed; -1 while one was not heard of. */
+  /** Returns the lowest commit index among the voters, or -1 if any voter's is unknown. */
   private static long committedByAll(RaftServer.Division division) {
     Map<RaftPeerId, Long> known = new HashMap<>();
     for (CommitInfoProto info : division.getCommitInfos()) {

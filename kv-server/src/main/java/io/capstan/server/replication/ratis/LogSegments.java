@@ -16,17 +16,17 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * The segment files of one group's log, looked at before Ratis opens them.
+ * The segment files of one group's log, which are validated before Ratis opens them.
  *
- * <p>Ratis 3.3.0 takes whatever lies before the applied position for purged after a snapshot: it
- * does not miss a first segment, only warns of a closed segment that ends early, and deletes a log
- * that ends before the applied position. What was purged here ends at or before that position; all
- * else that is missing is a loss, and a replica that went on could not be trusted with a vote.
+ * <p>Ratis 3.3.0 assumes that anything before the applied position was purged after a snapshot. It
+ * ignores a missing first segment, only warns about a truncated closed segment, and deletes a log
+ * that ends before the applied position. Capstan purges only up to that position, so any other
+ * missing entry is data loss, and the replica must not vote.
  *
  * <p>Thread safety: immutable.
  */
 final class LogSegments {
-  /** What to do about a log that cannot be trusted. */
+  /** The operator advice for a corrupt log. */
   static final String ADVICE =
       "Do not repair or delete log files: bring the files back if they can be had, or else leave"
           + " this node stopped; see 'A node is lost' in docs/operations.md";
@@ -42,18 +42,18 @@ final class LogSegments {
     this.segments = segments;
   }
 
-  /** The segments in a group's directory, whose existence is optional. */
+  /** Lists the segments in a group's directory, which need not exist. */
   static LogSegments in(Path directory) throws IOException {
     return new LogSegments(directory, Segment.in(directory));
   }
 
   /**
-   * Checks that the log has every entry from the applied one on, or from the one behind it, and
-   * that it is the one that was applied. Reads the last segment, and cuts off a record of it that
-   * was not written to its end; reads the segment of the applied entry, too.
+   * Verifies that the log is contiguous from the applied entry (or the one after it) onward, and
+   * that the applied entry's term matches. Reads the applied entry's segment and the last segment,
+   * truncating a torn final record.
    *
-   * @throws IOException with a message for the operator, when entries are missing, damaged or
-   *     others
+   * @throws IOException with a message for the operator, if entries are missing, corrupt or
+   *     mismatched
    */
   void requireWhole(LogPosition applied) throws IOException {
     long next = Math.min(start(), applied.index() + 1);
@@ -94,12 +94,12 @@ final class LogSegments {
     }
   }
 
-  /** The first entry that the log has, or would have. */
+  /** Returns the first index of the log, or the next index if the log is empty. */
   private long start() throws IOException {
     return segments.isEmpty() ? LogStart.of(directory).read().index() + 1 : segments.get(0).start();
   }
 
-  /** Where the log ends. */
+  /** Returns the end of the log. */
   LogEnd end() throws IOException {
     for (int i = segments.size() - 1; i >= 0; i--) {
       LogEntryProto[] last = new LogEntryProto[2];
@@ -120,29 +120,29 @@ final class LogSegments {
     return new LogEnd(LogStart.of(directory).read(), new byte[0]);
   }
 
-  /** Whether the log can go on behind a snapshot: it has purged nothing that follows. */
+  /** Returns true if the log can continue from a snapshot, because no entry after it was purged. */
   boolean canGoOnFrom(LogPosition snapshot) throws IOException {
     return start() <= snapshot.index() + 1;
   }
 
   /**
-   * Lets the log go on behind a snapshot whose last entry it does not have: it is emptied (Ongaro,
-   * "Consensus: bridging theory and practice", section 5.3). What it has behind another entry at
-   * that index was never committed.
+   * Discards the log so that it continues from a snapshot whose last entry it does not contain
+   * (Ongaro, "Consensus: bridging theory and practice", section 5.3). Entries that follow a
+   * conflicting entry at that index were never committed.
    */
   void goOnFrom(LogPosition snapshot) throws IOException {
     LogStart.of(directory).write(snapshot);
-    // From its end: what a crash leaves of it still begins where it began.
+    // Delete newest first, so that a crash leaves a prefix of the log.
     for (int i = segments.size() - 1; i >= 0; i--) {
       Files.delete(segments.get(i).path());
     }
     LogStart.force(directory);
   }
 
-  /** Whether the log has an entry, or had it before a purge. */
+  /** Returns true if the log contains the entry, or the entry was the last one purged. */
   boolean has(LogPosition entry) throws IOException {
     if (!segments.isEmpty() && entry.index() == start() - 1) {
-      return true; // it was purged, so it was committed
+      return true; // purged entries are committed
     }
     for (Segment segment : segments) {
       if (segment.start() <= entry.index()
@@ -156,8 +156,9 @@ final class LogSegments {
   }
 
   /**
-   * Ends what a killed process began: Ratis cuts off entries that no leader has any more, first in
-   * the file, and then in its name. Those are never applied ones, and nothing comes after them.
+   * Completes a truncation that was interrupted by a crash. Ratis truncates the segment file first
+   * and then renames it. Truncation never removes applied entries, and always affects the last
+   * segment.
    */
   private void requireCutOff(Segment segment, long next, boolean mayBe) throws IOException {
     Path file = segment.path();
@@ -175,7 +176,10 @@ final class LogSegments {
     }
   }
 
-  /** Shows all entries behind a position, in order; of a log that {@link #requireWhole} found. */
+  /**
+   * Passes each entry after a position to the consumer, in order. The log must have passed {@link
+   * #requireWhole}.
+   */
   void forEachBehind(LogPosition applied, Consumer<LogEntryProto> entries) throws IOException {
     for (Segment segment : segments) {
       if (segment.isOpen() || segment.end() > applied.index()) {
@@ -190,7 +194,7 @@ final class LogSegments {
     }
   }
 
-  /** Of all entries of a segment, in order. */
+  /** Returns the term of each entry in a segment, in order. */
   private List<Long> terms(Segment segment) throws IOException {
     List<Long> terms = new ArrayList<>();
     read(segment, entry -> terms.add(entry.getTerm()));

@@ -11,22 +11,25 @@ import java.nio.file.Path;
 import java.nio.file.StandardOpenOption;
 
 /**
- * Where a log begins that has no entries: behind the last entry of the rows that its replica
- * copied. Without this note, a log that has none has lost them.
+ * A marker file that records the snapshot position from which an empty log continues. An empty log
+ * without this marker is treated as having lost its entries.
  *
- * @param file in the directory of the group
+ * @param file the marker file in the group's directory
  */
 record LogStart(Path file) {
   /**
-   * The start of a log.
+   * Returns the marker of a log.
    *
-   * @param log the directory of its segments
+   * @param log the directory that contains the log's segments
    */
   static LogStart of(Path log) {
     return new LogStart(log.resolveSibling("begins-behind"));
   }
 
-  /** What {@link #write} was given; {@link LogPosition#NOTHING} when it never was. */
+  /**
+   * Returns the recorded position, or {@link LogPosition#NOTHING} if the file is missing or
+   * malformed.
+   */
   LogPosition read() throws IOException {
     if (!Files.exists(file)) {
       return LogPosition.NOTHING;
@@ -39,7 +42,7 @@ record LogStart(Path file) {
     }
   }
 
-  /** Notes the last entry that a log without entries follows; survives a loss of power. */
+  /** Durably records the position from which the empty log continues. */
   void write(LogPosition last) throws IOException {
     byte[] text = (last.term() + " " + last.index()).getBytes(US_ASCII);
     try (FileChannel channel =
@@ -54,7 +57,7 @@ record LogStart(Path file) {
     force(file.resolveSibling("."));
   }
 
-  /** Makes survive a loss of power which files a directory has. */
+  /** Syncs a directory, so that file creations and deletions in it survive a power loss. */
   static void force(Path directory) throws IOException {
     try (FileChannel channel = FileChannel.open(directory, StandardOpenOption.READ)) {
       channel.force(true);

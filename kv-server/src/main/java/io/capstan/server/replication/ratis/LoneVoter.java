@@ -17,17 +17,17 @@ import org.apache.ratis.proto.RaftProtos.LogEntryProto;
 import org.apache.ratis.proto.RaftProtos.RaftConfigurationProto;
 
 /**
- * Has the Raft groups of a node go on with this node as their only voter, while it does not run.
- * For a node whose groups have lost their majority for good.
+ * Offline recovery that makes a stopped node the only voter of its Raft groups, after they have
+ * permanently lost their majority.
  *
- * <p>First {@link #applyAll} takes every entry of a log for committed. Then {@link #goOnAlone}
- * empties the log, and has it go on in terms and at indices that no replica of before has used. So
- * no entry is mistaken for another one, should a lost node come back.
+ * <p>First, {@link #applyAll} treats every log entry as committed. Then {@link #goOnAlone} discards
+ * the log and continues it at terms and indexes that no former replica has used, so entries cannot
+ * be confused if a lost node returns.
  *
- * <p>Not for use by several threads.
+ * <p>Not thread-safe.
  */
 public final class LoneVoter {
-  /** More entries than any log gets, so that no index is used twice. */
+  /** An index jump larger than any realistic log, so that no index is reused. */
   private static final long INDEX_GAP = 1L << 40;
 
   private static final long TERM_GAP = 1L << 20;
@@ -38,31 +38,31 @@ public final class LoneVoter {
   private final LogAppliers appliers;
 
   /**
-   * Changes nothing yet.
+   * Creates an instance without modifying any files.
    *
-   * @param root where the node has its Raft groups
+   * @param root the node's Raft directory
    */
   public LoneVoter(Path root, long clusterFingerprint, LogAppliers appliers) {
     this.directory = new RaftDirectory(root, clusterFingerprint);
     this.appliers = appliers;
   }
 
-  /** The groups that the node has replicas of. */
+  /** Returns the lineages of the groups of which the node has a replica. */
   public List<Long> lineages() throws IOException {
     directory.check();
     return directory.lineages();
   }
 
-  /** Where the log of a group ends; reads its last file that has entries. */
+  /** Returns the end of a group's log, read from its last nonempty segment. */
   public LogEnd end(long lineage) throws IOException {
     return LogSegments.in(directory.log(lineage)).end();
   }
 
   /**
-   * Applies all that the log of a group has.
+   * Applies every entry in a group's log, whether or not it is committed.
    *
-   * @return its last entry
-   * @throws IOException with a message for the operator, when the log or the rows are damaged
+   * @return the position of the last entry
+   * @throws IOException with a message for the operator, if the log or the rows are corrupt
    */
   public LogPosition applyAll(long lineage) throws IOException {
     Path log = directory.log(lineage);
@@ -70,7 +70,7 @@ public final class LoneVoter {
     LogApplier applier = appliers.open(lineage);
     LogPosition[] last = {applier.restore()};
     LogSegments.in(log).requireWhole(last[0]);
-    LogSegments.in(log) // again: a file may have another name now
+    LogSegments.in(log) // list again: a segment may have been renamed
         .forEachBehind(
             last[0],
             entry -> {
@@ -88,22 +88,23 @@ public final class LoneVoter {
   }
 
   /**
-   * Removes what is left of groups that the node had left: its votes were those of another disk.
+   * Deletes the records of groups that the node had left, whose votes belong to the old disk
+   * incarnation.
    */
   public void forgetLeft() throws IOException {
     directory.removeLeft();
   }
 
-  /** Where a group goes on whose last entry is this one. */
+  /** Returns the position from which a recovered group continues, given its last entry. */
   public static LogPosition behind(LogPosition last) {
     return new LogPosition(Math.max(0, last.term()), last.index() + INDEX_GAP);
   }
 
   /**
-   * Empties the log of a group, and makes this node its only voter. Again it does the same.
+   * Discards a group's log and makes this node its only voter. Idempotent.
    *
-   * @param position where the rows stand, and where the log goes on
-   * @param self with the incarnation that the disk will have
+   * @param position the position of the rows, from which the log continues
+   * @param self this node, with its new disk incarnation
    */
   public void goOnAlone(long lineage, LogPosition position, RaftPeerSpec self) throws IOException {
     Path log = directory.log(lineage);
@@ -118,7 +119,7 @@ public final class LoneVoter {
             .build();
     write(log.resolve(VOTERS), voters.toByteArray());
     long term = Math.max(position.term(), term(log.resolve(VOTES)));
-    // Not yet, when this is done again: the term would grow each time.
+    // Skip the jump if it was already made, so that a retry does not raise the term again.
     long next = term >= position.term() + TERM_GAP ? term : term + TERM_GAP;
     write(log.resolve(VOTES), "term=%d\nvotedFor=\n".formatted(next).getBytes(UTF_8));
     LogStart.force(log);

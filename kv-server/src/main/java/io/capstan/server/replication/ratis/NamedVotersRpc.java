@@ -21,12 +21,12 @@ import org.apache.ratis.server.RaftServerRpc;
 import org.apache.ratis.server.protocol.RaftServerAsynchronousProtocol;
 
 /**
- * Ratis's own transport, which learns the voters by {@link VoterNames}.
+ * A wrapper for Ratis's transport that resolves voter addresses through {@link VoterNames}.
  *
- * <p>Thread safety: as Ratis's.
+ * <p>Thread safety: same as the wrapped transport.
  */
 record NamedVotersRpc(GrpcServicesImpl own, VoterAddresses book) implements GrpcServices {
-  /** Ratis's transport, whether it is wrapped or not. */
+  /** Returns Ratis's underlying transport, unwrapping it if necessary. */
   static GrpcServicesImpl unwrap(RaftServerRpc rpc) {
     return rpc instanceof NamedVotersRpc named ? named.own() : (GrpcServicesImpl) rpc;
   }

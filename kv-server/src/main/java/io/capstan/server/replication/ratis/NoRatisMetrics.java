@@ -14,13 +14,13 @@ import org.apache.ratis.metrics.Timekeeper;
 import org.apache.ratis.util.TimeDuration;
 
 /**
- * Turns off Ratis's own metrics, which a node does not export and Ratis does not read. Ratis has no
- * setting for that, but loads its implementation as a service.
+ * A no-op metrics registry that disables Ratis's metrics, which the node does not export and Ratis
+ * does not read. Ratis has no setting for this, but loads the registry as a service.
  *
- * <p>The default one samples each step of each log entry into skip lists. That costs processor
- * time, and the samples live long enough for the garbage collector to copy them again and again.
+ * <p>The default registry samples every step of every log entry into skip lists. That costs CPU
+ * time, and the samples survive long enough to be copied repeatedly by the garbage collector.
  *
- * <p>Thread safety: has no state.
+ * <p>Thread safety: stateless.
  */
 public final class NoRatisMetrics extends MetricRegistries {
   @Override

@@ -11,14 +11,14 @@ import org.apache.ratis.server.DivisionInfo;
 import org.apache.ratis.server.RaftServer;
 
 /**
- * A replica whose leader may be gone, and what it knew then.
+ * A follower whose leader may have died, with its state at the time of the suspicion.
  *
- * @param term that the leader led in
- * @param successors who may lead next, in the order in which they stand
+ * @param term the suspected leader's term
+ * @param successors the remaining voters, in the order in which they campaign
  */
 record Orphan(
     RaftServer.Division replica, RaftPeer leader, long term, List<RaftPeerId> successors) {
-  /** The replica of a group whose leader has hung up. */
+  /** Captures the state of a replica whose leader has disconnected. */
   static Orphan of(RaftServer.Division replica, RaftPeerId leader) {
     List<RaftPeerId> others =
         replica.getRaftConf().getCurrentPeers().stream()
@@ -34,26 +34,29 @@ record Orphan(
     return replica.getMemberId().getGroupId();
   }
 
-  /** Where the leader was: it may have moved since it became a voter. */
+  /** Returns the leader's current address, which may differ from the one in the configuration. */
   Endpoint leaderAddress(Function<String, Optional<String>> addresses) {
     return Endpoint.parse(
         addresses.apply(leader.getId().toString()).orElseGet(() -> leader.getAddress()));
   }
 
-  /** Whether nobody has been elected since, or has got as far as asking for votes. */
+  /** Returns true if the term is unchanged and no new leader is known. */
   boolean waits() {
     DivisionInfo info = replica.getInfo();
     RaftPeerId now = info.getLeaderId();
     return info.getCurrentTerm() == term && (now == null || now.equals(leader.getId()));
   }
 
-  /** Each group begins with another replica, so that one node does not come to lead them all. */
+  /**
+   * Returns true if this replica campaigns in the given turn. The starting replica varies by group,
+   * so that one node does not win every election.
+   */
   boolean isItsTurn(int turn) {
     int next = Math.floorMod(group().hashCode() + turn, successors.size());
     return successors.get(next).equals(replica.getId());
   }
 
-  /** Whether it stands next after another. */
+  /** Returns true if this replica is next in line after the candidate. */
   boolean comesAfter(RaftPeerId candidate) {
     int next = (successors.indexOf(candidate) + 1) % successors.size();
     return successors.get(next).equals(replica.getId());

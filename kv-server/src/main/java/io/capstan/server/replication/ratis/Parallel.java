@@ -9,7 +9,10 @@ import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ExecutorService;
 
-/** Runs a blocking step for several Raft groups at once, so that their disk waits overlap. */
+/**
+ * A helper that runs a blocking step for several Raft groups in parallel, to overlap their disk
+ * I/O.
+ */
 final class Parallel {
   private static final int THREADS_MAX = 8;
 

@@ -14,30 +14,30 @@ import org.apache.ratis.thirdparty.io.grpc.ServerInterceptor;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Tells what the calls of peers say about a leader's life; changes none of them.
+ * A read-only interceptor that reports signs of a leader's failure.
  *
- * <p>Thread safety: safe for use by several threads.
+ * <p>Thread safety: safe for concurrent use.
  */
 final class PeerCalls implements ServerInterceptor {
   private final Listener events;
   private final ServerInterceptor inner;
 
-  /** Told on threads of calls, and must not block. */
+  /** A listener that is invoked on gRPC call threads and must not block. */
   interface Listener {
     /**
-     * A call through which a leader has sent entries or heartbeats is over. Such calls last as long
-     * as the leader and its connections: when its process dies they end within milliseconds.
+     * Called when a leader's append or heartbeat stream closes. These streams are long-lived, and
+     * close within milliseconds when the leader's process dies.
      */
     void leaderHungUp(RaftPeerId leader);
 
-    /** This replica has answered a pre-vote with no. */
+    /** Called when this replica rejects a pre-vote. */
     void preVoteRefused(RaftGroupId group, RaftPeerId candidate);
   }
 
   /**
-   * Makes the observer of one server.
+   * Creates the interceptor for one server.
    *
-   * @param inner what the calls go through next
+   * @param inner the next interceptor in the chain
    */
   PeerCalls(Listener events, ServerInterceptor inner) {
     this.events = events;

@@ -17,20 +17,21 @@ import org.apache.ratis.thirdparty.io.grpc.netty.NettyServerBuilder;
 import org.apache.ratis.thirdparty.io.netty.handler.ssl.SslContext;
 
 /**
- * Shuts the two services that Ratis offers on a Raft port besides the one for peers.
+ * An interceptor that blocks Ratis's client and admin services on the Raft port, leaving only the
+ * peer service.
  *
- * <p>Through them anybody who reaches the port could append entries and change who votes. Our own
- * code needs neither: it calls the server in process.
+ * <p>Those services would let anyone who can reach the port append entries and change the voters.
+ * Capstan needs neither, because it calls the server in process.
  */
 final class PeersOnly implements GrpcServices.Customizer, ServerInterceptor {
   private final Optional<SslContext> tls;
   private final ServerInterceptor peers;
 
   /**
-   * Makes the interceptor of one server.
+   * Creates the interceptor for one server.
    *
-   * @param tls with it, peers need a certificate
-   * @param peers what the calls of peers go through
+   * @param tls the TLS context; if present, peers must present a certificate
+   * @param peers the interceptor for accepted peer calls
    */
   PeersOnly(Optional<SslContext> tls, ServerInterceptor peers) {
     this.tls = tls;
@@ -67,7 +68,7 @@ final class PeersOnly implements GrpcServices.Customizer, ServerInterceptor {
     try {
       return session != null && session.getPeerCertificates().length > 0;
     } catch (SSLPeerUnverifiedException e) {
-      return false; // it sent none
+      return false; // no client certificate
     }
   }
 }

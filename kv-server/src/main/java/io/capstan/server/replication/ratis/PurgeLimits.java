@@ -1,19 +1,19 @@
 package io.capstan.server.replication.ratis;
 
-/** What {@link RaftHost#purgeLogs} has to know of its node. */
+/** The node-level operations and limits that {@link RaftHost#purgeLogs} depends on. */
 public interface PurgeLimits {
-  /** Brings all that the appliers have written to the disk. */
+  /** Flushes everything that the appliers have written. */
   void flushRows();
 
   /**
-   * About how much disk the rows take: a replica that misses more of the log than that is copied
-   * sooner than it catches up.
+   * Returns the approximate size of the rows on disk. A replica that lags by more log than this
+   * catches up faster from a snapshot.
    */
   long rowBytes();
 
   /**
-   * The last entry of a lineage that a node has which copies it now; {@link Long#MAX_VALUE} when
-   * none does, and negative when this node keeps its log whole.
+   * Returns the lowest index of a group that is held for a snapshot transfer, {@link
+   * Long#MAX_VALUE} if there is none, or a negative value if the log must not be purged at all.
    */
   long held(long lineage);
 }

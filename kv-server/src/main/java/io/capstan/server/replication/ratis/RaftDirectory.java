@@ -26,20 +26,20 @@ import org.jspecify.annotations.Nullable;
  * UUID, which is (cluster fingerprint, lineage).
  */
 record RaftDirectory(Path root, long clusterFingerprint) {
-  /** Behind the name of a group that this node has left. */
+  /** The directory suffix of a group that this node has left. */
   private static final String LEFT = ".left";
 
-  /** In the directory of a group that this node had left: the last entry of its log then. */
+  /** The file that records the last log index at the time this node left the group. */
   private static final String ENDED = "ended";
 
-  /** Where Ratis keeps the term and the vote of a group. */
+  /** The file in which Ratis stores a group's term and vote. */
   private static final Path VOTES = Path.of("current", "raft-meta");
 
   UUID groupId(long lineage) {
     return new UUID(clusterFingerprint, lineage);
   }
 
-  /** Refuses another cluster's groups. */
+  /** Creates the root directory if necessary, and throws if it contains another cluster's group. */
   void check() throws IOException {
     Files.createDirectories(root);
     for (UUID group : groups()) {
@@ -50,7 +50,10 @@ record RaftDirectory(Path root, long clusterFingerprint) {
     }
   }
 
-  /** What a group's log occupies, preallocated space included; 0 for a group that is not there. */
+  /**
+   * Returns the disk usage of a group's log, including preallocated space, or 0 if it does not
+   * exist.
+   */
   long logBytes(long lineage) {
     Sizes sizes = new Sizes();
     try {
@@ -61,7 +64,7 @@ record RaftDirectory(Path root, long clusterFingerprint) {
     return sizes.bytes;
   }
 
-  /** Adds up files. Log files come and go under the walk: one that has gone has no size. */
+  /** A visitor that sums file sizes, ignoring files that are deleted during the walk. */
   private static final class Sizes extends SimpleFileVisitor<Path> {
     private long bytes;
 
@@ -83,17 +86,17 @@ record RaftDirectory(Path root, long clusterFingerprint) {
   }
 
   /**
-   * Removes a group, and keeps aside in which term this node voted for whom, and where its log
-   * ended: it must not vote again in that term when it comes back to the group (protocols.md R4).
+   * Deletes a group except for its term, vote and last log index. If the node rejoins the group, it
+   * must not vote again in the same term (protocols.md R4).
    */
   void leave(long lineage) throws IOException {
     Path ended = group(lineage).resolve(ENDED);
     noteEnd(ended, Math.max(ended(ended), end(lineage)));
-    Files.move(group(lineage), left(lineage)); // from now on it is no group any more
+    Files.move(group(lineage), left(lineage)); // the commit point of the removal
     clean(lineage);
   }
 
-  /** Notes where a log ended; a crash leaves the whole note, or the one before. */
+  /** Atomically records the last index of a log. */
   private static void noteEnd(Path ended, long last) throws IOException {
     Path written = ended.resolveSibling(ENDED + ".tmp");
     try (FileChannel file =
@@ -108,7 +111,9 @@ record RaftDirectory(Path root, long clusterFingerprint) {
     Files.move(written, ended, StandardCopyOption.ATOMIC_MOVE);
   }
 
-  /** What was noted: -1 for nothing, more than any log has when it cannot be read. */
+  /**
+   * Returns the recorded index, -1 if there is none, or {@code Long.MAX_VALUE} if it is malformed.
+   */
   private static long ended(Path ended) throws IOException {
     if (!Files.exists(ended)) {
       return -1;
@@ -120,7 +125,7 @@ record RaftDirectory(Path root, long clusterFingerprint) {
     }
   }
 
-  /** The last entry of a log; of one that cannot be read, more than any has. */
+  /** Returns the last index of a log, or {@code Long.MAX_VALUE} if the log is unreadable. */
   private long end(long lineage) {
     try {
       return LogSegments.in(log(lineage)).end().last().index();
@@ -137,12 +142,12 @@ record RaftDirectory(Path root, long clusterFingerprint) {
     return ended(group(lineage).resolve(ENDED));
   }
 
-  /** Whether this node has left the group, and has not come back. */
+  /** Returns true if this node has left the group and not rejoined it. */
   boolean hasLeft(long lineage) {
     return Files.isDirectory(left(lineage));
   }
 
-  /** The groups that this node has left. */
+  /** Returns the lineages of the groups that this node has left. */
   List<Long> left() throws IOException {
     try (Stream<Path> children = Files.list(root)) {
       return children
@@ -154,17 +159,17 @@ record RaftDirectory(Path root, long clusterFingerprint) {
     }
   }
 
-  /** Makes room for a group that this node had left, with what it kept. */
+  /** Restores the directory of a group that this node had left, including its term and vote. */
   void comeBack(long lineage) throws IOException {
     clean(lineage);
     Path ended = left(lineage).resolve(ENDED);
-    if (!Files.exists(ended)) { // an earlier release did not note it
+    if (!Files.exists(ended)) { // earlier releases did not record the index
       noteEnd(ended, Long.MAX_VALUE);
     }
     Files.move(left(lineage), group(lineage));
   }
 
-  /** Forgets all groups that this node has left. */
+  /** Deletes the records of all groups that this node has left. */
   void removeLeft() throws IOException {
     for (long lineage : left()) {
       try (Stream<Path> files = Files.walk(left(lineage))) {
@@ -176,17 +181,17 @@ record RaftDirectory(Path root, long clusterFingerprint) {
   }
 
   /**
-   * Refuses a log that was longer. One of a group that this node had left begins anew, and others
-   * may still know it by the log of before.
+   * Throws if the log is shorter than peers know it to have been. Allows for a group that this node
+   * left and rejoined, where peers may remember the deleted log.
    *
-   * @param had the last entry that other nodes know this one to have had
+   * @param had the highest index that other nodes know this node to have had
    */
   void requireLatest(long lineage, long had) throws IOException {
     long last = LogSegments.in(log(lineage)).end().last().index();
     Path ended = group(lineage).resolve(ENDED);
     long before = ended(ended);
     if (before == Long.MAX_VALUE && had >= 0 && last >= had) {
-      Files.delete(ended); // it has caught up
+      Files.delete(ended); // the new log has caught up
     }
     if (last < had && had > before) {
       throw new IOException(
@@ -195,7 +200,10 @@ record RaftDirectory(Path root, long clusterFingerprint) {
     }
   }
 
-  /** Removes the rest of what a group had; a crash may have kept that from happening. */
+  /**
+   * Deletes the remaining files of a group that was left, except its vote and last index. Completes
+   * a removal that was interrupted by a crash.
+   */
   void clean(long lineage) throws IOException {
     Path votes = left(lineage).resolve(VOTES);
     Path kept = Files.exists(votes) ? votes : left(lineage);
@@ -216,17 +224,17 @@ record RaftDirectory(Path root, long clusterFingerprint) {
     return root.resolve(groupId(lineage) + LEFT);
   }
 
-  /** Makes room for a group; does nothing when it has some. Ratis fills it (RatisProperties). */
+  /** Creates a group's directory if it does not exist. Ratis populates it (see RatisProperties). */
   void create(long lineage) throws IOException {
     Files.createDirectories(group(lineage));
   }
 
-  /** The groups that are there. */
+  /** Returns the lineages of the groups on disk. */
   List<Long> lineages() throws IOException {
     return groups().stream().map(UUID::getLeastSignificantBits).toList();
   }
 
-  /** Where Ratis keeps the log of a group, which need not be there. */
+  /** Returns the directory of a group's log segments, which need not exist. */
   Path log(long lineage) {
     return group(lineage).resolve("current");
   }

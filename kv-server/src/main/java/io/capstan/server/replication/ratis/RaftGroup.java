@@ -38,13 +38,13 @@ import org.jspecify.annotations.Nullable;
 /**
  * A handle to this node's replica of one Raft group.
  *
- * <p>Thread safety: safe for use by several threads.
+ * <p>Thread safety: safe for concurrent use.
  */
 public final class RaftGroup implements EntryLog {
-  /** What Ratis puts around our bytes in an entry. */
+  /** An allowance for Ratis's framing around an entry's payload. */
   private static final int ENTRY_OVERHEAD_BYTES = 1024;
 
-  /** A follower that is so many entries behind is about to have them. */
+  /** The maximum lag, in entries, at which a follower counts as caught up. */
   private static final int CURRENT_ENTRIES = 1000;
 
   private final long lineage;
@@ -72,29 +72,30 @@ public final class RaftGroup implements EntryLog {
     this.machine = machine;
     this.directory = directory;
     this.entryBytesMax = entryBytesMax - ENTRY_OVERHEAD_BYTES;
-    // A division takes requests on the caller's thread; by way of the server it costs two hops.
+    // A division handles requests on the caller's thread; going through the server adds two thread
+    // hops.
     this.submitter =
         division instanceof RaftClientAsynchronousProtocol direct
             ? direct
             : division.getRaftServer();
   }
 
-  /** The group's number in the cluster. */
+  /** Returns the group's id in the cluster. */
   public long lineage() {
     return lineage;
   }
 
-  /** Ratis's replica. */
+  /** Returns the underlying Ratis replica. */
   RaftServer.Division division() {
     return division;
   }
 
-  /** The node that this replica is on. */
+  /** Returns the id of the local node. */
   public String nodeId() {
     return RaftPeerSpec.nodeIdOf(peerId());
   }
 
-  /** Up to where this replica has applied the log: rows read after this call reflect it. */
+  /** Returns the applied position. Rows read after this call reflect at least this position. */
   public LogPosition applied() {
     return machine.applied().get();
   }
@@ -110,40 +111,40 @@ public final class RaftGroup implements EntryLog {
     return deletedLogEnd;
   }
 
-  /** Whether this replica votes, and has applied all that it knows to be committed. */
+  /** Returns true if this replica is running and has applied up to its commit index. */
   public boolean hasAppliedItsLog() {
     return running() && applied().index() >= division.getRaftLog().getLastCommittedIndex();
   }
 
   /**
-   * The highest index whose effects a read that ended before this call can have seen: what a
-   * session must not go back behind. Ahead of {@link #applied} while an entry is being applied.
+   * Returns the highest index whose effects a completed read may have observed, for use as a
+   * session's floor. It is ahead of {@link #applied} while an entry is being applied.
    */
   public long visibleIndex() {
     return machine.applied().visible();
   }
 
   /**
-   * Takes what is in the log now for what this replica had applied before it was stopped: until it
-   * has that again, {@link #behindItself} says so, and {@link #awaitApplied} waits for it.
+   * Assumes that the commands now in the log may have been applied before the restart. Until they
+   * are reapplied, {@link #behindItself} returns an error and {@link #awaitApplied} waits.
    */
   public void regainLog() {
     LogPosition last = machine.isComplete() ? LogPosition.NOTHING : lastUnreadCommand();
-    if (running()) { // a replica that closes does not tell what its log has
+    if (running()) { // a closing replica does not report its log
       machine.applied().regain(last);
     }
   }
 
-  /** {@link AppliedIndex#behindItself}. */
+  /** See {@link AppliedIndex#behindItself}. */
   public @Nullable CapstanException behindItself() {
     return machine.applied().behindItself();
   }
 
   /**
-   * Waits, without polling, until this replica has applied the entry at {@code index}.
+   * Waits asynchronously until this replica has applied the entry at {@code index}.
    *
-   * @return the position applied by then; fails with NOT_CAUGHT_UP at the deadline, REPLICA_FAILED
-   *     or UNAVAILABLE when the replica stops
+   * @return the applied position; fails with NOT_CAUGHT_UP at the deadline, or with REPLICA_FAILED
+   *     or UNAVAILABLE if the replica stops
    */
   public CompletionStage<LogPosition> awaitApplied(long index, long deadlineNanos) {
     return machine.applied().await(index, deadlineNanos);
@@ -152,7 +153,7 @@ public final class RaftGroup implements EntryLog {
   /**
    * {@inheritDoc}
    *
-   * <p>The stage completes on the thread that applies entries: hand further work off.
+   * <p>The stage completes on the apply thread, so dependent work must be moved to another thread.
    */
   @Override
   public CompletionStage<Object> submit(byte[] entry) {
@@ -193,7 +194,7 @@ public final class RaftGroup implements EntryLog {
         .build();
   }
 
-  /** Why this replica may not act as the leader now, or null when it may. */
+  /** Returns the reason why this replica cannot serve as the leader, or null if it can. */
   public @Nullable CapstanException refusal() {
     CapstanException stopped = stopped();
     if (stopped != null) {
@@ -211,7 +212,7 @@ public final class RaftGroup implements EntryLog {
             Failure.UNAVAILABLE, "the new leader of group " + lineage + " is not ready yet");
   }
 
-  /** Why this replica may not serve its own rows, or null when it may. */
+  /** Returns the reason why this replica cannot serve local reads, or null if it is running. */
   public @Nullable CapstanException stopped() {
     String failure = machine.failure();
     if (failure != null) {
@@ -225,48 +226,48 @@ public final class RaftGroup implements EntryLog {
             "the replica of group " + lineage + " is " + division.getInfo().getLifeCycleState());
   }
 
-  /** Whether the replica takes part in its group. */
+  /** Returns true if the replica is running and has not failed. */
   public boolean running() {
     return division.getInfo().getLifeCycleState() == LifeCycle.State.RUNNING
         && machine.failure() == null;
   }
 
-  /** Whether the replica has yet to become a voter: Ratis takes it for starting until then. */
+  /** Returns true if the replica is not yet a voter. Ratis reports it as STARTING until it is. */
   public boolean isJoining() {
     return division.getInfo().getLifeCycleState() == LifeCycle.State.STARTING
         && machine.failure() == null;
   }
 
-  /** The node whose rows this replica needs a copy of; empty while its log suffices. */
+  /** Returns the node from which this replica needs a snapshot, or empty if it needs none. */
   public Optional<String> copyWantedFrom() {
     return running() || isJoining() ? machine.copyWantedFrom() : Optional.empty();
   }
 
-  /** Notes that the copy could not be had. */
+  /** Records that the snapshot transfer failed. */
   public void copyFailed() {
     machine.copyFailed();
   }
 
-  /** How much of the log is in the rows on the disk. */
+  /** Returns the tracker of the flushed position. */
   DurableRows rows() {
     return machine.rows();
   }
 
   /**
-   * Removes what no replica needs of the log.
+   * Purges the log entries that are no longer needed.
    *
-   * @param held as {@link LogPurge#of} has it
+   * @param held see {@link LogPurge#of}
    */
   void purgeLog(LogSize kept, long held) throws IOException {
     LogPurge.of(division, directory.log(lineage), machine.rows().position(), held, kept);
   }
 
-  /** Whether the replica has left its group, after a failure or at the end of its host. */
+  /** Returns true if the replica has closed, after a failure or because its host closed. */
   public boolean isClosed() {
     return !division.getInfo().isAlive();
   }
 
-  /** What a replica that has left its group needs to take part again. Empty: it has not. */
+  /** Returns the action needed to restart a closed replica, or empty if it is not closed. */
   Optional<Remedy> remedy() {
     if (division.getInfo().getLifeCycleState() != LifeCycle.State.CLOSED) {
       return Optional.empty();
@@ -275,16 +276,16 @@ public final class RaftGroup implements EntryLog {
     return Optional.of(remedy == Remedy.ROWS && rowsReopened ? Remedy.GROUP : remedy);
   }
 
-  /** Notes that the store of rows was opened again since this replica stopped. */
+  /** Records that the row store was reopened after this replica stopped. */
   void rowsReopened() {
     rowsReopened = true;
   }
 
   /**
-   * Makes sure that nothing of this replica writes to its log any more: Ratis waits for the log's
-   * thread for three seconds, and a disk may hang for longer.
+   * Checks that the replica is closed and its log writer has exited. Ratis waits only three seconds
+   * for the writer, and a disk can stall for longer.
    *
-   * @throws IOException when it may still write
+   * @throws IOException if the replica may still write to its log
    */
   void requireEnded() throws IOException {
     if (remedy().isEmpty() || !DivisionThreads.writersHaveEnded(division.getMemberId())) {
@@ -292,19 +293,19 @@ public final class RaftGroup implements EntryLog {
     }
   }
 
-  /** Closes this replica, if it has not left its group by itself, on a thread of its own. */
+  /** Closes this replica on a new thread, unless it is already closed, and returns the thread. */
   Thread close() {
     Thread closing = Threads.daemon("close-group-" + lineage, division::close);
     closing.start();
     return closing;
   }
 
-  /** Notes why this replica could not be opened again. */
+  /** Records why this replica could not be reopened. */
   void notReopened(String reason) {
     notReopened = reason;
   }
 
-  /** Why this replica does not take part in its group; null while it does. */
+  /** Returns why this replica has stopped, or null if it has not. */
   private @Nullable String failure() {
     String reason = machine.failure();
     if (reason == null && isClosed()) {
@@ -315,7 +316,7 @@ public final class RaftGroup implements EntryLog {
         : reason + "; it cannot be opened again: " + notReopened;
   }
 
-  /** Who votes, as this replica knows it. */
+  /** Returns the peers in this replica's current configuration. */
   Collection<RaftPeer> peers() {
     return division.getRaftConf().getAllPeers();
   }
@@ -330,7 +331,7 @@ public final class RaftGroup implements EntryLog {
     return new Voters(division, machine.appenders());
   }
 
-  /** Whether a follower of this leader has almost all that is committed. */
+  /** Returns true if the node's replica is nearly caught up with this leader's commit index. */
   public boolean isCurrent(String nodeId) {
     long committed = division.getRaftLog().getLastCommittedIndex();
     return committedOn(nodeId).filter(index -> index >= committed - CURRENT_ENTRIES).isPresent();
@@ -345,35 +346,37 @@ public final class RaftGroup implements EntryLog {
         .max(Long::compare);
   }
 
-  /** The last entry that this node knows a voter to have had as committed. */
+  /** Returns the last known commit index of a voter. */
   public Optional<Long> committedBy(String peerId) {
     return voters().committedBy(peerId);
   }
 
   /**
-   * Has another replica lead, if this one does and one can; waits for that, for seconds at most.
+   * Transfers leadership if this replica is the leader and a successor is available. Blocks for at
+   * most a few seconds.
    *
-   * @param heirs which nodes may lead
+   * @param heirs tests whether a node may become the leader
    */
   public void handOver(Predicate<String> heirs) {
     Handover.of(List.of(division), heirs);
   }
 
-  /** Whether a leader has ever written into this replica's log who votes. */
+  /** Returns true if this replica knows the group's voters. */
   public boolean hasPeers() {
     return !peers().isEmpty();
   }
 
   /**
-   * Whether this replica may hold a command that it has yet to apply: one that was acknowledged
-   * before a crash, or one that no leader has decided on yet.
+   * Returns true if the log may contain an unapplied command, either acknowledged before a crash or
+   * not yet committed.
    */
   public boolean hasUnreadCommands() {
     return !running() || !lastUnreadCommand().equals(LogPosition.NOTHING);
   }
 
   /**
-   * The last command in the log that is not applied yet, its term at most that of the log's end.
+   * Returns the index of the last unapplied command, paired with the term of the log's last entry
+   * as an upper bound, or {@code NOTHING} if there is none.
    */
   LogPosition lastUnreadCommand() {
     RaftLog log = division.getRaftLog();
@@ -407,9 +410,10 @@ public final class RaftGroup implements EntryLog {
   }
 
   /**
-   * What this replica believes as a leader, read in the order that protocols.md R1 demands.
+   * Returns this leader's state, read in the order required by protocols.md R1.
    *
-   * @throws CapstanException {@link #refusal}
+   * @throws CapstanException the {@link #refusal}, or UNAVAILABLE if the term changes during the
+   *     call
    */
   public Leadership leadership() {
     long term = term();
@@ -429,23 +433,23 @@ public final class RaftGroup implements EntryLog {
     return leadership;
   }
 
-  /** Whether this replica leads, in exactly this term. */
+  /** Returns true if this replica is the leader in exactly the given term. */
   public boolean leads(long term) {
     return running() && term() == term && division.getInfo().isLeader() && term() == term;
   }
 
-  /** Whether this replica leads, and may serve as the leader. */
+  /** Returns true if this replica is the leader and is ready to serve. */
   public boolean leads() {
     return refusal() == null;
   }
 
-  /** The leader's node as far as this replica knows, empty when it does not. */
+  /** Returns the node id of the known leader, or an empty string. */
   public String leaderNodeId() {
     RaftPeerId leader = running() ? division.getInfo().getLeaderId() : null;
     return leader == null ? "" : RaftPeerSpec.nodeIdOf(leader.toString());
   }
 
-  /** A snapshot for operators; reads the size of the log from disk. */
+  /** Returns the replica's status for operators. Reads the log size from disk. */
   public GroupStatus status() {
     boolean leader = running() && division.getInfo().isLeader();
     return new GroupStatus(

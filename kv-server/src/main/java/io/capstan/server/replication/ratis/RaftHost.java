@@ -27,14 +27,14 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * All Raft groups of one node, in one Ratis server on one port.
+ * The host of all Raft groups of one node, in a single Ratis server on one port.
  *
- * <p>Groups found on disk open at {@link #start}, or none of them when the state of one cannot be
- * restored. A group whose applier or log fails later stops alone: its {@link RaftGroup#status} says
- * why, and the others go on. {@link #reopen} brings back what stopped for a reason that may pass.
+ * <p>{@link #start} opens all groups on disk, or none if any group's state cannot be restored. If a
+ * group's applier or log fails later, only that group stops, and its {@link RaftGroup#status} gives
+ * the reason. {@link #reopen} restarts groups after transient failures.
  *
- * <p>Thread safety: safe for use by several threads. {@link #start}, {@link #open}, {@link #reopen}
- * and {@link #close} block.
+ * <p>Thread safety: safe for concurrent use. {@link #start}, {@link #open}, {@link #reopen} and
+ * {@link #close} block.
  */
 public final class RaftHost implements AutoCloseable {
   private static final Logger LOG = LoggerFactory.getLogger(RaftHost.class);
@@ -51,7 +51,7 @@ public final class RaftHost implements AutoCloseable {
   private final Map<RaftGroupId, RatisStateMachine> machines = new ConcurrentHashMap<>();
   private final GroupManagement management;
   private final VoterConnections connections;
-  // The rest is guarded by this.
+  // The fields below are guarded by this.
   private final Set<Long> keptClosed = new HashSet<>();
   private final Map<Long, Retries> reopenings = new HashMap<>();
   private final Retries restarts;
@@ -59,10 +59,10 @@ public final class RaftHost implements AutoCloseable {
   private boolean serving;
 
   /**
-   * Opens nothing yet.
+   * Creates a host without opening any group.
    *
-   * @param clusterFingerprint keeps the logs of different clusters apart
-   * @param storage a directory of its own on the node's disk
+   * @param clusterFingerprint distinguishes the logs of different clusters
+   * @param storage a dedicated directory for the Raft logs
    */
   public RaftHost(
       long clusterFingerprint,
@@ -84,10 +84,10 @@ public final class RaftHost implements AutoCloseable {
   }
 
   /**
-   * Listens for peers and reopens the groups on disk.
+   * Starts listening for peers and opens the groups on disk.
    *
-   * @throws IOException with a message for the operator: the port is taken, the directory belongs
-   *     to another cluster, a log is too large or damaged
+   * @throws IOException with a message for the operator, if the port is in use, the directory
+   *     belongs to another cluster, or a log is too large or corrupt
    */
   public synchronized void start() throws IOException {
     if (server != null) {
@@ -102,9 +102,9 @@ public final class RaftHost implements AutoCloseable {
   }
 
   /**
-   * Refuses an older copy of the directory. Called before {@link #start}.
+   * Throws if the directory was rolled back to an older copy. Must be called before {@link #start}.
    *
-   * @param had the last entries, by lineage, that other nodes know this one to have had
+   * @param had for each lineage, the highest index that other nodes know this node to have had
    * @throws IOException with a message for the operator
    */
   public void requireLatest(Map<Long, Long> had) throws IOException {
@@ -141,7 +141,7 @@ public final class RaftHost implements AutoCloseable {
     return starting;
   }
 
-  /** Restores the state of a group, and refuses one that must not take part. */
+  /** Restores a group's state machine and validates its log. */
   private RatisStateMachine prepare(long lineage) throws IOException {
     var unused = CopyInstall.run(appliers, lineage, directory.log(lineage));
     Path log = directory.log(lineage);
@@ -150,20 +150,25 @@ public final class RaftHost implements AutoCloseable {
         new RatisStateMachine(lineage, appliers.open(lineage), applied, runtime);
     machine.restore(log);
     if (!serving
-        && !appliers.keepsLogs()) { // later the rows that were restored may be in memory alone
+        && !appliers.keepsLogs()) { // only at startup: later, the restored rows may be unflushed
       LogPurge.beforeStart(log, machine.rows().position(), kept(Long.MAX_VALUE));
     }
     machines.put(groupId(lineage), machine);
     return machine;
   }
 
-  /** What is kept of a log for a voter that is away: it can copy the state. */
+  /**
+   * Returns how much log to retain for a lagging voter. More than the size of the rows is not
+   * worthwhile, because the voter can fetch a snapshot.
+   */
   private LogSize kept(long rowBytes) {
     RaftSettings.Log log = settings.log();
     return log.kept().withBytesAtMost(Math.max(rowBytes, log.replayed().bytes()));
   }
 
-  /** The messages of a failure's whole chain: Ratis says what is wrong in the last of them. */
+  /**
+   * Joins the messages of the whole cause chain, because Ratis puts the details in the root cause.
+   */
   private static String reasons(Throwable failure) {
     StringJoiner reasons = new StringJoiner(": ");
     for (Throwable each = failure; each != null; each = each.getCause()) {
@@ -176,10 +181,10 @@ public final class RaftHost implements AutoCloseable {
   }
 
   /**
-   * Makes sure that a group runs here; does nothing when it does.
+   * Opens a group unless it is already open.
    *
-   * @return its handle, also when the replica has failed since it was opened
-   * @throws IOException with a message for the operator, when it cannot be opened
+   * @return the group's handle, even if the replica has failed since it was opened
+   * @throws IOException with a message for the operator, if the group cannot be opened
    */
   public synchronized RaftGroup open(GroupSpec spec) throws IOException {
     return open(running(), spec);
@@ -192,7 +197,7 @@ public final class RaftHost implements AutoCloseable {
    */
   public synchronized Map<GroupSpec, Exception> openAll(Collection<GroupSpec> specs) {
     RaftServer running = running();
-    // The lock is held until all have ended. Each thread touches its own group's state only.
+    // The lock is held until all threads finish. Each thread touches only its own group's state.
     return Parallel.run(specs, spec -> open(running, spec));
   }
 
@@ -201,15 +206,15 @@ public final class RaftHost implements AutoCloseable {
     if (there != null && there.hasPeers()) {
       return there;
     }
-    // Perhaps opened before, and stopped before the first leader wrote who votes into the log.
+    // The group may have been opened before and stopped before a leader logged its configuration.
     return open(running, spec.lineage(), spec.peers().stream().map(RaftPeerSpec::toRatis).toList());
   }
 
   /**
-   * Makes sure that a replica runs here which a group's leader can add to its voters. Until then it
-   * knows of no other, and votes for nobody.
+   * Opens a replica that the group's leader can add as a voter, unless one is already open. The
+   * replica starts with an empty configuration.
    *
-   * @throws IOException with a message for the operator, when it cannot be opened
+   * @throws IOException with a message for the operator, if the replica cannot be opened
    */
   public synchronized RaftGroup openToJoin(long lineage) throws IOException {
     RaftServer running = running();
@@ -233,7 +238,8 @@ public final class RaftHost implements AutoCloseable {
     RatisStateMachine machine = prepare(lineage);
     directory.create(lineage);
     try {
-      management.add(running, id, comesBack ? List.of() : peers); // then its leader names them
+      // on rejoining, the leader supplies the peers
+      management.add(running, id, comesBack ? List.of() : peers);
     } catch (IOException e) {
       machine.unlock();
       DivisionThreads.endCacheEviction(RaftGroupMemberId.valueOf(peerId(), id));
@@ -242,22 +248,22 @@ public final class RaftHost implements AutoCloseable {
     return adopt(running, id);
   }
 
-  /** Whether this node has left a group that it was in. */
+  /** Returns true if this node has left the group and not rejoined it. */
   public boolean hasLeft(long lineage) {
     return directory.hasLeft(lineage);
   }
 
   /**
-   * Closes a group that this node may have to leave, until {@link #leave} or {@link #stay} says
-   * whether it does.
+   * Closes a group that this node may have to leave, and keeps it closed until {@link #leave} or
+   * {@link #stay} is called.
    *
-   * @throws IOException when it cannot be closed yet
+   * @throws IOException if the group cannot be closed yet
    */
   public synchronized void closeToLeave(long lineage) throws IOException {
     var unused = closeForNow(lineage);
   }
 
-  /** Removes what this node has of a group. Only for one that it is not to vote in any more. */
+  /** Deletes this node's replica of a group. The node must no longer be needed as a voter. */
   public synchronized void leave(long lineage) throws IOException {
     directory.leave(lineage);
     groups.remove(lineage);
@@ -267,23 +273,23 @@ public final class RaftHost implements AutoCloseable {
     forget(lineage);
   }
 
-  /** Has a group that was closed open again soon. */
+  /** Allows a group that was closed for leaving to be reopened. */
   public synchronized void stay(long lineage) {
     keptClosed.remove(lineage);
   }
 
-  /** Removes what is left of a group apart from its votes. */
+  /** Deletes the remaining data of a group, except its vote. */
   private void forget(long lineage) throws IOException {
     appliers.remove(lineage);
     directory.clean(lineage);
   }
 
   /**
-   * Opens again what has left its group for a reason that may pass, from the disk and with the
-   * checks of every start; after more and more time while that fails. Called at intervals.
+   * Reopens replicas that stopped after a transient failure, with the same on-disk checks as at
+   * startup. Failed attempts are retried with exponential backoff. Called periodically.
    *
-   * @param reopenRows closes and opens the store that the appliers write to; only called while no
-   *     group is open
+   * @param reopenRows reopens the store that the appliers write to; called only while all groups
+   *     are closed
    */
   public synchronized void reopen(Runnable reopenRows) {
     if (!serving) {
@@ -309,7 +315,7 @@ public final class RaftHost implements AutoCloseable {
     }
   }
 
-  /** Connects to the other voters, so that an election does not have to. Called at intervals. */
+  /** Connects to the other voters in advance, so that elections need not. Called periodically. */
   public synchronized void connect() {
     if (serving && server != null) {
       for (RaftGroup group : groups()) {
@@ -321,8 +327,8 @@ public final class RaftHost implements AutoCloseable {
   }
 
   /**
-   * Keeps the logs short. Writes the rows to the disk when a crash would leave too much to apply
-   * again, and removes what no replica needs of the logs any more. Called at intervals.
+   * Flushes the rows once the unflushed log exceeds the replay limit, and then purges log entries
+   * that are no longer needed. Called periodically.
    */
   public synchronized void purgeLogs(PurgeLimits limits) {
     List<RaftGroup> running = groups().stream().filter(RaftGroup::running).toList();
@@ -378,15 +384,16 @@ public final class RaftHost implements AutoCloseable {
       return;
     }
     if (!serverClosed) {
-      stopped.forEach(this::reopen); // each alone: a damaged log keeps one closed, not all
+      // individually, so that one corrupt log does not block the others
+      stopped.forEach(this::reopen);
     }
   }
 
   /**
-   * Closes all at once, since each takes up to a second.
+   * Closes the groups in parallel, because each takes up to a second.
    *
-   * @throws IOException when one does not end: its disk may hang. A later attempt finds the others
-   *     closed
+   * @throws IOException if a group does not close, for example because its disk is stalled. The
+   *     other groups stay closed for the next attempt
    */
   private static void closeAll(Collection<RaftGroup> all) throws IOException {
     for (Thread closing : all.stream().map(RaftGroup::close).toList()) {
@@ -403,10 +410,10 @@ public final class RaftHost implements AutoCloseable {
   }
 
   /**
-   * Closes a group, puts the copy that lies ready in the place of its rows, which may take minutes,
-   * and opens it again. The other groups go on meanwhile.
+   * Closes a group, installs its staged snapshot, and reopens it. This can take minutes, during
+   * which other groups keep running.
    *
-   * @throws IOException also when the copy is too old to be used
+   * @throws IOException if the installation fails or the snapshot is too old
    */
   public void install(long lineage) throws IOException {
     RaftGroup stopped = closeForNow(lineage);
@@ -416,7 +423,7 @@ public final class RaftHost implements AutoCloseable {
     } finally {
       synchronized (this) {
         keptClosed.remove(lineage);
-        if (serving && !hasCopy(stopped)) { // otherwise it is tried again
+        if (serving && !hasCopy(stopped)) { // otherwise the installation is retried
           open(running(), lineage, stopped.peers());
         }
       }
@@ -426,7 +433,10 @@ public final class RaftHost implements AutoCloseable {
     }
   }
 
-  /** Whether a copy waits to be installed: that is not for the thread that opens groups again. */
+  /**
+   * Returns true if a snapshot is staged for the group, or if that cannot be determined. Installing
+   * it is too slow for the thread that reopens groups.
+   */
   public boolean hasCopy(RaftGroup group) {
     try {
       return appliers.copy(group.lineage()).isPresent();
@@ -446,25 +456,25 @@ public final class RaftHost implements AutoCloseable {
     return group;
   }
 
-  /** The handle to a group that is open here. */
+  /** Returns the handle of a group, if it is open on this node. */
   public Optional<RaftGroup> group(long lineage) {
     return Optional.ofNullable(groups.get(lineage));
   }
 
-  /** Handles to all groups that are open here. */
+  /** Returns the handles of all open groups. */
   public Collection<RaftGroup> groups() {
     return List.copyOf(groups.values());
   }
 
   /**
-   * Has other nodes lead the groups that this one leads, where they can; waits for that, for
-   * seconds at most. Called before {@link #close}, while the node still serves.
+   * Transfers leadership of this node's groups to other nodes where possible. Blocks for at most a
+   * few seconds. Called before {@link #close}, while the node is still serving.
    */
   public void handOver() {
     Handover.of(groups().stream().map(RaftGroup::division).toList(), node -> true);
   }
 
-  /** Applies what is known to be committed, closes all groups and the port. */
+  /** Applies the entries known to be committed, and closes all groups and the port. */
   @Override
   public synchronized void close() throws IOException {
     serving = false;

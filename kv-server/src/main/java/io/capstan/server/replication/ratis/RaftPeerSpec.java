@@ -3,13 +3,13 @@ package io.capstan.server.replication.ratis;
 import org.apache.ratis.protocol.RaftPeer;
 
 /**
- * One voter of a Raft group: a node, together with the life of its disk.
+ * A voter of a Raft group, identified by its node and disk incarnation.
  *
- * <p>A node whose disk was lost comes back under another incarnation, so as another voter: its old
- * self may have voted and acknowledged entries that the new one knows nothing of.
+ * <p>A node that lost its disk returns with a new incarnation and is therefore a different voter,
+ * because it has forgotten its earlier votes and acknowledged entries.
  *
- * @param incarnation names the disk's life; has no dot
- * @param raftAddress where its peers reach it, {@code host:port}
+ * @param incarnation the disk incarnation; must not contain a dot
+ * @param raftAddress the {@code host:port} at which peers reach the voter
  */
 public record RaftPeerSpec(String nodeId, String incarnation, String raftAddress) {
   public RaftPeerSpec {
@@ -20,7 +20,7 @@ public record RaftPeerSpec(String nodeId, String incarnation, String raftAddress
     Endpoint.parse(raftAddress);
   }
 
-  /** The id by which Raft knows the voter: {@code nodeId.incarnation}. */
+  /** Returns the Raft peer id, {@code nodeId.incarnation}. */
   public String peerId() {
     return nodeId + "." + incarnation;
   }
@@ -29,7 +29,7 @@ public record RaftPeerSpec(String nodeId, String incarnation, String raftAddress
     return RaftPeer.newBuilder().setId(peerId()).setAddress(raftAddress).build();
   }
 
-  /** The node of a {@link #peerId}. */
+  /** Extracts the node id from a {@link #peerId}. */
   public static String nodeIdOf(String peerId) {
     int dot = peerId.lastIndexOf('.');
     return dot < 0 ? peerId : peerId.substring(0, dot);

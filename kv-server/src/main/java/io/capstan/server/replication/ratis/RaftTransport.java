@@ -13,14 +13,14 @@ import org.apache.ratis.thirdparty.io.netty.handler.ssl.SslContext;
 import org.apache.ratis.thirdparty.io.netty.handler.ssl.SslContextBuilder;
 
 /**
- * How the nodes' Raft connections are secured.
+ * The security configuration of Raft connections between nodes.
  *
- * <p>Implementations set Ratis's TLS objects in {@link Parameters}: its string properties for TLS
- * have no effect.
+ * <p>Implementations set Ratis's TLS objects in {@link Parameters}, because its string properties
+ * for TLS have no effect.
  */
 @FunctionalInterface
 public interface RaftTransport {
-  /** The parameter with the addresses of voters, for {@link CommitRpc}. */
+  /** The parameter key of the voter addresses, read by {@link CommitRpc}. */
   String ADDRESSES = "capstan.voter-addresses";
 
   void customise(Parameters parameters);
@@ -30,14 +30,15 @@ public interface RaftTransport {
     return own;
   }
 
-  /** The parameter with the server's TLS context, for {@link PeersOnly}. */
+  /** The parameter key of the server's TLS context, read by {@link PeersOnly}. */
   String SERVER_TLS = "capstan.server-tls";
 
-  /** TLS in both directions: only nodes connect, and only to nodes. */
+  /** Returns a transport with mutual TLS, in which both ends must be nodes. */
   static RaftTransport secured(X509ExtendedKeyManager identity, X509ExtendedTrustManager nodes) {
     SslContext server;
     try {
-      // A connection without a certificate is refused by its first call, which can be told of.
+      // A client without a certificate is rejected at its first call instead, where it can be
+      // audited.
       server =
           GrpcSslContexts.configure(SslContextBuilder.forServer(identity))
               .trustManager(nodes)
@@ -52,7 +53,9 @@ public interface RaftTransport {
     };
   }
 
-  /** The same, with voters where this book has them. */
+  /**
+   * Returns a copy of this transport that resolves voter addresses through the given address book.
+   */
   default RaftTransport to(VoterAddresses book) {
     RaftTransport secured = this;
     return new RaftTransport() {
@@ -69,7 +72,7 @@ public interface RaftTransport {
     };
   }
 
-  /** Plain TCP: only for networks where everybody is trusted. */
+  /** Returns a plaintext transport, for trusted networks only. */
   static RaftTransport plaintext() {
     return parameters -> {};
   }

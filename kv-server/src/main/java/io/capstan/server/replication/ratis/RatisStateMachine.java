@@ -42,21 +42,21 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Ratis's view of a {@link LogApplier}.
+ * An adapter from Ratis's state machine interface to a {@link LogApplier}.
  *
- * <p>The applier's rows survive a restart, so Ratis replays from the position they stand at, which
- * it takes from {@link #getLatestSnapshot}. That position stays as it was at start: it is the only
- * one known to be on disk.
+ * <p>The applier's rows are persistent, so after a restart Ratis replays from their position, which
+ * it obtains from {@link #getLatestSnapshot}. That position advances only when the rows are
+ * flushed.
  *
- * <p>A replica that cannot apply an entry, or not write its log, must not go on: it would differ
- * from the others for ever, or be counted for entries that it does not keep. At apply, Ratis logs
- * and skips a future that failed, so from the first failure on nothing reaches the applier any
- * more, every entry's future fails, {@link #failure} keeps the reason, and a thread of its own
- * closes the division. Throwing instead would make Ratis's updater close it, but when the server
- * closes at the same moment the updater then spins for ever and the close never returns.
+ * <p>A replica that cannot apply an entry or write its log must stop, or it would diverge
+ * permanently or be counted for entries that it has not stored. Ratis only logs and skips a failed
+ * apply future. So after the first failure, nothing more reaches the applier, every entry's future
+ * fails, {@link #failure} records the reason, and a separate thread closes the division. Throwing
+ * would make Ratis's updater close the division, but if the server is closing at the same time, the
+ * updater spins forever and the close never returns.
  *
- * <p>Thread safety: Ratis applies entries with one thread; {@link #failure} and {@link #applied}
- * are for any.
+ * <p>Thread safety: Ratis applies entries on one thread. {@link #failure} and {@link #applied} may
+ * be called from any thread.
  */
 final class RatisStateMachine extends BaseStateMachine {
   private static final Logger LOG = LoggerFactory.getLogger(RatisStateMachine.class);
@@ -77,7 +77,7 @@ final class RatisStateMachine extends BaseStateMachine {
   private volatile @Nullable Throwable cause;
   private volatile @Nullable RaftStorage storage;
 
-  /** What a replica waits for that cannot go on by its log. */
+  /** A pending request for a snapshot from the given node. */
   private record CopyWanted(String nodeId, CompletableFuture<@Nullable TermIndex> installed) {}
 
   RatisStateMachine(
@@ -93,17 +93,17 @@ final class RatisStateMachine extends BaseStateMachine {
     this.rows = new DurableRows(applier);
   }
 
-  /** Why this replica stopped, or null. */
+  /** Returns why this replica stopped, or null. */
   @Nullable String failure() {
     return failure;
   }
 
-  /** What {@link #failure} is made from, or null. */
+  /** Returns the exception behind {@link #failure}, or null. */
   @Nullable Throwable cause() {
     return cause;
   }
 
-  /** Gives back the directory of a group whose opening failed: Ratis keeps it locked. */
+  /** Releases the directory lock of a group that failed to open, which Ratis leaves held. */
   void unlock() throws IOException {
     RaftStorage locked = storage;
     if (locked != null) {
@@ -115,12 +115,12 @@ final class RatisStateMachine extends BaseStateMachine {
     return applied;
   }
 
-  /** {@link LogApplier#isComplete}. */
+  /** See {@link LogApplier#isComplete}. */
   boolean isComplete() {
     return applier.isComplete();
   }
 
-  /** How much of the log is in the rows on the disk. */
+  /** Returns the tracker of the flushed position. */
   DurableRows rows() {
     return rows;
   }
@@ -140,10 +140,11 @@ final class RatisStateMachine extends BaseStateMachine {
   }
 
   /**
-   * Restores the rows and checks them against the group's log, before Ratis opens it: Ratis deletes
-   * a log that ends before the rows, and a replica that lost entries must not vote.
+   * Restores the rows and validates the group's log against them. This must precede opening the
+   * log, because Ratis deletes a log that ends before the rows, and a replica that lost entries
+   * must not vote.
    *
-   * @throws IOException with a message for the operator, when the log or the rows are damaged
+   * @throws IOException with a message for the operator, if the log or the rows are corrupt
    */
   void restore(Path log) throws IOException {
     LogPosition position;
@@ -164,7 +165,7 @@ final class RatisStateMachine extends BaseStateMachine {
     applied.advance(position);
   }
 
-  /** Nothing is left to do: the host has called {@link #restore}. */
+  /** Starts the life cycle. The host has already called {@link #restore}. */
   @Override
   public void initialize(RaftServer server, RaftGroupId groupId, RaftStorage storage)
       throws IOException {
@@ -191,7 +192,8 @@ final class RatisStateMachine extends BaseStateMachine {
     if (result.isEmpty()) {
       return CompletableFuture.failedFuture(new IllegalStateException("the replica " + failure));
     }
-    // Only a leader has a submitter; elsewhere the reply would just occupy Ratis's retry cache.
+    // Only the leader has a submitter; on a follower the result would only occupy Ratis's retry
+    // cache.
     rows.applied(entry.getSerializedSize());
     boolean submitted = transaction.getServerRole() == RaftPeerRole.LEADER;
     return CompletableFuture.completedFuture(submitted ? new Applied(result.get()) : Message.EMPTY);
@@ -221,7 +223,7 @@ final class RatisStateMachine extends BaseStateMachine {
         });
   }
 
-  /** Takes one step of the applier; empty when the replica has failed, at this step or earlier. */
+  /** Runs one applier action. Returns empty if the replica fails now or has failed earlier. */
   private Optional<Object> step(LogPosition position, Supplier<Object> action) {
     if (failure != null) {
       return Optional.empty();
@@ -237,7 +239,7 @@ final class RatisStateMachine extends BaseStateMachine {
     }
   }
 
-  /** Ratis syncs its log when this has completed, and not when it has failed. */
+  /** Runs the pre-sync hooks. Ratis syncs its log only if the returned future succeeds. */
   @Override
   public CompletableFuture<@Nullable Void> flush(long logIndex) {
     truncations.beforeSync();
@@ -249,15 +251,17 @@ final class RatisStateMachine extends BaseStateMachine {
     }
   }
 
-  /** Entries from this index on are to be cut off; called in the order of the log's changes. */
+  /**
+   * Registers a truncation from the given index. Ratis calls this in the order of log operations.
+   */
   @Override
   public CompletableFuture<@Nullable Void> truncate(long logIndex) {
     return truncations.begin(logIndex);
   }
 
   /**
-   * Leaves the group: Ratis would go on with entries that are in memory and not on disk. Until the
-   * division has closed, {@link FlushedAnswers} keeps it from saying that it has them.
+   * Stops the replica, because Ratis would continue with entries that are only in memory. Until the
+   * division closes, {@link FlushedAnswers} prevents them from being acknowledged.
    */
   @Override
   public void notifyLogFailed(Throwable cause, @Nullable LogEntryProto entry) {
@@ -266,10 +270,10 @@ final class RatisStateMachine extends BaseStateMachine {
     }
   }
 
-  /** The last index of the log that is on disk here; -1 when the group is not open. */
+  /** Returns the last durable log index, or -1 if the group is not open. */
   long flushedIndex() {
     RaftServer server = getServer().getNow(null);
-    // Before the flush index: once it is lifted, that one tells the truth.
+    // Read the ceiling first: once it is lifted, the flush index is accurate.
     long ceiling = truncations.ceiling();
     try {
       return server == null
@@ -282,7 +286,7 @@ final class RatisStateMachine extends BaseStateMachine {
 
   private void leave(String doing, Throwable cause) {
     fail(doing, cause);
-    // Not here: the close waits for the threads that Ratis calls this on.
+    // Close on another thread, because closing waits for the Ratis threads that call this method.
     Threads.daemon("stop-group-" + lineage, this::closeDivision).start();
   }
 
@@ -314,7 +318,7 @@ final class RatisStateMachine extends BaseStateMachine {
     submissions.abandon();
   }
 
-  /** Ratis asserts that the life cycle really is PAUSED before it calls {@link #reinitialize}. */
+  /** Transitions to PAUSED, which Ratis asserts before it calls {@link #reinitialize}. */
   @Override
   public void pause() {
     getLifeCycle().transition(LifeCycle.State.PAUSING);
@@ -328,13 +332,16 @@ final class RatisStateMachine extends BaseStateMachine {
     getLifeCycle().transition(LifeCycle.State.RUNNING);
   }
 
-  /** The node from which the rows have to be copied; empty while the log suffices. */
+  /** Returns the node from which a snapshot is needed, or empty if none is needed. */
   Optional<String> copyWantedFrom() {
     CopyWanted wanted = copyWanted;
     return wanted == null ? Optional.empty() : Optional.of(wanted.nodeId());
   }
 
-  /** The copy could not be had; the leader asks again when it is still needed. */
+  /**
+   * Fails the pending snapshot request. The leader notifies this replica again if it still needs
+   * one.
+   */
   void copyFailed() {
     CopyWanted wanted = copyWanted;
     if (wanted != null) {
@@ -344,11 +351,12 @@ final class RatisStateMachine extends BaseStateMachine {
   }
 
   /**
-   * Notes that the leader's log begins behind the end of this one. The answer never comes: when the
-   * rows have been replaced, the group is opened anew. Ratis would go on with a log that it has
-   * only half emptied, and fails when the leader changes meanwhile.
+   * Records that this replica needs a snapshot because the leader's log starts after the end of
+   * this one. The returned future never succeeds: the group is reopened once the rows are replaced.
+   * Ratis would otherwise continue with a partially cleared log, and fails if the leader changes in
+   * the meantime.
    *
-   * <p>A member that was just added is asked once although the log suffices.
+   * <p>A newly added member is notified once even if it needs no snapshot.
    */
   @Override
   public CompletableFuture<@Nullable TermIndex> notifyInstallSnapshotFromLeader(

@@ -6,26 +6,26 @@ import io.capstan.server.storage.StoreFullException;
 import java.io.IOException;
 import org.jspecify.annotations.Nullable;
 
-/** What a replica that has left its group needs, to take part again. */
+/** The action needed to restart a replica that has stopped. */
 enum Remedy {
-  /** Its group is opened again, from the disk: the reason may pass. */
+  /** Reopen the group from disk, because the failure may be transient. */
   GROUP,
-  /** The store of rows, too, which takes no writes any more until it is opened again. */
+  /** Reopen both the group and the row store, which rejects writes until it is reopened. */
   ROWS,
-  /** An operator: from the same disk it would fail at the same entry. */
+  /** An operator must intervene, because a restart would fail at the same entry. */
   OPERATOR;
 
   /**
-   * What follows from the reason.
+   * Returns the remedy for a failure.
    *
-   * @param cause null: Ratis closed the group by itself, for lack of room for a vote or after a
-   *     long pause of the process
+   * @param cause the failure, or null if Ratis closed the group itself, because the disk was too
+   *     full to persist a vote or the process paused for too long
    */
   static Remedy of(@Nullable Throwable cause) {
     if (cause instanceof StoreCorruptException) {
       return OPERATOR;
     }
-    // RocksDB goes on by itself when there is room again, and after no other failed write.
+    // RocksDB resumes automatically after a full disk, but not after other write failures.
     if (cause == null || cause instanceof IOException || cause instanceof StoreFullException) {
       return GROUP;
     }

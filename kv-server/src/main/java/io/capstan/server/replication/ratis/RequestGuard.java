@@ -18,19 +18,19 @@ import org.apache.ratis.thirdparty.io.grpc.Status;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Refuses requests of other voters that Ratis 3.3.0 would take wrongly:
+ * An interceptor that rejects peer requests that Ratis 3.3.0 would mishandle:
  *
  * <ul>
- *   <li>Those meant for another voter, which had this address before its disk was lost, or before
- *       it became a cluster of its own (protocols.md R4, R17). Ratis compares the group alone, and
- *       a cluster that was formed anew has the same groups.
- *   <li>Those of a leader to a replica that is still starting. Ratis makes one that is told that it
- *       needs a snapshot a follower, and cannot start it any more. Leaders try again.
- *   <li>Snapshot notifications of a deposed leader. Ratis rejects them, but first replaces the
+ *   <li>Requests addressed to a different voter, which had this address before its disk was lost or
+ *       it was recovered as a separate cluster (protocols.md R4, R17). Ratis checks only the group
+ *       id, and a re-formed cluster has the same group ids.
+ *   <li>Leader requests to a replica that is still starting. A snapshot notification would make it
+ *       a follower, after which Ratis cannot start it. The leader retries.
+ *   <li>Snapshot notifications from a deposed leader. Ratis rejects them, but first replaces the
  *       replica's configuration with the stale one that they carry.
  * </ul>
  *
- * <p>Thread safety: safe for use by several threads.
+ * <p>Thread safety: safe for concurrent use.
  */
 final class RequestGuard implements ServerInterceptor {
   private final RaftPeerId self;
@@ -39,11 +39,11 @@ final class RequestGuard implements ServerInterceptor {
   private final ServerInterceptor inner;
 
   /**
-   * Makes the guard of one server.
+   * Creates the interceptor for one server.
    *
-   * @param started whether a group runs here
-   * @param term the current term of a group here
-   * @param inner what the calls go through next
+   * @param started tests whether a group has started on this node
+   * @param term returns a group's current term on this node
+   * @param inner the next interceptor in the chain
    */
   RequestGuard(
       RaftPeerId self,

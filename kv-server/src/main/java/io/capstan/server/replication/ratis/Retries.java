@@ -4,10 +4,11 @@ import io.capstan.runtime.Ticker;
 import java.time.Duration;
 
 /**
- * When to try again what keeps failing: at once, then after 1, 2, 4 seconds and so on, at most
- * {@link #LONGEST}. What went well for longer than that begins anew.
+ * An exponential backoff schedule: the first attempt is immediate, followed by delays of 1, 2, 4
+ * seconds and so on, up to {@link #LONGEST}. The schedule resets if no attempt is made for that
+ * long after a delay ends.
  *
- * <p>Not for use by several threads.
+ * <p>Not thread-safe.
  */
 final class Retries {
   static final Duration LONGEST = Duration.ofSeconds(30);
@@ -21,7 +22,7 @@ final class Retries {
     this.ticker = ticker;
   }
 
-  /** Whether it may be tried now; who is told so tries. */
+  /** Returns true, and records an attempt, if the backoff has elapsed. */
   boolean begin() {
     long now = ticker.nanos();
     long passed = now - triedNanos;

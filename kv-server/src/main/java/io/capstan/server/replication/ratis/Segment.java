@@ -12,10 +12,10 @@ import org.apache.ratis.server.raftlog.segmented.LogSegmentPath;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A file of a log.
+ * A segment file of a Raft log.
  *
- * @param start its first entry
- * @param end its last entry, as its name has it; -1 for the one that is still written to
+ * @param start the first index
+ * @param end the last index according to the file name, or -1 for the open segment
  */
 record Segment(LogSegmentPath file, long start, long end) {
   boolean isOpen() {
@@ -30,12 +30,15 @@ record Segment(LogSegmentPath file, long start, long end) {
     return String.valueOf(path().getFileName());
   }
 
-  /** How large it is; 0 bytes when it has just been removed. Only for one that is not open. */
+  /** Returns the size of a closed segment, with 0 bytes if the file was just deleted. */
   LogSize size() {
     return new LogSize(path().toFile().length(), end - start + 1);
   }
 
-  /** The files in the directory of a log, in order; none when it does not exist. */
+  /**
+   * Returns the segments in a log directory in index order, or none if the directory does not
+   * exist.
+   */
   static List<Segment> in(Path directory) throws IOException {
     if (!Files.isDirectory(directory)) {
       return List.of();
@@ -54,7 +57,7 @@ record Segment(LogSegmentPath file, long start, long end) {
     if (segment == null) {
       return null;
     }
-    // "log_START-END" or "log_inprogress_START"; Ratis does not tell them otherwise.
+    // Parse "log_START-END" or "log_inprogress_START", because Ratis does not expose the indexes.
     String[] parts = String.valueOf(file.getFileName()).split("[_-]", -1);
     return parts[1].equals("inprogress")
         ? new Segment(segment, Long.parseLong(parts[2]), -1)

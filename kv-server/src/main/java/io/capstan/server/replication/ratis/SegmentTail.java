@@ -13,14 +13,14 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * The end of the segment that a log was last written to.
+ * Recovery of a torn write at the end of a log's open segment.
  *
- * <p>A segment is a header and records, each of them (entry length as a varint, entry, CRC-32C of
- * both as 4 bytes), and then zeros, because space is taken in advance. A process that is killed in
- * a write leaves the beginning of a record and zeros behind it. Such a record was never fsynced, so
- * it was never acknowledged, and it is cut off (protocols.md R5). Ratis would take it for damage.
+ * <p>A segment consists of a header, records, and zeros from preallocation. Each record is a varint
+ * length, the entry, and a 4-byte CRC-32C of both. A process killed during a write leaves a partial
+ * record followed by zeros. That record was never fsynced and so never acknowledged, and it is
+ * truncated (protocols.md R5). Ratis would report it as corruption.
  *
- * <p>Not for use by several threads.
+ * <p>Not thread-safe.
  */
 final class SegmentTail {
   private static final Logger LOG = LoggerFactory.getLogger(SegmentTail.class);
@@ -38,12 +38,12 @@ final class SegmentTail {
   }
 
   /**
-   * Cuts off an unfinished last record, and keeps its bytes in a file beside the log's directory.
-   * Whatever else is wrong is left as it is. The segment is written once more and fsynced: from now
-   * on all of it counts. Without the writing, Linux would not try again what an earlier fsync
-   * failed to bring to the disk.
+   * Truncates a torn final record and saves its bytes in a file next to the log directory. Other
+   * corruption is left untouched. The segment is then rewritten and fsynced, because all of it
+   * counts as durable from now on, and Linux does not retry pages for which an earlier fsync
+   * failed.
    *
-   * @throws IOException also when a whole record follows one that is not
+   * @throws IOException on an I/O error, or if a valid record follows an invalid one
    */
   static void finish(Path file) throws IOException {
     try (FileChannel channel = FileChannel.open(file, StandardOpenOption.WRITE)) {
@@ -58,13 +58,13 @@ final class SegmentTail {
     }
   }
 
-  /** Whether nothing is in a segment but whole records, nor behind them. */
+  /** Returns true if the segment consists of a header and valid records, with no trailing bytes. */
   static boolean isWhole(Path file) throws IOException {
     SegmentTail tail = new SegmentTail(file, Files.readAllBytes(file));
     return tail.startsWithHeader() && tail.wholeRecordsEnd() == tail.bytes.length;
   }
 
-  /** Where the last record begins that was not written to its end; -1 when there is none. */
+  /** Returns the offset of the torn final record, or -1 if there is none. */
   private int unfinished() throws IOException {
     if (bytes.length < HEADER.length || !startsWithHeader()) {
       return -1;
@@ -80,11 +80,11 @@ final class SegmentTail {
             "the record at byte " + at + " is damaged, but a whole one follows at byte " + next);
       }
     }
-    // A record that was written to its end may have been acknowledged, whatever became of it.
+    // A fully written record may have been acknowledged, so it is kept even if it is corrupt.
     return written < end(at) && end(at) <= bytes.length ? at : -1;
   }
 
-  /** Where the first record begins that is not whole, or space that has none yet. */
+  /** Returns the offset after the last of the leading valid records. */
   private int wholeRecordsEnd() {
     int at = HEADER.length;
     while (at < bytes.length && isRecord(at)) {
@@ -97,7 +97,7 @@ final class SegmentTail {
     return Arrays.equals(HEADER, Arrays.copyOf(bytes, HEADER.length));
   }
 
-  /** Where the zeros begin that end the file. */
+  /** Returns the offset of the file's trailing zeros. */
   private int written() {
     int end = bytes.length;
     while (end > 0 && bytes[end - 1] == 0) {
@@ -121,7 +121,10 @@ final class SegmentTail {
     return kept == (int) calculated.getValue();
   }
 
-  /** Where a record ends whose length is at {@code at}; far off when the length cannot be read. */
+  /**
+   * Returns the end offset of the record at {@code at}, or {@code Long.MAX_VALUE} if its length is
+   * invalid.
+   */
   private long end(int at) {
     int body = pastVarint(at);
     long length = 0;
@@ -133,7 +136,7 @@ final class SegmentTail {
         : body + length + CHECKSUM_BYTES;
   }
 
-  /** Whether a length, a term and an index are there; cheaper than a checksum. */
+  /** Returns true if a length, term and index start at the offset. Cheaper than a checksum. */
   private boolean beginsLikeEntry(int at) {
     int term = pastVarint(at);
     int index = isByte(term, TERM_TAG) ? pastVarint(term + 1) : -1;
@@ -144,7 +147,7 @@ final class SegmentTail {
     return at >= 0 && at < bytes.length && bytes[at] == value;
   }
 
-  /** The first byte behind a varint of at most ten bytes; -1 when none ends there. */
+  /** Returns the offset after a varint of at most ten bytes, or -1 if it is unterminated. */
   private int pastVarint(int at) {
     for (int i = at; i < bytes.length && i < at + 10; i++) {
       if (bytes[i] >= 0) {

@@ -10,13 +10,13 @@ import java.util.concurrent.atomic.AtomicLong;
 import java.util.function.Supplier;
 
 /**
- * The entries that were handed over here and are not answered yet.
+ * The locally submitted entries that are awaiting a result.
  *
- * <p>Ratis 3.3.0 can lose an answer: an entry whose apply ends while its leader steps down is taken
- * from the table of pending requests, and then the reply fails on a resource that is closed
- * already. So whoever waits is told here, once the step-down is over, that the outcome is unknown.
+ * <p>Ratis 3.3.0 can lose a reply: if an entry finishes applying while its leader steps down, it is
+ * removed from the pending requests, and the reply then fails on a closed resource. This class
+ * therefore fails all waiters with OUTCOME_UNKNOWN once the step-down completes.
  *
- * <p>Thread safety: safe for use by several threads.
+ * <p>Thread safety: safe for concurrent use.
  */
 final class Submissions {
   private final long lineage;
@@ -27,7 +27,9 @@ final class Submissions {
     this.lineage = lineage;
   }
 
-  /** Hands over, with the outcome under watch from before the hand-over on. */
+  /**
+   * Runs a submission, registering its outcome first so that a concurrent step-down cannot miss it.
+   */
   CompletionStage<Object> watch(Supplier<CompletionStage<Object>> handOver) {
     CompletableFuture<Object> outcome = new CompletableFuture<>();
     long ticket = tickets.incrementAndGet();
@@ -46,7 +48,7 @@ final class Submissions {
     return outcome;
   }
 
-  /** Ends the watch of all: this replica leads no more. */
+  /** Fails all pending submissions with OUTCOME_UNKNOWN. Called when this replica stops leading. */
   void abandon() {
     CapstanException unknown =
         CapstanException.of(

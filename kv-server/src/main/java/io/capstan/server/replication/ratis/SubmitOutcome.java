@@ -12,12 +12,12 @@ import org.apache.ratis.protocol.exceptions.LeaderSteppingDownException;
 import org.apache.ratis.protocol.exceptions.ServerNotReadyException;
 
 /**
- * What Ratis's answer to an entry that was handed over says about its fate.
+ * The translation of Ratis's reply to a submitted entry into a result, a definite failure or an
+ * unknown outcome.
  *
- * <p>Definite are only the refusals that Ratis makes before it appends. Not among them, though
- * their names suggest it: NotLeaderException, which a leader that steps down also gives to entries
- * in its log that may yet commit, and ResourceUnavailableException, which it gives after the append
- * when its queue was closed by a step-down in between.
+ * <p>Only rejections that Ratis makes before appending are definite. Despite their names, two are
+ * not: a leader that steps down also returns NotLeaderException for appended entries that may still
+ * commit, and ResourceUnavailableException after the append if a step-down has closed its queue.
  */
 final class SubmitOutcome {
   private SubmitOutcome() {}

@@ -4,21 +4,21 @@ import java.util.concurrent.locks.Condition;
 import java.util.concurrent.locks.ReentrantLock;
 
 /**
- * Runs steps of the same term side by side, and those of different terms one after the other, in
- * the order of their arrival.
+ * A fair gate that runs steps of the same term concurrently, and steps of different terms
+ * sequentially in arrival order.
  *
- * <p>Thread safety: safe for use by several threads.
+ * <p>Thread safety: safe for concurrent use.
  */
 final class TermTurn {
   private final ReentrantLock lock = new ReentrantLock();
   private final Condition changed = lock.newCondition();
-  // The rest is guarded by lock.
+  // The fields below are guarded by lock.
   private long arrived;
   private long admitted;
   private long term;
   private int running;
 
-  /** Runs a step when all that came before it run too, in its term, or have ended. */
+  /** Runs a step once every earlier step has finished or is running in the same term. */
   void run(long ofTerm, Runnable step) {
     enter(ofTerm);
     try {

@@ -16,31 +16,31 @@ import org.apache.ratis.thirdparty.io.grpc.ServerInterceptor;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Lets a replica handle requests of one term at a time (protocols.md R3).
+ * An interceptor that makes a replica process requests of one term at a time (protocols.md R3).
  *
- * <p>Ratis 3.3.0 accepts entries under the division's lock and puts them into the log after it has
- * let go of it, up to an election timeout later. Here a vote for another leader, and whatever that
- * one sends, waits until the entries are in the log.
+ * <p>Ratis 3.3.0 accepts entries under the division's lock but appends them after releasing it, up
+ * to an election timeout later. This interceptor delays votes for another leader, and that leader's
+ * requests, until the entries are in the log.
  *
- * <p>Thread safety: safe for use by several threads. The wait is on the thread of a call, of which
- * gRPC makes as many as there are calls.
+ * <p>Thread safety: safe for concurrent use. Waiting blocks the call's thread; gRPC creates as many
+ * threads as there are calls.
  */
 final class TermTurns implements ServerInterceptor {
   private final ServerInterceptor inner;
   private final Map<ByteString, TermTurn> groups = new ConcurrentHashMap<>();
 
   /**
-   * Makes the guard of one server.
+   * Creates the interceptor for one server.
    *
-   * @param inner what the calls go through next
+   * @param inner the next interceptor in the chain
    */
   TermTurns(ServerInterceptor inner) {
     this.inner = inner;
   }
 
-  /** The term that a request may bring a replica into. */
+  /** A request's header and the term into which it may move a replica. */
   private record Visit(RaftRpcRequestProto header, long term) {
-    /** Null for a request that changes neither the term nor the log. */
+    /** Returns null for a request that changes neither the term nor the log. */
     static @Nullable Visit of(Object request) {
       if (request instanceof AppendEntriesRequestProto append) {
         return new Visit(append.getServerRequest(), append.getLeaderTerm());
@@ -51,7 +51,7 @@ final class TermTurns implements ServerInterceptor {
       if (request instanceof InstallSnapshotRequestProto install) {
         return new Visit(install.getServerRequest(), install.getLeaderTerm());
       }
-      // The replica enters a term that it chooses itself.
+      // The replica chooses the new term itself.
       return request instanceof StartLeaderElectionRequestProto start
           ? new Visit(start.getServerRequest(), Long.MAX_VALUE)
           : null;
@@ -70,7 +70,7 @@ final class TermTurns implements ServerInterceptor {
         inTurn(last, () -> super.onMessage(request));
       }
 
-      /** Where gRPC hands over the request of a call that has only one. */
+      /** Gates a unary request, which gRPC dispatches on half-close. */
       @Override
       public void onHalfClose() {
         inTurn(last, super::onHalfClose);

@@ -7,19 +7,22 @@ import java.util.concurrent.ExecutionException;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Up to where a log may be said to be on disk while its end is being cut off (protocols.md R5).
+ * A cap on the durable log index while truncations are pending (protocols.md R5).
  *
- * <p>Ratis 3.3.0 takes its flush index back only when its log thread carries a truncation out. If
- * the disk hangs, that is long after new entries were accepted under the indices of the old ones,
- * and until then the index counts the old ones.
+ * <p>Ratis 3.3.0 lowers its flush index only when its log thread performs the truncation. With a
+ * stalled disk, that can be long after new entries were accepted at the same indexes, and until
+ * then the flush index still covers the old entries.
  *
- * <p>Thread safety: safe for use by several threads.
+ * <p>Thread safety: safe for concurrent use.
  */
 final class Truncations {
-  // In the order they were asked for. Guarded by this.
+  // In request order. Guarded by this.
   private final List<Truncation> pending = new ArrayList<>();
 
-  /** What the log thread looks at when the files are cut, right before the flush index is. */
+  /**
+   * A future that the log thread reads after truncating the files, just before it lowers the flush
+   * index.
+   */
   private static final class Truncation extends CompletableFuture<@Nullable Void> {
     private final long index;
     private volatile boolean carriedOut;
@@ -37,9 +40,9 @@ final class Truncations {
   }
 
   /**
-   * Entries from this index on are to be cut off.
+   * Registers a truncation of all entries from the given index.
    *
-   * @return what the log thread waits for when it does so
+   * @return the future that the log thread waits for when it performs the truncation
    */
   synchronized CompletableFuture<@Nullable Void> begin(long index) {
     Truncation truncation = new Truncation(index);
@@ -47,12 +50,18 @@ final class Truncations {
     return truncation;
   }
 
-  /** On the log thread: Ratis's flush index counts nothing any more that has been cut off. */
+  /**
+   * Removes completed truncations, which Ratis's flush index now reflects. Called on the log
+   * thread.
+   */
   synchronized void beforeSync() {
     pending.removeIf(truncation -> truncation.carriedOut);
   }
 
-  /** The last index that may be said to be on disk; {@link Long#MAX_VALUE} when all may. */
+  /**
+   * Returns the highest index that may be reported as durable, or {@link Long#MAX_VALUE} if no
+   * truncation is pending.
+   */
   synchronized long ceiling() {
     return pending.stream().mapToLong(one -> one.index - 1).min().orElse(Long.MAX_VALUE);
   }

@@ -24,18 +24,18 @@ import org.apache.ratis.thirdparty.io.grpc.Status;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The handler of vote requests that Ratis 3.3.0 decides wrongly during a membership change
+ * The handler of vote requests that Ratis 3.3.0 decides incorrectly during a membership change
  * (protocols.md R16). All other requests pass through to Ratis.
  *
- * <p>In Raft a server answers vote requests without consulting its configuration (Ongaro's
- * dissertation, section 4.1). Ratis refuses a candidate that the replica has not heard of yet, and
- * a replica that is joining does not vote at all. Either can leave a running majority without a
- * leader, permanently. This class applies Raft's rule in those cases.
+ * <p>In Raft, a server answers vote requests without consulting its configuration (Ongaro's
+ * dissertation, section 4.1). Ratis rejects a candidate that is not yet in the replica's
+ * configuration, and a joining replica does not vote at all. Either can permanently leave a running
+ * majority without a leader. This class applies Raft's rule in those cases.
  *
- * <p>It also keeps a promise that Ratis does not know of: a replica that once left the group and
- * deleted its log does not vote until its new log is as long as the deleted one.
+ * <p>It also enforces a rule that Ratis lacks: a replica that once left the group and deleted its
+ * log does not vote until its new log is as long as the deleted one.
  *
- * <p>Thread safety: safe for use by several threads.
+ * <p>Thread safety: safe for concurrent use.
  */
 final class VoteRequests implements ServerInterceptor {
   private final Function<RaftGroupId, Optional<RaftGroup>> groups;

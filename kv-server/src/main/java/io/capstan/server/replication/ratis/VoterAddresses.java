@@ -7,10 +7,10 @@ import java.util.concurrent.atomic.AtomicLong;
 import java.util.function.Function;
 
 /**
- * Where voters are reached now. Their group's log has the addresses that they had when they were
- * made voters.
+ * An address book with the voters' current addresses. A group's log records only the address that
+ * each voter had when it was added.
  *
- * <p>Thread safety: safe for use by several threads.
+ * <p>Thread safety: safe for concurrent use.
  */
 public final class VoterAddresses {
   private static final AtomicLong MADE = new AtomicLong();
@@ -20,15 +20,15 @@ public final class VoterAddresses {
   private final Set<Runnable> listeners = ConcurrentHashMap.newKeySet();
 
   /**
-   * Makes the book of one node.
+   * Creates a node's address book.
    *
-   * @param known {@code host:port} by the id of a voter; empty: where the log has it
+   * @param known maps a peer id to {@code host:port}, or to empty to use the address in the log
    */
   public VoterAddresses(Function<String, Optional<String>> known) {
     this.known = known;
   }
 
-  /** Tells this book from others in the process. */
+  /** Returns a name that is unique within the process. */
   String name() {
     return name;
   }
@@ -45,7 +45,7 @@ public final class VoterAddresses {
     listeners.remove(listener);
   }
 
-  /** Has connections look again: some address may be another one. */
+  /** Notifies connections that an address may have changed, so that they resolve it again. */
   public void changed() {
     listeners.forEach(Runnable::run);
   }

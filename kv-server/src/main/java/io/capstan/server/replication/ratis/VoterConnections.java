@@ -18,16 +18,15 @@ import org.apache.ratis.thirdparty.io.grpc.StatusRuntimeException;
 import org.apache.ratis.util.ProtoUtils;
 
 /**
- * Connects this node to the other voters before it needs their votes. Ratis connects when a
- * candidate asks for the first vote, which took a second on a busy machine, and meanwhile the group
- * had no leader.
+ * A warm-up of the connections to other voters. Ratis connects only when a candidate first requests
+ * a vote, which can leave the group without a leader for an extra second on a busy machine.
  *
- * <p>What it sends is a pre-vote at term 0: the other node answers it, and changes nothing.
+ * <p>The warm-up request is a pre-vote at term 0, which the peer answers without changing state.
  *
- * <p>Thread safety: safe for use by several threads.
+ * <p>Thread safety: safe for concurrent use.
  */
 final class VoterConnections {
-  /** Connections end when nobody uses them, and when the other node restarts. */
+  /** The warm-up interval. Connections close when they are idle or the peer restarts. */
   private static final Duration AGAIN_AFTER = Duration.ofMinutes(1);
 
   private static final Duration RETRY_AFTER = Duration.ofSeconds(5);
@@ -39,15 +38,15 @@ final class VoterConnections {
     this.ticker = ticker;
   }
 
-  /** Whether a pre-vote is no candidate's, but one of these. */
+  /** Returns true if the request is a warm-up rather than a candidate's pre-vote. */
   static boolean isFromHere(RequestVoteRequestProto request) {
     return request.getPreVote() && request.getCandidateTerm() == 0;
   }
 
   /**
-   * Connects to the voters of a group where that is due, each on a thread of its own.
+   * Sends a warm-up to each voter for which one is due, each on its own thread.
    *
-   * @param rpc sends requests to other nodes
+   * @param rpc the transport to other nodes
    */
   void open(RaftServerRpc rpc, RaftGroupMemberId self, Collection<RaftPeer> voters) {
     for (RaftPeer voter : voters) {
@@ -75,7 +74,7 @@ final class VoterConnections {
                   .build());
     } catch (IOException | RuntimeException e) {
       dueNanos.put(voter, ticker.nanos() + RETRY_AFTER.toNanos());
-      if (isUnreachable(e)) { // otherwise gRPC waits for minutes before it connects again
+      if (isUnreachable(e)) { // reset the channel, or gRPC's reconnect backoff grows to minutes
         rpc.handleException(voter, e, true);
       }
     }

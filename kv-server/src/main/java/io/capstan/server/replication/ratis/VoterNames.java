@@ -16,10 +16,10 @@ import org.apache.ratis.thirdparty.io.grpc.NameResolverRegistry;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Finds voters by their ids for gRPC, which asks again whenever a connection breaks. Ratis 3.3.0
- * connects a voter to one target for as long as the process runs.
+ * A gRPC name resolver that maps peer ids to current addresses. gRPC resolves again whenever a
+ * connection breaks, whereas Ratis 3.3.0 keeps a voter's target fixed for the life of the process.
  *
- * <p>Thread safety: safe for use by several threads; a resolver belongs to its channel.
+ * <p>Thread safety: safe for concurrent use. Each resolver is confined to its channel.
  */
 final class VoterNames extends NameResolverProvider {
   private static final String SCHEME = "capstan-voter";
@@ -34,7 +34,7 @@ final class VoterNames extends NameResolverProvider {
 
   private VoterNames() {}
 
-  /** The same voter, with a target that leads to wherever the book has it. */
+  /** Returns a copy of the peer whose target is resolved through the address book. */
   static RaftPeer named(RaftPeer peer, VoterAddresses book) {
     ALL.books.put(book.name(), book);
     String id = URLEncoder.encode(peer.getId().toString(), UTF_8);
@@ -70,7 +70,7 @@ final class VoterNames extends NameResolverProvider {
         book, URLDecoder.decode(path[1], UTF_8), URLDecoder.decode(path[2], UTF_8), args);
   }
 
-  /** Has the resolver of host names resolve what the book says. */
+  /** A resolver that looks up a voter in the address book and delegates to the DNS resolver. */
   private static final class Resolver extends NameResolver {
     private final VoterAddresses book;
     private final String peerId;
@@ -82,9 +82,9 @@ final class VoterNames extends NameResolverProvider {
     private String address = "";
 
     /**
-     * Resolves nothing yet.
+     * Creates a resolver.
      *
-     * @param logged the address that the group's log has
+     * @param logged the fallback address from the group's log
      */
     Resolver(VoterAddresses book, String peerId, String logged, Args args) {
       this.book = book;

@@ -25,8 +25,8 @@ import org.apache.ratis.protocol.exceptions.ReconfigurationTimeoutException;
 import org.apache.ratis.server.RaftServer;
 
 /**
- * The voters of a Raft group as its leader sees and changes them (protocols.md R16). Peers are
- * named by {@link RaftPeerSpec#peerId}.
+ * The leader's operations for inspecting and changing a Raft group's voters (protocols.md R16).
+ * Peers are identified by {@link RaftPeerSpec#peerId}.
  *
  * <p>Each change adds or removes exactly one voter (Ongaro's dissertation, section 4.1). Ratis
  * offers joint consensus for larger changes, but a new Ratis leader drops the old set of voters
@@ -34,7 +34,7 @@ import org.apache.ratis.server.RaftServer;
  * Ratis accepts a change only after the leader has committed an entry of its own term and the
  * previous change.
  *
- * <p>Thread safety: safe for use by several threads.
+ * <p>Thread safety: safe for concurrent use.
  */
 public final class Voters {
   private final RaftServer.Division leader;
@@ -46,12 +46,12 @@ public final class Voters {
   }
 
   /**
-   * Replicates the log to a new replica, and makes it a voter once it has caught up. The replica
-   * must have been opened with {@link RaftHost#openToJoin}. The group serves meanwhile.
+   * Replicates the log to a new replica and makes it a voter once it has caught up. The replica
+   * must have been opened with {@link RaftHost#openToJoin}. The group remains available.
    *
-   * @param expected the current voters; if they are others, nothing changes
-   * @return fails with NOT_LEADER, or with OUTCOME_UNKNOWN if the caller should check the voters
-   *     and retry
+   * @param expected the expected current voters; if they differ, nothing is changed
+   * @return a stage that fails with NOT_LEADER, or with OUTCOME_UNKNOWN if the caller should check
+   *     the voters and retry
    */
   public CompletionStage<Void> add(Set<String> expected, RaftPeerSpec newcomer) {
     return change(expected, voters -> voters.add(newcomer.toRatis()));
@@ -61,7 +61,7 @@ public final class Voters {
    * Removes a voter other than the leader. Ratis deadlocks when a leader removes itself: it closes
    * the replica while holding its monitor, and waits for requests that need the monitor.
    *
-   * @return fails as {@link #add} does
+   * @return a stage that fails as described for {@link #add}
    */
   public CompletionStage<Void> remove(Set<String> expected, String peerId) {
     if (peerId.equals(leader.getId().toString())) {

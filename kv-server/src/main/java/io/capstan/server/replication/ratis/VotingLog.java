@@ -82,7 +82,8 @@ final class VotingLog {
             : new LogPosition(entries[i - 1].getTerm(), entries[i - 1].getIndex());
       }
     }
-    // Never a full voter within this log. Every eligible candidate has what is applied here.
+    // The replica was never a full voter within this log. Every eligible candidate has the entries
+    // applied here.
     return group.applied();
   }
 

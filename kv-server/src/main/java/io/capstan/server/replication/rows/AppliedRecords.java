@@ -7,11 +7,11 @@ import io.capstan.server.storage.RowStore;
 import io.capstan.server.storage.ShardKeys;
 import java.util.Optional;
 
-/** A shard's record of how far it has applied its log, as a view of the store has it. */
+/** Accessors for the stored record of a shard's applied log position. */
 public final class AppliedRecords {
   private AppliedRecords() {}
 
-  /** Empty: the shard has applied nothing. */
+  /** Returns the shard's applied record, or empty if the shard has applied nothing. */
   public static Optional<AppliedRecord> read(RowStore.View view, ShardKeys keys) {
     byte[] key = keys.applied().toBytes();
     return Optional.ofNullable(view.get(key))

@@ -17,13 +17,13 @@ import java.util.concurrent.TimeUnit;
 import java.util.stream.Stream;
 
 /**
- * Requests that wait for a change in one replica of a shard. No change is kept here: whoever is
- * woken reads the history, so a slow watcher costs no memory.
+ * The watch requests waiting for a change in one shard replica. Changes are not buffered: a woken
+ * watcher reads the history, so a slow watcher costs no memory.
  *
- * <p>An entry costs one look-up for each key that it changes, and one for each range that is waited
- * for, however many wait for it.
+ * <p>Each entry costs one lookup per changed key and one per watched range, regardless of the
+ * number of waiters.
  *
- * <p>Thread safety: safe for use by several threads.
+ * <p>Thread safety: safe for concurrent use.
  */
 public final class ChangeWaiters {
   // Guarded by this.
@@ -33,25 +33,30 @@ public final class ChangeWaiters {
     private final Map<ByteString, Set<Waiter>> byKey = new HashMap<>();
     private final Map<KeyRange, Set<Waiter>> byRange = new HashMap<>();
 
-    /** The last revision that was told; 0: none yet. */
+    /** The last revision reported, or 0 if none. */
     private long revision;
   }
 
   private static final class Waiter {
     private final CompletableFuture<Boolean> ended = new CompletableFuture<>();
 
-    /** The first revision of the entry that woke it; 0: none has. Guarded by the waiters. */
+    /**
+     * The first revision of the entry that woke this waiter, or 0. Guarded by the enclosing {@code
+     * ChangeWaiters}.
+     */
     private long wokenBy;
   }
 
-  /** Nobody waits yet. */
+  /** Creates an instance with no waiters. */
   public ChangeWaiters() {}
 
   /**
-   * Waits until keys may have changed, or the time is over. What is chained must not block.
+   * Waits asynchronously until the keys may have changed or the timeout elapses. Dependent stages
+   * must not block.
    *
    * @param next the first revision that the caller has not seen
-   * @return the revision to read from: none from {@code next} up to it has changed the keys
+   * @return the revision to read from; no earlier revision at or after {@code next} changed the
+   *     keys
    */
   public CompletionStage<Long> await(int keyspace, KeyRange keys, long next, long nanos) {
     Waiter waiter = new Waiter();
@@ -92,7 +97,7 @@ public final class ChangeWaiters {
     }
   }
 
-  /** How many wait now. */
+  /** Returns the number of waiters. */
   public synchronized int count() {
     return keyspaces.values().stream()
         .flatMap(of -> Stream.concat(of.byKey.values().stream(), of.byRange.values().stream()))
@@ -100,13 +105,13 @@ public final class ChangeWaiters {
         .sum();
   }
 
-  /** Wakes those who wait for what an entry has added, once the store has it. */
+  /** Wakes the waiters affected by an entry's changes. Called after the changes are stored. */
   void changed(int keyspace, History.Added added) {
     List<Waiter> woken = new ArrayList<>();
     synchronized (this) {
       OfKeyspace of = keyspaces.computeIfAbsent(keyspace, unused -> new OfKeyspace());
       of.revision = added.lastRevision();
-      if (added.skipped()) { // they read again from where they are, and find that compacted
+      if (added.skipped()) { // waiters reread from their revision and find it compacted
         Stream.concat(of.byKey.values().stream(), of.byRange.values().stream())
             .forEach(woken::addAll);
         of.byKey.clear();

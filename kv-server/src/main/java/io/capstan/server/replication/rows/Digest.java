@@ -4,10 +4,10 @@ import com.google.protobuf.ByteString;
 import io.capstan.server.replication.LogPosition;
 
 /**
- * A fingerprint of one replica right after an entry; healthy replicas have the same one.
+ * A hash of a replica's contents immediately after an entry. Healthy replicas have equal digests.
  *
- * @param position the entry
- * @param rows how many users' rows there are, over all keyspaces
- * @param sha256 over rows, session memories and the applied record
+ * @param position the entry's position
+ * @param rows the number of user rows in all keyspaces
+ * @param sha256 the hash of the rows, the deduplication table and the applied record
  */
 public record Digest(LogPosition position, long rows, ByteString sha256) {}

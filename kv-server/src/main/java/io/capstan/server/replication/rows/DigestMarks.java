@@ -14,38 +14,40 @@ import java.util.concurrent.Executor;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Digests of one replica that wait for their mark to come by in the log, so that every replica is
- * hashed right after the same entry.
+ * The digest requests of one replica, each waiting for its mark in the log so that all replicas are
+ * hashed at the same position.
  *
- * <p>When it comes, the apply thread takes a snapshot of the store, which is cheap, and an executor
- * hashes it. A mark that nobody armed costs nothing.
+ * <p>When the mark is applied, the apply thread takes a store snapshot, which is cheap, and an
+ * executor hashes it. A mark for which no digest is requested costs nothing.
  *
- * <p>Thread safety: safe for use by several threads. No future is completed under the lock.
+ * <p>Thread safety: safe for concurrent use. No future is completed while holding the lock.
  */
 public final class DigestMarks implements AutoCloseable {
-  /** The most digests of one shard that may wait or be hashed at the same time. */
+  /** The maximum number of digests per shard that are waiting or being computed. */
   public static final int ARMED_MAX = 4;
 
   private final RowStore store;
   private final ShardKeys keys;
   private final Executor hashing;
   private final Object lock = new Object();
-  // Guarded by lock. Done futures leave on their own.
+  // Guarded by lock. Completed futures remove themselves.
   private final List<Armed> waiting = new ArrayList<>();
-  // Guarded by lock. Those waiting, and those being hashed.
+  // Guarded by lock. The number of digests waiting or being computed.
   private int unfinished;
   // Guarded by lock.
   private boolean closed;
-  // After the last mark that all replicas hash themselves at.
+  // The digest at the last mark of a replica comparison.
   private volatile @Nullable Compared compared;
 
-  /** The digest of this replica right after a mark that all replicas hash themselves at. */
+  /** This replica's digest at a mark at which all replicas compute one for comparison. */
   public record Compared(long nonce, Digest digest) {}
 
   private record Armed(long nonce, CompletableFuture<Digest> digest) {}
 
   /**
-   * @param hashing runs the hashing, which reads all of the shard
+   * Creates an instance.
+   *
+   * @param hashing runs the hashing, which reads the entire shard
    */
   public DigestMarks(RowStore store, ShardKeys keys, Executor hashing) {
     this.store = store;
@@ -54,13 +56,13 @@ public final class DigestMarks implements AutoCloseable {
   }
 
   /**
-   * Waits for the mark with this nonce, as long as the caller likes: cancelling the future, or
-   * completing it with a failure, gives the place back.
+   * Requests a digest at the mark with the given nonce. There is no timeout; cancelling or failing
+   * the future releases its slot.
    *
-   * @return fails with {@link Failure#OVERLOADED} when {@link #ARMED_MAX} are unfinished, and with
-   *     {@link Failure#UNAVAILABLE} at {@link #close}
+   * @return the digest; fails with {@link Failure#OVERLOADED} if {@link #ARMED_MAX} digests are
+   *     pending, and with {@link Failure#UNAVAILABLE} on {@link #close}
    */
-  @SuppressWarnings("FutureReturnValueIgnored") // giving the place back cannot fail
+  @SuppressWarnings("FutureReturnValueIgnored") // releasing the slot cannot fail
   public CompletableFuture<Digest> arm(long nonce) {
     Armed armed = new Armed(nonce, new CompletableFuture<>());
     synchronized (lock) {
@@ -77,7 +79,7 @@ public final class DigestMarks implements AutoCloseable {
     return armed.digest();
   }
 
-  /** Ends the wait of all: the replica has left its group, and another takes its place. */
+  /** Fails all waiting digests. Called when the replica has stopped and is being replaced. */
   @Override
   public void close() {
     List<Armed> left;
@@ -88,12 +90,15 @@ public final class DigestMarks implements AutoCloseable {
     left.forEach(armed -> armed.digest().completeExceptionally(gone()));
   }
 
-  /** The last one that is done; empty when there is none yet. */
+  /** Returns the most recently completed comparison digest, if any. */
   public Optional<Compared> compared() {
     return Optional.ofNullable(compared);
   }
 
-  /** On the apply thread, right after the entry with the mark was written. */
+  /**
+   * Starts the digests for a mark. Called on the apply thread immediately after its entry is
+   * written.
+   */
   void passed(Mark mark, LogPosition position) {
     List<CompletableFuture<Digest>> digests = takeWaiting(mark.getNonce());
     if (mark.getCompared()) {

@@ -11,17 +11,17 @@ import java.util.Map;
 import java.util.TreeMap;
 
 /**
- * The notes in a shard's store that say when rows expire, one a row, in order of expiry in each
- * keyspace; and in memory, for each keyspace that has any, a time before which none is due, so that
- * nothing is looked up while nothing is due.
+ * The index of a shard's expiring rows. The store holds one index entry per expiring row, ordered
+ * by expiry within each keyspace. A per-keyspace lower bound on the next expiry is cached in
+ * memory, which avoids lookups while nothing is due.
  *
- * <p>Those times may be too early after rows were overwritten, and differ between replicas: what
- * {@link #takeDue} takes must not depend on them.
+ * <p>The cached bounds can be too early after rows are overwritten, and they differ between
+ * replicas, so the result of {@link #takeDue} must not depend on them.
  *
  * <p>Thread safety: confined to the apply thread.
  */
 final class ExpiryIndex {
-  /** The shard time of what never comes. */
+  /** A shard time that is never reached. */
   static final long NEVER = Long.MAX_VALUE;
 
   private static final long DUE_BYTES_MAX = 4 << 20;
@@ -33,12 +33,11 @@ final class ExpiryIndex {
     this.keys = keys;
   }
 
-  /** The index of a shard that has no notes. */
   static ExpiryIndex empty(ShardKeys keys) {
     return new ExpiryIndex(keys);
   }
 
-  /** The index of the notes that the store has. */
+  /** Loads the index from the store. */
   static ExpiryIndex of(RowStore.View view, ShardKeys keys) {
     ExpiryIndex index = new ExpiryIndex(keys);
     for (int keyspace : StoredKeyspaces.of(view, RowKey.Kind.EXPIRY)) {
@@ -48,29 +47,32 @@ final class ExpiryIndex {
     return index;
   }
 
-  /** Whether the store may have a note of that keyspace. */
+  /** Returns true if the store may contain index entries for the keyspace. */
   boolean has(int keyspaceIncarnation) {
     return earliest.containsKey(keyspaceIncarnation);
   }
 
-  /** No note is due before this shard time; {@link #NEVER} when there is none. */
+  /**
+   * Returns a lower bound on the next expiry in shard time, or {@link #NEVER} if the index is
+   * empty.
+   */
   long earliestMillis() {
     return earliest.values().stream().mapToLong(Long::longValue).min().orElse(NEVER);
   }
 
-  /** A note is put into the store. */
+  /** Records that an index entry is being added to the store. */
   void add(int keyspaceIncarnation, long expiryMillis) {
     earliest.merge(keyspaceIncarnation, expiryMillis, Math::min);
   }
 
-  /** All notes of that keyspace are taken out of the store. */
+  /** Records that all index entries of the keyspace are being deleted from the store. */
   void drop(int keyspaceIncarnation) {
     earliest.remove(keyspaceIncarnation);
   }
 
   /**
-   * The notes that are due, keyspace by keyspace and in order of expiry in each, but no more than
-   * so many; the caller takes them out of the store, before it is asked again.
+   * Returns up to {@code max} due index entries, ordered by keyspace and then by expiry. The caller
+   * must delete them from the store before the next call.
    */
   List<RowKey> takeDue(RowStore store, long shardTimeMillis, int max) {
     if (earliestMillis() > shardTimeMillis) {
@@ -97,7 +99,7 @@ final class ExpiryIndex {
     if (page.isEmpty()) {
       earliest.remove(keyspace);
     } else {
-      // All taken: whether there are more is seen the next time.
+      // If the whole page was due, the next call checks for more.
       RowKey next = page.get(Math.min(taken, page.size() - 1));
       earliest.put(keyspace, ShardKeys.expiryMillisOf(next));
     }

@@ -4,15 +4,16 @@ import io.capstan.server.core.history.HistoryView;
 import java.util.function.Function;
 
 /**
- * The histories of one shard on this node, as requests see them.
+ * Read access to the keyspace histories of a local shard replica.
  *
- * <p>Thread safety: safe for use by several threads.
+ * <p>Thread safety: safe for concurrent use.
  */
 public interface HistoryReader {
   /**
-   * Reads the history of a keyspace as it is at one moment.
+   * Applies a function to a consistent snapshot of a keyspace's history. Exceptions from the
+   * function propagate unchanged.
    *
-   * @throws io.capstan.error.CapstanException KEYSPACE_GONE, and what the reading throws
+   * @throws io.capstan.error.CapstanException KEYSPACE_GONE if the keyspace was dropped
    */
   <T> T read(int keyspaceIncarnation, Function<HistoryView, T> reading);
 

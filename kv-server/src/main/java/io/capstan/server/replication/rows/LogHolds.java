@@ -7,16 +7,17 @@ import java.util.Map;
 import java.util.function.LongSupplier;
 
 /**
- * The log entries that this node keeps for replicas that install one of its snapshots (protocols.md
- * R14). Without them the replica would need the next snapshot as soon as it had the first.
+ * Log retention holds for replicas that are installing a snapshot from this node (protocols.md
+ * R14). Without a hold, the log could be purged during the transfer and the replica would
+ * immediately need another snapshot.
  *
- * <p>A hold begins at the snapshot's index, and follows the replica through the log until it has
- * caught up. It has no time limit while the replica makes progress.
+ * <p>A hold starts at the snapshot's index and advances with the replica until it has caught up. It
+ * has no time limit while the replica makes progress.
  *
- * <p>Thread safety: safe for use by several threads.
+ * <p>Thread safety: safe for concurrent use.
  */
 public final class LogHolds {
-  /** How long a hold lasts without progress. Installing a large snapshot can take minutes. */
+  /** The timeout of a hold that makes no progress. Installing a large snapshot can take minutes. */
   static final Duration STALLED_MAX = Duration.ofMinutes(10);
 
   /** The progress of replicas through a shard's log, as this node knows it. */
@@ -24,11 +25,17 @@ public final class LogHolds {
     /** Returns the last index that the node's replica has committed, or -1 if that is unknown. */
     long committed(int shard, String node);
 
-    /** Returns the index at which the node's replica has caught up; the highest until it votes. */
+    /**
+     * Returns the index at which the node's replica counts as caught up, or the maximum value while
+     * it is not yet a voter.
+     */
     long goal(int shard, String node);
   }
 
-  /** The receiver is empty if it keeps its log, or runs release 2; such a hold only times out. */
+  /**
+   * The key of a hold. The receiver is empty if it keeps its log or runs release 2; such a hold
+   * ends only by timeout.
+   */
   private record Key(int shard, String receiver) {}
 
   /**

@@ -15,15 +15,15 @@ import java.util.TreeMap;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The history of a keyspace in the middle of an entry: that of the store, and over it what the
- * entry has changed so far.
+ * A keyspace's history while an entry is being applied: the stored records overlaid with the
+ * entry's changes so far.
  *
  * <p>Thread safety: confined to the apply thread.
  */
 final class PendingRecords implements Records.Writable {
   private final StoredRecords stored;
 
-  /** Empty: deleted. */
+  /** An empty value marks a deletion. */
   private final TreeMap<ByteString, Optional<MessageLite>> changes = new TreeMap<>(KeyRanges.ORDER);
 
   PendingRecords(StoredRecords stored) {
@@ -36,7 +36,8 @@ final class PendingRecords implements Records.Writable {
     return changed == null ? stored.get(key, parser) : PendingRecords.<M>value(changed);
   }
 
-  @SuppressWarnings({"unchecked", "TypeParameterUnusedInFormals"}) // a key has one type of record
+  // each key has a single record type
+  @SuppressWarnings({"unchecked", "TypeParameterUnusedInFormals"})
   private static <M extends MessageLite> @Nullable M value(Optional<MessageLite> changed) {
     return (M) changed.orElse(null);
   }
@@ -69,7 +70,7 @@ final class PendingRecords implements Records.Writable {
         });
   }
 
-  /** Stored records and changed ones in one order. Records may be changed meanwhile. */
+  /** A merging iterator over stored and changed records. Tolerates changes during iteration. */
   private final class Merged<M extends MessageLite> implements Iterator<Keyed<M>> {
     private final Iterator<Keyed<M>> fromStore;
     private final ByteString to;

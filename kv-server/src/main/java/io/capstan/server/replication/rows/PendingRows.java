@@ -22,23 +22,26 @@ import java.util.Map;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The rows of a shard in the middle of an entry: those of the store, and over them what the entry's
- * commands have changed so far. The store sees nothing of it before {@link #addTo}.
+ * A shard's rows while an entry is being applied: the stored rows overlaid with the entry's changes
+ * so far. The changes reach the store only through {@link #addTo}.
  *
- * <p>Each row that expires has its note in the {@link ExpiryIndex}, which changes with it.
+ * <p>The {@link ExpiryIndex} is updated together with the rows.
  *
  * <p>Thread safety: confined to the apply thread.
  */
 final class PendingRows implements Rows, AutoCloseable {
-  /** Of larger rows, fewer are removed at once: they are read before. */
+  /**
+   * The per-row byte budget of a range deletion. Rows are read before they are deleted, so fewer
+   * large rows are deleted at a time.
+   */
   private static final int REMOVED_ROW_BYTES = 4096;
 
   private final RowStore store;
   private final ShardKeys keys;
   private final ExpiryIndex index;
-  // By the row's key. Never Effect.None.
+  // Never contains Effect.None.
   private final Map<RowKey, Effect> effects = new LinkedHashMap<>();
-  // Of rows as the store has them, those read so far. 0: no row, or one that never expires.
+  // The stored expiry of each row read so far; 0 if the row is absent or never expires.
   private final Map<RowKey, Long> storedExpiries = new HashMap<>();
   private final List<RowKey> droppedPrefixes = new ArrayList<>();
   private final Map<Integer, PendingRecords> histories = new HashMap<>();
@@ -115,10 +118,10 @@ final class PendingRows implements Rows, AutoCloseable {
   }
 
   /**
-   * Takes the first stored rows of a range in, as if the entry had written those that it has not
-   * changed.
+   * Loads the first stored rows of a range into the overlay, except those that the entry has
+   * already changed.
    *
-   * @return the first key that is not reached
+   * @return the first key that was not loaded
    */
   private byte[] readRange(byte[] from, byte[] to, int rowsMax) {
     long bytesMax = (long) rowsMax * REMOVED_ROW_BYTES;
@@ -151,7 +154,7 @@ final class PendingRows implements Rows, AutoCloseable {
         keyspace -> new PendingRecords(new StoredRecords(before(), keys, keyspace)));
   }
 
-  /** The store as it is before the entry. */
+  /** Returns a snapshot of the store from before the entry. */
   private RowStore.View before() {
     if (before == null) {
       before = store.snapshot();
@@ -166,7 +169,9 @@ final class PendingRows implements Rows, AutoCloseable {
     }
   }
 
-  /** The keyspace must not be read or changed afterwards: the store still has its rows. */
+  /**
+   * Drops a keyspace. It must not be accessed afterward, because the store still contains its rows.
+   */
   @Override
   public void drop(int keyspaceIncarnation) {
     effects.keySet().removeIf(rowKey -> rowKey.keyspaceIncarnation() == keyspaceIncarnation);
@@ -203,7 +208,7 @@ final class PendingRows implements Rows, AutoCloseable {
     }
   }
 
-  /** The note of a row goes where its new expiry is; 0: there is none. */
+  /** Moves a row's expiry index entry to a new expiry, or removes it if the new expiry is 0. */
   private void moveNote(RowKey rowKey, long after, RowStore.Batch batch) {
     int keyspace = rowKey.keyspaceIncarnation();
     long before = index.has(keyspace) ? storedExpiry(rowKey) : 0;

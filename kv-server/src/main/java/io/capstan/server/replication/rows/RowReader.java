@@ -9,26 +9,26 @@ import java.util.Optional;
 import org.jspecify.annotations.Nullable;
 
 /**
- * One shard's rows on this node as its users see them: {@link ShardRows}. How fresh the rows must
- * be is the caller's to see to, before it asks.
+ * Read access to the rows of a local shard replica, implemented by {@link ShardRows}. The caller
+ * must establish the required freshness before reading.
  *
  * <p>Every method fails with KEYSPACE_GONE for a keyspace that this replica has dropped.
  *
- * <p>Thread safety: safe for use by several threads.
+ * <p>Thread safety: safe for concurrent use.
  */
 public interface RowReader {
   /**
-   * What was read, and when.
+   * A read result and the log position that it reflects.
    *
-   * @param position the entry right after which the rows were so; a session that has seen them must
-   *     not see anything older. Entries that change no rows may be missing from it
+   * @param position the last entry reflected in the rows; a session that has seen them must not see
+   *     anything older. May omit later entries that changed no rows
    */
   record At<T>(T rows, LogPosition position) {}
 
   /**
-   * One page of a scan. It may be short, or empty, before many rows that have expired.
+   * One page of a scan. A page can be short or empty if the scan skipped many expired rows.
    *
-   * @param next first key of the next page; null: this was the last one
+   * @param next the first key of the next page, or null if this is the last page
    */
   record Page(List<KeyedRow> rows, @Nullable ByteString next) {
     public Page {
@@ -36,16 +36,16 @@ public interface RowReader {
     }
   }
 
-  /** A row under the user's key. */
+  /** A row and its user key. */
   record KeyedRow(ByteString key, Row row) {}
 
   /**
-   * The keys of one shard of a keyspace that a scan is for.
+   * The key range of a scan within one shard of a keyspace.
    *
-   * @param prefix only keys that begin with it; empty: all
-   * @param start first key wanted; empty: from the beginning
-   * @param end first key no longer wanted; empty: to the end
-   * @param order from which side it is read
+   * @param prefix the required key prefix; empty matches all keys
+   * @param start the inclusive lower bound; empty means unbounded
+   * @param end the exclusive upper bound; empty means unbounded
+   * @param order the scan direction
    */
   record ScanRange(
       int keyspaceIncarnation,
@@ -58,7 +58,10 @@ public interface RowReader {
     }
   }
 
-  /** A page's bounds; with {@code keysOnly} its rows have empty payloads, which count 0 bytes. */
+  /**
+   * The limits of a page. With {@code keysOnly}, payloads are omitted and do not count toward the
+   * byte limit.
+   */
   record ScanLimit(int rows, long bytes, boolean keysOnly) {
     public ScanLimit {
       if (rows < 1 || bytes < 1) {
@@ -68,23 +71,24 @@ public interface RowReader {
   }
 
   /**
-   * The newest row of a key, null for none, with one look-up and no position: a caller that takes
-   * {@link ShardApplier#position} for it may have read a later entry's row. For a session's floor
-   * use {@link #getAll}. A row that expires takes more look-ups.
+   * Returns the latest row of a key, or null. Takes one lookup, or more for a row with an expiry.
+   *
+   * <p>The row may be newer than {@link ShardApplier#position}. Use {@link #getAll} to obtain a
+   * position for a session's floor.
    */
   @Nullable Row get(int keyspaceIncarnation, ByteString key);
 
   /**
-   * The rows of some keys at one moment, in the order of the keys.
+   * Returns the rows of the given keys from one snapshot, in the order of the keys.
    *
-   * @throws io.capstan.error.CapstanException LIMIT_EXCEEDED when they are more bytes than one
-   *     answer carries
+   * @throws io.capstan.error.CapstanException LIMIT_EXCEEDED if the rows exceed the response size
+   *     limit
    */
   At<List<Optional<Row>>> getAll(int keyspaceIncarnation, List<ByteString> userKeys);
 
-  /** One page of a range at one moment, in the range's order. */
+  /** Returns one page of a range from one snapshot, in the range's order. */
   At<Page> scan(ScanRange range, ScanLimit limit);
 
-  /** The histories of the keyspaces that have one. */
+  /** Returns the reader for keyspace histories. */
   HistoryReader history();
 }

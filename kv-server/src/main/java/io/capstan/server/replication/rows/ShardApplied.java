@@ -5,10 +5,11 @@ import io.capstan.server.replication.LogPosition;
 import java.util.List;
 
 /**
- * What one entry of a shard's log led to.
+ * The result of applying one entry of a shard's log.
  *
- * @param outcomes one a command, in their order; the number of that of an opened session is its id
- * @param position of the entry
+ * @param outcomes one outcome per command, in order; for an opened session, the outcome's number is
+ *     the session id
+ * @param position the entry's position
  */
 public record ShardApplied(List<WriteOutcome> outcomes, LogPosition position) {
   public ShardApplied {

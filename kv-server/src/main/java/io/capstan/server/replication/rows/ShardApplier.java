@@ -25,20 +25,20 @@ import java.util.Set;
 import java.util.concurrent.atomic.LongAdder;
 
 /**
- * The replica of one STRONG shard as its log drives it: decodes an entry, runs its commands through
- * {@link ShardState}, and writes the rows, the sessions' memories and the {@link AppliedRecord} in
- * one batch of the store.
+ * The state machine of a STRONG shard replica. It decodes an entry, runs its commands through
+ * {@link ShardState}, and writes the rows, the deduplication table and the {@link AppliedRecord} in
+ * one atomic batch.
  *
- * <p>So the store always stands right after some entry, also after a crash that loses its unflushed
- * end, and the log replays from there. Sessions are mirrored in memory; each one that an entry
- * touches is written once an entry.
+ * <p>The store is therefore always at an entry boundary, even after a crash loses unflushed writes,
+ * and log replay resumes from there. Sessions are mirrored in memory, and each modified session is
+ * written once per entry.
  *
- * <p>A command that cannot be done is an outcome. An exception means that this replica must stop:
- * the store holds nothing of the entry, but the mirror may, so that {@link #restore} alone is
- * possible after it.
+ * <p>A rejected command produces an outcome, not an exception. An exception means that the replica
+ * must stop: the store contains nothing of the entry but the in-memory mirror may, so only {@link
+ * #restore} may be called afterward.
  *
- * <p>Thread safety: the positions and the counts may be read by any thread; the rest is for one
- * thread at a time.
+ * <p>Thread safety: positions and counts may be read from any thread. Everything else must be
+ * called by one thread at a time.
  */
 public final class ShardApplier implements LogApplier {
   private static final PageLimit RESTORE_PAGE = new PageLimit(1000, 4 << 20);
@@ -55,9 +55,10 @@ public final class ShardApplier implements LogApplier {
   private volatile int sessions;
   private volatile Set<Integer> dropped = Set.of();
   private volatile boolean complete;
-  // Guards the note on disk: one that was taken back in memory alone may still be there.
+  // Forces a flush before the first entry: the on-disk complete flag may still be set if clearing
+  // it was never flushed.
   private boolean flushedSinceRestore;
-  // These two are in wall-clock time.
+  // These two fields are in wall-clock time.
   private volatile long timeMillis;
   private volatile long expiryMillis = ExpiryIndex.NEVER;
   private final LongAdder entries = new LongAdder();
@@ -65,7 +66,7 @@ public final class ShardApplier implements LogApplier {
   private enum Health {
     NOT_RESTORED,
     RUNNING,
-    // The mirror in memory may be ahead of the store.
+    // The in-memory mirror may be ahead of the store.
     FAILED
   }
 
@@ -110,7 +111,7 @@ public final class ShardApplier implements LogApplier {
       if (complete) {
         record(false);
       }
-      store.flush(); // before the entry shows: a crash may leave the rows as they are now
+      store.flush(); // the cleared flag must be durable before the entry is visible
       complete = false;
       flushedSinceRestore = true;
     }
@@ -121,7 +122,8 @@ public final class ShardApplier implements LogApplier {
       outcomes = state.apply(commands, at.index(), rows);
     }
     if (commands.getCommandsList().stream().anyMatch(Command::hasDropKeyspace)) {
-      dropped = state.droppedKeyspaces(); // before the rows go: whoever misses them finds out why
+      // publish first, so that readers see the drop rather than missing rows
+      dropped = state.droppedKeyspaces();
     }
     store.write(batch(rows, at));
     health = Health.RUNNING;
@@ -136,11 +138,10 @@ public final class ShardApplier implements LogApplier {
   }
 
   /**
-   * Passes an entry that carries nothing for this state.
+   * Advances past a Raft-internal entry.
    *
-   * <p>The new position is kept in memory alone, and reaches the store with the next {@link
-   * #apply}. After a crash the log offers the entry again, and it is passed again. What must not
-   * happen is to cut the log there: see {@link #recorded}.
+   * <p>The new position is held in memory and is persisted by the next {@link #apply}. After a
+   * crash the entry is replayed, so the log must not be purged up to it; see {@link #recorded}.
    */
   @Override
   public void advance(LogPosition to) {
@@ -168,7 +169,7 @@ public final class ShardApplier implements LogApplier {
     return complete;
   }
 
-  /** Changes the note in the store's record, if there is one; all else stays. */
+  /** Sets the complete flag in the stored applied record, if the record exists. */
   private void record(boolean nowComplete) {
     try (RowStore.View view = store.snapshot()) {
       byte[] key = keys.applied().toBytes();
@@ -179,7 +180,7 @@ public final class ShardApplier implements LogApplier {
     }
   }
 
-  /** The last entry whose effects reads of the store see. */
+  /** Returns the position of the last entry whose effects are visible to reads. */
   public LogPosition position() {
     return position;
   }
@@ -190,16 +191,16 @@ public final class ShardApplier implements LogApplier {
   }
 
   /**
-   * Whether this replica has met the drop of a keyspace. True from before the first of its rows is
-   * gone, so that rows that were read before a false answer are all there.
+   * Returns true if this replica has applied the keyspace's drop. This becomes true before any row
+   * is deleted, so reads that finished before a false result are unaffected by the drop.
    */
   public boolean hasDropped(int keyspaceIncarnation) {
     return dropped.contains(keyspaceIncarnation);
   }
 
   /**
-   * Whether a row, a lease or an old change may have expired, by a clock or by shard time, and
-   * nothing but the next entry makes it go.
+   * Returns true if a row, lease or history record may have expired by the given clock or by shard
+   * time. Only applying another entry removes it.
    */
   public boolean expiryDue(long clockMillis) {
     return expiryMillis <= Math.max(clockMillis, timeMillis);
@@ -210,17 +211,17 @@ public final class ShardApplier implements LogApplier {
     return Math.max(0, timeMillis - clockMillis);
   }
 
-  /** Those who wait for this replica to change a history. */
+  /** Returns the watchers waiting for changes to this replica's histories. */
   public ChangeWaiters waiters() {
     return waiters;
   }
 
-  /** Client sessions that the shard remembers. */
+  /** Returns the number of client sessions in the deduplication table. */
   public int sessions() {
     return sessions;
   }
 
-  /** Entries applied since this replica was opened. */
+  /** Returns the number of entries applied since this replica was opened. */
   public long entryCount() {
     return entries.sum();
   }

@@ -8,13 +8,13 @@ import io.capstan.server.storage.ShardKeys;
 import java.util.ArrayList;
 import java.util.List;
 
-/** Where a store has what belongs to one shard. */
+/** Operations on all key ranges that belong to one shard. */
 public final class ShardContents {
   private ShardContents() {}
 
   /**
-   * The prefixes of all keys of a shard, in key order: rows, client sessions, the applied record,
-   * the notes of when rows expire, and histories.
+   * Returns the prefixes of all of a shard's keys, in key order: rows, client sessions, the applied
+   * record, the expiry index and histories.
    */
   public static List<RowKey> prefixes(RowStore.View view, ShardKeys keys) {
     List<RowKey> prefixes = new ArrayList<>();
@@ -32,14 +32,14 @@ public final class ShardContents {
     return prefixes;
   }
 
-  /** About what a shard takes on the disk. */
+  /** Returns the shard's approximate size on disk. */
   public static long diskBytes(RowStore store, ShardKeys keys) {
     try (RowStore.View view = store.snapshot()) {
       return store.diskBytes(prefixes(view, keys));
     }
   }
 
-  /** Removes all that a store has of a shard, from the disk too. */
+  /** Deletes all of a shard's data and flushes the store. */
   public static void remove(RowStore store, ShardKeys keys) {
     RowStore.Batch all = new RowStore.Batch();
     try (RowStore.View view = store.snapshot()) {

@@ -14,9 +14,9 @@ import java.util.concurrent.CancellationException;
 import java.util.function.BooleanSupplier;
 
 /**
- * SHA-256 over all that one shard holds in a view of its store: rows of every keyspace, notes of
- * when they expire, histories, session memories, applied record, each in key order; each key and
- * each value behind its length (4 bytes, big endian).
+ * A SHA-256 hash of one shard's contents in a store snapshot. It covers the rows, the expiry index,
+ * histories, the deduplication table and the applied record, each in key order. Every key and value
+ * is prefixed with its length (4 bytes, big-endian).
  *
  * <p>Thread safety: confined to one thread.
  */
@@ -30,7 +30,9 @@ final class ShardHash {
   private final ByteBuffer length = ByteBuffer.allocate(Integer.BYTES);
 
   /**
-   * @param cancelled asked now and then; once true, {@link #compute} throws {@link
+   * Creates a hash over the given view.
+   *
+   * @param cancelled polled periodically; once it is true, {@link #compute} throws {@link
    *     CancellationException}
    */
   ShardHash(RowStore.View view, ShardKeys keys, BooleanSupplier cancelled) {
@@ -48,7 +50,7 @@ final class ShardHash {
     return new Digest(position, rows, ByteString.copyFrom(sha256.digest()));
   }
 
-  /** A shard's keys lie scattered among those of other shards: one range a keyspace. */
+  /** Hashes one range per keyspace, because the keys of different shards are interleaved. */
   private long addAllKeyspaces(RowKey.Kind kind) {
     long added = 0;
     for (int keyspace : StoredKeyspaces.of(view, kind)) {

@@ -24,15 +24,15 @@ import java.util.function.IntPredicate;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The reader of one shard's rows on this node, for every level: how fresh the rows must be is the
- * caller's to see to, before it asks.
+ * The reader of a local shard replica's rows, for all consistency levels. The caller must establish
+ * the required freshness before reading.
  *
- * <p>The rows of a keyspace that this replica has dropped are refused with KEYSPACE_GONE, and never
- * taken for absent (protocols.md R8). Rows that have expired by the shard time of the very entry
- * that they are read at are taken for absent, also while they are on disk (R9). The others are
- * returned with their expiry in wall-clock time.
+ * <p>Reads of a dropped keyspace fail with KEYSPACE_GONE and never report rows as absent
+ * (protocols.md R8). Rows that have expired by the shard time of the read's snapshot are treated as
+ * absent even if they are still on disk (R9). Other rows are returned with their expiry in
+ * wall-clock time.
  *
- * <p>Thread safety: safe for use by several threads, while {@link ShardApplier} writes.
+ * <p>Thread safety: safe for concurrent use, including while {@link ShardApplier} writes.
  */
 public final class ShardRows implements RowReader, HistoryReader {
   private static final int SCAN_STEP_ROWS_MAX = 1000;
@@ -45,15 +45,16 @@ public final class ShardRows implements RowReader, HistoryReader {
   private volatile boolean closed;
 
   /**
-   * Makes the reader.
+   * Creates a reader.
    *
-   * @param dropped whether a keyspace's incarnation was dropped; true before its rows go
+   * @param dropped tests whether a keyspace incarnation was dropped; must become true before its
+   *     rows are deleted
    */
   public ShardRows(RowStore store, ShardKeys keys, IntPredicate dropped) {
     this(store, keys, dropped, new ChangeWaiters());
   }
 
-  /** The same, with those whom the replica's applier wakes. */
+  /** Creates a reader that shares its waiters with the replica's applier. */
   public ShardRows(RowStore store, ShardKeys keys, IntPredicate dropped, ChangeWaiters waiters) {
     this.waiters = waiters;
     this.store = store;
@@ -61,7 +62,7 @@ public final class ShardRows implements RowReader, HistoryReader {
     this.dropped = dropped;
   }
 
-  /** Refuses all reads from now on, also those that are under way: the rows are being replaced. */
+  /** Rejects all future and in-progress reads. Called before the rows are replaced. */
   public void close() {
     closed = true;
   }
@@ -118,7 +119,7 @@ public final class ShardRows implements RowReader, HistoryReader {
   @Override
   public <T> T read(int keyspaceIncarnation, Function<HistoryView, T> reading) {
     try (RowStore.View view = store.snapshot()) {
-      requireKept(keyspaceIncarnation); // what it does not refuse now is whole in the view
+      requireKept(keyspaceIncarnation); // if this passes, the view predates any drop
       return reading.apply(HistoryView.of(new StoredRecords(view, keys, keyspaceIncarnation)));
     }
   }
@@ -135,7 +136,10 @@ public final class ShardRows implements RowReader, HistoryReader {
     return waiters;
   }
 
-  /** To be asked after the rows were read: a drop may take them away at any time before. */
+  /**
+   * Throws if the reader is closed or the keyspace was dropped. Must be called after reading,
+   * because a drop can delete the rows at any time.
+   */
   private void requireKept(int keyspaceIncarnation) {
     if (closed) {
       throw CapstanException.of(
@@ -173,7 +177,7 @@ public final class ShardRows implements RowReader, HistoryReader {
     return new Page(rows, null);
   }
 
-  /** One row more than the page, if it may be, so that most pages take one step. */
+  /** Returns a store page limit of one extra row, so that most pages need a single step. */
   private static PageLimit stepLimit(ScanLimit limit) {
     return new PageLimit(Math.min(limit.rows(), SCAN_STEP_ROWS_MAX) + 1, limit.bytes());
   }
@@ -186,7 +190,7 @@ public final class ShardRows implements RowReader, HistoryReader {
     return keys.row(range.keyspaceIncarnation(), first).toBytes();
   }
 
-  /** The first key behind the range. */
+  /** Returns the exclusive end key of the range. */
   static byte[] endKey(ShardKeys keys, ScanRange range) {
     byte[] behindPrefix =
         keys.row(range.keyspaceIncarnation(), range.prefix()).toBytesBehindPrefix();
@@ -208,7 +212,7 @@ public final class ShardRows implements RowReader, HistoryReader {
     return RowKey.parse(entry.key()).rest();
   }
 
-  /** The empty record: nothing is applied. */
+  /** Returns the applied record, or the default instance if nothing has been applied. */
   private AppliedRecord applied(RowStore.View view) {
     return AppliedRecords.read(view, keys).orElseGet(AppliedRecord::getDefaultInstance);
   }

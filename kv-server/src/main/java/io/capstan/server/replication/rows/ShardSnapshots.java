@@ -22,12 +22,12 @@ import java.util.function.UnaryOperator;
 import java.util.random.RandomGenerator;
 
 /**
- * Snapshots of this node's STRONG shards, from which other nodes copy a part at a time.
+ * The open snapshots of this node's STRONG shards, which other nodes fetch in chunks.
  *
- * <p>A snapshot ends when nobody has asked for a part of it for {@link #IDLE_MAX}. What follows it
- * in its shard's log is kept for longer: see {@link LogHolds}.
+ * <p>A snapshot is released after being idle for {@link #IDLE_MAX}. The log entries that follow it
+ * are retained for longer; see {@link LogHolds}.
  *
- * <p>Thread safety: safe for use by several threads.
+ * <p>Thread safety: safe for concurrent use.
  */
 public final class ShardSnapshots {
   static final Duration IDLE_MAX = Duration.ofSeconds(30);
@@ -43,7 +43,7 @@ public final class ShardSnapshots {
   private final RandomGenerator random;
   private final Map<Long, Open> open = new ConcurrentHashMap<>();
 
-  /** A snapshot, and when it was last used. */
+  /** An open snapshot and the time of its last use. */
   private static final class Open {
     private final int shard;
     private final RowStore.View view;
@@ -61,10 +61,10 @@ public final class ShardSnapshots {
   }
 
   /**
-   * Takes no snapshot yet.
+   * Creates an instance with no open snapshots.
    *
-   * @param rows the store as it was opened last
-   * @param copied chooses of all prefixes of a shard what other nodes get
+   * @param rows supplies the current store
+   * @param copied selects which of a shard's key prefixes are transferred
    */
   public ShardSnapshots(
       Supplier<RowStore> rows,
@@ -78,7 +78,10 @@ public final class ShardSnapshots {
     this.random = random;
   }
 
-  /** The part of a shard that another node asks for. May block. */
+  /**
+   * Returns the requested chunk of a snapshot, taking a new snapshot if the request names none. May
+   * block.
+   */
   public CopyShardResponse answer(CopyShardRequest request) {
     long id = request.getSnapshot();
     if (id == 0) {
@@ -137,13 +140,13 @@ public final class ShardSnapshots {
     return holds;
   }
 
-  /** Ends what nobody has used for long. Called at intervals. */
+  /** Releases idle snapshots. Called periodically. */
   public void endIdle() {
     long now = ticker.nanos();
     end(snapshot -> now - snapshot.usedNanos > IDLE_MAX.toNanos());
   }
 
-  /** Ends those of a shard whose rows are about to be replaced. */
+  /** Releases the snapshots of a shard whose rows are about to be replaced. */
   public void end(int shard) {
     end(snapshot -> snapshot.shard == shard);
   }

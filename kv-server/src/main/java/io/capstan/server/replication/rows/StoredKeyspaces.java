@@ -9,11 +9,11 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.OptionalInt;
 
-/** Which keyspaces have keys of a kind in a view of the store, in whatever shard. */
+/** A lookup of the keyspaces that have keys of a given kind in any shard of a store. */
 public final class StoredKeyspaces {
   private StoredKeyspaces() {}
 
-  /** Their incarnations, in ascending order as unsigned numbers; one look-up each. */
+  /** Returns the keyspace incarnations in ascending unsigned order, using one seek per keyspace. */
   public static List<Integer> of(RowStore.View view, RowKey.Kind kind) {
     List<Integer> found = new ArrayList<>();
     OptionalInt keyspace = from(view, kind, 0);

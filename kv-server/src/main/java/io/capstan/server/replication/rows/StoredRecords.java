@@ -15,7 +15,7 @@ import java.util.Iterator;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
 
-/** The history of a keyspace in one shard, as a view of the store has it. */
+/** The history records of a keyspace in one shard, read from a store snapshot. */
 public record StoredRecords(RowStore.View view, ShardKeys keys, int keyspace) implements Records {
   private static final long STEP_BYTES = 1 << 20;
 
