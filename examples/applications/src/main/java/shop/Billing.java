@@ -5,12 +5,15 @@ import io.capstan.Hold;
 import io.capstan.Keyspace;
 import java.time.Duration;
 
-/** Numbers invoices without gaps, from any number of processes, in a ledger that is not Capstan. */
+/**
+ * A service that assigns gapless invoice numbers from any number of processes, using a ledger
+ * outside Capstan.
+ */
 public final class Billing {
   private final FencedLock lock;
   private final Ledger ledger;
 
-  /** Refuses whoever held the lock before the last one that it has seen. */
+  /** An external store that rejects any fencing token lower than the highest one it has seen. */
   public static final class Ledger {
     private long token;
     private long last;
@@ -38,7 +41,7 @@ public final class Billing {
     this.ledger = ledger;
   }
 
-  /** The number of a new invoice. */
+  /** Returns the number of a new invoice. */
   public long invoice() {
     try (Hold hold = lock.acquire()) {
       long number = ledger.last(hold.token()) + 1;

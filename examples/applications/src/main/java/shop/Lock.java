@@ -8,9 +8,9 @@ import java.time.Duration;
 import java.util.Optional;
 
 /**
- * A lock that one process holds for as long as it renews it. Whoever writes under the lock sends the
- * fence along, and what is written to refuses a lower fence than it has seen: a holder that was
- * paused for too long does no harm.
+ * A lock that a process holds for as long as it renews it. The holder sends the fencing token with
+ * each write, and the protected resource rejects tokens lower than the highest one it has seen. A
+ * holder that was paused for too long therefore does no harm.
  */
 public final class Lock implements AutoCloseable {
   private static final Duration TTL = Duration.ofSeconds(10);
@@ -29,7 +29,7 @@ public final class Lock implements AutoCloseable {
     this.held = taken;
   }
 
-  /** Empty: somebody else holds it. */
+  /** Acquires the lock, or returns empty if another process holds it. */
   public static Optional<Lock> take(Capstan client, String name, String owner) {
     Keyspace<String, String> locks = client.keyspace("strong");
     Conditional<String> taken = locks.putIfAbsent("lock:" + name, owner, TTL);
@@ -42,7 +42,10 @@ public final class Lock implements AutoCloseable {
     return fence;
   }
 
-  /** To be called every few seconds; false: the lock is lost, and the work must stop. */
+  /**
+   * Renews the lock; call this every few seconds. Returns false if the lock is lost, in which case
+   * the work must stop.
+   */
   public synchronized boolean renew() {
     Conditional<String> renewed = locks.replace(name, held, owner, TTL);
     held = renewed.applied() ? renewed.version().orElse(held) : held;

@@ -6,7 +6,7 @@ import java.time.Duration;
 import java.util.Optional;
 import java.util.function.Consumer;
 
-/** Sends each mail at least once, also when a process dies with one in its hands. */
+/** A mailer that sends each message at least once, even if a process dies while sending it. */
 public final class Mailer {
   private final WorkQueue<String> queue;
 
@@ -18,7 +18,10 @@ public final class Mailer {
     queue.add(mail);
   }
 
-  /** False: no mail came in that time. One whose sending throws is tried again after a minute. */
+  /**
+   * Sends one message, or returns false if none arrives in time. If sending throws, the message is
+   * retried after a minute.
+   */
   public boolean sendOne(Consumer<String> send, Duration wait) {
     Optional<WorkQueue<String>.Taken> mail = queue.take(Duration.ofMinutes(1), wait);
     mail.ifPresent(

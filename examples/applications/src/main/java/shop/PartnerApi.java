@@ -5,7 +5,7 @@ import java.time.Duration;
 import java.util.Optional;
 import java.util.function.Supplier;
 
-/** Keeps all processes together within the ten calls an hour that a partner allows. */
+/** A client that keeps all processes together within a partner's limit of ten calls per hour. */
 public final class PartnerApi {
   private final io.capstan.RateLimiter limiter;
 
@@ -13,7 +13,7 @@ public final class PartnerApi {
     this.limiter = coordination.rateLimiter(partner, 10, Duration.ofHours(1));
   }
 
-  /** Empty: try later. */
+  /** Makes the call, or returns empty if the rate limit has been reached. */
   public <T> Optional<T> call(Supplier<T> request) {
     return limiter.tryAcquire() ? Optional.of(request.get()) : Optional.empty();
   }

@@ -7,8 +7,9 @@ import java.time.Duration;
 import java.util.Map;
 
 /**
- * A cache in front of a slow database, shared by the processes of a web service. A user's session
- * travels in a cookie: whichever process serves the next request, it shows no less than the last.
+ * A cache in front of a slow database, shared by the processes of a web service. Each user's
+ * session token is carried in a cookie, so the user never sees older data than before, whichever
+ * process serves the request.
  */
 public final class ProfileCache {
   private final Capstan client;
@@ -21,11 +22,13 @@ public final class ProfileCache {
     this.database = database;
   }
 
-  /** What one request was answered, and the cookie for the next. */
+  /** The response to one request, and the cookie for the next. */
   public record Page(String profile, String cookie) {}
 
   /**
-   * @param cookie null with a user's first request
+   * Returns a user's profile.
+   *
+   * @param cookie the cookie from the previous response, or null for the user's first request
    */
   public Page show(String user, String cookie) {
     Session session = cookie == null ? client.newSession() : Session.parse(cookie);

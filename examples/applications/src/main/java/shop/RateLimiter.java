@@ -5,7 +5,7 @@ import io.capstan.Codec;
 import io.capstan.Keyspace;
 import java.time.Duration;
 
-/** At most so many requests a minute of each user, counted over all processes of a service. */
+/** A limit on each user's requests per minute, counted across all processes of a service. */
 public final class RateLimiter {
   private final Keyspace<String, Long> counts;
   private final long limit;
@@ -15,7 +15,10 @@ public final class RateLimiter {
     this.limit = limit;
   }
 
-  /** A count begins with a user's first request, and is gone a minute later. */
+  /**
+   * Returns true if the request is within the limit. A user's counter starts with the first request
+   * and expires a minute later.
+   */
   public boolean allows(String user) {
     return counts.increment("requests:" + user, 1, Duration.ofMinutes(1)) <= limit;
   }

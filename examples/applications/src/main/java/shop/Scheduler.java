@@ -7,7 +7,7 @@ import java.time.Duration;
 import java.util.Optional;
 import java.util.function.LongPredicate;
 
-/** Runs in several processes, of which one at a time starts the jobs. */
+/** A job scheduler that runs in several processes, of which only the elected leader starts jobs. */
 public final class Scheduler {
   private final Election<String> election;
 
@@ -16,9 +16,9 @@ public final class Scheduler {
   }
 
   /**
-   * Waits to lead, and does rounds while it leads.
+   * Waits for leadership, and runs rounds while this process is the leader.
    *
-   * @param round gets the fencing token; false: there is no more to do
+   * @param round receives the fencing token, and returns false when there is no more work
    */
   public void run(String address, LongPredicate round) {
     boolean more = true;
@@ -31,7 +31,7 @@ public final class Scheduler {
     }
   }
 
-  /** Where to send new jobs. */
+  /** Returns the address of the current leader, to which new jobs should be sent. */
   public Optional<String> leader() {
     return election.leader().map(Election.Leader::value);
   }

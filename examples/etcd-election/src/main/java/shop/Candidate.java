@@ -8,7 +8,7 @@ import io.etcd.jetcd.lease.LeaseKeepAliveResponse;
 import io.etcd.jetcd.support.Observers;
 import java.util.concurrent.CompletableFuture;
 
-/** A leader election as it is written for etcd. Only its address says that it runs on Capstan. */
+/** A leader election written for etcd. Only the endpoint changes to run it on Capstan. */
 public final class Candidate implements AutoCloseable {
   private static final ByteSequence ELECTION = ByteSequence.from("/shop/scheduler", UTF_8);
   private static final long LEASE_SECONDS = 5;
@@ -21,10 +21,11 @@ public final class Candidate implements AutoCloseable {
     this.name = name;
   }
 
-  /** Completes when this one leads. */
+  /** Returns a future that completes when this candidate is elected. */
   public CompletableFuture<?> campaign() {
     long lease = etcd.getLeaseClient().grant(LEASE_SECONDS).join().getID();
-    etcd.getLeaseClient().keepAlive(lease, Observers.<LeaseKeepAliveResponse>observer(renewed -> {}));
+    etcd.getLeaseClient()
+        .keepAlive(lease, Observers.<LeaseKeepAliveResponse>observer(renewed -> {}));
     return etcd.getElectionClient().campaign(ELECTION, lease, ByteSequence.from(name, UTF_8));
   }
 
@@ -32,7 +33,7 @@ public final class Candidate implements AutoCloseable {
     return etcd.getElectionClient().leader(ELECTION).join().getKv().getValue().toString(UTF_8);
   }
 
-  /** Goes away without resigning, as a process that dies. */
+  /** Disconnects without resigning, like a process that crashes. */
   @Override
   public void close() {
     etcd.close();

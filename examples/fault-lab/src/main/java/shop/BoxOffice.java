@@ -4,7 +4,7 @@ import io.capstan.Capstan;
 import io.capstan.Keyspace;
 import io.capstan.Level;
 
-/** Sells the seats of a theatre; any number of processes do so at the same time. */
+/** A box office that sells theater seats from any number of concurrent processes. */
 final class BoxOffice {
   private final Keyspace<String, String> holders;
 
@@ -12,7 +12,7 @@ final class BoxOffice {
     this.holders = client.keyspace("strong");
   }
 
-  /** Wrong: the nearest replica may not know yet that the seat is sold. */
+  /** Books a seat incorrectly: the nearest replica may not know yet that the seat is sold. */
   boolean bookInHaste(String seat, String person) {
     if (holders.at(Level.EVENTUAL).exists(seat)) {
       return false;
@@ -21,7 +21,7 @@ final class BoxOffice {
     return true;
   }
 
-  /** Right: one step, which only one can take. */
+  /** Books a seat correctly, with one atomic operation that only one buyer can win. */
   boolean book(String seat, String person) {
     return holders.putIfAbsent(seat, person).applied();
   }

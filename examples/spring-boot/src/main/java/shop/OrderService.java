@@ -16,7 +16,10 @@ import org.springframework.web.bind.annotation.PutMapping;
 import org.springframework.web.bind.annotation.RequestBody;
 import org.springframework.web.bind.annotation.RestController;
 
-/** A web service that keeps its orders in Capstan; its metrics are among Spring's. */
+/**
+ * A web service that stores its orders in Capstan and publishes the client's metrics through
+ * Spring.
+ */
 @SpringBootApplication
 public class OrderService {
   public record Order(String customer, int euros) {}

@@ -5,12 +5,14 @@ import java.util.concurrent.CompletionException;
 import java.util.concurrent.ExecutionException;
 
 /**
- * A request that was not served, or whose outcome is not known, as both ends throw it.
+ * The failure of a request that was not served or whose outcome is unknown. Both clients and
+ * servers throw it.
  *
- * <p>It carries the protocol's {@link Error} unchanged. Only {@link Failure#INTERNAL} has a stack
- * trace: the others are expected answers, and a busy server makes many.
+ * <p>The exception carries the protocol's {@link Error} unchanged. Only {@link Failure#INTERNAL}
+ * has a stack trace, because the other failures are expected and frequent on a busy server.
  *
- * <p>Open for subclasses that add what only one end knows. Thread safety: immutable.
+ * <p>Subclasses may add information that only the client or the server has. Thread safety:
+ * immutable.
  */
 public class CapstanException extends RuntimeException {
   private final Error error;
@@ -23,22 +25,24 @@ public class CapstanException extends RuntimeException {
   }
 
   /**
-   * A failure found on this side.
+   * Creates an exception for a failure that was detected locally.
    *
-   * @param message for a person: what was wrong, the value seen, the limit, what to do
+   * @param message a human-readable description: what was wrong, the value, the limit, and what to
+   *     do
    */
   public static CapstanException of(Failure failure, String message) {
     return from(Error.newBuilder().setCode(failure.proto()).setMessage(message).build());
   }
 
-  /** The exception for an error that arrived. */
+  /** Creates an exception for an error that was received. */
   public static CapstanException from(Error error) {
     return new CapstanException(error);
   }
 
   /**
-   * What a failed stage or future says in the protocol's terms: the failure that it carries,
-   * unwrapped, or {@link Failure#INTERNAL} for anything that is no answer but a bug or a dead disk.
+   * Unwraps the failure of a stage or future. Returns the underlying {@code CapstanException} if
+   * there is one, and maps any other cause, such as a bug or a disk failure, to {@link
+   * Failure#INTERNAL}.
    */
   public static CapstanException from(Throwable thrown) {
     Throwable cause = thrown;
@@ -51,12 +55,12 @@ public class CapstanException extends RuntimeException {
         : of(Failure.INTERNAL, "the node failed: " + cause);
   }
 
-  /** A copy that names the node to ask next. */
+  /** Returns a copy that names the node to try next. */
   public CapstanException withTryNode(String nodeId) {
     return from(error.toBuilder().setTryNode(nodeId).build());
   }
 
-  /** A copy that says how long to wait before the next attempt. */
+  /** Returns a copy that specifies how long to wait before retrying. */
   public CapstanException withRetryAfterMillis(int retryAfterMillis) {
     if (retryAfterMillis < 0) {
       throw new IllegalArgumentException("retryAfterMillis is " + retryAfterMillis + ", below 0");
@@ -64,12 +68,12 @@ public class CapstanException extends RuntimeException {
     return from(error.toBuilder().setRetryAfterMillis(retryAfterMillis).build());
   }
 
-  /** What to switch on. */
+  /** Returns the kind of failure, for callers to switch on. */
   public Failure failure() {
     return failure;
   }
 
-  /** What travels. */
+  /** Returns the error in its wire form. */
   public Error error() {
     return error;
   }

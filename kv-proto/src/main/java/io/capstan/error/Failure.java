@@ -9,8 +9,8 @@ import io.capstan.v1.ErrorCode;
 import io.grpc.Status;
 
 /**
- * Every way in which a request is not served: one constant per {@link ErrorCode}, with the facts
- * that a client needs to act on it.
+ * The ways in which a request can fail. There is one constant per {@link ErrorCode}, with the
+ * properties that a client needs to handle it.
  *
  * <p>{@code docs/errors.md} is generated from this table.
  */
@@ -363,7 +363,9 @@ public enum Failure {
     this.meaning = meaning;
   }
 
-  /** The failure of a code, {@link #INTERNAL} for one that this release does not know. */
+  /**
+   * Returns the failure for a code, or {@link #INTERNAL} if this release does not know the code.
+   */
   public static Failure of(ErrorCode code) {
     for (Failure failure : values()) {
       if (failure.proto == code) {
@@ -373,41 +375,45 @@ public enum Failure {
     return INTERNAL;
   }
 
-  /** The number on the wire; never reused. */
+  /** Returns the number on the wire. Numbers are never reused. */
   public int number() {
     return proto.getNumber();
   }
 
-  /** The same failure as the protocol writes it. */
+  /** Returns the corresponding protocol code. */
   public ErrorCode proto() {
     return proto;
   }
 
-  /** The gRPC status that carries this failure, for generic tools; clients use {@link #number}. */
+  /**
+   * Returns the gRPC status code, which is meant for generic tools. Clients use {@link #number}.
+   */
   public Status.Code grpcCode() {
     return grpcCode;
   }
 
   /**
-   * Whether this attempt certainly did not happen and never will; false: it may have, or may yet.
+   * Returns true if this attempt had no effect and never will. If false, it may have taken effect
+   * or may still do so.
    */
   public boolean definite() {
     return certainty == NEVER_HAPPENS;
   }
 
-  /** Whether the same request, under the same id, may be sent again, here or elsewhere. */
+  /** Returns true if the request may be retried with the same id, on this or another node. */
   public boolean retryable() {
     return retry == RETRYABLE;
   }
 
   /**
-   * The exit code of the {@code kv} command: 2 usage, 3 refused, 4 unknown outcome, 5 unavailable.
+   * Returns the exit code of the {@code kv} command: 2 usage, 3 refused, 4 unknown outcome, 5
+   * unavailable.
    */
   public int exitCode() {
     return exitCode;
   }
 
-  /** One sentence for a person. */
+  /** Returns a one-sentence, human-readable description. */
   public String meaning() {
     return meaning;
   }
@@ -430,7 +436,9 @@ public enum Failure {
     static final int UNAVAILABLE = 5;
   }
 
-  /** Whether a request that is safe to repeat may succeed later. */
+  /**
+   * Returns true if the failure may be transient, so that an idempotent request may succeed later.
+   */
   public boolean mayPass() {
     return retryable() || this == DEADLINE_EXCEEDED || this == OUTCOME_UNKNOWN;
   }

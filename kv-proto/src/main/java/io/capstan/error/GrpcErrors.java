@@ -11,20 +11,20 @@ import java.net.UnknownHostException;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The two directions between an {@link Error} and the status that ends a gRPC call.
+ * Conversions between an {@link Error} and the status of a gRPC call.
  *
- * <p>The error travels whole in a binary trailer; the status code is for generic tools. A status
- * without the trailer comes from gRPC itself or from something between the two ends, and is read
- * conservatively: unless gRPC proves that nothing was sent, the request may have happened.
+ * <p>The complete error is sent in a binary trailer; the status code is for generic tools. A status
+ * without the trailer comes from gRPC itself or from an intermediary, and is interpreted
+ * conservatively: the request may have taken effect unless gRPC proves that nothing was sent.
  */
 public final class GrpcErrors {
-  /** The trailer that holds the bytes of an {@link Error}. */
+  /** The trailer that holds a serialized {@link Error}. */
   public static final Metadata.Key<byte[]> ERROR_KEY =
       Metadata.Key.of("capstan-error-bin", Metadata.BINARY_BYTE_MARSHALLER);
 
   private GrpcErrors() {}
 
-  /** The status that ends a call with this error. */
+  /** Returns the status that fails a call with the given error. */
   public static StatusRuntimeException toStatus(Error error) {
     Metadata trailers = new Metadata();
     trailers.put(ERROR_KEY, error.toByteArray());
@@ -33,10 +33,10 @@ public final class GrpcErrors {
   }
 
   /**
-   * What a failed call means.
+   * Converts the failure of a gRPC call to an exception.
    *
-   * @param thrown what the stub threw, or handed to {@code onError}; a {@link CapstanException} in
-   *     its chain of causes is returned as it is
+   * @param thrown the exception that the stub threw or passed to {@code onError}; a {@link
+   *     CapstanException} in its cause chain is returned unchanged
    */
   public static CapstanException fromStatus(Throwable thrown) {
     CapstanException known = findCause(thrown, CapstanException.class);
@@ -51,9 +51,9 @@ public final class GrpcErrors {
     return CapstanException.of(withoutTrailer(status, thrown), describe(status));
   }
 
-  /** One line, without gRPC's stack traces: what ended the call, and the first thing behind it. */
+  /** Returns a one-line description of the status and its immediate cause, without stack traces. */
   private static String describe(Status status) {
-    // What gRPC says of a deadline is about its own parts.
+    // gRPC's description of an exceeded deadline only mentions gRPC internals.
     boolean late = status.getCode() == Status.Code.DEADLINE_EXCEEDED;
     String description = late ? "no answer in time" : status.getDescription();
     Throwable cause = status.getCause();
@@ -82,7 +82,7 @@ public final class GrpcErrors {
     return switch (status.getCode()) {
       case DEADLINE_EXCEEDED -> Failure.DEADLINE_EXCEEDED;
       case UNIMPLEMENTED -> Failure.VERSION_UNSUPPORTED;
-      // Also the code of a connection that broke after the request was sent.
+      // gRPC also reports UNAVAILABLE if the connection broke after the request was sent.
       case UNAVAILABLE -> neverConnected(thrown) ? Failure.UNAVAILABLE : Failure.OUTCOME_UNKNOWN;
       default -> Failure.OUTCOME_UNKNOWN;
     };

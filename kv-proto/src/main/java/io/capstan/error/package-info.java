@@ -1,7 +1,7 @@
 /**
- * Why a request was not served, in one table that servers, clients, the shell and the documentation
- * share. Each failure says whether the request certainly did not happen, and whether it may be sent
- * again. Pure: no I/O, clock, thread or randomness.
+ * The table of request failures that servers, clients, the shell and the documentation share. Each
+ * failure states whether the request definitely had no effect and whether it may be retried. This
+ * package uses no I/O, clocks, threads or randomness.
  */
 @NullMarked
 package io.capstan.error;

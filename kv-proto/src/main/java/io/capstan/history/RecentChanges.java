@@ -15,34 +15,40 @@ import java.util.TreeMap;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The latest pages of changes that were read. A watch that is a little behind others gets all that
- * it lacks from here, as one page. So a client asks for a change once, however many of its watches
- * want it, and a node reads it once, however many clients do.
+ * A cache of recently read pages of changes. A watch that lags slightly behind others catches up
+ * from the cache with a single page. As a result, a client fetches each change once for all its
+ * watches, and a node reads each change once for all its clients.
  *
- * <p>Thread safety: safe for use by several threads.
+ * <p>Thread safety: safe for concurrent use.
  *
- * @param <K> what is equal for watches that get the same changes
+ * @param <K> the cache key, which is equal for watches that receive the same changes
  */
 public final class RecentChanges<K> {
   static final int BYTES_MAX = 4 << 20;
 
-  /** What a page takes in memory besides its changes, about. */
+  /** The approximate memory overhead of a page, excluding its changes. */
   private static final int PAGE_BYTES = 256;
 
-  /** Watches move in a few groups, each of which asks for the same page again and again. */
+  /**
+   * The maximum number of joined pages per key. Watches advance in a few groups, and each group
+   * requests the same page repeatedly.
+   */
   private static final int JOINED_MAX = 16;
 
-  // Guarded by this. The pages of each kind of watch; all, oldest first.
+  // Guarded by this. The pages by cache key, and all pages in eviction order (oldest first).
   private final Map<K, Pages> pages = new HashMap<>();
   private final Queue<Kept<K>> kept = new ArrayDeque<>();
   private long bytes;
 
   private record Kept<K>(K watch, long revision, int bytes) {}
 
-  /** A full page stays as it is when more pages arrive. */
+  /**
+   * A concatenation of consecutive pages. If it is full, it remains valid when more pages are
+   * added.
+   */
   private record Joined(ChangesResult page, boolean full) {}
 
-  /** The pages of one kind of watch, by their first revision. */
+  /** The pages of one cache key, indexed by their first revision. */
   private static final class Pages {
     private final NavigableMap<Long, ChangesResult> read = new TreeMap<>();
     private final Map<Long, Joined> joined = new LinkedHashMap<>();
@@ -71,12 +77,12 @@ public final class RecentChanges<K> {
 
   public RecentChanges() {}
 
-  /** Whether pages of such watches are kept. */
+  /** Returns true if any pages are cached for the key. */
   public synchronized boolean has(K watch) {
     return pages.containsKey(watch);
   }
 
-  /** Gives none of the pages of such watches out any more. */
+  /** Invalidates all pages for the key. */
   public synchronized void forget(K watch) {
     if (pages.remove(watch) == null) {
       return;
@@ -85,7 +91,7 @@ public final class RecentChanges<K> {
     bytes = kept.stream().mapToLong(Kept::bytes).sum();
   }
 
-  /** Keeps a page, if it consists of whole revisions. */
+  /** Caches a page if it consists of complete revisions. */
   public synchronized void add(K watch, Position from, ChangesResult page) {
     boolean whole = from.getChange() == 0 && page.getNext().getChange() == 0;
     if (!whole || page.getNext().getRevision() <= from.getRevision()) {
@@ -108,7 +114,9 @@ public final class RecentChanges<K> {
     }
   }
 
-  /** The changes from a position on, as far as they are here and fit a page; null: none are. */
+  /**
+   * Returns up to one page of cached changes starting at the position, or null if none are cached.
+   */
   public synchronized @Nullable ChangesResult from(K watch, Position from) {
     Pages ofWatch = pages.get(watch);
     return ofWatch == null || from.getChange() != 0 ? null : ofWatch.from(from);

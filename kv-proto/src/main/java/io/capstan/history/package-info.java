@@ -1,4 +1,4 @@
-/** What clients and servers both do with the changes of a history. */
+/** Change-history support that clients and servers share. */
 @NullMarked
 package io.capstan.history;
 

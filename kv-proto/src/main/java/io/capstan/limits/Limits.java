@@ -5,59 +5,63 @@ import io.capstan.error.Failure;
 import java.util.regex.Pattern;
 
 /**
- * The bounds on what one request may carry, and the checks that hold them.
+ * The size limits of requests, and the checks that enforce them.
  *
- * <p>A check throws {@link CapstanException}: {@link Failure#LIMIT_EXCEEDED} for what is too big,
- * with the name of the limit and both numbers, {@link Failure#INVALID_ARGUMENT} for what is
- * malformed.
+ * <p>The checks throw {@link CapstanException}. An oversized argument causes {@link
+ * Failure#LIMIT_EXCEEDED}, with a message that names the limit and both numbers. A malformed
+ * argument causes {@link Failure#INVALID_ARGUMENT}.
  */
 public final class Limits {
-  /** The longest key, in bytes. The shortest has one byte. */
+  /** The maximum key size in bytes. The minimum is one byte. */
   public static final int KEY_BYTES_MAX = 4096;
 
-  /** The longest value, in bytes. */
+  /** The maximum value size in bytes. */
   public static final int VALUE_BYTES_MAX = 1 << 20;
 
-  /** The most reads or writes in one batch. */
+  /** The maximum number of reads or writes in a batch. */
   public static final int BATCH_OPERATIONS_MAX = 512;
 
-  /** The largest frame of a pipeline, and the largest batch, asked or answered, in bytes. */
+  /** The maximum size in bytes of a pipeline frame, and of a batch request or response. */
   public static final int FRAME_BYTES_MAX = 4 << 20;
 
-  /** The largest message that clients and nodes take as an answer, in bytes. */
+  /** The maximum size in bytes of a response message that clients and nodes accept. */
   public static final int ANSWER_BYTES_MAX = 8 << 20;
 
-  /** Room in it for what surrounds one outcome. */
+  /** The part of a response message that is reserved for the envelope around an outcome. */
   private static final int ANSWER_SLACK_BYTES = 64 << 10;
 
-  /** The most rows in one page of a scan. */
+  /** The maximum number of rows in a scan page. */
   public static final int SCAN_ROWS_MAX = 1000;
 
-  /** Where a page of a scan ends early, in bytes of keys and values. */
+  /** The total bytes of keys and values at which a scan page ends early. */
   public static final int SCAN_BYTES_MAX = 1 << 20;
 
-  /** The longest name of a keyspace, in characters. */
+  /** The maximum length of a keyspace name, in characters. */
   public static final int KEYSPACE_NAME_MAX = 64;
 
-  /** How far a request's sequence number may run ahead of its session's first incomplete one. */
+  /**
+   * The maximum distance between a request's sequence number and its session's first incomplete
+   * one.
+   */
   public static final int SESSION_WINDOW = 1024;
 
   /**
-   * The longest value that a get-and-set answers with, in bytes. The outcome is remembered for
-   * retries; it is no larger than that of the largest batch.
+   * The maximum size in bytes of the previous value that a get-and-set returns. The outcome is
+   * stored for deduplication, and this limit keeps it no larger than the outcome of the largest
+   * batch.
    */
   public static final int OLD_VALUE_BYTES_MAX = 8 << 10;
 
-  /** The longest life that a write may give its row, in milliseconds: ten years of 365 days. */
+  /** The maximum TTL of a row in milliseconds: ten years of 365 days. */
   public static final long TTL_MILLIS_MAX = 3650L * 24 * 60 * 60 * 1000;
 
-  /** The most conflicts that each node's journal keeps of a keyspace. */
+  /** The maximum number of conflicts that a node's journal keeps per keyspace. */
   public static final int CONFLICTS_MAX = 100_000;
 
-  /** The most rows that one transaction compares or deletes in ranges. */
+  /** The maximum number of rows that a transaction may compare or delete through ranges. */
   public static final int TRANSACTION_ROWS_MAX = 10_000;
 
-  /** The most transactions that stand within each other. */
+  /** The maximum nesting depth of transactions. */
   public static final int TRANSACTION_DEPTH_MAX = 16;
 
   private static final Pattern KEYSPACE_NAME = Pattern.compile("[a-z][a-z0-9_-]*");
@@ -75,7 +79,7 @@ public final class Limits {
     checkAtMost("value bytes", bytes, "VALUE_BYTES_MAX", VALUE_BYTES_MAX);
   }
 
-  /** A row's time to live, in milliseconds; 0 is for ever. */
+  /** Checks a row's TTL in milliseconds. 0 means no expiry. */
   public static void checkTtl(long millis) {
     if (millis < 0) {
       throw invalid("the ttl is " + millis + " ms; it is 0 (for ever) to " + TTL_MILLIS_MAX);
@@ -90,7 +94,7 @@ public final class Limits {
     checkAtMost("batch operations", operations, "BATCH_OPERATIONS_MAX", BATCH_OPERATIONS_MAX);
   }
 
-  /** What the rows of one batch get come to so far. */
+  /** Checks the accumulated size of the rows of a batch get. */
   public static void checkBatchAnswer(long bytes) {
     if (bytes > FRAME_BYTES_MAX) {
       throw CapstanException.of(
@@ -100,7 +104,7 @@ public final class Limits {
     }
   }
 
-  /** One outcome as it travels, which must fit into an answer by itself. */
+  /** Checks that one serialized outcome fits in a response message. */
   public static void checkAnswer(long bytes) {
     long max = ANSWER_BYTES_MAX - ANSWER_SLACK_BYTES;
     if (bytes > max) {
@@ -110,7 +114,7 @@ public final class Limits {
     }
   }
 
-  /** The rows of a transaction's ranges so far. */
+  /** Checks the accumulated number of rows in a transaction's ranges. */
   public static void checkTransactionRows(int rows) {
     checkAtMost("rows in ranges", rows, "TRANSACTION_ROWS_MAX", TRANSACTION_ROWS_MAX);
   }
@@ -130,12 +134,15 @@ public final class Limits {
     checkAtMost("scan rows", rows, "SCAN_ROWS_MAX", SCAN_ROWS_MAX);
   }
 
-  /** How many conflicts a keyspace's journal is to keep; 0: it has none. */
+  /** Checks the capacity of a keyspace's conflict journal. 0 means no journal. */
   public static void checkConflicts(int kept) {
     checkAtMost("conflicts kept", Integer.toUnsignedLong(kept), "CONFLICTS_MAX", CONFLICTS_MAX);
   }
 
-  /** Names have lower-case ASCII letters, digits, '-' and '_', and start with a letter. */
+  /**
+   * Checks a keyspace name's length, that it starts with a letter, and that it contains only
+   * lowercase ASCII letters, digits, '-' and '_'.
+   */
   public static void checkKeyspaceName(String name) {
     checkAtMost("keyspace name characters", name.length(), "KEYSPACE_NAME_MAX", KEYSPACE_NAME_MAX);
     if (!KEYSPACE_NAME.matcher(name).matches()) {

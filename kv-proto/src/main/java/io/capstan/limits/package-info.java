@@ -1,6 +1,6 @@
 /**
- * The bounds on what a request may carry. Clients check them before sending and servers after
- * receiving, with the same functions. Pure: no I/O, clock, thread or randomness.
+ * The size limits of requests. Clients check them before sending and servers after receiving, with
+ * the same functions. This package uses no I/O, clocks, threads or randomness.
  */
 @NullMarked
 package io.capstan.limits;

@@ -3,14 +3,14 @@ package io.capstan.ring;
 import java.util.Arrays;
 
 /**
- * The part of a key that decides where it lies, in keyspaces with hash tags: what stands between
- * its first opening brace and the next closing one, as in {@code {user42}:cart}. A key without a
- * tag, or with an empty one, lies where its whole text does.
+ * The part of a key that determines its placement in keyspaces with hash tags. The tag is the text
+ * between the first opening brace and the next closing brace, as in {@code {user42}:cart}. A key
+ * with no tag or an empty tag is placed by the whole key.
  */
 public final class HashTag {
   private HashTag() {}
 
-  /** The bytes to hash. */
+  /** Returns the key's tag, or the whole key if the tag is missing or empty. */
   public static byte[] of(byte[] key) {
     int open = indexOf(key, '{', 0);
     int close = open < 0 ? -1 : indexOf(key, '}', open + 1);

@@ -4,9 +4,9 @@ import com.google.protobuf.ByteString;
 import io.capstan.v1.KeyRange;
 import java.util.Comparator;
 
-/** Makes ranges of keys, and says what is in them. */
+/** Static utility methods for key ranges. */
 public final class KeyRanges {
-  /** The order of keys. */
+  /** The unsigned lexicographic order of keys. */
   public static final Comparator<ByteString> ORDER = ByteString.unsignedLexicographicalComparator();
 
   public static final KeyRange ALL = KeyRange.getDefaultInstance();
@@ -19,17 +19,20 @@ public final class KeyRanges {
     return KeyRange.newBuilder().setStart(key).setEnd(successor(key)).build();
   }
 
-  /** The keys that begin with a prefix. */
+  /** Returns the range of all keys that start with the prefix. */
   public static KeyRange prefix(ByteString prefix) {
     return KeyRange.newBuilder().setStart(prefix).setEnd(prefixEnd(prefix)).build();
   }
 
-  /** The first key behind this one. */
+  /** Returns the smallest key that is greater than the given key. */
   public static ByteString successor(ByteString key) {
     return key.concat(ZERO);
   }
 
-  /** The first key behind all that begin with a prefix; empty: there is none. */
+  /**
+   * Returns the smallest key that is greater than all keys with the prefix, or an empty string if
+   * there is none.
+   */
   public static ByteString prefixEnd(ByteString prefix) {
     int last = prefix.size() - 1;
     while (last >= 0 && prefix.byteAt(last) == (byte) 0xFF) {
@@ -42,7 +45,7 @@ public final class KeyRanges {
     return ByteString.copyFrom(end);
   }
 
-  /** Whether it has just its start. */
+  /** Returns true if the range contains only its start key. */
   public static boolean isOne(KeyRange range) {
     ByteString end = range.getEnd();
     int size = range.getStart().size();

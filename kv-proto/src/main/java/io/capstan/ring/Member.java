@@ -1,14 +1,15 @@
 package io.capstan.ring;
 
 /**
- * A node as placement sees it.
+ * The attributes of a node that determine placement.
  *
- * @param id unique in the cluster, not empty
- * @param zone what fails together, such as a rack or a data centre; empty is a zone like any other
- * @param weight its share of the replicas relative to the other members', 1 to {@value #WEIGHT_MAX}
+ * @param id a non-empty id that is unique in the cluster
+ * @param zone the failure domain, such as a rack or a data center; the empty string is an ordinary
+ *     zone
+ * @param weight the node's relative share of the replicas, from 1 to {@value #WEIGHT_MAX}
  */
 public record Member(String id, String zone, int weight) {
-  /** The largest weight. */
+  /** The maximum weight. */
   public static final int WEIGHT_MAX = 1_000;
 
   public Member {

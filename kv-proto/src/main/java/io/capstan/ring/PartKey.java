@@ -5,31 +5,31 @@ import java.nio.ByteBuffer;
 import java.util.Optional;
 
 /**
- * The key of a row that holds a part of what is under a user's key, in a keyspace that keeps
- * siblings:
+ * The key of a row that holds one part of a user key's value, in a keyspace with siblings. The
+ * encoding is:
  *
  * <pre>
  *   user's key  0x00 0x01  kind (1 byte)  name  0x00 0x01  id (8 bytes)
  * </pre>
  *
- * <p>A 0x00 within the key or the name is followed by 0xFF. So rows lie in the order of the users'
- * keys, and the parts of one key lie together.
+ * <p>A 0x00 byte within the key or the name is escaped by appending 0xFF. Rows therefore sort by
+ * user key, and the parts of one key are adjacent.
  *
- * <p>No two writes that do not know of each other have the same id. It is chosen so that the part
- * lies in the slice of the user's key: the replicas of that one slice have all parts.
+ * <p>Concurrent writes never have the same id. The id is chosen so that the part hashes to the same
+ * slice as the user key, which puts all parts on that slice's replicas.
  *
- * @param key the user's
- * @param name of a field or an element, or the request id of an addition; otherwise empty
+ * @param key the user key
+ * @param name the name of a field or element, or the request id of an addition; otherwise empty
  */
 public record PartKey(ByteString key, Kind kind, ByteString name, long id) {
   private static final byte ESCAPED = (byte) 0xFF;
   private static final byte END = 1;
 
-  /** What a part is. */
+  /** The type of a part. */
   public enum Kind {
-    /** One of the values of a key. */
+    /** One sibling value of a key. */
     VALUE('v'),
-    /** What one client has counted, or one request has added. */
+    /** One client's count, or the amount that one request added. */
     COUNT('c'),
     /** An element of a set. */
     ELEMENT('s'),
@@ -43,12 +43,12 @@ public record PartKey(ByteString key, Kind kind, ByteString name, long id) {
     }
   }
 
-  /** What the keys of all parts of a kind begin with. */
+  /** Returns the row key prefix of all parts of the given kind. */
   public static ByteString prefix(ByteString key, Kind kind) {
     return escaped(key).concat(ByteString.copyFrom(new byte[] {kind.letter}));
   }
 
-  /** What the keys of all parts of one name begin with. */
+  /** Returns the row key prefix of all parts with the given kind and name. */
   public static ByteString prefix(ByteString key, Kind kind, ByteString name) {
     return prefix(key, kind).concat(escaped(name));
   }
@@ -65,9 +65,10 @@ public record PartKey(ByteString key, Kind kind, ByteString name, long id) {
   }
 
   /**
-   * The key of a new part.
+   * Creates the key of a new part in the same slice as the user key.
    *
-   * @param random where to begin to look for an id that lies in the right slice; some 256 are tried
+   * @param random the starting point of the search for a suitable id; about 256 ids are tried on
+   *     average
    */
   public static PartKey near(ByteString key, Kind kind, ByteString name, long random) {
     int slice = Token.sliceOf(key.toByteArray());
@@ -81,7 +82,7 @@ public record PartKey(ByteString key, Kind kind, ByteString name, long id) {
     return new PartKey(key, kind, name, id);
   }
 
-  /** The part of a row; empty: its key is not that of a part. */
+  /** Parses a row key. Returns empty if it is not the key of a part. */
   public static Optional<PartKey> parse(ByteString row) {
     int keyEnd = end(row, 0);
     if (keyEnd < 0 || keyEnd + 2 >= row.size()) {
@@ -103,7 +104,10 @@ public record PartKey(ByteString key, Kind kind, ByteString name, long id) {
     return Optional.empty();
   }
 
-  /** Where the text ends that begins here; below 0: nowhere. */
+  /**
+   * Returns the offset of the terminator of the escaped text at {@code from}, or -1 if there is
+   * none.
+   */
   private static int end(ByteString row, int from) {
     int at = from;
     while (at + 1 < row.size()) {
@@ -129,7 +133,7 @@ public record PartKey(ByteString key, Kind kind, ByteString name, long id) {
     return ByteString.copyFrom(text.flip());
   }
 
-  /** The key of the row. */
+  /** Returns the encoded row key. */
   public ByteString row() {
     ByteBuffer last = ByteBuffer.allocate(Long.BYTES).putLong(0, id);
     return prefix(key, kind, name).concat(ByteString.copyFrom(last));

@@ -10,25 +10,26 @@ import java.util.Set;
 import java.util.function.Predicate;
 
 /**
- * Which nodes hold which shard.
+ * The assignment of shard replicas to nodes, by consistent hashing with bounded loads.
  *
- * <p>For each shard the {@link Ring} is walked from the shard's first token, taking distinct nodes
- * in as many zones as there are, and passing over nodes that are full: no node holds more than 1.25
- * times its share of all replicas, rounded up (Mirrokni, Thorup and Zadimoghaddam, <em>Consistent
- * Hashing with Bounded Loads</em>, 2018). A node's share is its part of the total weight; a share
- * of more than every shard once is cut to that, and the rest is shared out among the lighter nodes.
+ * <p>For each shard, the algorithm walks the {@link Ring} from the shard's first token and picks
+ * distinct nodes in as many zones as possible. It skips full nodes, so that no node holds more than
+ * 1.25 times its share of all replicas, rounded up (Mirrokni, Thorup and Zadimoghaddam,
+ * <em>Consistent Hashing with Bounded Loads</em>, 2018). A node's share is proportional to its
+ * weight. It is capped at one replica of every shard, and the excess is distributed among the
+ * lighter nodes.
  *
- * <p>The bound yields where a shard would otherwise miss a replica, or a zone: zones count for more
- * than balance, so the only node of a zone may hold every shard. To let neither happen needlessly,
- * the walk looks ahead. Once the room that is left would barely do, it takes zones and nodes with
- * room for every shard to come before the others, because a zone or node serves a shard only once
- * and what it has beyond that is lost.
+ * <p>The load bound is exceeded if a shard would otherwise lack a replica or a zone. Zone diversity
+ * takes priority over balance, so the only node in a zone may hold every shard. To avoid exceeding
+ * the bound needlessly, the walk looks ahead: once the remaining capacity is tight, it prefers
+ * zones and nodes that have capacity for every remaining shard. A zone or node serves each shard
+ * only once, so capacity beyond that would be wasted.
  *
- * <p>The answer depends on the members, the number of shards, the replication and the seed, and on
- * nothing else. A node that joins S others of its weight moves about one replica in S + 1, most of
- * them to itself. The moves among the others are what the bound costs. They are few but not bounded
- * by construction: with 256 shards and up to 40 nodes expect less than 2 / (S + 1) in all; with few
- * shards for many nodes the bound bites more often, and more moves.
+ * <p>The result depends only on the members, the number of shards, the replication factor and the
+ * seed. When a node joins S others of equal weight, about 1 / (S + 1) of the replicas move, mostly
+ * to the new node. The load bound causes a few additional moves among the other nodes, for which
+ * there is no hard limit. With 256 shards and up to 40 nodes, expect less than 2 / (S + 1) in
+ * total. With few shards and many nodes, the bound is reached more often and more replicas move.
  *
  * <p>Thread safety: confined to one call of {@link #compute}.
  */
@@ -52,12 +53,13 @@ public final class Placement {
   }
 
   /**
-   * The preference list of every shard, by shard.
+   * Returns the preference list of every shard, indexed by shard.
    *
-   * @param members in any order, with distinct ids
-   * @param shards at least 1; more than {@link Token#SLICES} are for planning alone, since no shard
-   *     is smaller than a slice
-   * @param replication replicas per shard, at least 1; with fewer members the lists are shorter
+   * @param members the members in any order, with distinct ids
+   * @param shards at least 1; values above {@link Token#SLICES} are only useful for planning,
+   *     because a shard contains at least one slice
+   * @param replication the number of replicas per shard, at least 1; the lists are shorter if there
+   *     are fewer members
    */
   public static List<PreferenceList> compute(
       Collection<Member> members, int shards, int replication, long seed) {
@@ -70,7 +72,7 @@ public final class Placement {
     return new Placement(members, shards, replication, seed).placeAll();
   }
 
-  /** The most replicas that each member may hold. */
+  /** Returns the maximum number of replicas that each member may hold. */
   static Map<Member, Integer> loadBounds(Collection<Member> members, int shards, int replication) {
     Map<Member, Integer> bounds = new HashMap<>();
     Share.of(members, shards, replication)
@@ -93,7 +95,7 @@ public final class Placement {
   }
 
   private PreferenceList place(List<Member> walk, int shardsLeft) {
-    // Nothing is tight while none has room for every shard left.
+    // Capacity cannot be tight unless some zone or node has room for every remaining shard.
     boolean zonesTight = zoneRoomMax >= shardsLeft && isTight(zoneRoom.values(), shardsLeft);
     boolean nodesTight = roomMax >= shardsLeft && isTight(room.values(), shardsLeft);
     Predicate<Member> hasRoom = member -> roomOf(member) > 0;
@@ -112,7 +114,7 @@ public final class Placement {
             newNode.and(hasRoom),
             newNode);
     while (taken.size() < replication) {
-      // Once every zone is taken, the wishes for a new one would look through the whole walk.
+      // Once every zone is used, the new-zone predicates would scan the whole ring in vain.
       boolean zonesLeft = zones.size() < zoneRoom.size();
       Member next = firstByWish(walk, zonesLeft ? wishes : wishes.subList(3, wishes.size()));
       taken.add(next);
@@ -124,7 +126,9 @@ public final class Placement {
         walk.stream().filter(taken::contains).limit(taken.size()).map(Member::id).toList());
   }
 
-  /** The first on the walk that meets the first wish that anyone meets. */
+  /**
+   * Returns the first member in the walk that matches the first predicate that any member matches.
+   */
   private static Member firstByWish(List<Member> walk, List<Predicate<Member>> wishes) {
     return wishes.stream()
         .flatMap(wish -> walk.stream().filter(wish).limit(1))
@@ -133,12 +137,14 @@ public final class Placement {
   }
 
   /**
-   * Whether this shard must not pass over those with room for every shard left.
+   * Returns true if this shard must use the nodes or zones that have room for every remaining
+   * shard.
    *
-   * <p>The shards left can all be placed while the sum of min(room, shards left) is at least the
-   * replicas left (Gale and Ryser's condition for rows of equal length). This shard takes one from
-   * each term of those with room for all, whether it takes them or not; so when the spare room is
-   * less than their number, it must take them.
+   * <p>The remaining shards can all be placed as long as the sum of min(room, shards left) is at
+   * least the number of remaining replicas (the Gale-Ryser condition for rows of equal length).
+   * Placing this shard decrements the term of every candidate with room for all remaining shards,
+   * whether or not the candidate is picked. If the slack is less than the number of such
+   * candidates, the shard must pick them.
    */
   private boolean isTight(Collection<Integer> rooms, int shardsLeft) {
     long spare = -(long) shardsLeft * replication;

@@ -3,7 +3,7 @@ package io.capstan.ring;
 import java.util.List;
 
 /**
- * The nodes that hold a shard, the preferred ones first.
+ * The nodes that hold a shard, in order of preference.
  *
  * @param nodes distinct node ids; the list is copied
  */

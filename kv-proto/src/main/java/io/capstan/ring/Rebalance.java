@@ -18,24 +18,23 @@ import java.util.function.Predicate;
 import java.util.stream.Stream;
 
 /**
- * Which replicas go to other nodes after members came or went, or have another weight or zone. What
- * need not move stays where it is, unlike with a new {@link Placement}.
+ * A planner of the replica moves that are needed after members join, leave, or change their weight
+ * or zone. Unlike a new {@link Placement}, it leaves replicas in place unless they have to move.
  *
  * <ol>
- *   <li>Replicas of nodes that are no members any more go to those that hold least for their
- *       weight.
- *   <li>Shards that miss a zone get a replica there.
- *   <li>A node with less than 4/5 of its share is filled up to its share, by those that hold most.
- *   <li>A node with more than 5/4 of its share gives away what is above that.
+ *   <li>Replicas on former members move to the nodes with the lowest load relative to their weight.
+ *   <li>Shards that are missing a zone get a replica in that zone.
+ *   <li>A node below 4/5 of its share is filled up to its share from the most loaded nodes.
+ *   <li>A node above 5/4 of its share gives away the excess.
  * </ol>
  *
- * <p>Between 4/5 and 5/4 nothing moves. So where the others are within that, a node that joins
- * moves its share and nothing else, and one that goes moves what it had. As in a new placement,
- * zones count for more than balance.
+ * <p>A load between 4/5 and 5/4 triggers no moves. If all other nodes are within that band, a
+ * joining node receives only its share, and a leaving node gives away only its own replicas. As in
+ * a new placement, zone diversity takes priority over balance.
  *
- * <p>The answer depends on the members and on where the replicas are, and on nothing else. Which of
- * several shards a node takes is decided by the hash of both (Thaler and Ravishankar, <em>Using
- * Name-Based Mappings to Increase Hit Rates</em>, 1998).
+ * <p>The result depends only on the members and the current placement. Ties between shards are
+ * broken by rendezvous hashing (Thaler and Ravishankar, <em>Using Name-Based Mappings to Increase
+ * Hit Rates</em>, 1998).
  *
  * <p>Thread safety: confined to one call of {@link #plan}.
  */
@@ -49,18 +48,19 @@ public final class Rebalance {
   private final int zonesWanted;
 
   /**
-   * One replica that changes its node.
+   * The move of one replica to another node.
    *
-   * @param from empty: the shard gets one more replica than it had
-   * @param to empty: there are fewer members than replicas, and this one goes
+   * @param from the source node, or empty if the shard gains a replica
+   * @param to the target node, or empty if the replica is dropped because there are fewer members
+   *     than replicas
    */
   public record Move(int shard, String from, String to) {}
 
   /**
-   * What is to be done.
+   * A rebalancing plan.
    *
-   * @param placement the preference list of every shard afterwards
-   * @param moves from the present lists to those, by shard
+   * @param placement the preference list of every shard after the moves
+   * @param moves the moves that lead from the current lists to {@code placement}, ordered by shard
    */
   public record Plan(List<PreferenceList> placement, List<Move> moves) {
     public Plan {
@@ -79,7 +79,10 @@ public final class Rebalance {
       this.share = share;
     }
 
-    /** What it holds for each replica of its share, with so many more. */
+    /**
+     * Returns the ratio of this node's load to its share, assuming {@code more} additional
+     * replicas.
+     */
     double fullness(int more) {
       return (shards.size() + more) / share.replicas();
     }
@@ -107,11 +110,11 @@ public final class Rebalance {
   }
 
   /**
-   * Plans moves that put every replica on a member, and no member too far from its share.
+   * Plans moves that put every replica on a member and keep every member close to its share.
    *
-   * @param members those that may hold replicas, with distinct ids; leave out a node that is to go
-   * @param now the preference list of every shard
-   * @param replication replicas per shard, at least 1
+   * @param members the nodes that may hold replicas, with distinct ids; omit a node to drain it
+   * @param now the current preference list of every shard
+   * @param replication the number of replicas per shard, at least 1
    */
   public static Plan plan(Collection<Member> members, List<PreferenceList> now, int replication) {
     if (replication < 1) {
@@ -162,7 +165,8 @@ public final class Rebalance {
   }
 
   /**
-   * The slot of the replica that its shard's zones can do without; of several the fullest node's.
+   * Returns the slot of the most loaded replica that shares its zone with another replica of the
+   * shard.
    */
   private int fullestOfSharedZone(int shard) {
     String[] replicas = slots.get(shard);
@@ -186,7 +190,10 @@ public final class Rebalance {
     }
   }
 
-  /** Moves one replica here, from the fullest node that has a fitting one; false when none has. */
+  /**
+   * Moves one replica to the node from the most loaded node that has a suitable one. Returns false
+   * if there is none.
+   */
   private boolean takeFromFullest(Holder to) {
     return holders.values().stream()
         .filter(from -> from.fullness(0) > to.fullness(1))
@@ -208,7 +215,10 @@ public final class Rebalance {
         .anyMatch(to -> move(from, to));
   }
 
-  /** Moves one replica for which no zone is lost; false when there is none. */
+  /**
+   * Moves one replica without reducing its shard's number of zones. Returns false if none
+   * qualifies.
+   */
   private boolean move(Holder from, Holder to) {
     String zone = to.member.zone();
     Predicate<Integer> fits =
@@ -235,7 +245,7 @@ public final class Rebalance {
     return Objects.requireNonNull(holders.get(slots.get(shard)[slot]));
   }
 
-  /** The zones that have a replica of a shard, apart from the one in a slot. */
+  /** Returns the zones of a shard's replicas, ignoring the slot {@code leftOut}. */
   private Set<String> zones(int shard, int leftOut) {
     Set<String> zones = new HashSet<>();
     String[] replicas = slots.get(shard);
@@ -257,7 +267,7 @@ public final class Rebalance {
     to.shards.add(shard);
   }
 
-  /** Decides between equals; spreads what a node takes over the shards. */
+  /** Returns a tie-breaking hash that spreads a node's replicas over the shards. */
   private static long rank(Holder holder, int shard) {
     return Token.of((holder.member.id() + "#" + shard).getBytes(UTF_8));
   }

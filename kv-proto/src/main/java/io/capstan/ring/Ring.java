@@ -13,13 +13,12 @@ import java.util.RandomAccess;
 import java.util.Set;
 
 /**
- * The members on a circle of tokens, each at as many positions as its weight deserves (Karger et
- * al., <em>Consistent Hashing and Random Trees</em>, 1997; DeCandia et al., <em>Dynamo</em>, 2007,
- * section 4.2).
+ * A consistent hash ring on which each member has a number of positions (virtual nodes)
+ * proportional to its weight (Karger et al., <em>Consistent Hashing and Random Trees</em>, 1997;
+ * DeCandia et al., <em>Dynamo</em>, 2007, section 4.2).
  *
- * <p>A position is the token of the member's id, '#', the position's number, and the seed as eight
- * bytes: it depends on nothing else, so a member that comes or goes leaves the others where they
- * are.
+ * <p>A position is the hash of the member's id, '#', the position's number, and the seed as eight
+ * bytes. It depends on nothing else, so adding or removing a member does not move the others.
  *
  * <p>Thread safety: immutable.
  */
@@ -39,9 +38,9 @@ public final class Ring {
   }
 
   /**
-   * The ring of some members, in whatever order they come.
+   * Creates the ring of the given members, whose order does not matter.
    *
-   * @throws IllegalArgumentException when two members share an id
+   * @throws IllegalArgumentException if two members have the same id
    */
   public static Ring of(Collection<Member> members, long seed) {
     Set<String> ids = new HashSet<>();
@@ -59,8 +58,8 @@ public final class Ring {
   }
 
   /**
-   * Every member once, in the order in which a walk from the token first meets it. The list walks
-   * only as far as it is read; it is confined to one thread.
+   * Returns each member once, in ring order starting at the token. The list is computed lazily and
+   * is not thread-safe.
    */
   public List<Member> walk(long token) {
     return new Walk(firstAtOrAfter(token));

@@ -8,15 +8,15 @@ import java.util.List;
 import java.util.Map;
 
 /**
- * How many of all replicas a member is to hold, as a fraction: its part of the total weight. A
- * share of more than every shard once is cut to that, and the rest is shared out among the lighter
+ * The number of replicas that a member should hold, as a fraction proportional to its weight. A
+ * share is capped at one replica of every shard, and the excess is distributed among the lighter
  * members.
  */
 record Share(long dividend, long divisor) {
   /** The load bound is this many quarters of the share. */
   private static final int BOUND_QUARTERS = 5;
 
-  /** The share of each member. */
+  /** Returns the share of each member. */
   static Map<Member, Share> of(Collection<Member> members, int shards, int replication) {
     List<Member> heaviestFirst = new ArrayList<>(members);
     heaviestFirst.sort(Comparator.comparing(Member::weight).reversed());
@@ -36,7 +36,7 @@ record Share(long dividend, long divisor) {
     return shares;
   }
 
-  /** 1.25 times the share, rounded up. */
+  /** Returns the load bound: 1.25 times the share, rounded up. */
   int bound() {
     long quarters = 4 * divisor;
     return (int) ((BOUND_QUARTERS * dividend + quarters - 1) / quarters);

@@ -4,17 +4,17 @@ import java.nio.ByteBuffer;
 import java.nio.ByteOrder;
 
 /**
- * The place of a key on the ring: the first 64 bits of its MurmurHash3 x64 128 with seed 0, read as
- * an unsigned number.
+ * The position of a key on the ring: the first 64 bits of its MurmurHash3 x64 128 hash with seed 0,
+ * interpreted as an unsigned number.
  *
- * <p>The function is fixed for ever: rows lie where it put them. The top eight bits of a token are
- * its slice, one of {@value #SLICES} equal parts of the ring, which are the unit of placement
- * (DeCandia et al., <em>Dynamo</em>, 2007, section 6.2, strategy 3).
+ * <p>The hash function must never change, because it determines where rows are stored. The top
+ * eight bits of a token are its slice, one of the {@value #SLICES} equal token ranges that are the
+ * unit of placement (DeCandia et al., <em>Dynamo</em>, 2007, section 6.2, strategy 3).
  *
  * <p>The hash is Austin Appleby's {@code MurmurHash3_x64_128}, which is in the public domain.
  */
 public final class Token {
-  /** How many slices the ring has. */
+  /** The number of slices in the ring. */
   public static final int SLICES = 256;
 
   private static final int SLICE_SHIFT = Long.SIZE - 8;
@@ -24,7 +24,7 @@ public final class Token {
 
   private Token() {}
 
-  /** The token of a key. Compare tokens with {@link Long#compareUnsigned}. */
+  /** Returns the token of a key. Compare tokens with {@link Long#compareUnsigned}. */
   public static long of(byte[] key) {
     ByteBuffer bytes = ByteBuffer.wrap(key).order(ByteOrder.LITTLE_ENDIAN);
     long h1 = 0;
@@ -41,31 +41,32 @@ public final class Token {
     return finish(h1 ^ key.length, h2 ^ key.length);
   }
 
-  /** The slice of a key, 0 to 255. */
+  /** Returns the slice of a key, from 0 to 255. */
   public static int sliceOf(byte[] key) {
     return sliceOf(of(key));
   }
 
-  /** The slice that a token is in. */
+  /** Returns the slice that contains a token. */
   public static int sliceOf(long token) {
     return (int) (token >>> SLICE_SHIFT);
   }
 
   /**
-   * The part of its slice that a key is in: the bits of its token behind those of the slice.
+   * Returns the subrange of its slice that contains a key: the token bits that follow the slice
+   * bits.
    *
-   * @param bits how many of them, 1 to 31
+   * @param bits the number of bits to return, from 1 to 31
    */
   public static int partOf(byte[] key, int bits) {
     return (int) ((of(key) << (Long.SIZE - SLICE_SHIFT)) >>> (Long.SIZE - bits));
   }
 
-  /** The lowest token of a slice. */
+  /** Returns the lowest token of a slice. */
   static long startOf(int slice) {
     return (long) slice << SLICE_SHIFT;
   }
 
-  /** Up to eight of the remaining bytes as a little-endian number. */
+  /** Reads up to eight of the remaining bytes as a little-endian number. */
   private static long tailWord(ByteBuffer bytes) {
     long word = 0;
     for (int shift = 0; shift < Long.SIZE && bytes.hasRemaining(); shift += Byte.SIZE) {

@@ -1,7 +1,7 @@
 /**
- * Where a key lives: key to token to slice to shard to the nodes that hold it. Clients and servers
- * must compute it alike, so everything here is a pure function with golden tests; no result depends
- * on the order of its input, on hash order, or on the machine.
+ * Partitioning and placement: the mapping from key to token, slice, shard and nodes. Clients and
+ * servers must compute identical results, so everything here is a pure function with golden tests.
+ * No result depends on input order, hash iteration order, or the machine.
  */
 @NullMarked
 package io.capstan.ring;

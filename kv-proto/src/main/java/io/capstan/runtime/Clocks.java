@@ -2,7 +2,7 @@ package io.capstan.runtime;
 
 import java.time.InstantSource;
 
-/** The wall clock of the machine: for stamps and expiry, never for elapsed time. */
+/** The system wall clock. Use it for stamps and expiry, never to measure elapsed time. */
 public final class Clocks {
   private Clocks() {}
 

@@ -7,21 +7,22 @@ import java.util.concurrent.Executor;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Lets a thread finish a series of operations before it writes to a stream or wakes another thread.
+ * Per-thread coalescing of flushes, which lets a thread finish a series of operations before it
+ * writes to a stream or wakes another thread.
  *
- * <p>A message or a wake-up costs several times what one small operation does. So code that queues
- * something asks for its flush with {@link #soon}. Inside {@link #after}, the flush runs once, when
- * the series has ended. Elsewhere it runs at once. Nothing ever waits for work that has yet to
- * arrive.
+ * <p>Sending a message or waking a thread costs several times as much as a small operation. Code
+ * that enqueues work therefore requests its flush with {@link #soon}. Inside {@link #after}, the
+ * flush runs once, at the end of the series. Elsewhere it runs immediately. A flush is never
+ * delayed to wait for future work.
  *
- * <p>Code inside {@link #after} must not wait for something that it has queued.
+ * <p>Code inside {@link #after} must not block on work that it has enqueued.
  *
  * <p>Thread safety: each thread has its own series.
  */
 public final class Flushes {
   private static final ThreadLocal<Flushes> OF_THREAD = ThreadLocal.withInitial(Flushes::new);
 
-  /** Further tasks of {@link #hereOr} are left to other threads. */
+  /** The maximum number of tasks that {@link #hereOr} runs inline in one series. */
   private static final int TASKS_MAX = 256;
 
   private final Set<Runnable> due = new LinkedHashSet<>();
@@ -31,7 +32,9 @@ public final class Flushes {
 
   private Flushes() {}
 
-  /** Runs a series of operations, and then the flushes that it has asked for, also if it fails. */
+  /**
+   * Runs a series of operations and then the flushes that it requested, even if the series throws.
+   */
   public static void after(Runnable series) {
     Flushes flushes = OF_THREAD.get();
     if (flushes.collecting) {
@@ -52,11 +55,11 @@ public final class Flushes {
   }
 
   /**
-   * Runs a flush at the end of this thread's series, or now if there is none.
+   * Runs a flush at the end of this thread's series, or immediately if there is no series.
    *
-   * @param flush the same object each time, or it runs as often as it was asked for
+   * @param flush the action; requests are coalesced only if they pass the same object
    */
-  @SuppressWarnings("ReferenceEquality") // only a shortcut
+  @SuppressWarnings("ReferenceEquality") // only a fast path
   public static void soon(Runnable flush) {
     Flushes flushes = OF_THREAD.get();
     if (!flushes.collecting) {
@@ -67,19 +70,19 @@ public final class Flushes {
     }
   }
 
-  /** Runs the flushes that this thread's series has asked for so far. */
+  /** Runs the flushes that this thread's series has requested so far. */
   public static void now() {
     OF_THREAD.get().runAll();
   }
 
-  /** Runs each task as one series. */
+  /** Returns an executor that runs each task as one series. */
   public static Executor afterEach(Executor executor) {
     return task -> executor.execute(() -> after(task));
   }
 
   /**
-   * Runs a short task as part of the caller's series if it has one and may block, else on the
-   * executor.
+   * Returns an executor for short tasks that runs them inline if the caller is in a series and may
+   * block, and otherwise on the given executor.
    */
   public static Executor hereOr(Executor executor) {
     return task -> {
@@ -93,7 +96,10 @@ public final class Flushes {
     };
   }
 
-  /** A flush may ask for further ones. One that fails does not keep the others from running. */
+  /**
+   * Runs all pending flushes, including those that they request. A failed flush does not prevent
+   * the others from running.
+   */
   private void runAll() {
     RuntimeException failure = null;
     while (!due.isEmpty()) {

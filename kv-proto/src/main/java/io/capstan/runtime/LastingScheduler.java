@@ -6,10 +6,10 @@ import java.util.concurrent.ThreadFactory;
 import java.util.concurrent.TimeUnit;
 
 /**
- * A scheduler of one thread whose repeated tasks go on after a failure; the JDK's never runs a task
- * again that threw, and tells nobody.
+ * A single-threaded scheduler whose periodic tasks keep running after a failure. The JDK's
+ * scheduler silently stops running a task that has thrown.
  *
- * <p>Thread safety: safe for use by several threads.
+ * <p>Thread safety: safe for concurrent use.
  */
 final class LastingScheduler extends ScheduledThreadPoolExecutor {
   LastingScheduler(ThreadFactory threads) {
@@ -28,7 +28,10 @@ final class LastingScheduler extends ScheduledThreadPoolExecutor {
     return super.scheduleAtFixedRate(new Lasting(task), initialDelay, period, unit);
   }
 
-  /** Never throws. Its runs do not overlap, and each sees what the one before has written. */
+  /**
+   * A task wrapper that never throws. Runs must not overlap, and each must see the writes of the
+   * previous one.
+   */
   static final class Lasting implements Runnable {
     private final Runnable task;
     private boolean failing;

@@ -6,16 +6,16 @@ import java.util.function.BooleanSupplier;
 import java.util.function.Supplier;
 
 /**
- * Waiting for something outside this process that cannot call back.
+ * A poller for conditions outside this process that offer no callback.
  *
- * @param every the pause between two looks
+ * @param every the interval between polls
  */
 public record Poll(Ticker ticker, Duration every) {
   public static Poll system() {
     return new Poll(Ticker.system(), Duration.ofMillis(100));
   }
 
-  /** Looks until it is so, or the limit has passed; true when it was so. */
+  /** Blocks until the condition holds. Returns false on timeout or interruption. */
   public boolean until(Duration limit, BooleanSupplier condition) {
     long start = ticker.nanos();
     while (!condition.getAsBoolean()) {
@@ -27,10 +27,11 @@ public record Poll(Ticker ticker, Duration every) {
   }
 
   /**
-   * Looks until it is so; gives up when nothing has moved for that long.
+   * Blocks until the condition holds. Returns false if there is no progress for {@code quiet}, on
+   * timeout, or on interruption.
    *
-   * @param progress what is the same as before as long as nothing moves
-   * @param most how long at all
+   * @param most the overall timeout
+   * @param progress supplies a value that changes whenever progress is made
    */
   public boolean whileMoving(
       Duration quiet, Duration most, Supplier<?> progress, BooleanSupplier condition) {
@@ -52,7 +53,7 @@ public record Poll(Ticker ticker, Duration every) {
     return true;
   }
 
-  /** Waits one step; false when the thread was interrupted. */
+  /** Sleeps for one interval. Returns false if the thread was interrupted. */
   public boolean pause() {
     try {
       TimeUnit.NANOSECONDS.sleep(every.toNanos());

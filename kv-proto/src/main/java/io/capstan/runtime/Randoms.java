@@ -4,19 +4,22 @@ import java.security.SecureRandom;
 import java.util.SplittableRandom;
 import java.util.random.RandomGenerator;
 
-/** Sources of random numbers: one that nobody can predict, one that a seed replays. */
+/** Factories for secure and for seeded random number generators. */
 public final class Randoms {
   private Randoms() {}
 
   /**
-   * For ids that must not collide between processes, and for jitter. Thread safety: safe for use by
-   * several threads.
+   * Returns a secure generator, for jitter and for ids that must not collide between processes. The
+   * generator is thread-safe.
    */
   public static RandomGenerator system() {
     return new SecureRandom();
   }
 
-  /** The same seed gives the same numbers for ever. Thread safety: confine it to one thread. */
+  /**
+   * Returns a generator that always produces the same sequence for the same seed. The generator is
+   * not thread-safe.
+   */
   public static RandomGenerator seeded(long seed) {
     return new SplittableRandom(seed);
   }

@@ -7,10 +7,10 @@ import java.util.concurrent.atomic.AtomicReference;
 import java.util.random.RandomGenerator;
 
 /**
- * One writer's stamps: each is later than every stamp that this writer has given or seen
- * (protocols.md Q1).
+ * A generator of one writer's stamps (hybrid logical clock timestamps). Each stamp is later than
+ * every stamp that this writer has issued or seen (protocols.md Q1).
  *
- * <p>Thread safety: safe for use by several threads.
+ * <p>Thread safety: safe for concurrent use.
  */
 public final class Stamper {
   private final long writerHigh;
@@ -19,9 +19,10 @@ public final class Stamper {
   private final AtomicLong sequence = new AtomicLong();
 
   /**
-   * A writer that nobody else is.
+   * Creates a generator with a new writer id.
    *
-   * @param random gives the writer its 128 bits; of a process that starts again, others
+   * @param random the source of the 128-bit writer id; must yield a different id after a process
+   *     restart
    */
   public Stamper(RandomGenerator random) {
     this.writerHigh = random.nextLong();
@@ -29,16 +30,16 @@ public final class Stamper {
   }
 
   /**
-   * The stamp of the next write.
+   * Returns the stamp for the next write.
    *
-   * @param nowMillis the wall clock, in milliseconds since 1970
+   * @param nowMillis the wall-clock time in milliseconds since the Unix epoch
    */
   public Stamp next(long nowMillis) {
     HybridTime time = last.updateAndGet(before -> before.tick(nowMillis));
     return new Stamp(time, writerHigh, writerLow, sequence.incrementAndGet());
   }
 
-  /** Another writer's stamp was seen: what comes next is later. */
+  /** Records another writer's stamp, so that all subsequent stamps are later. */
   public void seen(Stamp stamp) {
     last.updateAndGet(before -> before.compareTo(stamp.time()) >= 0 ? before : stamp.time());
   }

@@ -7,11 +7,11 @@ import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.function.BooleanSupplier;
 
 /**
- * Runs a task again and again, but only while there is work for it. So an idle process does not
- * wake up.
+ * A periodic task that is scheduled only while it has work, so that an idle process does not wake
+ * up.
  *
- * <p>Thread safety: safe for use by several threads. A run begins after the one before has ended,
- * and sees what that one wrote.
+ * <p>Thread safety: safe for concurrent use. Runs do not overlap, and each sees the writes of the
+ * previous one.
  */
 public final class Sweeper {
   private final ScheduledExecutorService timers;
@@ -19,10 +19,13 @@ public final class Sweeper {
   private final BooleanSupplier hasWork;
   private final Runnable sweep;
 
-  // Whether a sweep goes on, or is on its way.
+  // True while a sweep is running or scheduled.
   private final AtomicBoolean sweeping = new AtomicBoolean();
 
-  /** One that does nothing until {@link #soon}. It ends with its timers. */
+  /**
+   * Creates a sweeper that is idle until {@link #soon} is called, and stops when {@code timers} is
+   * shut down.
+   */
   public Sweeper(
       ScheduledExecutorService timers, long pauseMillis, BooleanSupplier hasWork, Runnable sweep) {
     this.timers = timers;
@@ -31,25 +34,26 @@ public final class Sweeper {
     this.sweep = new LastingScheduler.Lasting(sweep);
   }
 
-  /** To be called after work was added: a sweep follows within one pause. */
+  /** Ensures that a sweep starts within one pause. Call this after adding work. */
   public void soon() {
     if (!sweeping.get() && sweeping.compareAndSet(false, true)) {
       try {
         var unused = timers.schedule(this::run, pauseMillis, TimeUnit.MILLISECONDS);
       } catch (RejectedExecutionException shutDown) {
-        // The process stops, and nobody waits any more.
+        // The process is shutting down, so the sweep is no longer needed.
       }
     }
   }
 
-  /** Whether no sweep goes on or is on its way. */
+  /** Returns true if no sweep is running or scheduled. */
   public boolean isIdle() {
     return !sweeping.get();
   }
 
   private void run() {
     sweep.run();
-    // In this order: work that is added in between starts its own sweep, or is seen here.
+    // Clear the flag first, so that concurrently added work either schedules its own sweep or is
+    // seen below.
     sweeping.set(false);
     if (hasWork.getAsBoolean()) {
       soon();

@@ -8,26 +8,29 @@ import java.util.concurrent.ThreadFactory;
 import java.util.concurrent.atomic.AtomicInteger;
 
 /**
- * Every thread of the product: named, and a daemon, so that none keeps a process alive.
+ * The factory for all of Capstan's threads. They are named daemon threads, so none keeps a process
+ * alive.
  *
- * <p>Thread safety: safe for use by several threads.
+ * <p>Thread safety: safe for concurrent use.
  */
 public final class Threads {
   private Threads() {}
 
-  /** Makes daemons named {@code prefix-0}, {@code prefix-1} and so on. */
+  /** Returns a factory of daemon threads named {@code prefix-0}, {@code prefix-1} and so on. */
   public static ThreadFactory daemon(String prefix) {
     AtomicInteger next = new AtomicInteger();
     return task -> daemon(prefix + "-" + next.getAndIncrement(), task);
   }
 
-  /** The same for threads that answers arrive on, or that keep time: they must not block. */
+  /**
+   * Returns a factory of daemon threads that must not block, such as event loops and timer threads.
+   */
   public static ThreadFactory unblocked(String prefix) {
     AtomicInteger next = new AtomicInteger();
     return task -> new Unblocked(task, prefix + "-" + next.getAndIncrement());
   }
 
-  /** Whether the calling thread may wait for an answer. */
+  /** Returns true if the calling thread may block, for example to wait for a response. */
   public static boolean mayBlock() {
     return !(Thread.currentThread() instanceof Unblocked);
   }
@@ -39,14 +42,14 @@ public final class Threads {
     }
   }
 
-  /** One daemon, not started yet. */
+  /** Creates a daemon thread without starting it. */
   public static Thread daemon(String name, Runnable task) {
     Thread thread = new Thread(task, name);
     thread.setDaemon(true);
     return thread;
   }
 
-  /** One daemon, running. */
+  /** Creates and starts a daemon thread. */
   public static Thread start(String name, Runnable task) {
     Thread thread = daemon(name, task);
     thread.start();
@@ -54,9 +57,9 @@ public final class Threads {
   }
 
   /**
-   * One thread for short tasks that do not block; a cancelled task leaves its queue at once. A
-   * repeated task goes on after it failed, which the thread's handler of uncaught exceptions is
-   * told once, until the task succeeds again.
+   * Creates a single-threaded scheduler for short, non-blocking tasks. Canceled tasks are removed
+   * from the queue immediately. A periodic task keeps running after it throws, and the first of
+   * consecutive failures is reported to the thread's uncaught exception handler.
    */
   public static ScheduledExecutorService scheduler(String name) {
     ScheduledThreadPoolExecutor scheduler = new LastingScheduler(unblocked(name));
@@ -64,7 +67,7 @@ public final class Threads {
     return scheduler;
   }
 
-  /** A fixed number of threads. The queue has no bound: the caller bounds what it submits. */
+  /** Creates a fixed thread pool. Its queue is unbounded, so the caller must limit submissions. */
   public static ExecutorService fixed(String name, int threads) {
     return Executors.newFixedThreadPool(threads, daemon(name));
   }

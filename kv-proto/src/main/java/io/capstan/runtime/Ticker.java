@@ -1,17 +1,17 @@
 package io.capstan.runtime;
 
 /**
- * A monotonic clock: what deadlines, back-off and elapsed times are measured with. Never mixed with
- * wall time, for which {@link Clocks} is the seam.
+ * A monotonic clock for deadlines, backoff and elapsed time. Never mix its values with wall-clock
+ * time, which {@link Clocks} provides.
  *
- * <p>Thread safety: safe for use by several threads.
+ * <p>Thread safety: safe for concurrent use.
  */
 @FunctionalInterface
 public interface Ticker {
-  /** Nanoseconds since an arbitrary origin; only differences mean something. */
+  /** Returns the nanoseconds since an arbitrary origin. Only differences are meaningful. */
   long nanos();
 
-  /** The machine's own. */
+  /** Returns the ticker that reads {@code System.nanoTime}. */
   static Ticker system() {
     return System::nanoTime;
   }

@@ -9,29 +9,34 @@ import java.util.SortedMap;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A map from what was seen to how far it was seen, that forgets the lowest floors when it is full
- * and remembers the highest floor that it forgot.
+ * A bounded map from keys to floors (the highest versions seen). When full, it evicts the lowest
+ * floors and remembers the highest evicted one as {@link #forgotten}.
  *
- * <p>Invariant: every listed floor is above {@link #forgotten}. So what is not listed was seen no
- * further than {@code forgotten}, and a floor may be raised or merged in any order: the result
- * lists exactly the floors above the highest one that any order would have forgotten. That makes
- * {@link #merge} commutative, associative and idempotent, and no floor is lost: each is still
- * listed, or covered by {@code forgotten}.
+ * <p>Invariant: every listed floor is above {@code forgotten}, which is an upper bound for all
+ * unlisted keys. Floors can be raised and merged in any order, because the result lists exactly the
+ * floors above the highest one that any order would have evicted. This makes {@link #merge}
+ * commutative, associative and idempotent. No floor is lost: each is either listed or covered by
+ * {@code forgotten}.
  *
- * <p>The tempting wrong change is to list a floor at or below {@code forgotten}: the same key may
- * have been forgotten with a higher one.
+ * <p>Never list a floor at or below {@code forgotten}, because the same key may have been evicted
+ * with a higher floor.
  *
  * <p>Thread safety: immutable.
  */
 final class BoundedFloors<K extends Comparable<K>, F extends Comparable<F>> {
   private final int limit;
 
-  /** By key. A list, because it is copied for every answer that a client gets. */
+  /**
+   * Sorted by key. This is a list because it is copied for every response that a client receives.
+   */
   private final List<Map.Entry<K, F>> floors;
 
   private final @Nullable F forgotten;
 
-  /** Of all, listed or forgotten; null: there is none. Every write of a client asks for it. */
+  /**
+   * The highest listed or evicted floor, or null if there is none. Cached because every client
+   * write needs it.
+   */
   private final @Nullable F highest;
 
   private BoundedFloors(int limit, List<Map.Entry<K, F>> floors, @Nullable F forgotten) {
@@ -55,15 +60,15 @@ final class BoundedFloors<K extends Comparable<K>, F extends Comparable<F>> {
     return highest;
   }
 
-  /** Nothing seen. */
+  /** Returns an empty map. */
   static <K extends Comparable<K>, F extends Comparable<F>> BoundedFloors<K, F> none(int limit) {
     return new BoundedFloors<K, F>(limit, List.of(), null);
   }
 
   /**
-   * The floors that were listed and forgotten elsewhere.
+   * Creates a map from its listed floors and its highest evicted floor.
    *
-   * @throws IllegalArgumentException when they break the invariant or are too many
+   * @throws IllegalArgumentException if the floors violate the invariant or exceed the limit
    */
   static <K extends Comparable<K>, F extends Comparable<F>> BoundedFloors<K, F> of(
       int limit, SortedMap<K, F> listed, @Nullable F forgotten) {
@@ -85,7 +90,7 @@ final class BoundedFloors<K extends Comparable<K>, F extends Comparable<F>> {
     return sorted;
   }
 
-  /** Where a key is, or would be, as {@link Collections#binarySearch} says it. */
+  /** Returns the index of a key, with the conventions of {@link Collections#binarySearch}. */
   private static <K extends Comparable<K>, F> int find(List<Map.Entry<K, F>> floors, K key) {
     int low = 0;
     int high = floors.size() - 1;
@@ -104,23 +109,23 @@ final class BoundedFloors<K extends Comparable<K>, F extends Comparable<F>> {
     return -low - 1;
   }
 
-  /** What was seen of one key, when it is listed. */
+  /** Returns the floor of a key, or null if the key is not listed. */
   @Nullable F get(K key) {
     int at = find(floors, key);
     return at < 0 ? null : floors.get(at).getValue();
   }
 
-  /** The highest floor that is not listed any more; a bound on every key that is not listed. */
+  /** Returns the highest evicted floor, which is an upper bound for every unlisted key. */
   Optional<F> forgotten() {
     return Optional.ofNullable(forgotten);
   }
 
-  /** The highest floor, listed or forgotten. */
+  /** Returns the highest listed or evicted floor. */
   Optional<F> highest() {
     return Optional.ofNullable(highest);
   }
 
-  /** The listed floors, by key. */
+  /** Returns the listed floors in key order. */
   Iterable<Map.Entry<K, F>> listed() {
     return floors;
   }
@@ -133,17 +138,17 @@ final class BoundedFloors<K extends Comparable<K>, F extends Comparable<F>> {
     return floors.isEmpty() && forgotten == null;
   }
 
-  /** These floors, one of them at least as high as given. */
+  /** Returns a map in which the key's floor is at least {@code floor}. */
   BoundedFloors<K, F> raise(K key, F floor) {
     return merge(List.of(Map.entry(key, floor)), null);
   }
 
-  /** These floors, several of them at least as high as given. */
+  /** Returns a map in which each given key's floor is at least the given one. */
   BoundedFloors<K, F> raiseAll(Map<K, F> more) {
     return merge(byKey(more), null);
   }
 
-  /** The higher of both, key by key. */
+  /** Returns the per-key maximum of both maps. */
   BoundedFloors<K, F> merge(BoundedFloors<K, F> other) {
     return merge(other.floors, other.forgotten);
   }
@@ -181,15 +186,15 @@ final class BoundedFloors<K extends Comparable<K>, F extends Comparable<F>> {
     }
   }
 
-  /** The floor of one key alone, and what was forgotten. */
+  /** Returns a map with only the given key's floor and the highest evicted floor. */
   BoundedFloors<K, F> only(K key) {
     int at = find(floors, key);
     return new BoundedFloors<>(limit, at < 0 ? List.of() : List.of(floors.get(at)), forgotten);
   }
 
   /**
-   * These floors without those that the other ones reach. Whoever leaves floors out answers for
-   * them in another way; a merge with an older copy brings them back.
+   * Returns a map without the floors that {@code other} lists with an equal or higher value. The
+   * caller must track the removed floors in another way. Merging with an older copy restores them.
    */
   BoundedFloors<K, F> without(BoundedFloors<K, F> other) {
     List<Map.Entry<K, F>> left = new ArrayList<>(floors);
@@ -211,7 +216,7 @@ final class BoundedFloors<K extends Comparable<K>, F extends Comparable<F>> {
     return forgotten != null && floor.compareTo(forgotten) <= 0;
   }
 
-  /** The lowest floor that leaves at most {@link #limit} above it. */
+  /** Returns the lowest floor that has at most {@link #limit} floors above it. */
   private F highestToForget(List<Map.Entry<K, F>> wanted) {
     List<Map.Entry<K, F>> lowestFirst = new ArrayList<>(wanted);
     lowestFirst.sort(Map.Entry.comparingByValue());

@@ -4,28 +4,28 @@ import io.capstan.ring.Token;
 import java.nio.charset.StandardCharsets;
 
 /**
- * One life of a cluster's name, as 64 bits: what tells a cluster from another one that was formed
- * under the same name.
+ * A 64-bit id that distinguishes a cluster from others that were formed under the same name.
  *
- * <p>It follows from the disk of the first member, whose own incarnation was drawn at random when
- * the disk was new. So all who know the members know it, and nobody has to agree on it.
+ * <p>The id is derived from the first member's disk incarnation, which is chosen randomly when the
+ * disk is initialized. Anyone who knows the members can therefore compute it without consensus.
  */
 public final class ClusterIncarnation {
-  /** Nobody checks this one. */
+  /** The unknown incarnation, which is never checked. */
   public static final long UNKNOWN = 0;
 
   private ClusterIncarnation() {}
 
   /**
-   * The incarnation of a cluster.
+   * Returns the incarnation of a cluster.
    *
-   * @param firstDisk incarnation of the disk of the first member at the formation; empty: not known
+   * @param firstDisk the disk incarnation of the first member when the cluster was formed, or empty
+   *     if unknown
    */
   public static long of(String firstDisk) {
     return firstDisk.isEmpty() ? UNKNOWN : Token.of(firstDisk.getBytes(StandardCharsets.UTF_8));
   }
 
-  /** Whether they differ; one that is not known differs from none. */
+  /** Returns true if both incarnations are known and differ. */
   public static boolean differ(long one, long other) {
     return one != UNKNOWN && other != UNKNOWN && one != other;
   }

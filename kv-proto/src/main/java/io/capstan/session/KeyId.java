@@ -1,10 +1,10 @@
 package io.capstan.session;
 
 /**
- * A key of an EVENTUAL keyspace, as a token names it.
+ * The identifier of an EVENTUAL key in a session token.
  *
- * @param incarnation which life of which keyspace
- * @param keyHash the key's token; two keys that share one share a floor, which is safe
+ * @param incarnation the keyspace incarnation
+ * @param keyHash the key's ring token; keys with the same hash share a floor, which is safe
  */
 public record KeyId(int incarnation, long keyHash) implements Comparable<KeyId> {
   @Override

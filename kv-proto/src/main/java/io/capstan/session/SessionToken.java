@@ -11,46 +11,50 @@ import java.util.Optional;
 import org.jspecify.annotations.Nullable;
 
 /**
- * What one session has seen of a cluster: the floors that a SESSION read must reach (Terry et al.,
- * <em>Session Guarantees for Weakly Consistent Replicated Data</em>, 1994).
+ * A record of what one session has seen of a cluster, as the floors (minimum versions) that a
+ * SESSION read must reflect (Terry et al., <em>Session Guarantees for Weakly Consistent Replicated
+ * Data</em>, 1994).
  *
- * <p>The STRONG part holds, per Raft group (named by its lineage, the group's history), the highest
- * log index seen, for at most {@value #GROUPS_MAX} groups. When there are more, the lowest indexes
- * are dropped, and a group that is not listed must then be read at level STRONG ({@link
- * #READ_STRONG}).
+ * <p>For STRONG keyspaces, the token holds the highest log index seen in each of at most {@value
+ * #GROUPS_MAX} Raft groups, which are identified by lineage. Beyond that limit the lowest indexes
+ * are dropped, and any unlisted group must then be read at level STRONG ({@link #READ_STRONG}).
  *
- * <p>The EVENTUAL part tells two kinds of rows apart. Of those that were settled, stored by a
- * majority of their replicas when they were seen, it holds the latest stamp of each keyspace alone
- * ({@link #hasSettled}): a read of any majority finds each of them. Of others it holds the exact
- * stamp for at most {@value #KEYS_MAX} keys. When there are more, the lowest stamps are dropped,
- * and {@link #evicted} is the highest of those: a key that is not listed was seen no further than
- * that, and only all replicas together can say more.
+ * <p>For EVENTUAL keyspaces, the token distinguishes two kinds of rows. Settled rows were stored by
+ * a majority of their replicas when they were seen. Any majority read finds them, so the token
+ * holds only their latest stamp per keyspace ({@link #hasSettled}). For other rows it holds the
+ * exact stamp of at most {@value #KEYS_MAX} keys. Beyond that limit the lowest stamps are evicted.
+ * The highest of them, {@link #evicted}, is an upper bound for every unlisted key; a more precise
+ * answer requires all replicas.
  *
- * <p>The cluster is known by the fingerprint of its name and, where it is known, by its {@linkplain
- * ClusterIncarnation incarnation}: one that was formed anew under the same name has other logs, in
- * which the floors mean nothing. The incarnation stands among the groups, as one with a log index
- * that no log reaches. Whoever does not know of incarnations takes it for a group like any other,
- * and keeps it.
+ * <p>The token identifies the cluster by the fingerprint of its name and, if known, by its
+ * {@linkplain ClusterIncarnation incarnation}, because the floors are meaningless in the logs of a
+ * new cluster with the same name. The incarnation is encoded as a group with an unreachable log
+ * index, so that readers that are unaware of incarnations preserve it as an ordinary group.
  *
- * <p>A floor is never lost: it is listed, or what replaces it asks for more. A token is at most
- * {@value TokenCodec#BYTES_MAX} bytes; {@link TokenCodec} has the format.
+ * <p>A floor is never lost: it is either listed or replaced by a stricter requirement. A token has
+ * at most {@value TokenCodec#BYTES_MAX} bytes. {@link TokenCodec} defines the format.
  *
  * <p>Thread safety: immutable.
  */
 public final class SessionToken {
-  /** The floor of a group about which the token only knows that it saw something. */
+  /**
+   * The floor of a group whose exact index may have been dropped. Only a STRONG read satisfies it.
+   */
   public static final long READ_STRONG = Long.MAX_VALUE;
 
-  /** The log index of what is no group, but the cluster's incarnation. */
+  /** The log index that marks a group entry as the cluster incarnation. */
   private static final long IS_INCARNATION = READ_STRONG - 1;
 
-  /** Incarnations of keyspaces begin at 1. */
+  /**
+   * The pseudo-key for {@link #withTime}. It matches no real key, because keyspace incarnations
+   * start at 1.
+   */
   private static final KeyId TIME = new KeyId(0, 0);
 
-  /** The most Raft groups listed. */
+  /** The maximum number of listed Raft groups. */
   public static final int GROUPS_MAX = 64;
 
-  /** The most keys of EVENTUAL keyspaces listed. */
+  /** The maximum number of listed keys of EVENTUAL keyspaces. */
   public static final int KEYS_MAX = 128;
 
   private final long clusterFingerprint;
@@ -64,12 +68,12 @@ public final class SessionToken {
     this.keys = keys;
   }
 
-  /** A session that has seen nothing, of any cluster of that name. */
+  /** Returns an empty token that is valid in any incarnation of the cluster. */
   public static SessionToken empty(long clusterFingerprint) {
     return empty(clusterFingerprint, ClusterIncarnation.UNKNOWN);
   }
 
-  /** A session that has seen nothing. */
+  /** Returns an empty token for one incarnation of the cluster. */
   public static SessionToken empty(long clusterFingerprint, long clusterIncarnation) {
     return new SessionToken(
         clusterFingerprint, incarnation(clusterIncarnation), BoundedFloors.none(KEYS_MAX));
@@ -82,21 +86,22 @@ public final class SessionToken {
         : none.raise(incarnation, IS_INCARNATION);
   }
 
-  /** What tells the tokens of one cluster from those of another with another name. */
+  /** Returns the hash that identifies a cluster name in tokens. */
   public static long fingerprint(String clusterId) {
     return Token.of(clusterId.getBytes(StandardCharsets.UTF_8));
   }
 
   /**
-   * Reads what {@link #toBytes} wrote.
+   * Parses the output of {@link #toBytes}.
    *
-   * @throws CapstanException {@link Failure#TOKEN_MALFORMED} when the bytes are not one whole token
+   * @throws CapstanException with {@link Failure#TOKEN_MALFORMED} if the bytes are not exactly one
+   *     token
    */
   public static SessionToken parse(byte[] bytes) {
     return TokenCodec.decode(bytes);
   }
 
-  /** The same token has the same bytes on every machine. */
+  /** Serializes this token. Equal tokens have the same bytes on every machine. */
   public byte[] toBytes() {
     return TokenCodec.encode(this);
   }
@@ -106,8 +111,8 @@ public final class SessionToken {
   }
 
   /**
-   * The incarnation of the cluster, if it is known. Of a token that was merged from those of
-   * several clusters, by somebody who did not know of incarnations, it is that of none.
+   * Returns the cluster incarnation, if known. If code that is unaware of incarnations has merged
+   * tokens of several clusters, the result matches none of them.
    */
   private long clusterIncarnation() {
     long incarnation = ClusterIncarnation.UNKNOWN;
@@ -119,44 +124,44 @@ public final class SessionToken {
     return incarnation;
   }
 
-  /** Whether the other token is certainly of another cluster. */
+  /** Returns true if the other token definitely belongs to a different cluster. */
   public boolean isForeign(SessionToken other) {
     return other.clusterFingerprint != clusterFingerprint
         || ClusterIncarnation.differ(clusterIncarnation(), other.clusterIncarnation());
   }
 
-  /** Whether the session has seen nothing. */
+  /** Returns true if the session has seen nothing. */
   public boolean isEmpty() {
     return keys.isEmpty()
         && groups.forgotten().isEmpty()
         && groups.size() == (clusterIncarnation() == ClusterIncarnation.UNKNOWN ? 0 : 1);
   }
 
-  /** The latest stamp seen: what the session writes next must be later. */
+  /** Returns the latest stamp seen. The session's next write must have a later stamp. */
   public Optional<Stamp> latestStamp() {
     return keys.highest();
   }
 
-  /** What a read of one key of an EVENTUAL keyspace needs of this token. */
+  /** Returns the part of this token that is needed to read one key of an EVENTUAL keyspace. */
   public SessionToken projectKey(int keyspaceIncarnation, long keyHash) {
     BoundedFloors<KeyId, Stamp> key = keys.only(new KeyId(keyspaceIncarnation, keyHash));
     return with(
         incarnation(clusterIncarnation()), key.merge(keys.only(settled(keyspaceIncarnation))));
   }
 
-  /** What a read of many keys of EVENTUAL keyspaces needs of this token. */
+  /** Returns the part of this token that is needed to read multiple keys of EVENTUAL keyspaces. */
   public SessionToken projectKeys() {
     return with(incarnation(clusterIncarnation()), keys);
   }
 
-  /** Whether the session has seen anything of an EVENTUAL keyspace. */
+  /** Returns true if the session has seen any stamp of an EVENTUAL keyspace. */
   public boolean hasStamps() {
     return !keys.isEmpty();
   }
 
   /**
-   * The log index that a replica of the group must have applied before it answers: 0 for any,
-   * {@link #READ_STRONG} when only a STRONG read will do.
+   * Returns the log index that a replica of the group must have applied to serve a read: 0 if any
+   * replica qualifies, or {@link #READ_STRONG} if a STRONG read is required.
    */
   public long strongFloor(long lineage) {
     Long index = groups.get(lineage);
@@ -166,20 +171,20 @@ public final class SessionToken {
     return groups.forgotten().isPresent() ? READ_STRONG : 0;
   }
 
-  /** The exact stamp seen of a key, when it is listed. */
+  /** Returns the exact stamp seen for a key, if the key is listed. */
   public Optional<Stamp> exact(int keyspaceIncarnation, long keyHash) {
     return Optional.ofNullable(keys.get(new KeyId(keyspaceIncarnation, keyHash)));
   }
 
-  /** The highest stamp that is no longer listed: a floor for every key without an exact one. */
+  /** Returns the highest evicted stamp, which is the floor of every unlisted key. */
   public Optional<Stamp> evicted() {
     return keys.forgotten();
   }
 
   /**
-   * This token, after something at an index of a group's log was seen.
+   * Returns a token that also records an index of a group's log.
    *
-   * @param index 0 (nothing was seen) or more
+   * @param index the log index, or 0 if nothing was seen
    */
   public SessionToken withStrong(long lineage, long index) {
     if (index < 0 || index >= IS_INCARNATION) {
@@ -188,34 +193,34 @@ public final class SessionToken {
     return index == 0 ? this : with(groups.raise(lineage, index), keys);
   }
 
-  /** This token, after a stamp of a key was seen or written. */
+  /** Returns a token that also records a stamp that was read or written for a key. */
   public SessionToken withStamp(int keyspaceIncarnation, long keyHash, Stamp stamp) {
     return with(groups, keys.raise(new KeyId(keyspaceIncarnation, keyHash), stamp));
   }
 
-  /** This token, after the stamps of several keys were seen. */
+  /** Returns a token that also records the stamps of several keys. */
   public SessionToken withStamps(Map<KeyId, Stamp> stamps) {
     return stamps.isEmpty() ? this : with(groups, keys.raiseAll(stamps));
   }
 
-  /** A copy of the exact stamps. */
+  /** Returns a copy of the exact stamps. */
   public Map<KeyId, Stamp> stamps() {
     Map<KeyId, Stamp> stamps = new HashMap<>();
     keys.listed().forEach(each -> stamps.put(each.getKey(), each.getValue()));
     return stamps;
   }
 
-  /** This token without its {@link #stamps}, for a caller that keeps them elsewhere. */
+  /** Returns this token without its {@link #stamps}, for a caller that stores them elsewhere. */
   public SessionToken withoutStamps() {
     return with(groups, keys.without(keys));
   }
 
   /**
-   * What either session has seen. Commutative, associative and idempotent. When one of them knows
-   * the cluster's incarnation, so does the result.
+   * Returns a token that covers both sessions. Merging is commutative, associative and idempotent.
+   * If either token has the cluster incarnation, so does the result.
    *
-   * @throws CapstanException {@link Failure#TOKEN_FOREIGN} when the other token is of another
-   *     cluster
+   * @throws CapstanException with {@link Failure#TOKEN_FOREIGN} if the other token belongs to a
+   *     different cluster
    */
   public SessionToken merge(SessionToken other) {
     checkNotForeign(other);
@@ -223,9 +228,9 @@ public final class SessionToken {
   }
 
   /**
-   * Refuses a token of another cluster.
+   * Checks that the other token does not belong to a different cluster.
    *
-   * @throws CapstanException {@link Failure#TOKEN_FOREIGN}
+   * @throws CapstanException with {@link Failure#TOKEN_FOREIGN} if it does
    */
   public void checkNotForeign(SessionToken other) {
     if (isForeign(other)) {
@@ -238,7 +243,8 @@ public final class SessionToken {
   }
 
   /**
-   * What a read of one Raft group needs of this token: its floor, and whether groups were dropped.
+   * Returns the part of this token that is needed to read one Raft group: the group's floor, and
+   * whether any groups were dropped.
    */
   public SessionToken projectStrong(long lineage) {
     BoundedFloors<Long, Long> incarnation = incarnation(clusterIncarnation());
@@ -246,15 +252,15 @@ public final class SessionToken {
   }
 
   /**
-   * This token, after a stamp was seen of a row that later reads need not show: what the session
-   * writes next is later, and nothing else follows. It stands among the keys, under one that is of
-   * no keyspace; whoever does not know of it takes it for a key that nobody reads.
+   * Returns a token that orders the session's later writes after the stamp, without requiring later
+   * reads to reflect the stamp's row. The stamp is stored under a pseudo-key of no keyspace, which
+   * readers that are unaware of it treat as a key that is never read.
    */
   public SessionToken withTime(Stamp stamp) {
     return with(groups, keys.raise(TIME, stamp));
   }
 
-  /** Whether the session has seen rows of EVENTUAL keyspaces that were not settled. */
+  /** Returns true if the session has seen unsettled rows of EVENTUAL keyspaces. */
   public boolean hasKeys() {
     for (Map.Entry<KeyId, Stamp> each : keys.listed()) {
       if (each.getKey().incarnation() != 0) {
@@ -264,7 +270,10 @@ public final class SessionToken {
     return keys.forgotten().isPresent();
   }
 
-  /** The same of one slice of a keyspace; true as well when that is not known any more. */
+  /**
+   * Returns true if the session has seen unsettled rows in a slice of a keyspace, or if eviction
+   * has made that unknown.
+   */
   public boolean hasKeyIn(int keyspaceIncarnation, int slice) {
     for (Map.Entry<KeyId, Stamp> each : keys.listed()) {
       KeyId key = each.getKey();
@@ -276,19 +285,19 @@ public final class SessionToken {
   }
 
   /**
-   * Whether the session has seen settled rows of an EVENTUAL keyspace: a read of it at level
-   * SESSION then asks a majority of the replicas at least.
+   * Returns true if the session has seen settled rows of an EVENTUAL keyspace. A SESSION read of
+   * that keyspace must then query at least a majority of the replicas.
    */
   public boolean hasSettled(int keyspaceIncarnation) {
     return keys.get(settled(keyspaceIncarnation)) != null;
   }
 
   /**
-   * This token, after an answer of which all rows are settled. For each keyspace their latest stamp
-   * stands among the keys, under one that is of no keyspace; whoever does not know of it takes it
-   * for a key that nobody reads.
+   * Merges the token of a response whose rows are all settled. Their latest stamp per keyspace is
+   * stored under a pseudo-key of no keyspace, which readers that are unaware of it treat as a key
+   * that is never read.
    *
-   * @param answer what the answer added to the token of a client that knows of no settled rows
+   * @param answer the response's token, in the form for clients that are unaware of settled rows
    */
   public SessionToken mergeSettled(SessionToken answer) {
     checkNotForeign(answer);
@@ -300,7 +309,9 @@ public final class SessionToken {
     return with(groups.merge(answer.groups), merged);
   }
 
-  /** {@link #TIME} for no keyspace. */
+  /**
+   * Returns the pseudo-key for a keyspace's settled rows. For incarnation 0 this is {@link #TIME}.
+   */
   private static KeyId settled(int keyspaceIncarnation) {
     return new KeyId(0, keyspaceIncarnation);
   }

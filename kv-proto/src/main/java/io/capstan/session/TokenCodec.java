@@ -12,8 +12,8 @@ import java.util.TreeMap;
 import java.util.zip.CRC32C;
 
 /**
- * The bytes of a session token. Numbers are big-endian; a varint has seven bits per byte, the
- * lowest first, and the top bit set on all bytes but the last.
+ * The binary encoding of a session token. Numbers are big-endian. A varint has seven bits per byte,
+ * least significant first, with the top bit set on all bytes but the last.
  *
  * <pre>
  * format       1 byte    1
@@ -29,15 +29,16 @@ import java.util.zip.CRC32C;
  *              32 bytes  stamp
  * if bit 0     varint    the highest log index dropped
  * if bit 1     32 bytes  the highest stamp evicted
- * checksum     4 bytes   CRC-32C of all before
+ * checksum     4 bytes   CRC-32C of all preceding bytes
  * </pre>
  *
- * <p>The cluster's incarnation is a group: its lineage is the incarnation, its log index 2^63 - 2.
+ * <p>The cluster incarnation is encoded as a group whose lineage is the incarnation and whose log
+ * index is 2^63 - 2.
  *
- * <p>The checksum is checked before anything is believed; the fields are checked all the same.
+ * <p>The decoder verifies the checksum first, and still validates every field.
  */
 final class TokenCodec {
-  /** The size of a token whose lists are full and whose varints are longest. */
+  /** The maximum encoded size, with full lists and maximum-length varints. */
   static final int BYTES_MAX =
       TokenCodec.HEADER_BYTES
           + SessionToken.GROUPS_MAX * TokenCodec.GROUP_BYTES_MAX
@@ -50,10 +51,12 @@ final class TokenCodec {
   private static final int GROUPS_DROPPED = 1;
   private static final int KEYS_EVICTED = 2;
 
-  /** Two bytes, the fingerprint, and two counts of which the second may take two bytes. */
+  /**
+   * The format, the flags, the fingerprint, and two counts, of which the second may need two bytes.
+   */
   private static final int HEADER_BYTES = 2 + Long.BYTES + 3;
 
-  /** Of a number that is not negative. */
+  /** The maximum varint length of a non-negative long. */
   private static final int VARINT_BYTES_MAX = 9;
 
   private static final int GROUP_BYTES_MAX = Long.BYTES + VARINT_BYTES_MAX;
@@ -149,7 +152,7 @@ final class TokenCodec {
     return keys;
   }
 
-  /** Adds an entry that must come after all others. */
+  /** Adds an entry whose key must be greater than all existing keys. */
   private static <K extends Comparable<K>, F> void append(SortedMap<K, F> map, K key, F floor) {
     if (!map.isEmpty() && map.lastKey().compareTo(key) >= 0) {
       throw malformed("its entries are not in ascending order");

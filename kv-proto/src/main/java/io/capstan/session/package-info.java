@@ -1,6 +1,7 @@
 /**
- * The session token: what a client has seen, small enough to travel with each request and between
- * processes. Pure: no I/O, clock, thread or randomness.
+ * The session token, a compact record of the versions that a client has seen. It is small enough to
+ * send with each request and between processes. This package uses no I/O, clocks, threads or
+ * randomness.
  */
 @NullMarked
 package io.capstan.session;

@@ -2,7 +2,10 @@ package io.capstan.transport;
 
 import java.nio.file.Path;
 
-/** A certificate or key cannot be used. The message names the file, the cause and what to do. */
+/**
+ * Thrown when a certificate or key file cannot be used. The message names the file, the cause and
+ * the remedy.
+ */
 public final class CertificateFileException extends RuntimeException {
   private static final long serialVersionUID = 1L;
 

@@ -16,13 +16,13 @@ import javax.net.ssl.X509ExtendedKeyManager;
 import javax.net.ssl.X509ExtendedTrustManager;
 
 /**
- * The certificates of a process, for TLS in both directions. New connections use what the files
- * last held.
+ * The reloadable certificates of a process, for inbound and outbound TLS. New connections use the
+ * most recently loaded files.
  *
- * <p>Thread safety: safe for use by several threads.
+ * <p>Thread safety: safe for concurrent use.
  */
 public final class Certificates {
-  /** The common name of a node's certificate. Any other name is a user's. */
+  /** The common name in a node's certificate. Any other name identifies a user. */
   public static final String NODE = "node";
 
   private final TlsFiles files;
@@ -46,9 +46,9 @@ public final class Certificates {
   }
 
   /**
-   * Reads the files.
+   * Loads the certificate files.
    *
-   * @throws CertificateFileException when one cannot be used
+   * @throws CertificateFileException if a file cannot be used
    */
   public static Certificates load(TlsFiles files) {
     try {
@@ -61,10 +61,11 @@ public final class Certificates {
   }
 
   /**
-   * Reads the files again.
+   * Reloads the certificate files.
    *
-   * @return whether something new is used from now on
-   * @throws CertificateFileException when one cannot be used; what was read before stays
+   * @return true if their contents have changed and are now in use
+   * @throws CertificateFileException if a file cannot be used; the previous certificates remain in
+   *     use
    */
   public synchronized boolean refresh() {
     PemFiles.Contents latest = PemFiles.Contents.of(files);
@@ -93,17 +94,20 @@ public final class Certificates {
     nodes.updateTrustCredentials(authorities);
   }
 
-  /** What this process proves itself with. */
+  /** Returns the key manager for this process's own certificate, if it has one. */
   public Optional<X509ExtendedKeyManager> identity() {
     return files.identity().map(present -> identity);
   }
 
-  /** Trusts servers whose certificate is for the host that was called, and all users. */
+  /**
+   * Returns a trust manager that verifies the host names of servers and accepts the certificate of
+   * any user.
+   */
   public X509ExtendedTrustManager hosts() {
     return hosts;
   }
 
-  /** Trusts nodes, at whatever address. */
+  /** Returns a trust manager that accepts only node certificates, without verifying host names. */
   public X509ExtendedTrustManager nodes() {
     return nodes;
   }

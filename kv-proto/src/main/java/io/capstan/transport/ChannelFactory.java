@@ -4,28 +4,29 @@ import io.grpc.ManagedChannel;
 import java.util.concurrent.Executor;
 
 /**
- * Opens gRPC channels and owns what they share.
+ * A factory of gRPC channels that owns their shared resources.
  *
- * <p>Thread safety: safe for use by several threads.
+ * <p>Thread safety: safe for concurrent use.
  */
 public interface ChannelFactory extends AutoCloseable {
   /**
-   * A channel that connects when it is first used. The caller shuts it down, or leaves that to
+   * Creates a channel that connects on first use. The caller may shut it down or leave that to
    * {@link #close}.
    *
-   * @param hostPort {@code host:port}, IPv6 addresses in brackets
+   * @param hostPort {@code host:port}, with IPv6 addresses in brackets
    */
   ManagedChannel open(String hostPort);
 
   /**
-   * Where to write to the channels. Those with threads of their own write there in any case, and
-   * what has queued up by then can share a message. The default is the calling thread.
+   * Returns the executor on which to write to the channels. Channels with their own threads perform
+   * their writes on those threads anyway, so data that has queued up by then can share a message.
+   * The default is the calling thread.
    */
   default Executor writer() {
     return Runnable::run;
   }
 
-  /** Ends every channel and every call on it at once, without waiting. */
+  /** Shuts down all channels and cancels their calls, without waiting. */
   @Override
   void close();
 }

@@ -6,11 +6,11 @@ import javax.naming.InvalidNameException;
 import javax.naming.ldap.LdapName;
 import javax.naming.ldap.Rdn;
 
-/** Whom certificates are for. */
+/** A parser of the common names (CN) in X.509 certificates. */
 public final class CommonNames {
   private CommonNames() {}
 
-  /** The common name in the subject; of several, the most specific. */
+  /** Returns the subject's common name, or the most specific one if there are several. */
   public static Optional<String> of(X509Certificate certificate) {
     try {
       return new LdapName(certificate.getSubjectX500Principal().getName())

@@ -17,19 +17,19 @@ import java.util.concurrent.Executor;
 import java.util.concurrent.TimeUnit;
 
 /**
- * Channels over one small group of event loops.
+ * A factory of channels that share a small group of Netty event loops.
  *
- * <p>Callbacks run on the event loops: they must not block. gRPC's own retries are off, because
- * only the client knows which requests may be sent twice. A connection on which nothing arrives is
- * pinged after {@value #PING_SECONDS} s, with or without calls, and given up {@value
- * #PING_TIMEOUT_SECONDS} s later: a peer that vanished is noticed by then, and by the time-outs of
- * calls before.
+ * <p>Callbacks run on the event loops and must not block. gRPC's built-in retries are disabled,
+ * because only the client knows which requests are safe to resend. A connection that receives
+ * nothing for {@value #PING_SECONDS} s is pinged, even if it has no calls, and is closed after
+ * another {@value #PING_TIMEOUT_SECONDS} s without a reply. A dead peer is detected by then, or
+ * earlier through call timeouts.
  *
- * <p>Thread safety: safe for use by several threads.
+ * <p>Thread safety: safe for concurrent use.
  */
 public final class NettyChannels implements ChannelFactory {
 
-  /** The least that gRPC takes; it would raise less to this without a word. */
+  /** gRPC's minimum keepalive time. gRPC silently raises lower values to this. */
   private static final int PING_SECONDS = 10;
 
   private static final int PING_TIMEOUT_SECONDS = 5;
@@ -41,15 +41,15 @@ public final class NettyChannels implements ChannelFactory {
   private volatile boolean closed;
 
   /**
-   * Starts no thread before the first channel is used.
+   * Creates a factory. No thread starts until the first channel is used.
    *
-   * @param threads event loops shared by all channels; one or two are enough
+   * @param threads the number of event loops that all channels share; one or two are enough
    */
   public NettyChannels(int threads, ChannelCredentials credentials) {
     this(threads, credentials, List.of());
   }
 
-  /** The same with something around every call. */
+  /** Creates a factory that applies the interceptors to every call. */
   NettyChannels(int threads, ChannelCredentials credentials, List<ClientInterceptor> interceptors) {
     this.credentials = credentials;
     this.interceptors = interceptors;
@@ -74,7 +74,7 @@ public final class NettyChannels implements ChannelFactory {
             .keepAliveWithoutCalls(true)
             .build();
     channels.add(channel);
-    // Checked after the add: either this sees the flag, or close() sees the channel.
+    // Check after adding, so that either this thread sees the flag or close() sees the channel.
     if (closed) {
       channel.shutdownNow();
       throw new IllegalStateException("the channel factory is closed");

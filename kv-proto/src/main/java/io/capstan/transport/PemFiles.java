@@ -15,14 +15,14 @@ import java.security.cert.CertificateNotYetValidException;
 import java.security.cert.X509Certificate;
 import java.util.stream.Stream;
 
-/** Reads certificates and keys, and says of files that are something else what they are. */
+/** A parser of PEM certificates and keys that explains why an unusable file was rejected. */
 final class PemFiles {
   private static final String CERTIFICATE = "-----BEGIN CERTIFICATE-----";
   private static final String KEY = "-----BEGIN PRIVATE KEY-----";
 
   private PemFiles() {}
 
-  /** What is in the files; empty where there is none. */
+  /** The contents of the files, with an empty string for a file that is not configured. */
   record Contents(String authorities, String certificate, String key) {
     static Contents of(TlsFiles files) {
       return new Contents(
@@ -33,11 +33,13 @@ final class PemFiles {
 
     @Override
     public String toString() {
-      return "certificates and a key"; // which must not be printed
+      return "certificates and a key"; // never print the private key
     }
   }
 
-  /** Those of authorities that hold now; the others are of no use any more, or not yet. */
+  /**
+   * Returns the CA certificates that are currently valid, skipping expired and not yet valid ones.
+   */
   static X509Certificate[] authorities(Path file, String text) {
     X509Certificate[] valid =
         Stream.of(certificates(file, text))
@@ -59,9 +61,10 @@ final class PemFiles {
   }
 
   /**
-   * Checks that a process can prove itself with a certificate and a key.
+   * Checks that a certificate and a private key form a usable identity.
    *
-   * @throws CertificateFileException when the certificate has expired, or is for another key
+   * @throws CertificateFileException if the certificate is not currently valid or does not match
+   *     the key
    */
   static void checkIdentity(TlsFiles.Identity files, X509Certificate certificate, PrivateKey key) {
     if (!isValid(certificate)) {

@@ -5,17 +5,17 @@ import io.grpc.ManagedChannel;
 import java.util.concurrent.Executor;
 
 /**
- * Channels without TLS: only for networks where everybody is trusted.
+ * A factory of channels without TLS, for use only on trusted networks.
  *
- * <p>Thread safety: safe for use by several threads.
+ * <p>Thread safety: safe for concurrent use.
  */
 public final class PlaintextChannels implements ChannelFactory {
   private final ChannelFactory channels;
 
   /**
-   * Starts no thread before the first channel is used.
+   * Creates a factory. No thread starts until the first channel is used.
    *
-   * @param threads event loops shared by all channels; one or two are enough
+   * @param threads the number of event loops that all channels share; one or two are enough
    */
   public PlaintextChannels(int threads) {
     channels = new NettyChannels(threads, InsecureChannelCredentials.create());

@@ -18,10 +18,10 @@ import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Hosts that the system may know and gRPC's own resolver refuses to look up, because they are no
- * hosts of URIs: names with an underscore, as containers have them. They are asked of the system,
- * as Java does; gRPC asks again when a connection breaks, and after a while when there was no
- * address.
+ * A name resolver for host names that gRPC's DNS resolver rejects because they are not valid in
+ * URIs, such as container names with underscores. It uses the system resolver through {@code
+ * InetAddress}. gRPC resolves a name again when a connection breaks, or after a delay if the lookup
+ * failed.
  *
  * <p>Thread safety: immutable.
  */
@@ -35,9 +35,10 @@ final class SystemHosts extends NameResolverProvider {
   private SystemHosts() {}
 
   /**
-   * What gRPC calls an address.
+   * Returns the gRPC target URI for an address.
    *
-   * @param hostPort {@code host:port}; brackets, which a URI's path must not have, are escaped
+   * @param hostPort {@code host:port}; brackets are escaped, because a URI path must not contain
+   *     them
    */
   static String target(String hostPort) {
     try {
@@ -70,7 +71,10 @@ final class SystemHosts extends NameResolverProvider {
     return true;
   }
 
-  /** Below that of gRPC's own, whose scheme stays the one of targets without any. */
+  /**
+   * Returns a priority below that of gRPC's DNS resolver, which remains the default for targets
+   * without a scheme.
+   */
   @Override
   protected int priority() {
     return 0;
@@ -83,7 +87,10 @@ final class SystemHosts extends NameResolverProvider {
         : null;
   }
 
-  /** Looks one host up. Confined to gRPC's synchronization context, but for the look-up itself. */
+  /**
+   * The resolver for one host. Confined to gRPC's synchronization context, except for the blocking
+   * lookup.
+   */
   private static final class Lookup extends NameResolver {
     private final String hostPort;
     private final Args args;

@@ -11,10 +11,10 @@ import java.util.concurrent.ScheduledExecutorService;
 import java.util.concurrent.TimeUnit;
 
 /**
- * Channels with TLS, which prove to nodes who this client is. Certificates that change on disk are
- * used by the next connections.
+ * A factory of TLS channels that authenticate this client to the nodes. The certificate files are
+ * reloaded periodically, and new connections use the reloaded certificates.
  *
- * <p>Thread safety: safe for use by several threads.
+ * <p>Thread safety: safe for concurrent use.
  */
 public final class TlsChannels implements ChannelFactory {
   private static final int REFRESH_SECONDS = 60;
@@ -26,11 +26,11 @@ public final class TlsChannels implements ChannelFactory {
   private final ChannelFactory channels;
 
   /**
-   * Reads the files.
+   * Creates a factory and loads the certificate files.
    *
-   * @param threads event loops shared by all channels; one or two are enough
-   * @param token of the user; empty: the certificate says who it is
-   * @throws CertificateFileException when a file cannot be used
+   * @param threads the number of event loops that all channels share; one or two are enough
+   * @param token the user's bearer token, or empty to authenticate by certificate
+   * @throws CertificateFileException if a file cannot be used
    */
   public TlsChannels(int threads, TlsFiles files, Optional<String> token) {
     Certificates certificates = Certificates.load(files);
@@ -54,7 +54,8 @@ public final class TlsChannels implements ChannelFactory {
     try {
       var unused = certificates.refresh();
     } catch (CertificateFileException e) {
-      // Files are replaced one after the other; those before stay until all fit.
+      // The files are replaced one at a time. Keep the previous certificates until all files are
+      // consistent.
     }
   }
 

@@ -4,17 +4,18 @@ import java.nio.file.Path;
 import java.util.Optional;
 
 /**
- * Where a process has its certificates, as PEM files.
+ * The locations of a process's PEM files.
  *
- * @param authorities whose certificates are trusted
- * @param identity what this process proves itself with; empty: nothing
+ * @param authorities the certificates of the trusted certificate authorities (CAs)
+ * @param identity this process's own certificate and key, or empty if it has none
  */
 public record TlsFiles(Path authorities, Optional<Identity> identity) {
   /**
-   * A certificate and its key.
+   * A certificate and its private key.
    *
-   * @param certificate with the chain up to an authority, this process's own first
-   * @param key in PKCS #8, without a password
+   * @param certificate the certificate chain up to a CA, starting with this process's own
+   *     certificate
+   * @param key the private key in unencrypted PKCS #8 format
    */
   public record Identity(Path certificate, Path key) {}
 }

@@ -9,48 +9,54 @@ import java.util.Set;
 import java.util.random.RandomGenerator;
 
 /**
- * Ports that nobody listens on, for the nodes of tests and labs.
+ * An allocator of free ports for the nodes of tests and labs.
  *
- * <p>A node that is down must find its ports free when it returns. So they lie below those that the
- * kernel gives to outgoing connections, a port is given again only after many others, and each test
- * JVM of a build has a range of its own.
+ * <p>A node must find its ports free when it restarts. The ports are therefore below the kernel's
+ * ephemeral range, a port is reused only after many others, and each test JVM of a build has its
+ * own range.
  *
- * <p>Thread safety: safe for use by several threads.
+ * <p>Thread safety: safe for concurrent use.
  */
 public final class UnusedPorts {
-  /** The system property with the number of a test JVM, from 1 on. */
+  /** The system property that holds the number of a test JVM, starting at 1. */
   static final String FORK = "capstan.test.fork";
 
   private static final int JVMS = 4;
-  private static final int PORTS = 3_500; // for each
+  private static final int PORTS = 3_500; // per JVM
 
-  /** Above 17,602: the stored data of the first release, which a test opens, name such ports. */
+  /**
+   * Above 17,602, because a test opens stored data of release 1 that refers to ports up to that
+   * number.
+   */
   private static final int FIRST = 18_000 + PORTS * (Integer.getInteger(FORK, 0) % JVMS);
 
   private static final int ATTEMPTS_MAX = 1_000;
 
-  /** More than all nodes have that there are at a time, and few enough to find free ones. */
+  /**
+   * The number of recent ports that are not reused. It exceeds what all nodes need at once, but
+   * leaves enough free ports.
+   */
   private static final int NOT_AGAIN = 2_500;
 
-  /** The latest ones, in this order. */
+  /** The recently allocated ports, oldest first. */
   private static final Set<Integer> GIVEN = new LinkedHashSet<>();
 
   private UnusedPorts() {}
 
   /**
-   * One that was not given lately.
+   * Returns a free port that was not allocated recently.
    *
-   * @throws IllegalStateException when none is found
+   * @throws IllegalStateException if no such port is found
    */
   public static int one() {
     return one(Randoms.system());
   }
 
-  /** The same, chosen with these random numbers. */
+  /** Returns a free port that was not allocated recently, chosen with the given generator. */
   public static int one(RandomGenerator random) {
     for (int attempt = 0; attempt < ATTEMPTS_MAX; attempt++) {
       int port = random.nextInt(FIRST, FIRST + PORTS);
-      // In this order: to try a port that was given could keep its node from listening.
+      // Check isNew first: probing an allocated port could prevent its node from binding it.
       if (isNew(port) && isFree(port)) {
         return port;
       }
@@ -70,7 +76,10 @@ public final class UnusedPorts {
     }
   }
 
-  /** On all addresses: proxies listen under a node's ports too, on loopback addresses of theirs. */
+  /**
+   * Returns true if the port is free on all addresses. Proxies also bind a node's ports, on their
+   * own loopback addresses.
+   */
   private static boolean isFree(int port) {
     try (ServerSocket socket = new ServerSocket()) {
       socket.bind(new InetSocketAddress(port), 1);

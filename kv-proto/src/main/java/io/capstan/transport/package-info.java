@@ -1,4 +1,4 @@
-/** How a process of the cluster, or a client of it, opens gRPC connections to a node. */
+/** The gRPC channels and TLS support with which nodes and clients connect to a node. */
 @NullMarked
 package io.capstan.transport;
 

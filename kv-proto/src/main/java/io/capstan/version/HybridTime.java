@@ -1,17 +1,17 @@
 package io.capstan.version;
 
 /**
- * A reading of a hybrid logical clock (Kulkarni et al., <em>Logical Physical Clocks</em>, 2014):
- * wall time where it moves forward, a counter where it does not.
+ * A timestamp of a hybrid logical clock (Kulkarni et al., <em>Logical Physical Clocks</em>, 2014).
+ * It follows the wall clock when that advances, and increments a counter otherwise.
  *
- * <p>The two are packed, so that one signed comparison orders readings: 48 bits of milliseconds
- * since 1970, the first of them 0, then a counter of 16 bits. A counter that overflows carries into
- * the milliseconds, which keeps the order.
+ * <p>Both parts are packed into a long, so that a signed comparison orders timestamps: 48 bits of
+ * milliseconds since the Unix epoch, whose top bit is 0, followed by a 16-bit counter. A counter
+ * overflow carries into the milliseconds, which preserves the order.
  *
- * @param value the packed reading, not negative
+ * @param value the packed, non-negative timestamp
  */
 public record HybridTime(long value) implements Comparable<HybridTime> {
-  /** Before every reading of a clock. */
+  /** A timestamp that precedes every clock reading. */
   public static final HybridTime ZERO = new HybridTime(0);
 
   private static final int COUNTER_BITS = 16;
@@ -24,7 +24,7 @@ public record HybridTime(long value) implements Comparable<HybridTime> {
     }
   }
 
-  /** The first reading of a millisecond. */
+  /** Returns the first timestamp of a millisecond. */
   public static HybridTime ofMillis(long millis) {
     if (millis < 0 || millis > MILLIS_MAX) {
       throw new IllegalArgumentException(
@@ -33,27 +33,29 @@ public record HybridTime(long value) implements Comparable<HybridTime> {
     return new HybridTime(millis << COUNTER_BITS);
   }
 
-  /** The wall-time part, in milliseconds since 1970. */
+  /** Returns the wall-clock part, in milliseconds since the Unix epoch. */
   public long millis() {
     return value >>> COUNTER_BITS;
   }
 
-  /** The counter part. */
+  /** Returns the logical counter. */
   public int counter() {
     return (int) (value & COUNTER_MASK);
   }
 
   /**
-   * The next reading of a clock that last read this: later than this, and not before the wall
-   * clock.
+   * Returns the next timestamp, which is later than this one and not earlier than the wall clock.
    *
-   * @param nowMillis the wall clock, in milliseconds since 1970
+   * @param nowMillis the wall-clock time in milliseconds since the Unix epoch
    */
   public HybridTime tick(long nowMillis) {
     return max(ofMillis(nowMillis), new HybridTime(Math.addExact(value, 1)));
   }
 
-  /** The next reading after a reading of another clock arrived: later than both. */
+  /**
+   * Returns the next timestamp after receiving {@code seen} from another clock. The result is later
+   * than both.
+   */
   public HybridTime merge(HybridTime seen, long nowMillis) {
     return max(this, seen).tick(nowMillis);
   }

@@ -4,13 +4,13 @@ import java.nio.ByteBuffer;
 import java.util.Comparator;
 
 /**
- * The version of a row in a STRONG keyspace: where in the shard's Raft log it was written.
+ * The version of a row in a STRONG keyspace: the position of its write in the shard's Raft log.
  *
- * @param index the log entry's index, not negative
- * @param position the command's place in that entry, from 0
+ * @param index the non-negative index of the log entry
+ * @param position the zero-based position of the command in that entry
  */
 public record LogVersion(long index, int position) implements Version, Comparable<LogVersion> {
-  /** An entry of a shard's log has at most two to the power of this many commands. */
+  /** The base-2 logarithm of the maximum number of commands in a log entry. */
   public static final int POSITION_BITS = 10;
 
   static final byte KIND = 1;
@@ -26,10 +26,10 @@ public record LogVersion(long index, int position) implements Version, Comparabl
   }
 
   /**
-   * One number that orders the versions of a shard: the position takes the lowest {@value
-   * #POSITION_BITS} bits.
+   * Returns a single number that orders the versions of a shard, with the position in the lowest
+   * {@value #POSITION_BITS} bits.
    *
-   * @throws IllegalStateException for a place that no shard's log has
+   * @throws IllegalStateException if the index or position is too large to occur in a shard's log
    */
   public long number() {
     if (index > Long.MAX_VALUE >> POSITION_BITS || position >= 1 << POSITION_BITS) {

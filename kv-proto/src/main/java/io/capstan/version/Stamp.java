@@ -4,20 +4,21 @@ import java.nio.ByteBuffer;
 import java.util.Comparator;
 
 /**
- * The version of a row in an EVENTUAL keyspace. The writer chooses it once per write, and a retry
- * carries the same one, so that a write is the same write through whichever coordinator it comes.
+ * The version of a row in an EVENTUAL keyspace, based on a hybrid logical clock. The writer assigns
+ * it once per write and reuses it for retries, so that a retry is the same write whichever node
+ * coordinates it.
  *
- * <p>Stamps are totally ordered by time, then writer (as an unsigned number of 128 bits), then
+ * <p>Stamps are totally ordered by time, then writer id (as an unsigned 128-bit number), then
  * sequence.
  *
- * @param time the writer's hybrid clock at the first attempt
- * @param writerHigh the upper half of the writer's 128 random bits, drawn anew by each process
- * @param writerLow the lower half
- * @param sequence counts the writer's writes; not negative
+ * @param time the writer's hybrid time at the first attempt
+ * @param writerHigh the upper half of the random 128-bit writer id, which each process generates
+ * @param writerLow the lower half of the writer id
+ * @param sequence the writer's non-negative write counter
  */
 public record Stamp(HybridTime time, long writerHigh, long writerLow, long sequence)
     implements Version, Comparable<Stamp> {
-  /** The length of {@link #write}, without the byte for the kind. */
+  /** The number of bytes that {@link #write} produces, which excludes the kind byte. */
   public static final int BYTES = 4 * Long.BYTES;
 
   static final byte KIND = 2;
@@ -37,14 +38,14 @@ public record Stamp(HybridTime time, long writerHigh, long writerLow, long seque
   /**
    * Reads the {@value #BYTES} bytes that {@link #write} wrote.
    *
-   * @throws IllegalArgumentException when a field is out of range
+   * @throws IllegalArgumentException if a field is out of range
    */
   public static Stamp read(ByteBuffer fields) {
     return new Stamp(
         new HybridTime(fields.getLong()), fields.getLong(), fields.getLong(), fields.getLong());
   }
 
-  /** Appends the fields, big-endian, for a format that knows the kind. */
+  /** Writes the fields in big-endian order, without the kind byte. */
   public void write(ByteBuffer target) {
     target.putLong(time.value()).putLong(writerHigh).putLong(writerLow).putLong(sequence);
   }

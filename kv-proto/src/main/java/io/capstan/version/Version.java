@@ -3,20 +3,20 @@ package io.capstan.version;
 import java.nio.ByteBuffer;
 
 /**
- * What orders the writes of one key.
+ * A version, which orders the writes of one key.
  *
- * <p>As bytes: one byte for the kind (1 {@link LogVersion}, 2 {@link Stamp}), then the fields
- * big-endian. Within a kind, unsigned byte order is the versions' order. Users compare versions for
- * equality only.
+ * <p>The encoding is a kind byte (1 for {@link LogVersion}, 2 for {@link Stamp}) followed by the
+ * fields in big-endian order. Within a kind, unsigned byte order equals version order. Users
+ * compare versions for equality only.
  */
 public sealed interface Version permits LogVersion, Stamp {
-  /** The encoding that {@link #parse} reads. */
+  /** Returns the encoding that {@link #parse} reads. */
   byte[] toBytes();
 
   /**
-   * Reads what {@link #toBytes} wrote.
+   * Parses the output of {@link #toBytes}.
    *
-   * @throws IllegalArgumentException when the bytes are not exactly one version
+   * @throws IllegalArgumentException if the bytes are not exactly one version
    */
   static Version parse(byte[] bytes) {
     if (bytes.length == LogVersion.BYTES && bytes[0] == LogVersion.KIND) {

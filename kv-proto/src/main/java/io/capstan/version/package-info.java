@@ -1,7 +1,7 @@
 /**
- * What orders the writes of one key: a place in a Raft log (STRONG keyspaces) or a stamp of a
- * hybrid logical clock (EVENTUAL keyspaces). Opaque to users, who only compare the bytes for
- * equality. Pure: the clocks are arguments.
+ * Versions, which order the writes of one key: Raft log positions in STRONG keyspaces, and hybrid
+ * logical clock stamps in EVENTUAL keyspaces. Versions are opaque to users, who only compare the
+ * bytes for equality. This package reads no clock; times are passed as arguments.
  */
 @NullMarked
 package io.capstan.version;

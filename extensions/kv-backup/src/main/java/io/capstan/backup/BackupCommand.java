@@ -8,7 +8,7 @@ import picocli.CommandLine.Command;
 import picocli.CommandLine.Model.CommandSpec;
 import picocli.CommandLine.Spec;
 
-/** {@code kv backup}: the commands for backups. */
+/** The {@code kv backup} command group. */
 @Command(
     name = "backup",
     description = {
@@ -33,7 +33,7 @@ final class BackupCommand implements Callable<Integer> {
     this.spec = CommandSpec.create();
   }
 
-  /** The group with its commands. */
+  /** Creates the group with its subcommands. */
   static CommandLine create(Terminal terminal) {
     return new CommandLine(new BackupCommand())
         .addSubcommand(new CreateCommand(terminal))

@@ -27,15 +27,15 @@ import java.util.stream.Collectors;
 import java.util.stream.Stream;
 
 /**
- * A directory with the backups of a cluster:
+ * A directory that holds the backups of a cluster. Its layout is:
  *
  * <pre>
- *   ID.backup         what the backup ID consists of ({@link Manifests})
- *   files/SHA256      the content of that hash, once for all backups
- *   lock              held by whoever changes anything
+ *   ID.backup         the manifest of the backup ID ({@link Manifests})
+ *   files/SHA256      a content-addressed file, shared by all backups
+ *   lock              locked by any process that modifies the directory
  * </pre>
  *
- * <p>Not for use by several threads.
+ * <p>Not thread-safe.
  */
 final class BackupDirectory {
   private static final String SUFFIX = ".backup";
@@ -49,7 +49,7 @@ final class BackupDirectory {
     this.root = root;
   }
 
-  /** The directory, which must exist. */
+  /** Opens a directory that must exist. */
   static BackupDirectory open(Path root) {
     if (!Files.isDirectory(root)) {
       throw CommandFailed.usage(
@@ -59,7 +59,10 @@ final class BackupDirectory {
     return new BackupDirectory(root);
   }
 
-  /** The same, which is made when it does not exist; another directory with files is refused. */
+  /**
+   * Opens a directory, creating it if necessary. Rejects a non-empty directory that is not a backup
+   * directory.
+   */
   static BackupDirectory openOrMake(Path root) {
     try {
       Path parent = root.toAbsolutePath().getParent();
@@ -87,7 +90,8 @@ final class BackupDirectory {
   }
 
   /**
-   * Describes a failure. A wrong path or missing permission is a usage error; a full disk is not.
+   * Converts an I/O failure. A wrong path or missing permission is a usage error; a full disk is
+   * not.
    */
   static CommandFailed failure(IOException e) {
     String message = "the backup directory cannot be used: " + FileErrors.reason(e);
@@ -102,15 +106,15 @@ final class BackupDirectory {
         : CommandFailed.unavailable(message, hint);
   }
 
-  /** Keeps others from using anything until it is closed. */
+  /** Acquires an exclusive lock, which is held until the result is closed. */
   AutoCloseable lock() {
     return lock(false);
   }
 
-  /** Keeps others from changing anything until it is closed; there may be several such. */
+  /** Acquires a shared lock, which prevents changes until the result is closed. */
   AutoCloseable lockToRead() {
     boolean writable = Files.isWritable(root);
-    return writable ? lock(true) : () -> {}; // nobody changes what nobody can
+    return writable ? lock(true) : () -> {}; // a read-only directory needs no lock
   }
 
   private AutoCloseable lock(boolean shared) {
@@ -136,7 +140,7 @@ final class BackupDirectory {
     }
   }
 
-  /** The ids of all backups, the oldest first; those that were interrupted too. */
+  /** Returns the ids of all backups, including interrupted ones, oldest first. */
   List<String> ids() {
     try (Stream<Path> inside = Files.list(root)) {
       return inside
@@ -151,37 +155,40 @@ final class BackupDirectory {
   }
 
   /**
-   * What a backup consists of.
+   * Reads the manifest of a backup.
    *
-   * @throws IOException with the reason when its file is damaged or missing
+   * @throws IOException if the manifest is corrupt or missing
    */
   BackupManifest read(String id) throws IOException {
     return Manifests.parse(Files.readAllBytes(manifest(id)));
   }
 
-  /** Whether a backup has all its files; {@code kv backup verify} has put damaged ones aside. */
+  /**
+   * Returns true if all files of a backup exist. Corrupt files count as missing once {@code kv
+   * backup verify} has renamed them.
+   */
   boolean hasAllFiles(BackupManifest backup) {
     return backup.getCheckpointsList().stream()
         .flatMap(checkpoint -> checkpoint.getFilesList().stream())
         .allMatch(file -> Files.exists(file(file.getSha256())));
   }
 
-  /** The manifests that can be read, the oldest first. */
+  /** Returns the readable manifests, oldest first. */
   List<BackupManifest> readable() {
     List<BackupManifest> found = new ArrayList<>();
     for (String id : ids()) {
       try {
         found.add(read(id));
       } catch (IOException damaged) {
-        // kv backup list and verify name it.
+        // kv backup list and kv backup verify report this manifest.
       }
     }
     return found;
   }
 
   /**
-   * Returns the backup with this id. Without one, returns the latest complete backup if all are of
-   * one cluster.
+   * Returns the backup with the given id. If the id is empty, returns the latest complete backup,
+   * provided that all backups are of one cluster.
    */
   BackupManifest choose(String id) {
     if (!id.isEmpty()) {
@@ -189,7 +196,7 @@ final class BackupDirectory {
     }
     List<String> ids = ids();
     for (int i = ids.size() - 1; i >= 0; i--) {
-      BackupManifest latest = require(ids.get(i)); // not an older one without a word
+      BackupManifest latest = require(ids.get(i)); // never fall back silently
       if (!latest.getEnded().isEmpty()) {
         requireOneCluster();
         return latest;
@@ -198,7 +205,10 @@ final class BackupDirectory {
     throw CommandFailed.usage(root + " has no complete backup", "see: kv backup list " + root);
   }
 
-  /** The latest backup may be of the empty cluster that is waiting for the restore. */
+  /**
+   * Rejects backups of several clusters, because the latest may be of the empty cluster that is
+   * waiting for the restore.
+   */
   private void requireOneCluster() {
     Map<String, String> latest = new LinkedHashMap<>();
     readable().stream()
@@ -228,7 +238,7 @@ final class BackupDirectory {
     }
   }
 
-  /** Refuses the name of a backup that is not there. */
+  /** Fails with a usage error if the backup does not exist. */
   void requireId(String id) {
     if (!ids().contains(id)) {
       throw CommandFailed.usage(
@@ -243,7 +253,7 @@ final class BackupDirectory {
         Copy.writeFully(file, Manifests.toBytes(manifest));
         file.force(true);
       }
-      force(root.resolve(FILES)); // the manifest must not outlast the names of its files
+      force(root.resolve(FILES)); // the files must be durable before the manifest
       Files.move(temporary, manifest(manifest.getId()), StandardCopyOption.ATOMIC_MOVE);
       force(root); // before retention removes an older backup
     } finally {
@@ -259,7 +269,7 @@ final class BackupDirectory {
     }
   }
 
-  /** Returns where a file is written before its hash is known. */
+  /** Returns the temporary path of a file whose hash is not known yet. */
   Path incoming() {
     return file("incoming" + TEMPORARY);
   }
@@ -275,12 +285,12 @@ final class BackupDirectory {
     }
   }
 
-  /** Where the content of this hash is, or would be. */
+  /** Returns the path of the file with the given hash, whether or not it exists. */
   Path file(String sha256) {
     return root.resolve(FILES).resolve(sha256);
   }
 
-  /** Whether a file is there, as far as its size tells. */
+  /** Returns true if the file exists and has the expected size. */
   boolean has(StoredFile file) {
     try {
       return Files.size(file(file.getSha256())) == file.getSize();
@@ -290,10 +300,10 @@ final class BackupDirectory {
   }
 
   /**
-   * Removes backups, and all files that no other one has.
+   * Removes backups and all files that no other backup references.
    *
-   * @return backups whose manifests cannot be read. While there are any, all files stay: they may
-   *     have them
+   * @return the backups whose manifests are unreadable; if there are any, no files are removed,
+   *     because those backups may reference them
    */
   List<String> remove(List<String> ids) throws IOException {
     for (String id : ids) {

@@ -41,13 +41,13 @@ import java.util.concurrent.CompletionStage;
 import java.util.function.IntPredicate;
 
 /**
- * Makes one backup: checkpoints of one node after the other, of which it copies the files that the
- * directory does not have.
+ * The creation of one backup. It checkpoints one node at a time and copies the files that the
+ * backup directory does not have yet.
  *
- * <p>The manifest says from early on what has been copied, so that the next backup finds the files
- * of one that was interrupted.
+ * <p>The manifest is written as the copy progresses, so that the next backup can reuse the files of
+ * an interrupted one.
  *
- * <p>Not for use by several threads.
+ * <p>Not thread-safe.
  */
 final class BackupRun {
   private static final DateTimeFormatter ID =
@@ -65,24 +65,24 @@ final class BackupRun {
   private final Watcher watcher;
   private final BackupManifest.Builder manifest = BackupManifest.newBuilder();
 
-  /** What earlier backups have, by what tells files of nodes apart. */
+  /** The files of earlier backups, keyed by their identity on the source node. */
   private final Map<FileId, StoredFile> known = new HashMap<>();
 
   private long newBytes;
   private long notedBytes;
 
-  /** Who is told how far it is. */
+  /** A listener for the progress of a backup. */
   interface Watcher {
-    /** Begins with one store of a node. */
+    /** Called when the copy of one store of a node starts. */
     void copies(String node, Store store, int files, long bytes);
 
-    /** So many bytes more have been copied. */
+    /** Called when more bytes have been copied. */
     void copied(long bytes);
 
-    /** A node does not give its rows now, and is asked again. */
+    /** Called when a node cannot provide its rows and will be retried. */
     void waits(String node, String reason);
 
-    /** A node is asked no more. */
+    /** Called when a node is skipped for the remaining STRONG shards. */
     void lost(String node, String reason);
 
     void warn(String message);
@@ -91,9 +91,10 @@ final class BackupRun {
   private record FileId(String incarnation, Store store, String name, long size, String print) {}
 
   /**
-   * Copies nothing yet.
+   * Creates a run without starting it.
    *
-   * @param without nodes whose rows of EVENTUAL keyspaces may be missing
+   * @param without the nodes to skip, whose rows of EVENTUAL keyspaces may be missing from the
+   *     backup
    */
   BackupRun(
       CapstanClient client,
@@ -110,10 +111,10 @@ final class BackupRun {
     this.watcher = watcher;
   }
 
-  /** Makes the backup, and returns what it consists of. */
+  /** Creates the backup and returns its manifest. */
   BackupManifest run() throws IOException {
     Instant begun = clock.instant();
-    // On a busy machine, the first contact may take all the time that one request has.
+    // Connect first: on a busy machine, the first contact can use up a request's whole deadline.
     var unusedView = ask(client.cluster());
     ClusterView cluster = ask(client.admin().latestCluster());
     requireMembers(cluster);
@@ -137,7 +138,7 @@ final class BackupRun {
       discard(e);
       throw e;
     }
-    var unused = directory.remove(List.copyOf(unfinished)); // the command looks for itself
+    var unused = directory.remove(List.copyOf(unfinished)); // the command does its own check
     return done;
   }
 
@@ -154,7 +155,7 @@ final class BackupRun {
     return done;
   }
 
-  /** Removes all that this run has written, so that a full volume does not stay full. */
+  /** Removes everything that this run has written, so that a full volume does not stay full. */
   private void discard(IOException cause) {
     try {
       var unused = directory.remove(List.of(manifest.getId()));
@@ -189,9 +190,9 @@ final class BackupRun {
   }
 
   /**
-   * Takes up what is there already.
+   * Indexes the files of earlier backups for reuse.
    *
-   * @return the ids of backups that were interrupted
+   * @return the ids of this cluster's interrupted backups
    */
   private Set<String> know(List<BackupManifest> earlier, ClusterView cluster) {
     Set<String> unfinished = new HashSet<>();
@@ -248,8 +249,9 @@ final class BackupRun {
   }
 
   /**
-   * Any of its replicas may be the only one that has a write which did not wait for the others. So
-   * a slice counts once all have given it while it did not move; the others are copied again.
+   * Copies the EVENTUAL slices from all their replicas, because any replica may be the only one
+   * with a given write. A slice is done once all replicas have provided it without a move in
+   * between. Slices that moved are copied again.
    */
   private void copyEventual() throws IOException {
     Set<Integer> left = new TreeSet<>();
@@ -271,14 +273,15 @@ final class BackupRun {
         StoredCheckpoint.Builder one = copyEventual(cluster, node.getKey(), node.getValue());
         Set<Integer> whole = Set.copyOf(one.getShardsList());
         node.getValue().stream().filter(slice -> !whole.contains(slice)).forEach(moved::add);
-        // Also what has moved: it may have been the only one with some row, and a restore merges.
+        // Keep the slices that moved too: this node may have had the only copy of a row, and a
+        // restore merges replicas.
         keep(one.clearShards().addAllShards(node.getValue()).build());
       }
       left.retainAll(moved);
     }
   }
 
-  /** The slices that each node holds, or is about to. */
+  /** Returns, for each node, the wanted slices that it holds or is receiving. */
   private Map<String, List<Integer>> holders(ClusterView cluster, IntPredicate wanted) {
     Map<String, List<Integer>> holders = new TreeMap<>();
     List<Slice> slices = cluster.toProto().getSliceReplicasList();
@@ -313,11 +316,11 @@ final class BackupRun {
     }
   }
 
-  /** Copies one store; begins again with a new checkpoint when the node has lost the last one. */
+  /** Copies one store of a node, restarting with a new checkpoint after a retryable failure. */
   private StoredCheckpoint.Builder copy(
       ClusterView cluster, String node, Store store, List<Integer> shards) throws IOException {
     String incarnation = cluster.node(node).map(Node::getIncarnation).orElseThrow();
-    // Others have the same shards.
+    // STRONG shards need few attempts, because other nodes have the same data.
     int attempts = store == Store.STORE_STRONG ? 2 : ATTEMPTS;
     for (int attempt = 1; ; attempt++) {
       try {
@@ -391,7 +394,10 @@ final class BackupRun {
     }
   }
 
-  /** Leaves to the next backup what is copied, should this one be interrupted. */
+  /**
+   * Records the progress in the manifest, so that the next backup can reuse the files if this one
+   * is interrupted.
+   */
   private void note(StoredCheckpoint.Builder underWay) throws IOException {
     directory.write(manifest.clone().addCheckpoints(underWay).build());
     notedBytes = newBytes;

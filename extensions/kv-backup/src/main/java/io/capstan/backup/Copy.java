@@ -19,7 +19,7 @@ import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.LongConsumer;
 
-/** Copies files from a node to a backup directory, and makes them survive a loss of power. */
+/** The durable copying of files from a node to a backup directory. */
 final class Copy {
   static final Set<OpenOption> NEW_FILE =
       Set.of(
@@ -30,9 +30,9 @@ final class Copy {
   private Copy() {}
 
   /**
-   * Copies one file. One part is written while the next is on its way.
+   * Copies one file, fetching the next chunk while the current one is written.
    *
-   * @param copied told of the bytes of each part
+   * @param copied called with the size of each chunk
    */
   static StoredFile file(
       NodeCheckpoint from, CheckpointFile file, BackupDirectory to, LongConsumer copied)

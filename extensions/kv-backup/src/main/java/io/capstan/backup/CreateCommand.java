@@ -25,7 +25,7 @@ import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Option;
 import picocli.CommandLine.Parameters;
 
-/** {@code kv backup create}: one backup more. */
+/** The {@code kv backup create} command. */
 @Command(
     name = "create",
     description = {
@@ -87,7 +87,7 @@ final class CreateCommand implements Callable<Integer> {
         if (!stop.asked()) {
           throw e;
         }
-        progress.close(); // now: the process ends with the signal's last user
+        progress.close(); // now: the process exits once the stop signal is closed
         terminal.say("kv: interrupted");
         terminal.say("    run the same command again: it copies only what is missing");
         return Exit.UNAVAILABLE.code();
@@ -120,8 +120,9 @@ final class CreateCommand implements Callable<Integer> {
   }
 
   /**
-   * Applies {@code --keep} to one cluster's backups. Backups that cannot be restored do not count,
-   * and those of an earlier cluster with the same name stay: they may be the only copy of its data.
+   * Applies {@code --keep} to one cluster's backups. Backups that cannot be restored do not count.
+   * Backups of an earlier cluster with the same name are kept, because they may be the only copy of
+   * its data.
    */
   private void removeOldest(BackupDirectory backups, String cluster) throws IOException {
     List<BackupManifest> all = backups.readable();

@@ -8,7 +8,7 @@ import java.nio.file.Path;
 import java.security.MessageDigest;
 import java.util.HexFormat;
 
-/** SHA-256, which names the files of backups. */
+/** Helpers for the SHA-256 hashes that name backup files. */
 final class Hashes {
   private static final int BUFFER_BYTES = 1 << 20;
 
@@ -18,7 +18,7 @@ final class Hashes {
     return HexFormat.of().formatHex(hash);
   }
 
-  /** The hash of a file's content, in hexadecimal. */
+  /** Returns the hash of a file's content in hexadecimal. */
   static String ofFile(Path file) throws IOException {
     MessageDigest hash = Sha256.begin();
     byte[] buffer = new byte[BUFFER_BYTES];

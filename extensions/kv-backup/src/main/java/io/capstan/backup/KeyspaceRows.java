@@ -27,11 +27,11 @@ import java.util.PriorityQueue;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The rows of one keyspace in a backup, each once, as a reader of the cluster would have found
- * them: of replicas that differ, the later write holds, and what is deleted or has expired is left
- * out. A row with a lease counts as expired: nobody keeps that lease alive in another cluster.
+ * A merging iterator over the live rows of one keyspace in a backup. If replicas differ, the last
+ * write wins. Deleted and expired rows are skipped. A row with a lease counts as expired, because
+ * no client renews that lease in another cluster.
  *
- * <p>Not for use by several threads.
+ * <p>Not thread-safe.
  */
 final class KeyspaceRows implements RowLoad.Rows {
   private static final PageLimit STEP = new PageLimit(1000, 1 << 20);
@@ -44,9 +44,9 @@ final class KeyspaceRows implements RowLoad.Rows {
   private long expired;
 
   /**
-   * A store with some of the rows.
+   * A store that holds some of the rows.
    *
-   * @param parts the shards, or slices, of which it has them; in ascending order
+   * @param parts the shards or slices to read from the store, in ascending order
    */
   record Source(RowStore.View view, List<Integer> parts) {}
 
@@ -64,7 +64,7 @@ final class KeyspaceRows implements RowLoad.Rows {
     }
   }
 
-  /** How many rows were left out so far because they have expired. */
+  /** Returns the number of expired rows skipped so far. */
   long expired() {
     return expired;
   }
@@ -104,7 +104,7 @@ final class KeyspaceRows implements RowLoad.Rows {
         expiry);
   }
 
-  /** A place in the rows of one store, in the order of their keys on the disk. */
+  /** A cursor over the rows of one store, in on-disk key order. */
   private final class Cursor implements Comparable<Cursor> {
     private final RowStore.View view;
     private final Iterator<Integer> parts;
@@ -119,7 +119,7 @@ final class KeyspaceRows implements RowLoad.Rows {
       this.parts = source.parts().iterator();
     }
 
-    /** Goes to the next row; false: there is none. */
+    /** Moves to the next row. Returns false if there is none. */
     boolean advance() {
       while (!rows.hasNext() && parts.hasNext()) {
         ShardKeys keys = new ShardKeys(parts.next());

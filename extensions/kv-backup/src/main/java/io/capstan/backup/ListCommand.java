@@ -18,7 +18,7 @@ import picocli.CommandLine.Command;
 import picocli.CommandLine.Option;
 import picocli.CommandLine.Parameters;
 
-/** {@code kv backup list}: what is there to restore. */
+/** The {@code kv backup list} command. */
 @Command(
     name = "list",
     description = "Lists the backups in a directory, the oldest first.",
@@ -80,7 +80,7 @@ final class ListCommand implements Callable<Integer> {
         .collect(Collectors.joining(" "));
   }
 
-  /** The members of a backup's JSON object. */
+  /** Writes the fields of a backup's JSON object. */
   static void write(BackupManifest backup, JsonGenerator json) throws IOException {
     json.writeStringField("backup", backup.getId());
     json.writeStringField("cluster", backup.getCluster().getClusterId());

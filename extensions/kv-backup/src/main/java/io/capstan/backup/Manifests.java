@@ -12,10 +12,11 @@ import java.io.IOException;
 import java.util.regex.Pattern;
 
 /**
- * Manifests as files: Protocol Buffers' text format, and a last line with the hash of all before.
+ * The file format of manifests: the Protocol Buffers text format, followed by a line with the hash
+ * of the preceding text.
  */
 final class Manifests {
-  /** Of everything in a backup directory. */
+  /** The format version of the whole backup directory. */
   static final int FORMAT = 1;
 
   private static final String HASH = "# sha256 ";
@@ -24,8 +25,8 @@ final class Manifests {
   private Manifests() {}
 
   /**
-   * Returns the name and incarnation of a backup's cluster. Clusters that reuse a name differ in
-   * it.
+   * Returns the name and incarnation of a backup's cluster, which distinguishes clusters that reuse
+   * a name.
    */
   static String cluster(BackupManifest backup) {
     return cluster(new ClusterView(backup.getCluster()));
@@ -45,9 +46,9 @@ final class Manifests {
   }
 
   /**
-   * The inverse of {@link #toBytes}.
+   * Parses the output of {@link #toBytes}.
    *
-   * @throws IOException when the file is damaged, or of a later release
+   * @throws IOException if the file is corrupt or was written by a later release
    */
   static BackupManifest parse(byte[] bytes) throws IOException {
     String all = new String(bytes, UTF_8);
@@ -71,7 +72,7 @@ final class Manifests {
     return manifest.build();
   }
 
-  /** The directory may come from anywhere: a name must not lead out of it. */
+  /** Rejects file names that could escape the backup directory, whose content is untrusted. */
   private static void requirePlainNames(BackupManifest.Builder manifest) throws IOException {
     for (StoredCheckpoint checkpoint : manifest.getCheckpointsList()) {
       for (StoredFile file : checkpoint.getFilesList()) {

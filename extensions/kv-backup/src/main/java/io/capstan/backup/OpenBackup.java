@@ -21,10 +21,10 @@ import java.util.ArrayList;
 import java.util.List;
 
 /**
- * The stores of a backup, open to be read. They are in a temporary directory, with links to the
- * files with rows, which nobody changes.
+ * The stores of a backup, opened for reading. They are assembled in a temporary directory, with
+ * symbolic links to the immutable data files.
  *
- * <p>Not for use by several threads.
+ * <p>Not thread-safe.
  */
 final class OpenBackup implements AutoCloseable {
   private final Path temporary;
@@ -32,7 +32,7 @@ final class OpenBackup implements AutoCloseable {
 
   private record OpenStore(StoredCheckpoint checkpoint, RowStore store, RowStore.View view) {}
 
-  /** Opens a backup whose files are whole. */
+  /** Opens a backup whose files are intact. */
   OpenBackup(BackupDirectory directory, BackupManifest manifest) throws IOException {
     this.temporary = Files.createTempDirectory("capstan-restore");
     try {
@@ -55,14 +55,14 @@ final class OpenBackup implements AutoCloseable {
       Path kept = directory.file(file.getSha256()).toAbsolutePath();
       Path name = to.resolve(file.getName());
       if (file.getFingerprint().isEmpty()) {
-        Files.copy(kept, name); // RocksDB writes to these as it opens
+        Files.copy(kept, name); // RocksDB modifies these files on open
       } else {
         Files.createSymbolicLink(name, kept);
       }
     }
   }
 
-  /** The rows of a keyspace that have not expired. */
+  /** Returns the live rows of a keyspace. */
   KeyspaceRows rows(Keyspace keyspace, InstantSource clock) {
     Store wanted =
         keyspace.getMode() == Mode.MODE_EVENTUAL ? Store.STORE_EVENTUAL : Store.STORE_STRONG;

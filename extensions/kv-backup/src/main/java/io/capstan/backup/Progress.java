@@ -6,9 +6,9 @@ import io.capstan.client.shell.output.ProgressLine;
 import io.capstan.v1.Store;
 
 /**
- * Shows a person how far a backup is.
+ * The terminal progress display of a backup.
  *
- * <p>Not for use by several threads.
+ * <p>Not thread-safe.
  */
 final class Progress implements BackupRun.Watcher, AutoCloseable {
   private static final int PERCENT = 100;
@@ -31,7 +31,7 @@ final class Progress implements BackupRun.Watcher, AutoCloseable {
         bytes);
   }
 
-  /** Begins with something that is so many bytes. */
+  /** Starts a new task of the given size. */
   void begin(String name, long bytes) {
     what = name;
     total = bytes;

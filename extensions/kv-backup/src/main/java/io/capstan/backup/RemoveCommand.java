@@ -10,7 +10,7 @@ import java.util.concurrent.Callable;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Parameters;
 
-/** {@code kv backup remove}: makes room. */
+/** The {@code kv backup remove} command. */
 @Command(
     name = "remove",
     description = "Removes backups, and the files that no other backup has.",
@@ -44,7 +44,7 @@ final class RemoveCommand implements Callable<Integer> {
     return Exit.OK.code();
   }
 
-  /** Removes backups, and says so. */
+  /** Removes backups and reports the result on the terminal. */
   static void remove(Terminal terminal, BackupDirectory backups, List<String> ids)
       throws IOException {
     List<String> unreadable = backups.remove(ids);

@@ -42,7 +42,7 @@ import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Option;
 import picocli.CommandLine.Parameters;
 
-/** {@code kv backup restore}: writes the rows of a backup to a cluster. */
+/** The {@code kv backup restore} command, which writes the rows of a backup to a cluster. */
 @Command(
     name = "restore",
     description = {
@@ -177,7 +177,7 @@ final class RestoreCommand implements Callable<Integer> {
     }
   }
 
-  /** The keyspaces that are restored, and what each is called from now on. */
+  /** Returns the keyspaces to restore, each with its target name. */
   private Map<Keyspace, String> names(BackupManifest backup) {
     Map<Keyspace, String> names = new LinkedHashMap<>();
     List<Keyspace> all = backup.getCluster().getKeyspacesList();
@@ -222,7 +222,10 @@ final class RestoreCommand implements Callable<Integer> {
     }
   }
 
-  /** Refuses to mix the rows of a backup with others. */
+  /**
+   * Rejects a target keyspace of a different kind or, without {@code --overwrite}, one that has
+   * rows.
+   */
   private void requireRoom(CapstanClient client, Keyspace keyspace, String name) {
     ClusterView cluster = client.cluster().toCompletableFuture().join();
     Optional<Keyspace> present = cluster.keyspace(name);
@@ -255,10 +258,10 @@ final class RestoreCommand implements Callable<Integer> {
     }
   }
 
-  /** The rows that were written to a keyspace, and those that were left out. */
+  /** The number of rows written to a keyspace, and the number skipped because they had expired. */
   private record Restored(long rows, long expired) {}
 
-  /** Writes the rows into the keyspaces themselves. Returns false if it was interrupted. */
+  /** Writes the rows directly into the target keyspaces. Returns false if interrupted. */
   private boolean merge(
       CapstanClient client, OpenBackup open, Map<Keyspace, String> names, boolean sameCluster)
       throws IOException, InterruptedException {
@@ -274,7 +277,8 @@ final class RestoreCommand implements Callable<Integer> {
               .keyspace(name)
               .map(Keyspace::getIncarnation)
               .orElse(0);
-      // In the very keyspace that was backed up, versions and watches simply continue.
+      // In the same keyspace that was backed up, versions and watches continue without being
+      // raised.
       if (!sameCluster || incarnation != each.getKey().getIncarnation()) {
         raiseVersions(client, open, each.getKey(), name);
       }
@@ -291,8 +295,7 @@ final class RestoreCommand implements Callable<Integer> {
   }
 
   /**
-   * Loads all keyspaces under temporary names, then swaps them in. Returns false if it was
-   * interrupted.
+   * Loads all keyspaces under temporary names, then swaps them in. Returns false if interrupted.
    */
   private boolean replace(CapstanClient client, OpenBackup open, Map<Keyspace, String> names)
       throws IOException, InterruptedException {
@@ -325,8 +328,7 @@ final class RestoreCommand implements Callable<Integer> {
       }
       names.forEach(
           (keyspace, name) -> {
-            // Again, so that the floor is above all that the live keyspace has issued during the
-            // load.
+            // Raise the versions again, above any that the live keyspace issued during the load.
             raiseVersions(client, open, keyspace, temporaryName(name));
             var unused =
                 client
@@ -372,7 +374,10 @@ final class RestoreCommand implements Callable<Integer> {
     return Optional.of(new Restored(loaded.rows(), rows.expired()));
   }
 
-  /** EVENTUAL versions are timestamps, which need no raising. */
+  /**
+   * Raises a STRONG keyspace's versions above those in the backup. EVENTUAL versions are timestamps
+   * and need no raising.
+   */
   private void raiseVersions(
       CapstanClient client, OpenBackup open, Keyspace keyspace, String name) {
     if (keyspace.getMode() != Mode.MODE_STRONG) {
@@ -396,7 +401,10 @@ final class RestoreCommand implements Callable<Integer> {
     }
   }
 
-  /** Except in a new cluster, a missing user may have been removed on purpose. */
+  /**
+   * Creates the missing users. By default this happens only in a new cluster, because elsewhere a
+   * user may have been removed on purpose.
+   */
   private void restoreUsers(CapstanClient client, BackupManifest backup, boolean sameCluster) {
     boolean whole = !sameCluster && !replace && wanted.isEmpty() && as == null;
     if (backup.getUsersCount() == 0 || !(users == null ? whole : users)) {

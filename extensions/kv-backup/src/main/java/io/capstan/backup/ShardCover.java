@@ -9,19 +9,19 @@ import java.util.Map;
 import java.util.Set;
 import java.util.TreeMap;
 
-/** Which nodes a backup asks for STRONG shards: few, and the same ones each time. */
+/** A greedy, deterministic choice of few nodes that together hold all STRONG shards. */
 final class ShardCover {
   private ShardCover() {}
 
   /**
-   * Chooses the node that has most of the shards.
+   * Chooses the node that holds the most remaining shards.
    *
-   * @param left the shards that the backup does not have yet, at least one
-   * @param lost nodes that do not answer
-   * @return its id, and its shards of those that are left
+   * @param left the shards that still have to be copied, at least one
+   * @param lost the nodes that are unavailable
+   * @return the node's id and the remaining shards that it holds
    */
   static Map.Entry<String, List<Integer>> next(Collection<Shard> left, Set<String> lost) {
-    // Sorted, so that the next backup finds the files of this one on the same nodes.
+    // Sorted, so that the next backup chooses the same nodes and can reuse their files.
     Map<String, List<Integer>> byNode = new TreeMap<>();
     for (Shard shard : left) {
       List<String> able =

@@ -3,11 +3,11 @@ package io.capstan.backup;
 import io.capstan.backup.v1.BackupManifest;
 import io.capstan.backup.v1.StoredFile;
 
-/** How large backups are. */
+/** The size calculation for backups. */
 final class Sizes {
   private Sizes() {}
 
-  /** What a backup would take by itself. */
+  /** Returns the total size of a backup's files, including those shared with other backups. */
   static long of(BackupManifest backup) {
     return backup.getCheckpointsList().stream()
         .flatMap(checkpoint -> checkpoint.getFilesList().stream())

@@ -8,7 +8,7 @@ import io.capstan.v1.AlterKeyspaceRequest;
 import io.capstan.v1.Keyspace;
 import io.capstan.v1.KeyspaceOptions;
 
-/** The administration of the keyspaces that a restore writes to. All methods block. */
+/** Administrative operations on the keyspaces that a restore writes to. All methods block. */
 final class TargetKeyspaces {
   private TargetKeyspaces() {}
 
@@ -31,9 +31,9 @@ final class TargetKeyspaces {
   }
 
   /**
-   * Creates a keyspace like the one in the backup, unless it exists. It has no value limit yet,
-   * because that may be lower than when the rows were written, and no conflict journal, which no
-   * keyspace begins with.
+   * Creates a keyspace like the one in the backup, unless it exists. The value size limit is left
+   * unset, because it may have been lowered after the rows were written. So is the conflict
+   * journal, which a new keyspace never has.
    */
   static void make(CapstanClient client, Keyspace keyspace, String name) {
     KeyspaceOptions unlimited =
@@ -66,7 +66,7 @@ final class TargetKeyspaces {
     var unused = made.toCompletableFuture().join();
   }
 
-  /** Gives a keyspace options that it does not have yet. */
+  /** Changes the keyspace options that differ from the wanted ones. */
   static void alter(CapstanClient client, String name, KeyspaceOptions wanted) {
     KeyspaceOptions now =
         client.cluster().toCompletableFuture().join().keyspace(name).orElseThrow().getOptions();

@@ -32,7 +32,10 @@ final class UserRestore {
     return (user.hasToken() ? request.setRestoredToken(user.getToken()) : request).build();
   }
 
-  /** Release 2 accepted grants on names that no keyspace can have. They never allowed anything. */
+  /**
+   * Returns false for a grant on an invalid keyspace name. Release 2 accepted such grants, but they
+   * never allowed anything.
+   */
   private static boolean canApply(Grant grant) {
     try {
       if (!grant.getKeyspace().isEmpty()) {

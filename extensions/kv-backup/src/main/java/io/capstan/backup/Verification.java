@@ -13,18 +13,21 @@ import java.util.List;
 import java.util.Map;
 
 /**
- * Reads the files of backups, each once, and compares them with their hashes.
+ * A checker of backup files against their hashes. Each file is read only once.
  *
- * <p>A damaged file gets another name, so that the next backup copies it again if the node still
- * has it: then the backups that have it are whole again.
+ * <p>A corrupt file is renamed, so that the next backup copies it again if the node still has it.
+ * That repairs every backup that references the file.
  *
- * <p>Not for use by several threads.
+ * <p>Not thread-safe.
  */
 final class Verification {
   private final BackupDirectory directory;
   private final Progress progress;
 
-  /** What is wrong with each file that was read; empty: nothing. */
+  /**
+   * The problem with each file checked so far, by hash. An empty string means that the file is
+   * intact.
+   */
   private final Map<String, String> found = new HashMap<>();
 
   Verification(BackupDirectory directory, Progress progress) {
@@ -32,7 +35,7 @@ final class Verification {
     this.progress = progress;
   }
 
-  /** What is wrong with a backup; nothing when it can be restored. */
+  /** Returns the problems with a backup, or an empty list if it can be restored. */
   List<String> problems(BackupManifest backup) {
     progress.begin("checking " + backup.getId(), Sizes.of(backup));
     List<String> problems = new ArrayList<>();
@@ -70,7 +73,7 @@ final class Verification {
       Path aside = path.resolveSibling(file.getSha256() + ".damaged");
       Files.move(path, aside, StandardCopyOption.REPLACE_EXISTING);
     } catch (IOException readOnly) {
-      // Then it stays, and is damaged the next time too.
+      // The file stays in place and is reported again next time.
     }
     return "is damaged";
   }

@@ -14,7 +14,7 @@ import picocli.CommandLine.Command;
 import picocli.CommandLine.Option;
 import picocli.CommandLine.Parameters;
 
-/** {@code kv backup verify}: whether the backups could be restored. */
+/** The {@code kv backup verify} command, which checks that backups can be restored. */
 @Command(
     name = "verify",
     description = {
@@ -73,9 +73,10 @@ final class VerifyCommand implements Callable<Integer> {
   }
 
   /**
-   * What is wrong with one backup.
+   * The problems found in one backup.
    *
-   * @param interrupted it never was complete: the next one takes its files over
+   * @param interrupted whether the backup never completed, in which case the next backup reuses its
+   *     files
    */
   private record Findings(boolean interrupted, List<String> problems) {}
 

@@ -1,10 +1,10 @@
 /**
- * Backups of a cluster: {@code kv backup}.
+ * Cluster backup and restore: {@code kv backup}.
  *
- * <p>A backup is made of checkpoints of the nodes' stores, whose files are kept once in {@link
- * io.capstan.backup.BackupDirectory} however many backups have them. A restore reads the rows from
- * there and writes them as any client would, so that the cluster that gets them may have other
- * nodes.
+ * <p>A backup consists of checkpoints of the nodes' stores. {@link
+ * io.capstan.backup.BackupDirectory} stores each file once, however many backups reference it. A
+ * restore reads the rows from those files and writes them through the client API, so the target
+ * cluster may have different nodes.
  */
 @NullMarked
 package io.capstan.backup;

@@ -33,7 +33,10 @@ import picocli.CommandLine.Command;
 import picocli.CommandLine.Option;
 import picocli.CommandLine.Parameters;
 
-/** {@code kv admin recover}: goes on from one node when the majority is lost. */
+/**
+ * The {@code kv admin recover} command, which forms a new cluster from one node after the majority
+ * is lost.
+ */
 @Command(
     name = "recover",
     description = {
@@ -172,7 +175,7 @@ final class RecoverCommand implements Callable<Integer> {
     }
   }
 
-  /** When the last entry with commands was written, if it is known. */
+  /** Returns the time of the last entry with commands, if known. */
   private static Optional<Instant> written(LogEnd end) {
     return end.bytes().length == 0
         ? Optional.empty()

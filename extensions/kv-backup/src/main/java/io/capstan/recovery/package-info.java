@@ -1,4 +1,4 @@
-/** What is done to the files of a node that does not run: {@code kv admin recover}. */
+/** Offline recovery from the files of a stopped node: {@code kv admin recover}. */
 @NullMarked
 package io.capstan.recovery;
 

@@ -15,11 +15,11 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 import org.jspecify.annotations.Nullable;
 
-/** What the services share. */
+/** Helpers for the gRPC calls of the etcd services. */
 final class Calls {
   private Calls() {}
 
-  /** Ends a unary call when its result is there. */
+  /** Completes a unary call when its result is available. */
   static <T> void answer(StreamObserver<T> answer, CompletionStage<T> result) {
     var unused =
         result.whenComplete(
@@ -41,14 +41,17 @@ final class Calls {
     return thrown != null && CapstanException.from(thrown).failure() == failure;
   }
 
-  /** Ends when the caller goes away; to be asked for before the service method returns. */
+  /**
+   * Returns a future that completes when the client cancels the call. Must be called before the
+   * service method returns.
+   */
   static CompletableFuture<?> cancelled(StreamObserver<?> answer) {
     CompletableFuture<Boolean> gone = new CompletableFuture<>();
     ((ServerCallStreamObserver<?>) answer).setOnCancelHandler(() -> gone.complete(true));
     return gone;
   }
 
-  /** Refuses a call, and says what to do in its place. */
+  /** Fails a call with UNIMPLEMENTED and suggests an alternative. */
   static void refuse(StreamObserver<?> answer, String what, String instead) {
     answer.onError(refusal(what, instead).asRuntimeException());
   }
@@ -58,7 +61,7 @@ final class Calls {
         "capstan: the etcd API has no " + what + "; " + instead);
   }
 
-  /** etcd's service of users and roles, whose calls are all refused. */
+  /** Returns an etcd Auth service that rejects every call. */
   static BindableService refusingAuth() {
     return () -> {
       var service = ServerServiceDefinition.builder(AuthGrpc.getServiceDescriptor());

@@ -17,7 +17,7 @@ import io.etcd.jetcd.api.MemberUpdateRequest;
 import io.etcd.jetcd.api.MemberUpdateResponse;
 import io.grpc.stub.StreamObserver;
 
-/** etcd's Cluster service, which lists the nodes and changes none. */
+/** A read-only implementation of etcd's Cluster service. */
 final class ClusterService extends ClusterGrpc.ClusterImplBase {
   private static final String INSTEAD = "change members with kv admin node";
 
@@ -47,8 +47,8 @@ final class ClusterService extends ClusterGrpc.ClusterImplBase {
   }
 
   /**
-   * The metadata do not have the etcd ports: each is taken to lie as far from its node's port as
-   * here.
+   * Converts a node to an etcd member. The metadata has no etcd ports, so every node is assumed to
+   * use the same port offset as this one.
    */
   private Member member(Node node) {
     String address = node.getAddress();

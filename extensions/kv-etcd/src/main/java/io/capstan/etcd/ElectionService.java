@@ -151,7 +151,7 @@ final class ElectionService extends ElectionGrpc.ElectionImplBase {
                 });
   }
 
-  /** Tells each leader, and each of its values. A client that reads slowly misses some. */
+  /** A stream of leader changes and proclaimed values. A slow client may miss some of them. */
   private static final class Observer {
     private final Store store;
     private final WaitQueue queue;

@@ -7,7 +7,7 @@ import io.grpc.BindableService;
 import java.util.List;
 import java.util.concurrent.ExecutorService;
 
-/** Makes the services of the etcd API for a node. */
+/** The provider of a node's etcd API services. */
 public final class EtcdApi implements EtcdProvider {
   public EtcdApi() {}
 

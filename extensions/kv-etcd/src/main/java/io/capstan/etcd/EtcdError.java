@@ -5,7 +5,7 @@ import io.grpc.Status;
 import io.grpc.StatusRuntimeException;
 import java.util.concurrent.CompletionException;
 
-/** etcd's errors. Its clients know them by their text, which has to be exactly this. */
+/** etcd's errors. Clients recognize them by their text, which must match etcd's exactly. */
 enum EtcdError {
   KEY_NOT_PROVIDED(Status.INVALID_ARGUMENT, "etcdserver: key is not provided"),
   KEY_NOT_FOUND(Status.INVALID_ARGUMENT, "etcdserver: key not found"),
@@ -27,7 +27,7 @@ enum EtcdError {
   NOBODY_ELECTED(Status.UNKNOWN, "election: no leader"),
   LEADER_NOT_PROVIDED(Status.UNKNOWN, "\"leader\" field must be provided");
 
-  @SuppressWarnings("ImmutableEnumChecker") // it has no cause, and so nothing that can change
+  @SuppressWarnings("ImmutableEnumChecker") // a Status without a cause is immutable
   private final Status status;
 
   EtcdError(Status status, String text) {
@@ -38,7 +38,7 @@ enum EtcdError {
     return status.asRuntimeException();
   }
 
-  /** What an etcd client is told of a failure. */
+  /** Converts a failure to the status that an etcd client expects. */
   static Status of(Throwable thrown) {
     Throwable cause =
         thrown instanceof CompletionException && thrown.getCause() != null

@@ -7,9 +7,9 @@ import io.capstan.v1.RowRevision;
 import io.etcd.jetcd.api.KeyValue;
 
 /**
- * Translates etcd's keys and ranges.
+ * The mapping between etcd's keys and ranges and those of the keyspace.
  *
- * @param prefix what stands before each of them in the keyspace
+ * @param prefix the prefix of every etcd key in the keyspace
  */
 record Keys(ByteString prefix) {
   private static final ByteString NO_END = ByteString.copyFrom(new byte[1]);
@@ -21,7 +21,10 @@ record Keys(ByteString prefix) {
     return prefix.concat(key);
   }
 
-  /** Without an end it is one key, and the end {@code \0} is none. */
+  /**
+   * Converts an etcd range. An empty end selects a single key, and the end {@code \0} means no
+   * upper bound.
+   */
   KeyRange range(ByteString key, ByteString end) {
     if (end.isEmpty()) {
       return KeyRanges.one(stored(key));

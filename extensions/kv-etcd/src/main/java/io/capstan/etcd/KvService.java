@@ -24,7 +24,7 @@ import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 
-/** etcd's KV service. Every write is a transaction. */
+/** etcd's KV service. Every write is executed as a transaction. */
 final class KvService extends KVGrpc.KVImplBase {
   private final Stores stores;
 
@@ -112,7 +112,10 @@ final class KvService extends KVGrpc.KVImplBase {
             });
   }
 
-  /** No error of etcd's says this, and with most of them a client would take it for undone. */
+  /**
+   * Reports that a request was applied but its result is unreadable. etcd has no such error, and
+   * most of its errors would imply that the request had no effect.
+   */
   private static CompletionStage<TxnResponse> happened(Object reason) {
     return CompletableFuture.failedFuture(
         Status.UNKNOWN

@@ -13,8 +13,9 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 
 /**
- * The method LeaseLeases, which jetcd's messages lack. Its request is empty, and its response is
- * that of LeaseRevoke with one more field: the leases, each a message with its id.
+ * The LeaseLeases method, which is missing from jetcd's generated classes. Its request is empty.
+ * Its response is a LeaseRevoke response with an additional repeated field of messages that each
+ * hold a lease id.
  */
 final class LeaseList {
   private static final int FIELD_LEASES = 2;
@@ -27,7 +28,7 @@ final class LeaseList {
 
   private LeaseList() {}
 
-  /** The Lease service with this method too. */
+  /** Returns the Lease service with this method added. */
   static BindableService addedTo(LeaseService service, Stores stores) {
     var all = ServerServiceDefinition.builder(LeaseGrpc.SERVICE_NAME);
     service.bindService().getMethods().forEach(all::addMethod);

@@ -26,9 +26,9 @@ import java.util.concurrent.CompletionStage;
 import java.util.concurrent.TimeUnit;
 import org.jspecify.annotations.Nullable;
 
-/** etcd's Lease service, whose times are whole seconds. */
+/** etcd's Lease service. TTLs are in whole seconds. */
 final class LeaseService extends LeaseGrpc.LeaseImplBase {
-  /** As in etcd with its default election timeout. */
+  /** The minimum TTL, as in etcd with its default election timeout. */
   private static final long SECONDS_MIN = 2;
 
   private static final long MILLIS = 1_000;
@@ -127,7 +127,10 @@ final class LeaseService extends LeaseGrpc.LeaseImplBase {
             });
   }
 
-  /** For etcd a lease that has ended is no failure here: the result then has only the revision. */
+  /**
+   * Recovers from an unknown lease, which etcd does not treat as an error here, with a result that
+   * has only the revision.
+   */
   private static CompletionStage<HistoryResult> orEnded(Store store, Throwable failure) {
     return Calls.is(failure, Failure.LEASE_UNKNOWN)
         ? store.local().revisions()
@@ -154,7 +157,10 @@ final class LeaseService extends LeaseGrpc.LeaseImplBase {
                     .build());
   }
 
-  /** One stream of renewals. More are taken only while the client reads the answers. */
+  /**
+   * One keep-alive stream. It applies backpressure by accepting requests only while the client
+   * reads the responses.
+   */
   private final class Renewals implements StreamObserver<LeaseKeepAliveRequest> {
     private final ServerCallStreamObserver<LeaseKeepAliveResponse> answers;
 
@@ -177,7 +183,10 @@ final class LeaseService extends LeaseGrpc.LeaseImplBase {
       attempt(request.getID());
     }
 
-    /** Overload does not end the stream, and with it the other leases of its client. */
+    /**
+     * Renews a lease and retries on overload. Failing the stream would also affect the client's
+     * other leases.
+     */
     private synchronized void attempt(long id) {
       if (ended) {
         return;

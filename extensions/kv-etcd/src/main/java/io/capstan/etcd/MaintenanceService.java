@@ -32,9 +32,9 @@ import io.grpc.stub.StreamObserver;
 import java.util.concurrent.CompletionStage;
 import java.util.zip.CRC32C;
 
-/** etcd's Maintenance service, which is about this node. */
+/** etcd's Maintenance service for the local node. */
 final class MaintenanceService extends MaintenanceGrpc.MaintenanceImplBase {
-  /** The release of etcd whose API this is; clients choose what to ask by it. */
+  /** The etcd version that this API emulates. Clients use it to decide which requests to send. */
   private static final String VERSION = "3.5.0";
 
   private final Stores stores;
@@ -104,7 +104,7 @@ final class MaintenanceService extends MaintenanceGrpc.MaintenanceImplBase {
                     }));
   }
 
-  /** There is nothing to do: RocksDB gives space back by itself. */
+  /** Does nothing, because RocksDB reclaims space automatically. */
   @Override
   public void defragment(DefragmentRequest request, StreamObserver<DefragmentResponse> answer) {
     stores.answer(
@@ -134,7 +134,10 @@ final class MaintenanceService extends MaintenanceGrpc.MaintenanceImplBase {
     stores.answer(answer, store -> hash(store, request.getRevision()));
   }
 
-  /** Of the rows at a revision: equal on all nodes, but not what etcd would compute. */
+  /**
+   * Hashes the rows at a revision. The hash is the same on all nodes, but differs from the one that
+   * etcd would compute.
+   */
   private static CompletionStage<HashKVResponse> hash(Store store, long revision) {
     Range.Builder all = Range.newBuilder().setKeys(store.keys().all());
     return store

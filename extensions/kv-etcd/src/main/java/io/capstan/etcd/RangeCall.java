@@ -19,13 +19,13 @@ import java.util.List;
 import java.util.concurrent.CompletionStage;
 
 /**
- * One of etcd's Range requests, answered from pages that are all of the same moment. Its count is
- * that of the whole range, whatever the limit and the filters leave.
+ * The execution of one etcd Range request, from pages that are all read at the same point in the
+ * history. The count covers the whole range, regardless of the limit and the filters.
  *
- * <p>Thread safety: one page is taken at a time.
+ * <p>Thread safety: pages are processed one at a time.
  */
 final class RangeCall {
-  /** Of the rows that are held to be sorted or sent. */
+  /** The maximum total size of the rows that are buffered for sorting or sending. */
   private static final long BYTES_MAX = 64 << 20;
 
   private final RangeRequest request;
@@ -41,7 +41,7 @@ final class RangeCall {
     this.history = history;
   }
 
-  /** What to ask first. */
+  /** Returns the request for the first page. */
   static Range firstPage(RangeRequest request, Keys keys) {
     if (request.getSortOrder() == SortOrder.UNRECOGNIZED
         || request.getSortTarget() == SortTarget.UNRECOGNIZED) {
@@ -61,14 +61,14 @@ final class RangeCall {
     return range.build();
   }
 
-  /** Whether rows behind the limit need only be counted. */
+  /** Returns true if the rows beyond the limit only need to be counted. */
   private static boolean endsEarly(RangeRequest request) {
     return request.getLimit() > 0
         && request.getSortTarget() == SortTarget.KEY
         && request.getSortOrder() != SortOrder.DESCEND;
   }
 
-  /** The answer without its header, from the first page and those that follow. */
+  /** Builds the response, without its header, from the given page and all following pages. */
   CompletionStage<RangeResponse.Builder> from(RangeResult page) {
     count += page.getCount();
     page.getRowsList().stream().filter(this::passes).forEach(this::keep);

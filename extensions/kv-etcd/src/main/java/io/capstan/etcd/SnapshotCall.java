@@ -11,13 +11,14 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 
 /**
- * One of etcd's Snapshot requests. Its file is not etcd's own, but the rows of one revision as JSON
- * lines for {@code kv load}. Rows with a lease are left out, as in a restored backup.
+ * The execution of one etcd Snapshot request. The file is not in etcd's format: it holds the rows
+ * of one revision as JSON lines for {@code kv load}. Rows with a lease are omitted, as when a
+ * backup is restored.
  *
- * <p>Thread safety: one page is sent at a time.
+ * <p>Thread safety: pages are sent one at a time.
  */
 final class SnapshotCall {
-  // etcdctl takes a file for whole only if its size leaves this remainder.
+  // etcdctl accepts a snapshot as complete only if its size modulo BLOCK_BYTES is REMAINDER.
   private static final int BLOCK_BYTES = 512;
   private static final int REMAINDER = 32;
 
@@ -26,19 +27,19 @@ final class SnapshotCall {
   private final Readiness client;
   private long sent;
 
-  /** Says when a client has read most of what it was sent. */
+  /** A flow-control signal that indicates when the client can accept more data. */
   static final class Readiness {
     private final ServerCallStreamObserver<?> answers;
     private volatile CompletableFuture<Boolean> awaited = new CompletableFuture<>();
 
-    /** To be made before the service method returns. */
+    /** Registers the stream's handlers. Must be called before the service method returns. */
     Readiness(ServerCallStreamObserver<?> answers) {
       this.answers = answers;
       answers.setOnReadyHandler(() -> awaited.complete(true));
       answers.setOnCancelHandler(() -> awaited.complete(false));
     }
 
-    /** False: it has gone. */
+    /** Completes with true when the client is ready, or with false if it has canceled the call. */
     CompletionStage<Boolean> await() {
       CompletableFuture<Boolean> next = new CompletableFuture<>();
       awaited = next;
@@ -55,7 +56,7 @@ final class SnapshotCall {
     this.client = client;
   }
 
-  /** Sends all pages; the result is the last message. */
+  /** Sends all pages but the last, and completes with the last message. */
   CompletionStage<SnapshotResponse> run() {
     return from(Range.newBuilder().setKeys(store.keys().all()).build());
   }

@@ -8,17 +8,17 @@ import java.util.concurrent.CompletionStage;
 import java.util.zip.CRC32C;
 
 /**
- * The shard that has etcd's keys.
+ * The shard that holds the etcd keys.
  *
- * @param history reads are linearizable
- * @param local reads are this node's own, if it has a replica
+ * @param history the shard with linearizable reads
+ * @param local the shard with reads from this node's replica, if it has one
  */
 record Store(ShardHistory history, ShardHistory local, Keys keys, long clusterId, long memberId) {
-  /** What etcd's clients know a node by. */
+  /** Returns the etcd member id of a node. */
   static long memberId(String nodeId) {
     CRC32C hash = new CRC32C();
     hash.update(nodeId.getBytes(UTF_8));
-    return 1L << 32 | hash.getValue(); // never 0, which is nobody
+    return 1L << 32 | hash.getValue(); // never 0, which means no member
   }
 
   ResponseHeader header(long revision) {
@@ -29,7 +29,7 @@ record Store(ShardHistory history, ShardHistory local, Keys keys, long clusterId
         .build();
   }
 
-  /** With the revision that this node knows. */
+  /** Returns a response header with the locally known revision. */
   CompletionStage<ResponseHeader> localHeader() {
     return local.revisions().thenApply(now -> header(now.getRevision()));
   }

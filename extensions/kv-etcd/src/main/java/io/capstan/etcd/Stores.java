@@ -22,12 +22,12 @@ import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Finds the keyspace that the etcd API serves, and makes it if it is not there.
+ * The lookup of the keyspace behind the etcd API, which is created if it does not exist.
  *
- * <p>Thread safety: safe for use by several threads.
+ * <p>Thread safety: safe for concurrent use.
  */
 final class Stores {
-  /** Keeps all keys in one shard, in a keyspace with hash tags. */
+  /** The hash tag that keeps all keys in one shard, in a keyspace with hash tags. */
   private static final ByteString TAG = ByteString.copyFromUtf8("{etcd}");
 
   private final CapstanClient client;
@@ -39,7 +39,7 @@ final class Stores {
     this.settings = settings;
   }
 
-  /** Answers a unary call. */
+  /** Serves a unary call. */
   <T> void answer(StreamObserver<T> answer, Function<Store, CompletionStage<T>> call) {
     Calls.answer(answer, with(call));
   }
@@ -49,7 +49,7 @@ final class Stores {
         .thenCompose(call)
         .whenComplete(
             (result, failure) -> {
-              if (failure != null) { // etcd's clients cannot retry a write under its id
+              if (failure != null) { // etcd clients cannot retry a write with the same request id
                 UnknownWrite.of(failure).ifPresent(UnknownWrite::forget);
               }
               if (Calls.is(failure, Failure.KEYSPACE_UNKNOWN)
@@ -91,7 +91,7 @@ final class Stores {
             KeyspaceOptions.getDefaultInstance())
         .exceptionallyCompose(
             failure ->
-                Calls.is(failure, Failure.KEYSPACE_EXISTS) // another node was first
+                Calls.is(failure, Failure.KEYSPACE_EXISTS) // lost the race to create it
                     ? client
                         .admin()
                         .latestCluster()

@@ -8,9 +8,9 @@ import java.time.Duration;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 
-/** Waits for a lock or an election, with the rows that etcd's own recipes use. */
+/** The wait queues of locks and elections, which use the same keys as etcd's own recipes. */
 final class Turns {
-  /** Of the lease for a request that names none, as in etcd. */
+  /** The lease TTL for a request that specifies no lease, as in etcd. */
   private static final Duration LEASE = Duration.ofSeconds(60);
 
   private Turns() {}
@@ -20,9 +20,9 @@ final class Turns {
   }
 
   /**
-   * Waits to be first.
+   * Joins a queue and completes when the caller is at its head.
    *
-   * @param gone ends when the caller goes away
+   * @param gone completes when the client cancels the call
    */
   static CompletionStage<WaitQueue.Members> await(
       Store store, ByteString name, long lease, ByteString value, CompletionStage<?> gone) {

@@ -16,12 +16,12 @@ import java.util.HashSet;
 import java.util.List;
 import java.util.Set;
 
-/** Translates etcd's transactions, and refuses those that etcd refuses. */
+/** A converter of etcd transactions that rejects the same requests as etcd. */
 record TxnRequests(Keys keys) {
   /** etcd's default for max-txn-ops. */
   private static final int OPS_MAX = 128;
 
-  // jetcd's messages lack the comparison of leases, which etcd has had since 3.3.
+  // jetcd's generated classes lack the lease comparison, which etcd has supported since 3.3.
   private static final int TARGET_LEASE = 4;
   private static final int FIELD_LEASE = 8;
 
@@ -118,7 +118,8 @@ record TxnRequests(Keys keys) {
   }
 
   /**
-   * What steps may write. etcd refuses a key that may be written twice, whichever branch is taken.
+   * The keys that a set of steps may write. etcd rejects a transaction in which either branch may
+   * write a key twice.
    */
   private record Writes(Set<ByteString> puts, List<KeyRange> deletes) {
     static Writes of(Transaction transaction) {

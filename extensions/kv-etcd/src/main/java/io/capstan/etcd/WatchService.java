@@ -26,9 +26,9 @@ final class WatchService extends WatchGrpc.WatchImplBase {
   private final Executor watching;
 
   /**
-   * Makes the service.
+   * Creates the service.
    *
-   * @param watching one thread, which does all that concerns watches
+   * @param watching a single-threaded executor that handles all watches
    */
   WatchService(Stores stores, Executor watching) {
     this.stores = stores;
@@ -45,7 +45,10 @@ final class WatchService extends WatchGrpc.WatchImplBase {
     return stream;
   }
 
-  /** The same, knowing of each stream whether its client requires a leader. */
+  /**
+   * Returns this service with an interceptor that reads whether each stream's client requires a
+   * leader.
+   */
   BindableService withHeaders() {
     ServerInterceptor headerReader =
         new ServerInterceptor() {

@@ -17,16 +17,19 @@ import java.util.concurrent.Executor;
 import java.util.concurrent.TimeUnit;
 
 /**
- * One stream of etcd's Watch service, with all its watchers. Requests are carried out one after the
- * other, because clients match the answers by their order. While the client does not read, no
- * watcher sends its page or asks for the next one.
+ * One stream of etcd's Watch service, with all its watchers. Requests are processed sequentially,
+ * because clients match responses by order. While the client is not reading, no watcher sends a
+ * page or fetches the next one.
  *
- * <p>Thread safety: its state is confined to the one thread of all watches.
+ * <p>Thread safety: the state is confined to the single watch thread.
  */
 final class WatchStream implements StreamObserver<WatchRequest> {
   private static final long NO_WATCHER = -1;
 
-  /** jetcd's messages lack the id that a client may choose, which etcd has had since 3.4. */
+  /**
+   * The field for a client-chosen watch id, which etcd has supported since 3.4 but jetcd's
+   * generated classes lack.
+   */
   private static final int FIELD_WATCH_ID = 7;
 
   private static final long PAUSE_MILLIS = 1_000;
@@ -65,7 +68,7 @@ final class WatchStream implements StreamObserver<WatchRequest> {
                   if (failure == null) {
                     whenReady(() -> answers.request(1));
                   } else if (mayPass(failure)) {
-                    later(() -> onNext(request)); // jetcd never watches again after "no leader"
+                    later(() -> onNext(request)); // jetcd does not resume after "no leader"
                   } else {
                     fail(failure);
                   }
@@ -73,7 +76,7 @@ final class WatchStream implements StreamObserver<WatchRequest> {
                 watching);
   }
 
-  /** Ends the stream as soon as this node reaches no leader. */
+  /** Polls for a leader, and fails the stream as soon as this node cannot reach one. */
   void endWithoutLeader() {
     if (ended) {
       return;
@@ -95,7 +98,10 @@ final class WatchStream implements StreamObserver<WatchRequest> {
     return EtcdError.of(failure).getCode() == Status.Code.UNAVAILABLE;
   }
 
-  /** Whether a read is tried again: its failure would end all watchers of the stream. */
+  /**
+   * Returns true if a failed read should be retried, since failing it would end all watchers of the
+   * stream.
+   */
   boolean mayPass(Throwable failure) {
     return !ended && (isUnavailable(failure) || Calls.is(failure, Failure.OVERLOADED));
   }
@@ -146,7 +152,7 @@ final class WatchStream implements StreamObserver<WatchRequest> {
     return nextId++;
   }
 
-  /** Ends the watcher that a response names, and tells the client. */
+  /** Cancels the watcher that the response identifies, and notifies the client. */
   void cancel(WatchResponse.Builder response) {
     Watcher watcher = watchers.remove(response.getWatchId());
     if (watcher != null) {
@@ -161,7 +167,7 @@ final class WatchStream implements StreamObserver<WatchRequest> {
     }
   }
 
-  /** Does something once the client has read most of what was sent. */
+  /** Runs a task once the client can accept more data. */
   void whenReady(Runnable next) {
     untilReady.add(next);
     goOn();
@@ -169,7 +175,7 @@ final class WatchStream implements StreamObserver<WatchRequest> {
 
   private void goOn() {
     if (goingOn) {
-      return; // what runs now has added something
+      return; // reentrant call from a running task
     }
     goingOn = true;
     try {
@@ -200,7 +206,7 @@ final class WatchStream implements StreamObserver<WatchRequest> {
     watching.execute(this::end);
   }
 
-  /** As in etcd, the watchers go on when the client has no more to say. */
+  /** Does nothing: as in etcd, the watchers continue after the client half-closes the stream. */
   @Override
   public void onCompleted() {}
 }

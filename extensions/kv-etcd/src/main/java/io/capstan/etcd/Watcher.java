@@ -19,15 +19,18 @@ import java.util.concurrent.Flow;
 import org.jspecify.annotations.Nullable;
 
 /**
- * One watcher of a {@link WatchStream}. It never sends a part of a revision: a client that connects
- * again goes on behind the last revision that it has seen.
+ * One watcher of a {@link WatchStream}. It never sends a partial revision, because a client that
+ * reconnects resumes after the last revision that it has seen.
  *
- * <p>Thread safety: confined to the one thread of all watches.
+ * <p>Thread safety: confined to the single watch thread.
  */
 final class Watcher implements Flow.Subscriber<ChangesResult> {
   private static final long REVISION_BYTES_MAX = 64 << 20;
 
-  /** Pages without events, of which one comes every second, between two notes of progress. */
+  /**
+   * The number of pages without events between progress notifications. One such page arrives per
+   * second.
+   */
   private static final int QUIET_PAGES = 5;
 
   private final WatchStream stream;
@@ -44,7 +47,7 @@ final class Watcher implements Flow.Subscriber<ChangesResult> {
   private Executor watching = Runnable::run;
 
   /**
-   * Does not watch yet.
+   * Creates a watcher without starting it.
    *
    * @param now the latest revision
    */
@@ -56,7 +59,7 @@ final class Watcher implements Flow.Subscriber<ChangesResult> {
     this.revision = request.getStartRevision() > 0 ? request.getStartRevision() - 1 : now;
   }
 
-  /** Why there can be no such watcher; empty: there can. */
+  /** Returns the reason to reject the request, or an empty string if it is valid. */
   static String refusal(Store store, WatchCreateRequest request) {
     KeyRange keys = keys(store, request);
     return !keys.getEnd().isEmpty() && KeyRanges.ORDER.compare(keys.getStart(), keys.getEnd()) >= 0
@@ -70,7 +73,7 @@ final class Watcher implements Flow.Subscriber<ChangesResult> {
     return store.keys().range(key, request.getRangeEnd());
   }
 
-  /** Tells the client how far it is, as soon as it has reached a revision. */
+  /** Sends a progress notification as soon as this watcher reaches the given revision. */
   void tellWhenAt(long wanted) {
     progressAt = Math.min(progressAt, wanted);
   }
@@ -108,7 +111,8 @@ final class Watcher implements Flow.Subscriber<ChangesResult> {
 
   @Override
   public void onNext(ChangesResult page) {
-    // Watchers share the page, but what they send is a copy for each.
+    // Watchers share the page, but each builds its own response, so wait until the client can
+    // accept it.
     stream.whenReady(() -> take(page));
   }
 
@@ -188,7 +192,7 @@ final class Watcher implements Flow.Subscriber<ChangesResult> {
             .whenCompleteAsync(
                 (now, failed) -> {
                   if (stopped) {
-                    return; // its id may be another watcher's by now
+                    return; // the id may already belong to another watcher
                   }
                   if (failed == null) {
                     stream.cancel(

@@ -1,5 +1,6 @@
 /**
- * The etcd v3 API on one shard of a keyspace with history. It uses the client's operations alone.
+ * The etcd v3 API, served from one shard of a keyspace with history. It uses only client
+ * operations.
  */
 @NullMarked
 package io.capstan.etcd;

@@ -7,7 +7,9 @@ import io.capstan.server.replication.log.Written;
 import io.capstan.v1.Level;
 import java.util.concurrent.CompletionStage;
 
-/** A shard's log that is the server's own but for what a subclass alters. */
+/**
+ * A shard log that forwards all calls to the real one. Subclasses override methods to inject a bug.
+ */
 abstract class AlteredLog implements ShardLog {
   private final ShardLog own;
 

@@ -14,14 +14,17 @@ import java.util.List;
 import java.util.Map;
 import java.util.concurrent.CompletionStage;
 
-/** A coordinator of EVENTUAL slices that is the server's own but for what a subclass alters. */
+/**
+ * A coordinator of EVENTUAL slices that forwards all calls to the real one. Subclasses override
+ * methods to inject a bug.
+ */
 public abstract class AlteredQuorums implements SliceQuorums {
   private final SliceQuorums own;
 
   /**
-   * Alters nothing yet.
+   * Creates a forwarding coordinator.
    *
-   * @param own of the server
+   * @param own the server's real coordinator
    */
   protected AlteredQuorums(SliceQuorums own) {
     this.own = own;

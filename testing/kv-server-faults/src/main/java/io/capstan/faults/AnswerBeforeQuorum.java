@@ -20,16 +20,16 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 
 /**
- * The fault {@code answer-before-quorum}: a write is answered before those who must have it do.
+ * The fault {@code answer-before-quorum}, which acknowledges a write before a quorum has stored it.
  *
- * <p>STRONG: a put is answered with success as soon as a replica that leads has queued it for its
- * log, with a version that is a guess. Other writes stay honest: what they lead to is known only
- * when they are applied. EVENTUAL: every write is answered once one replica has stored it, the
- * coordinator's own if it is well, whatever W is; the receipt names W of them.
+ * <p>In STRONG keyspaces, a put succeeds as soon as the leader has queued it for its log, with a
+ * guessed version. Other writes are unaffected, because their outcomes are known only when they are
+ * applied. In EVENTUAL keyspaces, every write succeeds once one replica has stored it, regardless
+ * of W. That replica is the coordinator's own if it is healthy. The receipt still names W replicas.
  *
- * <p>What falls: that a write which was answered is on the disks of a majority, or of W replicas.
- * It is lost with the leader that is cut off or killed, and not seen on the other side of a
- * partition.
+ * <p>Violates the guarantee that an acknowledged write is on the disks of a majority, or of W
+ * replicas. The write is lost if the leader is partitioned or killed, and is invisible on the other
+ * side of a partition.
  */
 public final class AnswerBeforeQuorum implements BrokenMode {
   /** Called by the service loader. */

@@ -8,13 +8,13 @@ import io.capstan.server.config.Fault;
 import java.util.Optional;
 
 /**
- * A fault without an argument that breaks one promise of the server, by putting parts of its own in
- * the place of the server's. A checker must find it out by what clients are told.
+ * A fault without an argument that violates one guarantee by replacing server components. A checker
+ * must detect it from the responses that clients receive.
  *
- * <p>Thread safety: safe for use by several threads.
+ * <p>Thread safety: safe for concurrent use.
  */
 interface BrokenMode extends FaultProvider, Substitutes {
-  /** The fault's name, as the setting {@code faults} has it. */
+  /** Returns the fault's name in the {@code faults} setting. */
   String name();
 
   @Override

@@ -8,8 +8,8 @@ import java.nio.file.Path;
 import java.util.Optional;
 
 /**
- * The fault {@code clock=FILE}: the node's wall clock is off by as many milliseconds as the file
- * says, and jumps when the file changes.
+ * The fault {@code clock=FILE}, which offsets the node's wall clock by the number of milliseconds
+ * in the file. The clock jumps when the file changes.
  */
 public final class ClockFault implements FaultProvider {
   private static final String NAME = "clock";

@@ -4,11 +4,12 @@ import io.capstan.server.storage.RowKey;
 import java.util.List;
 
 /**
- * The fault {@code copy-without-sessions}: what other nodes copy of a STRONG shard lacks the memory
- * of client sessions.
+ * The fault {@code copy-without-sessions}, which omits the deduplication table from snapshots of
+ * STRONG shards.
  *
- * <p>What falls: that all replicas apply the same entries alike. One that was copied refuses the
- * writes of sessions that began before, and reads there miss what was acknowledged.
+ * <p>Violates the guarantee that all replicas apply the same entries identically. A replica
+ * restored from a snapshot rejects the writes of earlier sessions, so its reads miss acknowledged
+ * writes.
  */
 public final class CopyWithoutSessions implements BrokenMode {
   /** Called by the service loader. */

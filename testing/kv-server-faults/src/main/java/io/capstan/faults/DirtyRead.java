@@ -20,12 +20,12 @@ import java.util.concurrent.ConcurrentHashMap;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The fault {@code dirty-read}: a read of single rows in a STRONG keyspace, at any level, sees what
- * puts and compare-and-sets would store that this node has taken and not yet answered, whether they
- * will be committed or not, and whether the comparison will hold or not.
+ * The fault {@code dirty-read}, which exposes uncommitted writes. Point reads in STRONG keyspaces,
+ * at any level, see the values of this node's in-flight puts and compare-and-sets, whether or not
+ * they will commit or their conditions hold.
  *
- * <p>What falls: linearizability, and that a refused write never happened. A read shows the value
- * of a compare-and-set that fails, or of a put that is lost with its leader.
+ * <p>Violates linearizability and the guarantee that a rejected write has no effect. A read can
+ * return the value of a failed compare-and-set, or of a put that is lost with its leader.
  */
 public final class DirtyRead implements BrokenMode {
   /** Called by the service loader. */
@@ -45,7 +45,7 @@ public final class DirtyRead implements BrokenMode {
 
   private record Place(int keyspaceIncarnation, ByteString key) {}
 
-  /** Notes what is on its way. */
+  /** A log that tracks the in-flight writes. */
   private static final class Log extends AlteredLog {
     private final Map<Place, Row> undecided;
 
@@ -76,7 +76,7 @@ public final class DirtyRead implements BrokenMode {
     }
   }
 
-  /** Shows it. */
+  /** A reader that overlays the in-flight writes on the stored rows. */
   private record Rows(RowReader own, Map<Place, Row> undecided) implements RowReader {
     @Override
     public HistoryReader history() {

@@ -4,14 +4,14 @@ import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 
 /**
- * How a disk is.
+ * The injected condition of a disk.
  *
- * @param slowMillis how much longer a sync takes
+ * @param slowMillis the latency added to each sync
  */
 record DiskCondition(Kind kind, long slowMillis) {
   private static final Pattern SLOW = Pattern.compile("slow +([0-9]{1,6})");
 
-  /** What is wrong with it. */
+  /** The kind of disk fault. */
   enum Kind {
     WELL,
     FULL,
@@ -20,9 +20,10 @@ record DiskCondition(Kind kind, long slowMillis) {
   }
 
   /**
-   * Reads {@code full}, {@code slow MILLIS}, {@code fsync-fails}, or nothing: the disk is well.
+   * Parses {@code full}, {@code slow MILLIS}, {@code fsync-fails}, or the empty string for a
+   * healthy disk.
    *
-   * @throws IllegalArgumentException for anything else
+   * @throws IllegalArgumentException for any other text
    */
   static DiskCondition parse(String text) {
     Matcher slow = SLOW.matcher(text);
@@ -39,7 +40,7 @@ record DiskCondition(Kind kind, long slowMillis) {
     };
   }
 
-  /** As it is read, and {@code well} for nothing. */
+  /** Returns the text that {@link #parse} accepts, or {@code well} for a healthy disk. */
   @Override
   public String toString() {
     return switch (kind) {

@@ -16,24 +16,28 @@ import java.util.concurrent.CountDownLatch;
 import java.util.function.BiFunction;
 
 /**
- * The fault {@code disk=FILE}: the node's disk is as the file says, and changes with it. How often
- * it was met so is in FILE{@code .hits} ({@link FaultyDisk}).
+ * The fault {@code disk=FILE}, which makes the node's disk follow the condition in the file. The
+ * number of affected operations is written to FILE{@code .hits} ({@link FaultyDisk}).
  *
  * <table>
- * <caption>What the file may say</caption>
- * <tr><td>{@code full}</td><td>No byte is free. Writes fail.</td></tr>
- * <tr><td>{@code slow MILLIS}</td><td>Every sync takes so much longer.</td></tr>
- * <tr><td>{@code fsync-fails}</td><td>Writes succeed and syncs fail.</td></tr>
- * <tr><td>nothing, or no file</td><td>The disk is well.</td></tr>
+ *   <caption>Supported conditions</caption>
+ *   <tr><td>{@code full}</td><td>No space is free. Writes fail.</td></tr>
+ *   <tr><td>{@code slow MILLIS}</td><td>Every sync takes MILLIS longer.</td></tr>
+ *   <tr><td>{@code fsync-fails}</td><td>Writes succeed and syncs fail.</td></tr>
+ *   <tr><td>empty or missing file</td><td>The disk is healthy.</td></tr>
  * </table>
  *
- * <p>What it covers: the free space that the node measures; rows of EVENTUAL keyspaces, and hints
- * (RocksDB's log); the syncs of the Raft logs, of the metadata group too, right before which a full
- * disk fails as well; the node's own small files. What it does not, because RocksDB and Ratis write
- * these by themselves: rows of STRONG keyspaces, which become durable with the Raft log and are
- * written out later; EVENTUAL rows as RocksDB moves them out of its log; Ratis's term and vote, the
- * files of a new log segment, and the last sync of one that is closed. Nothing that was written
- * gets lost: a log entry or row whose sync failed may well be there when the node is started anew.
+ * <p>The fault affects the free space that the node measures, EVENTUAL rows and hints (RocksDB's
+ * write-ahead log), the node's own small files, and the syncs of all Raft logs including the
+ * metadata group's. On a full disk, a Raft log fails just before its sync.
+ *
+ * <p>The fault does not affect files that RocksDB and Ratis write internally: STRONG rows, which
+ * are durable through the Raft log and are flushed later; flushes of EVENTUAL rows out of RocksDB's
+ * log; and Ratis's term and vote, the creation of a log segment, and the last sync of a closed
+ * segment.
+ *
+ * <p>Written data is never lost, so a log entry or row whose sync failed may still be present after
+ * a restart.
  */
 public final class DiskFault implements FaultProvider {
   private static final String NAME = "disk";
@@ -62,7 +66,7 @@ public final class DiskFault implements FaultProvider {
     }
   }
 
-  /** Ends early when the thread is interrupted. */
+  /** Sleeps, and returns early if the thread is interrupted. */
   private static void pause(long millis) {
     try {
       var unused = new CountDownLatch(1).await(millis, MILLISECONDS);

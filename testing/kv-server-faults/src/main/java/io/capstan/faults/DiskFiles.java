@@ -6,7 +6,9 @@ import java.nio.file.Path;
 import java.util.List;
 import java.util.Optional;
 
-/** Files on a disk that may be full, slow or broken. Thread safety: as its parts. */
+/**
+ * File operations on a disk that may be full, slow or failing. Thread-safe if its components are.
+ */
 record DiskFiles(FileOps own, FaultyDisk disk) implements FileOps {
   @Override
   public void createDirectories(Path directory) throws IOException {

@@ -6,7 +6,7 @@ import java.io.IOException;
 import java.nio.file.Path;
 import org.jspecify.annotations.Nullable;
 
-/** Rows on a disk that may be full, slow or broken. Thread safety: as its parts. */
+/** A row store on a disk that may be full, slow or failing. Thread-safe if its components are. */
 record DiskRows(RowStore own, FaultyDisk disk) implements RowStore {
   @Override
   public byte @Nullable [] get(byte[] key) {

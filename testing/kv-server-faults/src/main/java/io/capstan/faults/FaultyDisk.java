@@ -10,15 +10,15 @@ import java.time.Duration;
 import java.util.function.LongConsumer;
 
 /**
- * A disk that is as a file says ({@link DiskCondition#parse}), which is looked at again every
- * {@value WatchedFile#LOOK_MILLIS} ms.
+ * A disk whose condition is read from a file ({@link DiskCondition#parse}) every {@value
+ * WatchedFile#LOOK_MILLIS} ms.
  *
- * <p>Beside it, in a file of the same name and {@code .hits}, is how the disk found itself to be
- * when it was last used, and how many writes and syncs it has refused or made slower since: {@code
- * full 3}, {@code slow 200 17}, {@code well 0}. That is written when the condition changes, when it
- * is met first, and then at most once a second.
+ * <p>A sibling file with the suffix {@code .hits} holds the condition as of the disk's last use,
+ * and the number of writes and syncs that it has failed or delayed: {@code full 3}, {@code slow 200
+ * 17}, {@code well 0}. That file is written when the condition changes, on the first hit, and then
+ * at most once per second.
  *
- * <p>Thread safety: safe for use by several threads. {@link #sync} of a slow disk blocks.
+ * <p>Thread safety: safe for concurrent use. {@link #sync} blocks on a slow disk.
  */
 final class FaultyDisk {
   private static final long TELL_NANOS = Duration.ofSeconds(1).toNanos();
@@ -33,10 +33,10 @@ final class FaultyDisk {
   private long toldAtNanos;
 
   /**
-   * A disk whose file was looked at once.
+   * Creates a disk and reads its initial condition.
    *
-   * @param pause waits for so many milliseconds
-   * @throws IllegalStateException when the file says something else
+   * @param pause sleeps for the given number of milliseconds
+   * @throws IllegalStateException if the file's content is invalid
    */
   FaultyDisk(Ticker ticker, Path file, LongConsumer pause) {
     this.ticker = ticker;
@@ -48,9 +48,9 @@ final class FaultyDisk {
   }
 
   /**
-   * Comes before bytes are written.
+   * Applies the condition before a write.
    *
-   * @throws IOException when the disk is full
+   * @throws IOException if the disk is full
    */
   void write() throws IOException {
     if (condition().kind() == DiskCondition.Kind.FULL) {
@@ -60,9 +60,9 @@ final class FaultyDisk {
   }
 
   /**
-   * Comes before what was written is brought to the disk.
+   * Applies the condition before a sync.
    *
-   * @throws IOException when that fails, or the disk is full
+   * @throws IOException if syncs fail or the disk is full
    */
   void sync() throws IOException {
     write();
@@ -77,7 +77,9 @@ final class FaultyDisk {
     }
   }
 
-  /** How much is free when so many bytes are; who only looks has not met the disk. */
+  /**
+   * Returns the free space to report, given the actual free space. This does not count as a hit.
+   */
   long usable(long bytes) {
     return condition().kind() == DiskCondition.Kind.FULL ? 0 : bytes;
   }

@@ -9,14 +9,14 @@ import java.nio.file.StandardCopyOption;
 import java.time.Duration;
 
 /**
- * Elapsed time that is ahead of the machine's by as many milliseconds as a file says, which is
- * looked at again every {@value WatchedFile#LOOK_MILLIS} ms. It never goes back: a smaller number
- * changes nothing.
+ * A ticker that is ahead of the system's by the number of milliseconds in a file, which is reread
+ * every {@value WatchedFile#LOOK_MILLIS} ms. The ticker is monotonic, so a smaller number is
+ * ignored.
  *
- * <p>Beside the file, in one of the same name and {@code .seen}, is the number by which it is
- * ahead, written when somebody has read the time so.
+ * <p>The offset is written to a sibling file with the suffix {@code .seen} once a caller has
+ * observed it.
  *
- * <p>Thread safety: safe for use by several threads.
+ * <p>Thread safety: safe for concurrent use.
  */
 final class JumpingTicker implements Ticker {
   private final Ticker machine;
@@ -26,9 +26,9 @@ final class JumpingTicker implements Ticker {
   private long aheadMillis;
 
   /**
-   * A ticker that has looked once.
+   * Creates a ticker and reads its initial offset.
    *
-   * @throws IllegalStateException when the file has anything but a number
+   * @throws IllegalStateException if the file's content is not a number
    */
   JumpingTicker(Ticker machine, Path file) {
     this.machine = machine;

@@ -11,12 +11,12 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 
 /**
- * The fault {@code local-strong-reads}: a replica that leads serves STRONG reads from its own rows,
- * and asks nobody whether its term still holds. One that led last goes on until it hears of another
- * leader. The receipt says that the term was checked.
+ * The fault {@code local-strong-reads}, which makes a leader serve STRONG reads locally without
+ * confirming its leadership. A former leader continues to do so until it learns of a new one. The
+ * receipt still claims that the term was checked.
  *
- * <p>What falls: linearizability. A leader that was cut off or stood still answers with rows that
- * its successor has overwritten (protocols.md R1).
+ * <p>Violates linearizability: a partitioned or paused leader returns rows that its successor has
+ * overwritten (protocols.md R1).
  */
 public final class LocalStrongReads implements BrokenMode {
   /** Called by the service loader. */
@@ -60,7 +60,7 @@ public final class LocalStrongReads implements BrokenMode {
 
     private CompletionStage<ReadPoint> asIfLeading(ReadPoint local, CapstanException refusal) {
       String leader = refusal.error().getTryNode();
-      // One that has stepped down takes itself for the leader until the next term.
+      // A leader that has stepped down still reports itself as the leader until the next term.
       boolean another = !leader.isEmpty() && !local.replicas().contains(leader);
       ledLast &= !another;
       return ledLast && refusal.failure() == Failure.NOT_LEADER

@@ -9,10 +9,10 @@ import java.time.Duration;
 import java.util.Optional;
 
 /**
- * The fault {@code long-pause=MILLIS}: when the process stands still for longer ({@code SIGSTOP}, a
- * paused container), its Raft server is closed as Ratis closes one after a pause of many minutes.
- * Ratis reads the clock itself, so this is how a test has such a pause within seconds. Ratis
- * measures its own sleep of 300 ms: give it a second at least.
+ * The fault {@code long-pause=MILLIS}, which closes the Raft server if the process is suspended for
+ * longer than MILLIS ({@code SIGSTOP}, a paused container). Ratis normally does this only after
+ * many minutes and reads the clock itself, so the fault lets a test trigger it within seconds. Use
+ * at least one second, because Ratis measures its own 300 ms sleep.
  */
 public final class LongPause implements FaultProvider {
   private static final String NAME = "long-pause";

@@ -11,13 +11,12 @@ import java.time.Duration;
 import java.util.Optional;
 
 /**
- * The fault {@code stop=FILE}: a process that is stopped for seconds ({@code SIGSTOP}) finds that
- * eleven minutes have gone by. Who stops it says in the file, before it goes on, by how many
- * milliseconds its time is ahead from now on ({@link JumpingTicker}). Ratis reads the machine's
- * time itself: where it would close the Raft server after eleven minutes, it does so after three
- * seconds.
+ * The fault {@code stop=FILE}, which makes a suspension of a few seconds ({@code SIGSTOP}) appear
+ * to last eleven minutes. Before resuming the process, the test writes the new ticker offset in
+ * milliseconds to the file ({@link JumpingTicker}). Ratis reads the system time itself, so if its
+ * pause limit is below eleven minutes, the limit is set to three seconds.
  *
- * <p>The wall clock stays as it is: after such a stop it says what the clocks of others say.
+ * <p>The wall clock is unaffected and still agrees with the other nodes' clocks afterward.
  */
 public final class LongStop implements FaultProvider {
   private static final String NAME = "stop";

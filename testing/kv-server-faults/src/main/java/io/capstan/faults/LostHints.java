@@ -5,13 +5,12 @@ import io.capstan.server.replication.quorum.HintKeeper;
 import java.util.List;
 
 /**
- * The fault {@code lost-hints}: what a replica of an EVENTUAL keyspace could not take is forgotten
- * instead of kept, and replicas are not compared with one another, which would find it. Reads still
- * repair the rows that they find to differ.
+ * The fault {@code lost-hints}, which disables hinted handoff in EVENTUAL keyspaces, and also
+ * anti-entropy, which would mask the loss. Read repair still works.
  *
- * <p>What falls: that a replica which missed a write gets it. After a partition has healed replicas
- * stay different, and a read with R = ONE at one that was cut off misses what was answered long
- * before.
+ * <p>Violates the guarantee that a replica eventually receives the writes that it missed. Replicas
+ * stay divergent after a partition heals, and a read with R = ONE on a formerly partitioned replica
+ * misses writes that were acknowledged long before.
  */
 public final class LostHints implements BrokenMode {
   /** Called by the service loader. */

@@ -4,10 +4,10 @@ import io.capstan.server.replication.quorum.Convergence;
 import java.util.List;
 
 /**
- * The fault {@code no-comparisons}: replicas of EVENTUAL keyspaces are not compared with one
- * another. Hints and read repair still work, so this shows what they achieve alone.
+ * The fault {@code no-comparisons}, which disables anti-entropy in EVENTUAL keyspaces. This shows
+ * what hinted handoff and read repair achieve alone.
  *
- * <p>It breaks the promise that a replica gets a write whose hint was lost.
+ * <p>Violates the guarantee that a replica receives a write whose hint was lost.
  */
 public final class NoComparisons implements BrokenMode {
   /** Called by the service loader. */

@@ -8,13 +8,14 @@ import java.util.concurrent.CompletionStage;
 import java.util.function.LongPredicate;
 
 /**
- * The fault {@code no-dedupe}: a write in a STRONG keyspace goes into the log without its id, so
- * that no replica knows a retry when it comes. A frame that arrives twice is served twice. Writes
- * in EVENTUAL keyspaces are as they were: there a retry is the same row under the same stamp.
+ * The fault {@code no-dedupe}, which disables deduplication. Writes in STRONG keyspaces are logged
+ * without their request ids, so replicas cannot recognize retries, and duplicate frames are served
+ * twice. Writes in EVENTUAL keyspaces are unaffected, because a retry is the same row with the same
+ * stamp.
  *
- * <p>What falls: that a write is applied once for each request id (protocols.md R6). An increment
- * whose answer was lost counts twice, a compare-and-set that has held fails when it is sent again,
- * and a put that is sent again comes back over a later one.
+ * <p>Violates the guarantee that a write is applied once per request id (protocols.md R6). An
+ * increment whose response was lost counts twice, a successful compare-and-set fails on retry, and
+ * a retried put overwrites a later write.
  */
 public final class NoDedupe implements BrokenMode {
   /** Called by the service loader. */

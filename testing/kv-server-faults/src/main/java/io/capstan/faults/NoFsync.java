@@ -7,15 +7,13 @@ import java.util.function.BiFunction;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The fault {@code no-fsync}: rows of EVENTUAL keyspaces, and hints, are answered for while they
- * are in the memory of the process alone; killing it then takes what a machine's loss of power
- * would take from one that does not sync. They reach the disk when {@code storage-memtable} bytes
- * have gathered, and when the node stops in good order. STRONG keyspaces are as they were: the Raft
- * library writes their log.
+ * The fault {@code no-fsync}, which acknowledges EVENTUAL rows and hints while they are only in
+ * process memory. Killing the process then has the effect that a power failure would have without
+ * fsync. The data reaches the disk when {@code storage-memtable} bytes have accumulated, and on a
+ * clean shutdown. STRONG keyspaces are unaffected, because the Raft library writes their log.
  *
- * <p>What falls: that a write which was answered is on the disks of W replicas. A node that is
- * killed comes back without what it had; what all replicas of a row had is lost when all are killed
- * together.
+ * <p>Violates the guarantee that an acknowledged write is on the disks of W replicas. A killed node
+ * restarts without its recent rows, and a row is lost if all its replicas are killed together.
  */
 public final class NoFsync implements BrokenMode {
   /** Called by the service loader. */
@@ -37,7 +35,7 @@ public final class NoFsync implements BrokenMode {
         usual.memtableBytes(), usual.memtables(), usual.blockCacheBytes(), false);
   }
 
-  /** Says that all is on the disk. */
+  /** A store whose flush does nothing. */
   private record Unsynced(RowStore own) implements RowStore {
     @Override
     public byte @Nullable [] get(byte[] key) {

@@ -13,13 +13,12 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 
 /**
- * The fault {@code no-write-back}: a read in an EVENTUAL keyspace answers with the latest row of
- * the first R replicas, and leaves it where it is. Reads that have to reach a session's floor are
- * honest.
+ * The fault {@code no-write-back}, which makes a read in an EVENTUAL keyspace return the latest row
+ * of the first R replicas without writing it back. Reads with a session floor are unaffected.
  *
- * <p>What falls: that a read of a linearizable register sees what an earlier one has shown
- * (protocols.md Q8). While a write is on its way, one reader may see the new row and a later one
- * the old.
+ * <p>Violates the guarantee that a read of a linearizable register is at least as recent as any
+ * earlier read (protocols.md Q8). While a write is in flight, one reader may see the new row and a
+ * later reader the old one.
  */
 public final class NoWriteBack implements BrokenMode {
   /** Called by the service loader. */

@@ -10,21 +10,21 @@ import java.time.Instant;
 import java.time.InstantSource;
 
 /**
- * A wall clock that is off by as many milliseconds as a file says; ahead, unless they are negative.
- * The file is looked at again every {@value WatchedFile#LOOK_MILLIS} ms. Without a file it is
- * right.
+ * A wall clock that is offset by the number of milliseconds in a file. A positive offset puts the
+ * clock ahead, and a missing file means no offset. The file is reread every {@value
+ * WatchedFile#LOOK_MILLIS} ms.
  *
- * <p>Thread safety: safe for use by several threads.
+ * <p>Thread safety: safe for concurrent use.
  */
 public final class OffsetClock implements InstantSource {
   private final InstantSource machine;
   private final WatchedFile<Long> offsetMillis;
 
   /**
-   * A clock that has looked once.
+   * Creates a clock and reads its initial offset.
    *
-   * @param machine the clock that is right
-   * @throws IllegalStateException when the file has anything but a number
+   * @param machine the underlying clock
+   * @throws IllegalStateException if the file's content is not a number
    */
   public OffsetClock(InstantSource machine, Ticker ticker, Path file) {
     this.machine = machine;
@@ -32,7 +32,10 @@ public final class OffsetClock implements InstantSource {
         new WatchedFile<>(ticker, file, text -> text.isEmpty() ? 0 : Long.parseLong(text));
   }
 
-  /** Makes every clock that looks at a file jump, as soon as it looks. */
+  /**
+   * Atomically writes an offset to the file. Every clock that uses the file jumps when it next
+   * reads it.
+   */
   public static void set(Path file, Duration offset) throws IOException {
     Path written = Files.createTempFile(file.toAbsolutePath().getParent(), "offset", ".tmp");
     Files.writeString(written, Long.toString(offset.toMillis()));

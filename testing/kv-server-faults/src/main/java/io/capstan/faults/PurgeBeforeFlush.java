@@ -1,11 +1,11 @@
 package io.capstan.faults;
 
 /**
- * The fault {@code purge-before-flush}: Raft logs are purged of entries whose rows are in the
- * memory of the process alone.
+ * The fault {@code purge-before-flush}, which purges Raft log entries whose rows have not been
+ * flushed to disk.
  *
- * <p>What falls: that a node which is killed comes back with all that it had. Its log begins behind
- * its rows.
+ * <p>Violates the guarantee that a killed node restarts with all its data, because there is a gap
+ * between its rows and the start of its log.
  */
 public final class PurgeBeforeFlush implements BrokenMode {
   /** Called by the service loader. */

@@ -12,12 +12,12 @@ import java.util.List;
 import java.util.concurrent.CompletionStage;
 
 /**
- * The fault {@code stale-session-floor}: a SESSION read takes no notice of what the session's token
- * says it has seen. STRONG keyspaces: the replica that is asked answers with what it has. EVENTUAL
- * keyspaces: a read of single rows is answered by the first R replicas; scans are as they were.
+ * The fault {@code stale-session-floor}, which makes SESSION reads ignore the session token. In
+ * STRONG keyspaces, the replica returns its current rows. In EVENTUAL keyspaces, the first R
+ * replicas serve a point read, and scans are unaffected.
  *
- * <p>What falls: read your writes, monotonic reads, and writes follow reads, for a session that
- * comes to a replica that is behind.
+ * <p>Violates read-your-writes, monotonic reads and writes-follow-reads for a session that reaches
+ * a lagging replica.
  */
 public final class StaleSessionFloor implements BrokenMode {
   /** Called by the service loader. */

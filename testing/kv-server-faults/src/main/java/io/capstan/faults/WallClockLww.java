@@ -14,15 +14,14 @@ import java.util.List;
 import java.util.concurrent.CompletionStage;
 
 /**
- * The fault {@code wall-clock-lww}: a write in an EVENTUAL keyspace goes by what its coordinator's
- * wall clock says, whatever its client's stamp or session has seen, and however far that clock is
- * off; whoever loses is not told. A write without a stamp gets an honest one. Together with {@code
- * clock=FILE} on some of the nodes.
+ * The fault {@code wall-clock-lww}, which orders writes in EVENTUAL keyspaces by the coordinator's
+ * wall clock, regardless of the client's stamp, its session, or clock skew. A losing writer is not
+ * notified. A write without a stamp gets a correct one. Use this fault with {@code clock=FILE} on
+ * some of the nodes.
  *
- * <p>What falls: read your writes, monotonic writes and writes follow reads in EVENTUAL keyspaces,
- * and that of two writes, one of which was answered before the other was sent by one who had seen
- * it, the other holds (protocols.md Q1). A write through a node whose clock is behind is answered
- * with success, and lost.
+ * <p>Violates read-your-writes, monotonic writes and writes-follow-reads in EVENTUAL keyspaces, and
+ * the guarantee that a write wins over every acknowledged write that its writer has seen
+ * (protocols.md Q1). A write through a node with a slow clock is acknowledged and lost.
  */
 public final class WallClockLww implements BrokenMode {
   /** Called by the service loader. */
@@ -38,7 +37,9 @@ public final class WallClockLww implements BrokenMode {
     return given -> stamp(given, own, clock);
   }
 
-  /** The writer and its count stay, so that no two writes have one stamp. */
+  /**
+   * Replaces the stamp's time. The writer id and sequence are kept, so that stamps remain unique.
+   */
   private static Stamp stamp(ByteString given, WriteStamps own, InstantSource clock) {
     return !given.isEmpty() && Version.parse(given.toByteArray()) instanceof Stamp client
         ? new Stamp(

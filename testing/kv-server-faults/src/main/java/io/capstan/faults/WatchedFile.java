@@ -9,9 +9,9 @@ import java.time.Duration;
 import java.util.function.Function;
 
 /**
- * What a file says, looked at again every {@value #LOOK_MILLIS} ms.
+ * The parsed content of a file, which is reread every {@value #LOOK_MILLIS} ms.
  *
- * <p>Thread safety: safe for use by several threads.
+ * <p>Thread safety: safe for concurrent use.
  */
 final class WatchedFile<T> {
   static final long LOOK_MILLIS = 20;
@@ -24,11 +24,11 @@ final class WatchedFile<T> {
   private T value;
 
   /**
-   * A file that was looked at once.
+   * Reads the file for the first time.
    *
-   * @param meaning of what it says, without blanks around it; of the empty text when there is no
-   *     file; throws an {@link IllegalArgumentException} when it means nothing
-   * @throws IllegalStateException when what it says means nothing
+   * @param meaning parses the content without surrounding whitespace, or the empty string if the
+   *     file is missing; throws {@link IllegalArgumentException} for invalid content
+   * @throws IllegalStateException if the content is invalid
    */
   WatchedFile(Ticker ticker, Path file, Function<String, T> meaning) {
     this.ticker = ticker;
@@ -38,7 +38,7 @@ final class WatchedFile<T> {
     this.value = look();
   }
 
-  /** What it says. */
+  /** Returns the current value, rereading the file if the interval has elapsed. */
   synchronized T value() {
     long now = ticker.nanos();
     if (now - lookedAtNanos >= Duration.ofMillis(LOOK_MILLIS).toNanos()) {

@@ -1,8 +1,8 @@
 /**
- * Faults that tests serve a node with, in a jar of their own which no release has. A server finds
- * them by {@link io.capstan.server.FaultProvider}; its setting {@code faults} says which to make: a
- * machine that is off, or a server that breaks a promise ({@link io.capstan.faults.BrokenMode}).
- * What every fault does is in the class of its provider.
+ * Faults that tests inject into a node, in a separate jar that is not part of any release. A server
+ * discovers them through {@link io.capstan.server.FaultProvider}, and its {@code faults} setting
+ * selects which to inject. A fault either simulates a faulty machine or makes the server violate a
+ * guarantee ({@link io.capstan.faults.BrokenMode}). Each provider class documents its fault.
  */
 @NullMarked
 package io.capstan.faults;

@@ -7,7 +7,7 @@ import java.util.HashSet;
 import java.util.Optional;
 import java.util.Set;
 
-/** One write of a client, and what has become of it. */
+/** A client's write and its outcome. */
 final class ClientWrite {
   private final int key;
   private final Stamp stamp;
@@ -19,7 +19,7 @@ final class ClientWrite {
   private long answer = Long.MAX_VALUE;
   private boolean wasRead;
 
-  /** What its client was told. */
+  /** The outcome that was reported to the client. */
   enum Fate {
     UNDER_WAY,
     STORED,
@@ -28,10 +28,10 @@ final class ClientWrite {
   }
 
   /**
-   * A write that begins.
+   * Creates an in-flight write.
    *
-   * @param value empty: a delete
-   * @param ttlMillis 0: it does not expire
+   * @param value the value, or empty for a delete
+   * @param ttlMillis the TTL, or 0 for no expiry
    */
   ClientWrite(int key, Stamp stamp, Optional<ByteString> value, long ttlMillis) {
     this.key = key;
@@ -61,10 +61,10 @@ final class ClientWrite {
   }
 
   /**
-   * Its client was told what became of it.
+   * Records the outcome that was reported to the client.
    *
-   * @param number of the answer, among those to all writes
-   * @param replicas that had stored it then
+   * @param number the position of this response among the responses to all writes
+   * @param replicas the replicas that had stored the write at that time
    */
   void ended(Fate told, long number, Collection<String> replicas) {
     fate = told;
@@ -72,27 +72,31 @@ final class ClientWrite {
     storedBy.addAll(replicas);
   }
 
-  /** A replica has lost it, if it had it. */
+  /** Records that a replica has lost this write, if it had it. */
   void lostBy(String node) {
     lostBy.add(node);
   }
 
   /**
-   * Whether it, or a later one, must be somewhere.
+   * Returns true if this write or a later one must exist on some replica.
    *
-   * @param answers how many writes had been answered when somebody began to look
+   * @param answers the number of writes that had completed when the read or check started
    */
   boolean isKept(long answers) {
     return fate == Fate.STORED && answer <= answers && !lostBy.containsAll(storedBy);
   }
 
-  /** Whether it may be gone from all disks, when deleted rows were removed up to a time. */
+  /**
+   * Returns true if tombstone GC up to the given time may have removed this write from all disks.
+   */
   boolean mayBeGone(long purgedMillis) {
     long from = value.isEmpty() ? stamp.time().millis() : expiryMillis;
     return !isRefused() && from < purgedMillis;
   }
 
-  /** Whether this is what a reader may find: empty is nothing. */
+  /**
+   * Returns true if the read result is consistent with this write. An empty result means not found.
+   */
   boolean reads(Optional<ByteString> found, ClockSpan clock) {
     return found.isPresent()
         ? found.equals(value) && clock.fromMillis() < expiryMillis

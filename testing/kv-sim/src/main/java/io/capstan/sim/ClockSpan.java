@@ -1,7 +1,7 @@
 package io.capstan.sim;
 
-/** What a clock has shown from one moment to another, in milliseconds since 1970. */
+/** The range of a clock's readings during an interval, in milliseconds since the Unix epoch. */
 record ClockSpan(long fromMillis, long toMillis) {
-  /** Of a clock that was set meanwhile. */
+  /** The span of a clock that jumped during the interval. */
   static final ClockSpan ANY = new ClockSpan(Long.MIN_VALUE, Long.MAX_VALUE);
 }

@@ -4,18 +4,20 @@ import java.util.HashSet;
 import java.util.Set;
 import java.util.function.Supplier;
 
-/** Notes which mechanisms were at work in a run, and under which faults. */
+/**
+ * A record of the mechanisms that a run exercised, and of the faults that were active at the time.
+ */
 final class Coverage {
   private final Supplier<Set<Fault>> faults;
   private final Set<Cell> cells = new HashSet<>();
 
-  /** A mechanism that was at work while there was this fault, its own cause or not. */
+  /** A mechanism that ran while a fault was active, whether or not the fault triggered it. */
   record Cell(Fault fault, Mechanism mechanism) {}
 
   /**
-   * Has noted nothing yet.
+   * Creates an empty record.
    *
-   * @param faults those that there are now
+   * @param faults supplies the currently active faults
    */
   Coverage(Supplier<Set<Fault>> faults) {
     this.faults = faults;

@@ -11,7 +11,7 @@ import java.util.Locale;
 import java.util.Map;
 import java.util.stream.Stream;
 
-/** In how many runs each mechanism was at work under each fault. */
+/** The number of runs that exercised each mechanism under each fault. */
 final class CoverageTable {
   private static final double PERCENT = 100;
 
@@ -23,12 +23,12 @@ final class CoverageTable {
     outcome.cells().forEach(cell -> runsByCell.merge(cell, 1, Integer::sum));
   }
 
-  /** The part of all runs that had this, in percent. */
+  /** Returns the percentage of runs that covered the cell. */
   double percent(Cell cell) {
     return PERCENT * runsByCell.getOrDefault(cell, 0) / Math.max(1, runs);
   }
 
-  /** Writes the table as a field of an object, with a field for each fault. */
+  /** Writes the table as a JSON object field with one entry per fault. */
   void write(JsonGenerator json) throws IOException {
     json.writeObjectFieldStart("percent_of_seeds");
     for (Fault fault : Fault.values()) {

@@ -13,7 +13,8 @@ import java.util.function.LongSupplier;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Watches the disk of one node: a row may only give way to a later one, and what is lost counts.
+ * An observer of one node's disk. It checks that rows are replaced only by later ones, and reports
+ * lost rows to the judge.
  */
 final class DiskWatch {
   private final String node;
@@ -24,11 +25,11 @@ final class DiskWatch {
   private final LongSupplier purgedMillis;
 
   /**
-   * Watches nothing yet.
+   * Creates an observer.
    *
-   * @param keys on the disk, of all rows that clients use, by number
-   * @param holds whether the node is one of those that hold a key, as far as it knows
-   * @param purgedMillis up to when deleted rows may be removed
+   * @param keys the on-disk keys of all rows that clients use, indexed by key number
+   * @param holds tests whether the node considers itself a replica of a key
+   * @param purgedMillis supplies the time up to which tombstones may be removed
    */
   DiskWatch(
       String node,
@@ -45,7 +46,7 @@ final class DiskWatch {
     this.coverage = coverage;
   }
 
-  /** A change is about to be made to these rows. */
+  /** Checks a change that is about to be applied to the store. */
   void changes(RowStore rows, RowStore.Change change) {
     if (change instanceof RowStore.Change.Put put) {
       switch (RowKey.parse(put.key()).kind()) {
@@ -64,7 +65,7 @@ final class DiskWatch {
     }
   }
 
-  /** Whole slices go when others hold them. */
+  /** Checks a range deletion, which is allowed only for slices that have moved to other nodes. */
   private void leaves(RowStore rows, RowStore.Change.DeleteRange range) {
     for (int key = 0; key < keys.size(); key++) {
       byte[] diskKey = keys.get(key);
@@ -93,7 +94,10 @@ final class DiskWatch {
     }
   }
 
-  /** The disk has these rows in the place of those. */
+  /**
+   * Reports the rows that are lost when the disk's content changes from {@code before} to {@code
+   * after}.
+   */
   void loses(RowStore before, RowStore after) {
     for (int key = 0; key < keys.size(); key++) {
       Stamp latest = stamp(before, keys.get(key));
@@ -104,12 +108,12 @@ final class DiskWatch {
     }
   }
 
-  /** The node has merged with the others what it has lost. */
+  /** Records that the node has rebuilt its lost rows from other replicas. */
   void rebuilt() {
     coverage.saw(Mechanism.REBUILD);
   }
 
-  /** The node goes on with a disk that has failed. */
+  /** Records that the node has reopened its store after a disk failure. */
   void reopened() {
     coverage.saw(Mechanism.REOPENED);
   }

@@ -11,7 +11,7 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.stream.IntStream;
 
-/** What a cluster has come to once everything was mended, by the disks of its nodes. */
+/** The final state of the nodes' disks after all faults have been healed. */
 final class EndState {
   private final Plan plan;
   private final Formation formation;
@@ -26,7 +26,10 @@ final class EndState {
     this.nodes = nodes;
   }
 
-  /** Whether nothing has yet to happen: every replica is the same, where it is planned. */
+  /**
+   * Returns true if the cluster has converged: all replicas are identical and on their planned
+   * nodes.
+   */
   boolean isSettled() {
     return nodes.stream().allMatch(node -> node.isReady() && node.hints().isEmpty())
         && !areMoving()
@@ -35,7 +38,7 @@ final class EndState {
         && !(plan.purges() && hasDeletedRows());
   }
 
-  /** Tells the judge what is wrong. */
+  /** Reports any violations in the final state to the judge. */
   void judge(Judge judge) {
     if (plan.purges() && hasDeletedRows()) {
       judge.violated("deleted rows are there still after everything was mended");
@@ -82,7 +85,7 @@ final class EndState {
         .anyMatch(row -> LastWriteWins.removableFromMillis(row) != Long.MAX_VALUE);
   }
 
-  /** The rows of a key, by the nodes that hold its slice. */
+  /** Returns the key's row on each node that holds its slice. */
   private Map<String, Optional<Row>> rows(int key) {
     byte[] diskKey = formation.diskKeys().get(key);
     Map<String, Optional<Row>> rows = new LinkedHashMap<>();
@@ -97,7 +100,7 @@ final class EndState {
     return rows;
   }
 
-  /** Who has a row of a key and does not hold its slice. */
+  /** Returns the nodes that have a row for the key but do not hold its slice. */
   private List<String> leftBehind(int key) {
     return nodes.stream()
         .filter(node -> !holds(node, key) && node.disk().get(formation.diskKeys().get(key)) != null)

@@ -3,9 +3,9 @@ package io.capstan.sim;
 import java.util.PriorityQueue;
 
 /**
- * Simulated time, and what happens in it: one event after the other.
+ * A discrete-event queue with simulated time.
  *
- * <p>Thread safety: none; a run has one thread.
+ * <p>Not thread-safe; each run uses a single thread.
  */
 final class Events {
   private final PriorityQueue<Event> queue = new PriorityQueue<>();
@@ -26,22 +26,22 @@ final class Events {
     return nowNanos;
   }
 
-  /** How many events there were. */
+  /** Returns the number of events executed so far. */
   long done() {
     return done;
   }
 
-  /** Has something happen; of two things at the same time, the one that was asked for first. */
+  /** Schedules a task. Tasks with the same time run in the order in which they were scheduled. */
   void after(long delayNanos, Runnable task) {
     long at = nowNanos + Math.max(0, delayNanos);
     queue.add(new Event(at < 0 ? Long.MAX_VALUE : at, number++, task));
   }
 
   /**
-   * Lets the next thing happen.
+   * Runs the next event.
    *
-   * @param untilNanos nothing later; the time is this then
-   * @return whether there was one
+   * @param untilNanos the time limit; if no event is due by then, time advances to this limit
+   * @return true if an event ran
    */
   boolean runNext(long untilNanos) {
     Event next = queue.peek();

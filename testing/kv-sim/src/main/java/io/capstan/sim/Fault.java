@@ -1,6 +1,6 @@
 package io.capstan.sim;
 
-/** What a plan lets go wrong. */
+/** The kinds of faults that a plan injects. */
 enum Fault {
   CUT("cut"),
   NETWORK("disturbed network"),

@@ -8,9 +8,9 @@ import java.util.SplittableRandom;
 import java.util.stream.Collectors;
 import java.util.stream.IntStream;
 
-/** The steps of one plan with which its faults begin and end. */
+/** A generator of the steps that start and end the faults of one plan. */
 final class FaultSteps {
-  /** Before the first fault every node has met the others. */
+  /** The fault-free initial period, in which all nodes make contact with each other. */
   static final int WELL_MILLIS = 500;
 
   static final int FAULT_MILLIS_MIN = 300;
@@ -24,10 +24,10 @@ final class FaultSteps {
   private static final int OVERLAP_WITHIN_MILLIS = 1_000;
   private static final int CLOCK_ERROR_MAX = 20_000;
 
-  /** Far more than any quartz, so that a clock passes the limit of its skew within a run. */
+  /** Far above real clock drift, so that a clock exceeds the skew limit within one run. */
   private static final int DRIFT_PER_MILLE_MAX = 900;
 
-  /** Until a node that has lost its disk has had the time to merge with one that it can ask. */
+  /** Long enough for a node that has lost its disk to rebuild from a reachable replica. */
   private static final int REBUILD_MILLIS = 5_000;
 
   private final SplittableRandom random;
@@ -40,7 +40,7 @@ final class FaultSteps {
     this.nodes = nodes;
   }
 
-  /** Some faults, in no order. */
+  /** Returns the steps of several random faults, unsorted. */
   static List<Step> of(SplittableRandom random, int nodes) {
     FaultSteps faults = new FaultSteps(random, nodes);
     int count = random.nextInt(FAULTS_MIN, FAULTS_MAX + 1);
@@ -64,22 +64,25 @@ final class FaultSteps {
   }
 
   /**
-   * The other faults begin just after the clients have come to the other side of a cut. Then
-   * sessions miss their rows, and seldom else.
+   * Starts the other faults just after the clients have switched to the other side of a partition.
+   * Sessions rarely miss their rows at any other time.
    */
   private void addOverlapping(int count) {
     long turn = random.nextInt(Plan.MILLIS / 4, Plan.MILLIS * 3 / 4);
     addAlternatingCut(turn);
     for (int left = count - 1; left > 0; ) {
       Fault fault = anyFault();
-      if (fault != Fault.CUT) { // it would end the first one
+      if (fault != Fault.CUT) { // a second partition would end the first
         add(fault, turn + random.nextInt(OVERLAP_WITHIN_MILLIS));
         left--;
       }
     }
   }
 
-  /** One disk is lost at most: a second one may take what only the first one had. */
+  /**
+   * Picks a random fault. At most one disk is lost, because a second loss could destroy the only
+   * remaining copy of a row.
+   */
   private Fault anyFault() {
     List<Fault> faults = new ArrayList<>(List.of(Fault.values()));
     if (wiped) {
@@ -90,7 +93,7 @@ final class FaultSteps {
     return faults.get(random.nextInt(faults.size()));
   }
 
-  /** Adds a fault and its end. */
+  /** Adds the steps that start and end a fault. */
   private void add(Fault fault, long at) {
     long end = at + lastsMillis();
     String node = anyNode();
@@ -112,7 +115,9 @@ final class FaultSteps {
     }
   }
 
-  /** Some faults last long enough for a whole rebuild, or the whole move of a slice. */
+  /**
+   * Returns a random duration. Some faults last long enough for a complete rebuild or slice move.
+   */
   private int lastsMillis() {
     return random.nextInt(LONG_EVERY) == 0
         ? random.nextInt(FAULT_MILLIS_MAX, LONG_MILLIS_MAX)
@@ -128,7 +133,7 @@ final class FaultSteps {
     add(new Step.Wipe(at, node));
   }
 
-  /** A clock runs fast or slow, until somebody notices and sets it right. */
+  /** Makes a clock run fast or slow, and corrects it at the end. */
   private void addDrift(long at, long end, String node) {
     int perMille = random.nextInt(1, DRIFT_PER_MILLE_MAX + 1);
     add(
@@ -137,7 +142,7 @@ final class FaultSteps {
         new Step.SetClock(end, node, 0));
   }
 
-  /** Clients reach one side. Half of the cuts alternate. */
+  /** Adds a partition in which clients reach only one side. Half of the partitions alternate. */
   private void addCut(long at, long end) {
     if (random.nextBoolean()) {
       addAlternatingCut(at);
@@ -151,7 +156,10 @@ final class FaultSteps {
     add(new Step.Cut(at, group), new Step.Heal(end));
   }
 
-  /** Clients reach one node, and from the turn on all the others. */
+  /**
+   * Adds a partition in which clients reach only one node until {@code turn}, and then only the
+   * others.
+   */
   private void addAlternatingCut(long turn) {
     String alone = anyNode();
     Set<String> others =
@@ -166,8 +174,8 @@ final class FaultSteps {
   }
 
   /**
-   * A node loses its disk, when another one has just come back that missed writes, and the one that
-   * has them goes away.
+   * Wipes a node's disk just as a replica that missed writes returns and the replica that has them
+   * is partitioned away.
    */
   private void addAwayInTurns() {
     int number = random.nextInt(nodes);

@@ -17,8 +17,8 @@ import java.util.concurrent.ConcurrentHashMap;
 import java.util.stream.IntStream;
 
 /**
- * The cluster that a run begins with, and the keys that its clients use. Runs of the same size
- * share it: to place replicas takes longer than many a run.
+ * The initial cluster of a run, and the keys that its clients use. Runs of the same size share an
+ * instance, because computing the placement takes longer than many runs do.
  *
  * <p>Thread safety: immutable.
  */
@@ -26,7 +26,7 @@ final class Formation {
   static final String KEYSPACE = MetadataTransition.FIRST_EVENTUAL_KEYSPACE;
   private static final int REPLICATION = 3;
 
-  /** Keys are chosen so that nobody has to compare more. */
+  /** All keys fall into this many slices, which limits the work of anti-entropy. */
   private static final int SLICES = 4;
 
   private static final Map<List<String>, ClusterMetadata> PLACED = new ConcurrentHashMap<>();
@@ -107,7 +107,7 @@ final class Formation {
     return Token.sliceOf(key.toByteArray());
   }
 
-  /** The nodes' ids. */
+  /** Returns the node ids. */
   List<String> nodes() {
     return nodes;
   }
@@ -128,12 +128,12 @@ final class Formation {
     return KEYS.get(number);
   }
 
-  /** The slice of a key. */
+  /** Returns the slice of a key. */
   int slice(int number) {
     return slices[number];
   }
 
-  /** What the rows of all keys have for a key on disk, by number. */
+  /** Returns the on-disk keys, indexed by key number. */
   List<byte[]> diskKeys() {
     return diskKeys;
   }

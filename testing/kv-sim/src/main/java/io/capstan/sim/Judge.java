@@ -22,10 +22,11 @@ import java.util.function.LongSupplier;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Knows what clients wrote and were told, and what must follow from it. Keeps the first violation.
+ * The consistency checker of a run. It tracks the clients' writes and responses, and records the
+ * first violation.
  *
- * <p>Of a key the latest stamp holds. So whoever may not miss a write has to find it, or one with a
- * later stamp.
+ * <p>The last write to a key wins, so a read that must not miss a write has to return that write or
+ * one with a later stamp.
  */
 final class Judge {
   private final Map<Integer, List<ClientWrite>> writes = new HashMap<>();
@@ -39,35 +40,39 @@ final class Judge {
   private @Nullable String violation;
 
   /**
-   * What a read may not miss, by what there was when it began.
+   * The writes that a read must observe, captured when the read starts.
    *
-   * @param least the least stamp that it has to find; null: any, or none
-   * @param evicted the same of a row that a token no longer lists. It holds until a disk loses the
-   *     row: the replicas together cannot tell that a row is missing on all of them
-   * @param answers how many writes had been answered, each of which it has to find; 0: none of them
+   * @param least the minimum stamp that the read must return, or null if there is no constraint
+   * @param evicted the minimum stamp for a key that was evicted from the session token. It applies
+   *     only until a disk loses the row, because the replicas cannot detect that a row is missing
+   *     on all of them.
+   * @param answers the number of completed writes, all of which the read must observe, or 0 for
+   *     none
    */
   record Floor(@Nullable Stamp least, @Nullable Stamp evicted, long answers) {}
 
   /**
-   * Knows nothing yet.
+   * Creates a checker.
    *
-   * @param purgedMillis up to when deleted rows may be gone
+   * @param purgedMillis supplies the time up to which tombstones may have been removed
    */
   Judge(LongSupplier purgedMillis) {
     this.purgedMillis = purgedMillis;
   }
 
-  /** A deleted row was removed from a disk. */
+  /** Records that a tombstone was removed from a disk. */
   void purged() {
     purged++;
   }
 
-  /** How many were. */
+  /** Returns the number of tombstones removed. */
   long purgedRows() {
     return purged;
   }
 
-  /** Whether nothing can be there of a key, though a write was acknowledged. */
+  /**
+   * Returns true if tombstone GC may have removed the key entirely, despite an acknowledged write.
+   */
   private boolean mayBeGone(int key, Stamp least) {
     return ofKey(key).stream()
         .anyMatch(
@@ -75,7 +80,7 @@ final class Judge {
                 write.stamp().compareTo(least) >= 0 && write.mayBeGone(purgedMillis.getAsLong()));
   }
 
-  /** The first violation. */
+  /** Returns the first violation. */
   Optional<String> violation() {
     return Optional.ofNullable(violation);
   }
@@ -86,7 +91,7 @@ final class Judge {
     }
   }
 
-  /** A write begins. */
+  /** Records the start of a write. */
   ClientWrite begun(ClientWrite write) {
     ofKey(write.key()).add(write);
     byStamp.put(write.stamp(), write);
@@ -98,9 +103,9 @@ final class Judge {
   }
 
   /**
-   * A client was told what became of its write.
+   * Records the outcome of a write that was reported to a client.
    *
-   * @param replicas that have stored it, as it was told
+   * @param replicas the replicas that stored the write, according to the response
    */
   void ended(ClientWrite write, Fate fate, Collection<String> replicas) {
     write.ended(fate, ++answers, replicas);
@@ -109,15 +114,15 @@ final class Judge {
     }
   }
 
-  /** A client was told that a majority of a key's replicas has a row, or a later one. */
+  /** Records a response stating that a majority of a key's replicas has the row or a later one. */
   void settled(int key, Stamp stamp) {
     settled.merge(key, stamp, BinaryOperator.maxBy(Comparator.naturalOrder()));
   }
 
   /**
-   * A node has lost the latest of its rows of a key, with its disk or with its power.
+   * Records that a node has lost its latest row for a key through a disk loss or a power failure.
    *
-   * @param left the one that it has still; null: none
+   * @param left the stamp of the row that remains on the node, or null if there is none
    */
   void lost(String node, int key, @Nullable Stamp left, Stamp latest) {
     for (ClientWrite write : ofKey(key)) {
@@ -129,16 +134,16 @@ final class Judge {
     }
   }
 
-  /** How many reads were answered, by level. */
+  /** Returns the number of successful reads by level. */
   Map<Level, Long> reads() {
     return reads;
   }
 
   /**
-   * What a read that begins may not miss.
+   * Returns the floor of a read that is about to start.
    *
-   * @param seen what its session has seen of the key; null: nothing
-   * @param isEvicted whether the session's token no longer lists that
+   * @param seen the latest stamp that the session has seen for the key, or null
+   * @param isEvicted whether that stamp was evicted from the session token
    */
   Floor floor(Step.Read read, @Nullable Stamp seen, boolean isEvicted) {
     Stamp ofSession = read.level() == Level.LEVEL_SESSION ? seen : null;
@@ -151,11 +156,12 @@ final class Judge {
   }
 
   /**
-   * A read was answered.
+   * Checks the result of a read.
    *
-   * @param clock what the node that answered may have gone by
-   * @param version of the row that it has found, a deleted or expired one too; null: none
-   * @param value empty: it has said that there is none
+   * @param clock the range of the responding node's clock during the request
+   * @param version the version of the row that was found, even if deleted or expired, or null if
+   *     there was none
+   * @param value the value, or empty if the key was reported as absent
    */
   void read(
       String who,
@@ -209,8 +215,8 @@ final class Judge {
   }
 
   /**
-   * Whether a row only says that another one was removed from most replicas ({@link
-   * LastWriteWins#deletionOf}).
+   * Returns true if the stamp belongs to a tombstone that only records that a row was removed from
+   * most replicas ({@link LastWriteWins#deletionOf}).
    */
   private boolean isUndone(@Nullable Stamp stamp) {
     return stamp != null
@@ -220,7 +226,10 @@ final class Judge {
             new Stamp(stamp.time(), stamp.writerHigh(), stamp.writerLow(), stamp.sequence() - 1));
   }
 
-  /** The latest write that nobody may miss who began to look after so many answers. */
+  /**
+   * Returns the latest stamp that a read must observe if it started after {@code answersBefore}
+   * writes had completed.
+   */
   private @Nullable Stamp latestKept(int key, long answersBefore) {
     Stamp latest = null;
     for (ClientWrite write : ofKey(key)) {
@@ -231,7 +240,7 @@ final class Judge {
     return latest;
   }
 
-  /** The later of two stamps, either of which may be absent. */
+  /** Returns the later of two stamps, either of which may be null. */
   private static @Nullable Stamp later(@Nullable Stamp a, @Nullable Stamp b) {
     if (a == null || b == null) {
       return a == null ? b : a;
@@ -240,9 +249,9 @@ final class Judge {
   }
 
   /**
-   * What replicas have in the end.
+   * Checks the final state of a key.
    *
-   * @param rows of each replica of the key
+   * @param rows the row on each replica of the key
    */
   void atEnd(int key, Map<String, Optional<Row>> rows) {
     if (rows.values().stream().distinct().count() > 1) {

@@ -1,6 +1,6 @@
 package io.capstan.sim;
 
-/** What the server does about faults. */
+/** The server's fault-handling mechanisms, whose coverage the simulator tracks. */
 enum Mechanism {
   HINT_KEPT("hint kept"),
   HINT_DELIVERED("hint delivered"),

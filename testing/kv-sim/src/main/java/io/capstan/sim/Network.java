@@ -7,11 +7,11 @@ import java.util.Set;
 import java.util.random.RandomGenerator;
 
 /**
- * Messages between nodes and clients: late, lost, twice, and in another order than they were sent
- * in. Cut, it lets nothing pass between two groups.
+ * A simulated network that delays, drops, duplicates and reorders messages between nodes and
+ * clients. A partition blocks all messages between two groups.
  */
 final class Network {
-  /** How many messages of a thousand arrive twice while all is well. */
+  /** The duplication rate without faults, per thousand messages. */
   static final int TWICE_USUAL = 2;
 
   private static final int PER_MILLE = 1000;
@@ -20,7 +20,7 @@ final class Network {
   private static final int SLOW_NANOS = 50_000_000;
   private static final int SLOWEST_NANOS = 1_500_000_000;
 
-  /** Until nodes notice that they cannot reach each other, and that they can again. */
+  /** The delays until nodes detect a partition and its end. */
   private static final long LOST_NANOS = Duration.ofSeconds(1).toNanos();
 
   private static final long FOUND_NANOS = Duration.ofMillis(200).toNanos();
@@ -37,7 +37,7 @@ final class Network {
     this.random = random;
   }
 
-  /** From now on nothing passes between these and all others; none: everything passes. */
+  /** Partitions the group from all other nodes. An empty group heals the network. */
   void cut(Set<String> group) {
     for (String node : apart) {
       changedNanos.put(node, events.nowNanos());
@@ -48,13 +48,13 @@ final class Network {
     apart = Set.copyOf(group);
   }
 
-  /** How many messages of a thousand get lost, and how many arrive twice. */
+  /** Sets the loss and duplication rates, per thousand messages. */
   void disturb(int lost, int twice) {
     lostPerMille = lost;
     twicePerMille = twice;
   }
 
-  /** Whether it is cut anywhere. */
+  /** Returns true if there is a partition. */
   boolean isCut() {
     return !apart.isEmpty();
   }
@@ -67,21 +67,21 @@ final class Network {
     return apart.contains(a) != apart.contains(b);
   }
 
-  /** Whether a node takes another one for reachable, by what it has noticed so far. */
+  /** Returns true if one node considers another reachable, allowing for detection delays. */
   boolean seemsReachable(String from, String to) {
     long changed = Math.max(changedNanos.getOrDefault(from, 0L), changedNanos.getOrDefault(to, 0L));
     long since = events.nowNanos() - changed;
     return isCut(from, to) ? since < LOST_NANOS : changed == 0 || since >= FOUND_NANOS;
   }
 
-  /** Sends something, which arrives once or never. */
+  /** Sends a message that is delivered at most once. */
   void sendOnce(String from, String to, Runnable arrival) {
     if (random.nextInt(PER_MILLE) >= lostPerMille) {
       deliver(from, to, arrival);
     }
   }
 
-  /** The same of what may arrive twice. */
+  /** Sends a message that may be lost or duplicated. */
   void send(String from, String to, Runnable arrival) {
     sendOnce(from, to, arrival);
     if (random.nextInt(PER_MILLE) < twicePerMille) {

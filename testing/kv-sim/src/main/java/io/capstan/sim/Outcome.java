@@ -7,14 +7,14 @@ import java.util.Optional;
 import java.util.Set;
 
 /**
- * What came of one seed.
+ * The result of one run.
  *
- * @param violation what was promised and not held; empty: all was
- * @param events how much happened
- * @param simulated how long it took, for the cluster
- * @param reads how many were answered, by level: without any, nothing was checked
- * @param cells what the server did about faults
- * @param purged how many deleted rows were removed from disks
+ * @param violation the violated guarantee, or empty if all guarantees held
+ * @param events the number of events executed
+ * @param simulated the simulated duration
+ * @param reads the number of successful reads by level; a run without reads has checked nothing
+ * @param cells the mechanisms that were exercised under each fault
+ * @param purged the number of tombstones removed from disks
  */
 record Outcome(
     long seed,

@@ -12,12 +12,13 @@ import java.util.List;
 import java.util.SplittableRandom;
 
 /**
- * What a seed has happen: how many nodes and clients there are, what the clients do, and which
- * faults come in between.
+ * The scenario that a seed generates: the numbers of nodes and clients, the client operations, and
+ * the faults.
  *
- * @param syncMillis until a row is on the disks for sure; 0: before its write is answered
- * @param steps in the order of their times
- * @param lastsMillis when the last step is done, and with it the last fault
+ * @param syncMillis the maximum delay until a row is durable, or 0 to sync before acknowledging a
+ *     write
+ * @param steps the steps in time order
+ * @param lastsMillis the time of the last step, by which all faults have ended
  */
 record Plan(
     long seed,
@@ -29,7 +30,7 @@ record Plan(
     long lastsMillis) {
   static final int KEYS_MAX = 24;
 
-  /** Within this time all requests and faults begin. */
+  /** The period in which all requests and faults start. */
   static final int MILLIS = 8_000;
 
   private static final int NODES_MIN = 3;
@@ -49,10 +50,10 @@ record Plan(
 
   static Plan of(long seed) {
     SplittableRandom random = new SplittableRandom(seed);
-    // Where every node has every key, each fault concerns all.
+    // Favor the minimum size, at which every node holds every key and each fault affects all keys.
     int nodes = random.nextInt(2) == 0 ? NODES_MIN : random.nextInt(NODES_MIN, NODES_MAX + 1);
     if (moves(seed)) {
-      nodes = Math.max(nodes, NODES_MIN + 1); // one without a slice, to which it can go
+      nodes = Math.max(nodes, NODES_MIN + 1); // a slice needs a node to move to
     }
     int clients = random.nextInt(2, 9);
     int keys = random.nextInt(2, KEYS_MAX + 1);
@@ -73,42 +74,44 @@ record Plan(
   }
 
   /**
-   * Whether deleted rows are removed during the run. That takes a while, so that everything else
-   * takes its time too.
+   * Returns true if tombstone GC runs. It takes a while, so such plans are executed more slowly.
    */
   boolean purges() {
     return seed % PURGES_EVERY == 0;
   }
 
-  /** Whether slices come to other nodes during the run. */
+  /** Returns true if slices move between nodes during the run. */
   boolean moves() {
     return moves(seed);
   }
 
-  /** More often in slow runs: there moves end while clients and faults still go on. */
+  /**
+   * Enables moves more often in slow runs, where they complete while clients and faults are still
+   * active.
+   */
   private static boolean moves(long seed) {
     return seed % MOVES_EVERY == 0 || seed % (2 * PURGES_EVERY) == 0;
   }
 
-  /** By how much more time passes between two steps. */
+  /** Returns the factor by which the time between steps is stretched. */
   int slower() {
     return purges() ? SLOWER : 1;
   }
 
-  /** The same with other steps. */
+  /** Returns a copy of this plan with different steps. */
   Plan with(List<Step> others) {
     return new Plan(seed, nodes, clients, keys, syncMillis, others, lastsMillis);
   }
 
   /**
-   * A request.
+   * Generates a client operation.
    *
-   * @param hasty whether most wait for one replica alone
+   * @param hasty whether most operations wait for only one replica
    */
   private static Step operation(SplittableRandom random, int clients, int keys, boolean hasty) {
     long at = random.nextInt(MILLIS);
     int client = random.nextInt(clients);
-    // Half of the requests are for a client's own key, which it reads again.
+    // Half of the requests use the client's own key, so that it reads its own writes.
     int key = random.nextInt(2) == 0 ? client % keys : random.nextInt(keys);
     Quorum quorum =
         hasty && random.nextInt(4) > 0 ? Quorum.QUORUM_ONE : Quorum.forNumber(random.nextInt(4));
@@ -127,7 +130,7 @@ record Plan(
     return new Step.Read(at, client, key, level, quorum);
   }
 
-  /** Nodes give their slices away, and most get some back, whether or not they were done. */
+  /** Drains some nodes and adds most of them back, whether or not the drain has finished. */
   private static void addMoves(SplittableRandom random, int nodes, List<Step> steps) {
     int moves = random.nextInt(1, MOVES_MAX + 1);
     for (int i = 0; i < moves; i++) {
@@ -140,7 +143,7 @@ record Plan(
     }
   }
 
-  /** The id of a node, by its number from 0. */
+  /** Returns the id of the node with the given zero-based number. */
   static String node(int number) {
     return "n" + (1 + number);
   }

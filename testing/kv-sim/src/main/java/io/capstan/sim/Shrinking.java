@@ -4,7 +4,7 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.function.Predicate;
 
-/** Takes steps away from a plan for as long as the rest breaks a promise too. */
+/** A shrinker that removes steps from a failing plan as long as the plan still fails. */
 final class Shrinking {
   private static final int TRIES_MAX = 400;
 
@@ -16,9 +16,9 @@ final class Shrinking {
   }
 
   /**
-   * A shorter plan that fails, or the same.
+   * Returns a shorter plan that still fails, or the same plan if none is found.
    *
-   * @param fails whether a plan breaks a promise, as this one does
+   * @param fails tests whether a plan violates a guarantee
    */
   static Plan of(Plan plan, Predicate<Plan> fails) {
     Shrinking shrinking = new Shrinking(fails);
@@ -29,7 +29,10 @@ final class Shrinking {
     return left;
   }
 
-  /** Takes away what can go, so many steps at a time. */
+  /**
+   * Tries to remove {@code part} steps at a time, and keeps each removal after which the plan still
+   * fails.
+   */
   private Plan without(Plan plan, int part) {
     Plan left = plan;
     for (int from = 0; from < left.steps().size() && tries < TRIES_MAX; ) {

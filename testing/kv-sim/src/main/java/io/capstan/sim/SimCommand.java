@@ -20,7 +20,10 @@ import org.slf4j.LoggerFactory;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Option;
 
-/** {@code kv sim}: looks for a seed that breaks a promise of EVENTUAL keyspaces. */
+/**
+ * The {@code kv sim} command, which searches for a seed that violates a guarantee of EVENTUAL
+ * keyspaces.
+ */
 @Command(
     name = "sim",
     description = {
@@ -73,7 +76,7 @@ final class SimCommand implements Callable<Integer> {
   public Integer call() throws InterruptedException {
     CommandFailed.requireRange("--seeds", seeds, 1, SEEDS_MAX, "give at least 1");
     if (LoggerFactory.getLogger("io.capstan.server") instanceof Logger servers) {
-      servers.setLevel(Level.OFF); // what nodes say of faults is what they should
+      servers.setLevel(Level.OFF); // warnings about injected faults are expected
     }
     Ticker ticker = Ticker.system();
     long began = ticker.nanos();
@@ -118,7 +121,7 @@ final class SimCommand implements Callable<Integer> {
     }
   }
 
-  /** What all runs together came to. */
+  /** The totals of all runs. */
   private static final class Totals {
     private int runs;
     private int broken;

@@ -16,21 +16,24 @@ import java.util.random.RandomGenerator;
 import org.jspecify.annotations.Nullable;
 
 /**
- * One request of a client: what gets no answer, or may do better elsewhere, is sent to another
- * node, until the time is up. Each attempt sends the very same.
+ * One client request. After a timeout or a retryable failure it is retried on another node, until
+ * its deadline passes. Every attempt sends an identical request.
  */
 final class SimulatedCall {
   private static final long LIMIT_NANOS = Duration.ofSeconds(2).toNanos();
 
-  /** For the node, which then has the time to say what it knows. */
+  /**
+   * The node's deadline. It is shorter than the attempt timeout, so that the node has time to
+   * respond.
+   */
   private static final long DEADLINE_NANOS = Duration.ofMillis(400).toNanos();
 
   private static final long ATTEMPT_NANOS = Duration.ofMillis(500).toNanos();
 
-  /** For how long other nodes are asked first, after one has said nothing. */
+  /** The time for which other nodes are preferred after a node has timed out. */
   private static final long AVOIDED_NANOS = Duration.ofSeconds(4).toNanos();
 
-  /** The longest pause after the first attempt, after the second one twice that, and so on. */
+  /** The maximum backoff after the first attempt. It grows linearly with the number of attempts. */
   private static final int PAUSE_NANOS = 50_000_000;
 
   private static final int PAUSES_MAX = 10;
@@ -45,28 +48,29 @@ final class SimulatedCall {
   private final List<String> nodes;
   private final long endNanos;
   private int attempts;
-  private int waitedFor; // the attempt whose answer counts; 0: none
+  private int waitedFor; // the attempt whose response is awaited, or 0 if none
   private boolean mayHaveHappened;
 
-  /** What a node has answered, and what its clock has shown meanwhile. */
+  /** A node's response, and the range of the node's clock during the attempt. */
   record Answer(Response response, ClockSpan clock) {}
 
-  /** Goes on once the request is over. */
+  /** The completion callback of a request. */
   interface End {
     /**
-     * The request is over.
+     * Called when the request completes.
      *
-     * @param answer null: it failed
-     * @param mayHaveHappened whether it may have been carried out, although it failed
+     * @param answer the response, or null if the request failed
+     * @param mayHaveHappened whether the request may have taken effect despite failing
      */
     void with(@Nullable Answer answer, boolean mayHaveHappened);
   }
 
   /**
-   * Asks nobody yet.
+   * Creates a request without sending it.
    *
-   * @param avoided the nodes that this client asks last, and until when
-   * @param holders of the key, as far as this client knows
+   * @param avoided the nodes that this client tries last, each with the time until which that
+   *     applies
+   * @param holders the key's replicas according to this client
    */
   SimulatedCall(
       String client,

@@ -32,12 +32,14 @@ import java.util.Queue;
 import java.util.SplittableRandom;
 import java.util.function.BinaryOperator;
 
-/** A client with a session, which does one thing after the other, and tells the judge. */
+/**
+ * A client with one session that executes operations sequentially and reports them to the judge.
+ */
 final class SimulatedClient {
   private static final BinaryOperator<Stamp> LATER =
       BinaryOperator.maxBy(Comparator.naturalOrder());
 
-  /** After how many requests it looks again where slices are. */
+  /** The average number of requests between placement refreshes. */
   private static final int LOOKS_EVERY = 8;
 
   private final String id;
@@ -70,13 +72,15 @@ final class SimulatedClient {
     return !busy && waiting.isEmpty();
   }
 
-  /** Does something once everything before it has ended. */
+  /** Queues a step, which runs after all earlier steps have completed. */
   void take(Step step) {
     waiting.add(step);
     next();
   }
 
-  /** Goes on with a token from which other keys have evicted all that the session has seen. */
+  /**
+   * Continues with a token in which other keys have evicted everything that the session has seen.
+   */
   void handOver() {
     Map<KeyId, Stamp> others = new HashMap<>();
     int keyspace = cluster.formation().keyspace().getIncarnation();
@@ -193,7 +197,7 @@ final class SimulatedClient {
   private void answered(Step.Read step, Judge.Floor floor, Answer answer) {
     GetResult result = answer.response().outcome().getGet();
     OutcomeHeader header = answer.response().header();
-    // Also of a row that is deleted or has expired: the session has seen that.
+    // The session also observes the version of a deleted or expired row.
     ByteString row = result.getFound() ? result.getVersion() : header.getReceipt().getVersion();
     Stamp version = row.isEmpty() ? null : stamp(row);
     Optional<ByteString> value =
@@ -204,7 +208,9 @@ final class SimulatedClient {
     }
   }
 
-  /** The session has seen a row, of which the answer says whether a majority has it. */
+  /**
+   * Records that the session has seen a row, and that the row is settled if the response says so.
+   */
   private void saw(int key, Stamp stamp, OutcomeHeader header) {
     seen.merge(key, stamp, LATER);
     if (!header.getSession().isEmpty()

@@ -2,9 +2,7 @@ package io.capstan.sim;
 
 import java.time.Duration;
 
-/**
- * A wall clock that can be set wrong, and can run fast or slow. It goes back only when it is set.
- */
+/** A wall clock that can be offset and can drift. It moves backward only when it is set. */
 final class SimulatedClock {
   private static final long START_MILLIS = 1_700_000_000_000L;
   private static final int PER_MILLE = 1_000;
@@ -14,18 +12,19 @@ final class SimulatedClock {
   private int jumps;
   private int driftPerMille;
   private long driftsSinceNanos;
-  // What it had gained by then, since it was last set; negative: lost.
+  // The drift accumulated from the last set() until driftsSinceNanos. Negative if the clock ran
+  // slow.
   private long gainedNanos;
 
-  /** What a clock has shown, and how often it had jumped by then. */
+  /** A clock reading, with the number of jumps that preceded it. */
   record Reading(long millis, int jumps) {}
 
-  /** Shows the right time. */
+  /** Creates a clock that shows the correct time. */
   SimulatedClock(Events events) {
     this.events = events;
   }
 
-  /** What it shows, in milliseconds since 1970. */
+  /** Returns the current reading in milliseconds since the Unix epoch. */
   long millis() {
     return START_MILLIS
         + setErrorMillis
@@ -36,7 +35,7 @@ final class SimulatedClock {
     return gainedNanos + (events.nowNanos() - driftsSinceNanos) * driftPerMille / PER_MILLE;
   }
 
-  /** Jumps to a time that is so far ahead of the right one, and keeps its rate. */
+  /** Jumps to the correct time plus the given offset, without changing the drift rate. */
   void set(long errorMillis) {
     long before = millis();
     setErrorMillis = errorMillis;
@@ -48,9 +47,9 @@ final class SimulatedClock {
   }
 
   /**
-   * Goes on from what it shows, at another rate.
+   * Changes the drift rate without a jump.
    *
-   * @param perMille how many milliseconds it gains in a second; negative: loses, 1,000 at most
+   * @param perMille the milliseconds gained per second; negative for a slow clock, down to -1,000
    */
   void drift(int perMille) {
     gainedNanos = gainedByNowNanos();
@@ -70,7 +69,7 @@ final class SimulatedClock {
     return new Reading(millis(), jumps);
   }
 
-  /** What it has shown from an earlier reading until now. */
+  /** Returns the range of readings from an earlier reading until now. */
   ClockSpan since(Reading earlier) {
     return earlier.jumps() == jumps ? new ClockSpan(earlier.millis(), millis()) : ClockSpan.ANY;
   }

@@ -11,7 +11,10 @@ import java.util.Map;
 import java.util.Set;
 import java.util.SplittableRandom;
 
-/** A cluster and its clients, from the first step of a plan until every replica is the same. */
+/**
+ * A simulated cluster and its clients, which run from the first step of a plan until all replicas
+ * have converged.
+ */
 final class SimulatedCluster {
   private static final Duration SETTLES_WITHIN = Duration.ofMinutes(5);
   private static final long PURGED_AFTER_MILLIS = 100;
@@ -69,7 +72,7 @@ final class SimulatedCluster {
     return coverage;
   }
 
-  /** Who watches a node's disk. */
+  /** Creates the observer for a node's disk. */
   DiskWatch watchOf(String node) {
     return new DiskWatch(
         node,
@@ -88,12 +91,12 @@ final class SimulatedCluster {
     return node;
   }
 
-  /** The right time, in milliseconds since 1970. */
+  /** Returns the correct time in milliseconds since the Unix epoch. */
   long wallMillis() {
     return rightClock.millis();
   }
 
-  /** Carries out the plan; what went wrong is with the judge. */
+  /** Executes the plan and returns the outcome, including any violation. */
   Outcome run() {
     nodes.values().forEach(node -> node.start(false));
     carryOutFrom(0);
@@ -118,11 +121,11 @@ final class SimulatedCluster {
 
   private void goOnUntil(long nanos) {
     while (judge.violation().isEmpty() && events.runNext(nanos)) {
-      // One event after the other.
+      // Each iteration runs one event.
     }
   }
 
-  /** One step is on its way at a time: many events at once take longer to keep in order. */
+  /** Schedules the steps one at a time, because a large event queue is slower to keep in order. */
   private void carryOutFrom(int next) {
     if (next < plan.steps().size()) {
       Step step = plan.steps().get(next);
@@ -198,7 +201,7 @@ final class SimulatedCluster {
     }
   }
 
-  /** What is wrong now. */
+  /** Returns the currently active faults. */
   private Set<Fault> faults() {
     Set<Fault> faults = EnumSet.noneOf(Fault.class);
     add(faults, Fault.CUT, network.isCut());

@@ -15,11 +15,11 @@ import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The disk of one node: its rows, and small files. A crash takes what was not synced. It can fail
- * for a while, and be replaced by an empty one.
+ * The simulated disk of one node, with its rows and small files. A crash loses unsynced writes. The
+ * disk can fail temporarily or be replaced by an empty one.
  */
 final class SimulatedDisk implements RowStore, FileOps {
-  /** Where a node's files are. */
+  /** The node's data directory. */
   static final Path DIRECTORY = Path.of("node");
 
   private static final Path LOSS = DIRECTORY.resolve("eventual.lost");
@@ -36,25 +36,25 @@ final class SimulatedDisk implements RowStore, FileOps {
   }
 
   /**
-   * Who lets other things happen while rows are synced.
+   * Sets the callback that lets other events run during a sync.
    *
-   * @param waiting for how long
+   * @param waiting called with the duration of the sync
    */
   void whileSyncing(Consumer<Duration> waiting) {
     whileSyncing = waiting;
   }
 
-  /** How long a sync takes from now on. */
+  /** Sets the duration of subsequent syncs. */
   void syncIn(Duration time) {
     syncTime = time;
   }
 
-  /** Loses what was not synced. */
+  /** Discards unsynced writes. */
   void crash() {
     replace(rows.afterCrash());
   }
 
-  /** Loses everything. */
+  /** Discards all rows and files. */
   void wipe() {
     replace(new MemoryRowStore());
     files.clear();
@@ -65,17 +65,17 @@ final class SimulatedDisk implements RowStore, FileOps {
     rows = left;
   }
 
-  /** Whether nothing can be written. */
+  /** Returns true if row writes currently fail. */
   boolean fails() {
     return fails;
   }
 
-  /** Whether its node knows that it lacks rows. */
+  /** Returns true if the node has recorded that it lost rows. */
   boolean lacksRows() {
     return files.containsKey(LOSS);
   }
 
-  /** Whether from now on nothing can be written. */
+  /** Sets whether subsequent row writes fail. */
   void fail(boolean always) {
     fails = always;
   }
@@ -86,7 +86,7 @@ final class SimulatedDisk implements RowStore, FileOps {
     }
   }
 
-  // Rows.
+  // RowStore methods.
 
   @Override
   public byte @Nullable [] get(byte[] key) {
@@ -126,7 +126,7 @@ final class SimulatedDisk implements RowStore, FileOps {
     rows.close();
   }
 
-  // Files.
+  // FileOps methods.
 
   @Override
   public Optional<byte[]> read(Path file) {

@@ -11,9 +11,9 @@ import java.util.concurrent.TimeUnit;
 import java.util.function.Function;
 
 /**
- * How one process asks members for the epochs that they know.
+ * A simulated query of the members' placement epochs.
  *
- * @param epochOf asks one of them, which may never answer
+ * @param epochOf queries one member; the result may never complete
  */
 record SimulatedEpochs(SimulatedProcess asking, Function<String, CompletionStage<Long>> epochOf)
     implements KnownEpochs {

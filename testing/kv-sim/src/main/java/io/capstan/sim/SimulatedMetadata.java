@@ -21,8 +21,8 @@ import java.util.random.RandomGenerator;
 import java.util.stream.IntStream;
 
 /**
- * The metadata of the cluster: one log that does not fail. Nodes reach it over the network, and
- * hear late of what was decided, or not for a while.
+ * The cluster metadata, modeled as a single log that never fails. Nodes reach it over the simulated
+ * network, so they learn of changes late or temporarily not at all.
  */
 final class SimulatedMetadata {
   private static final String PLACE = "metadata";
@@ -39,7 +39,6 @@ final class SimulatedMetadata {
   private final RandomGenerator random;
   private ClusterState state;
 
-  /** Metadata that nobody has changed yet. */
   SimulatedMetadata(
       SimulatedCluster cluster, Formation formation, Plan plan, RandomGenerator random) {
     this.cluster = cluster;
@@ -50,12 +49,12 @@ final class SimulatedMetadata {
     this.state = formation.state();
   }
 
-  /** The latest state, which no node may have heard of yet. */
+  /** Returns the latest state, which may not have reached any node yet. */
   ClusterState state() {
     return state;
   }
 
-  /** What was deleted before this time may be gone. */
+  /** Returns the time before which tombstones may have been removed. */
   long purgedMillis() {
     return state.metadata().getPurgesList().stream()
         .mapToLong(each -> each.getThroughMillis())
@@ -63,7 +62,7 @@ final class SimulatedMetadata {
         .orElse(0);
   }
 
-  /** Decides that everything is gone that was deleted before a time, whoever has it. */
+  /** Commits tombstone GC up to the given time without checking the replicas. */
   void purge(long throughMillis) {
     PurgeDeleted purge =
         PurgeDeleted.newBuilder()
@@ -84,19 +83,19 @@ final class SimulatedMetadata {
     return result;
   }
 
-  /** Plans where slices are from now on, when a node has another duty. */
+  /** Changes a node's duty and plans the resulting slice moves. */
   void plan(String node, Duty duty) {
     Change change = Change.newBuilder().setId(node).setDuty(duty).build();
     try {
       apply(MovePlan.of(state, List.of(change)).command());
     } catch (CapstanException e) {
-      // Fewer nodes would be left than a slice has replicas.
+      // The change would leave fewer nodes than the replication factor.
     }
   }
 
   /**
-   * Has a node ask for the state again and again, and do what is due. Some ask seldom: they act by
-   * what others know to be over.
+   * Makes a node poll the metadata and advance its slice moves periodically. Some nodes poll
+   * rarely, so they act on stale state.
    */
   void keepInformed(String node, SimulatedProcess process) {
     if (plan.purges() || plan.moves()) {
@@ -117,7 +116,7 @@ final class SimulatedMetadata {
         process.scheduleWithFixedDelay(task, everyMillis, everyMillis, TimeUnit.MILLISECONDS);
   }
 
-  /** Tells a node the latest state, if it can be reached. */
+  /** Sends the latest state to a node, if the node is reachable. */
   CompletionStage<Void> tell(String node, SimulatedProcess process) {
     CompletableFuture<Void> told = new CompletableFuture<>();
     Network network = cluster.network();
@@ -139,7 +138,10 @@ final class SimulatedMetadata {
     return told;
   }
 
-  /** Nodes take turns in beginning rounds, and two may do so at the same time. */
+  /**
+   * Returns a node's view of metadata leadership. Nodes take turns starting rounds, and two may act
+   * as leader at once.
+   */
   Decisions decisions(String node, SimulatedProcess process) {
     return new Decisions() {
       @Override

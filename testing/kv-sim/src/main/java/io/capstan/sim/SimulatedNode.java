@@ -32,14 +32,17 @@ import java.util.function.Consumer;
 import java.util.function.ToLongFunction;
 import org.jspecify.annotations.Nullable;
 
-/** One node: a disk, a clock, and while it runs a process with the server's own classes in it. */
+/**
+ * A simulated node: a disk, a clock and, while the node is up, a process that runs the real server
+ * classes.
+ */
 final class SimulatedNode {
-  /** By id: to read one takes longer than many a request. */
+  /** Configurations cached by node id, because parsing one takes longer than many requests do. */
   private static final Map<String, ServerConfig> CONFIGS = new ConcurrentHashMap<>();
 
   private final String id;
   private final SimulatedCluster cluster;
-  // What it knows of the cluster; survives with its disk.
+  // The node's copy of the metadata, which survives restarts.
   private ClusterMetadata metadata;
   private final Substitutes substitutes;
   private final SplittableRandom random;
@@ -63,7 +66,10 @@ final class SimulatedNode {
     this.clock = new SimulatedClock(cluster.events());
   }
 
-  /** Requests have short deadlines, so that a node that has lost rows need not wait long. */
+  /**
+   * Returns a configuration with short request deadlines, so that a node that has lost rows need
+   * not wait long.
+   */
   private static ServerConfig config(String id) {
     return ServerConfig.ofFlags(
         List.of(
@@ -75,7 +81,7 @@ final class SimulatedNode {
             "--eventual-purge-after=1s",
             "--eventual-purge-start-delay=12s",
             "--eventual-compare-interval=10s",
-            "--eventual-staleness-checks=0")); // they repair rows
+            "--eventual-staleness-checks=0")); // the checks would repair rows
   }
 
   String id() {
@@ -94,20 +100,20 @@ final class SimulatedNode {
     return process != null && process.isAlive();
   }
 
-  /** Whether it is up, and can serve everybody. */
+  /** Returns true if the node is up and ready to serve all requests. */
   boolean isReady() {
     return isUp() && server != null && server.notReady().isEmpty();
   }
 
-  /** Rows that it keeps for others, by node. */
+  /** Returns the number of hints stored for each other node. */
   Map<String, Long> hints() {
     return server == null ? Map.of() : server.hints();
   }
 
   /**
-   * Starts on what the disk has.
+   * Starts the node from the content of its disk.
    *
-   * @param isWiped whether rows were there that are not any more, which a real node finds out
+   * @param isWiped whether the disk has lost its rows, which a real node would detect
    */
   void start(boolean isWiped) {
     SimulatedProcess started = new SimulatedProcess(cluster.events(), random.split(), this::failed);
@@ -139,15 +145,15 @@ final class SimulatedNode {
               substitutes.andThen(markingComparisons(started)));
       cluster.metadata().keepInformed(id, started);
     } catch (StoreException e) {
-      started.kill(); // as a node does that cannot read its disk
+      started.kill(); // like a real node that cannot read its disk
     } catch (IOException e) {
       throw new UncheckedIOException(e);
     }
   }
 
   /**
-   * Changes nothing, but tells the routine comparisons from rebuilds, moves and purge rounds, which
-   * send the same requests.
+   * Returns a pass-through hook that distinguishes periodic anti-entropy from rebuilds, moves and
+   * tombstone GC, which send the same requests.
    */
   private static Substitutes markingComparisons(SimulatedProcess process) {
     return new Substitutes() {
@@ -159,7 +165,7 @@ final class SimulatedNode {
     };
   }
 
-  /** Has heard of a state of the cluster. */
+  /** Adopts the cluster state if it is newer than the node's own. */
   void know(ClusterMetadata state) {
     if (state.getEpoch() > metadata.getEpoch()) {
       metadata = state;
@@ -173,13 +179,15 @@ final class SimulatedNode {
     return metadata.getEpoch();
   }
 
-  /** Whether others count on it for a slice, as far as it knows. */
+  /**
+   * Returns true if, according to its own metadata, this node is an active replica of the slice.
+   */
   boolean holdsSlice(int slice) {
     SliceHolders holders = new SliceHolders(metadata.getSlices(slice));
     return holders.include(id) && !holders.awaitRowsAt(id);
   }
 
-  /** Does what is due for slices that move. */
+  /** Performs the pending work for moving slices. */
   void moveSlices() {
     if (server != null) {
       server.moveSlices();
@@ -205,7 +213,7 @@ final class SimulatedNode {
     return clock.millis();
   }
 
-  /** Ends the process as a power cut does. */
+  /** Kills the process as a power failure would. */
   void kill() {
     if (process != null) {
       process.kill();
@@ -213,7 +221,7 @@ final class SimulatedNode {
     disk.crash();
   }
 
-  /** Has a client's request carried out; nothing happens while the node is down. */
+  /** Executes a client request. Does nothing while the node is down. */
   void execute(Request request, Consumer<Response> answer) {
     inProcess(
         (on, there) -> {
@@ -222,7 +230,7 @@ final class SimulatedNode {
         });
   }
 
-  /** Has another node's request carried out. */
+  /** Executes a request from another node. */
   void answer(ReplicaRequest request, Consumer<ReplicaAnswer> answer) {
     inProcess(
         (on, there) -> {
@@ -240,7 +248,10 @@ final class SimulatedNode {
         });
   }
 
-  /** Whether the row of a read or write is in a slice that has moved on since the sender heard. */
+  /**
+   * Returns true if the request reads or writes a slice whose placement has changed since the
+   * sender's epoch.
+   */
   private boolean isByEarlierPlacement(ReplicaRequest request) {
     if (!request.hasRead() && !request.hasMutation()) {
       return false;
@@ -262,7 +273,7 @@ final class SimulatedNode {
     }
   }
 
-  /** Asks another node for a number, which never comes while that is down. */
+  /** Queries another node for a number. The result never completes if that node is down. */
   private CompletionStage<Long> ask(
       SimulatedProcess asking, String node, ToLongFunction<SimulatedNode> question) {
     CompletableFuture<Long> answer = new CompletableFuture<>();

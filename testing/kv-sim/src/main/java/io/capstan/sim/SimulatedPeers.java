@@ -14,21 +14,21 @@ import java.util.Queue;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 
-/** The other nodes' replicas, as one process reaches them. */
+/** One process's simulated connections to the replicas on other nodes. */
 final class SimulatedPeers implements ReplicaPeers {
-  /** Until a request is given up that no answer comes to. */
+  /** The request timeout. */
   private static final long CALL_NANOS = Duration.ofSeconds(2).toNanos();
 
   private final String self;
   private final SimulatedProcess asking;
   private final SimulatedCluster cluster;
 
-  /** In the order in which they are given up. */
+  /** The pending requests in deadline order. */
   private final Queue<Unanswered> unanswered = new ArrayDeque<>();
 
   private boolean watched;
 
-  /** A request that may never be answered, and until when it is waited for. */
+  /** A pending request and its deadline. */
   private record Unanswered(
       long untilNanos, String nodeId, CompletableFuture<ReplicaAnswer> answer) {}
 
@@ -71,7 +71,7 @@ final class SimulatedPeers implements ReplicaPeers {
     return answer;
   }
 
-  /** Most requests are answered soon: one event at a time sees to all that are not. */
+  /** Schedules a single timeout event for all pending requests, because most complete quickly. */
   private void watch() {
     Unanswered first = unanswered.peek();
     if (first != null && !watched) {
@@ -95,7 +95,10 @@ final class SimulatedPeers implements ReplicaPeers {
     over.forEach(each -> giveUp(each.answer(), each.nodeId()));
   }
 
-  /** A comparison asks for parts of a tree, or for a page, only after sums have differed. */
+  /**
+   * Records the mechanism that sent a request. Anti-entropy requests tree parts or pages only after
+   * it has found differing digests.
+   */
   private void note(ReplicaRequest sent) {
     Coverage coverage = cluster.coverage();
     switch (sent.getKindCase()) {
@@ -139,6 +142,6 @@ final class SimulatedPeers implements ReplicaPeers {
 
   @Override
   public void close() {
-    // Ends with the process.
+    // There is nothing to close: the connections end with the process.
   }
 }

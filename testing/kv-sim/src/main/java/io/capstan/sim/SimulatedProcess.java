@@ -16,9 +16,8 @@ import java.util.function.Consumer;
 import java.util.random.RandomGenerator;
 
 /**
- * The threads of one process, as many as it wants: each task is an event. A task that waits lets
- * other events happen until it may go on. Once the process is killed nothing of it happens any
- * more.
+ * The simulated threads of one process. Each task is an event, and a task that blocks runs other
+ * events until it can continue. No task runs after the process is killed.
  */
 final class SimulatedProcess extends AbstractExecutorService
     implements ScheduledExecutorService, Patience.Waiting {
@@ -30,19 +29,19 @@ final class SimulatedProcess extends AbstractExecutorService
   private boolean alive = true;
   private Occasion occasion = Occasion.WORK;
 
-  /** What a task follows from. */
+  /** The cause of a task. */
   enum Occasion {
-    /** A request, or work that the process gave itself. */
+    /** A request or internal work. */
     WORK,
-    /** That some time has passed. */
+    /** A timer. */
     TIMER,
-    /** What another node has read. */
+    /** Another node's response to a read. */
     READ,
-    /** That replicas are due for their routine comparison. */
+    /** Periodic anti-entropy. */
     COMPARISON
   }
 
-  /** Unwinds what a killed process was about to do. */
+  /** An error that unwinds the blocked tasks of a killed process. */
   private static final class Killed extends Error {
     private static final long serialVersionUID = 1;
 
@@ -51,7 +50,7 @@ final class SimulatedProcess extends AbstractExecutorService
     }
   }
 
-  /** A task for later. */
+  /** The handle of a scheduled task. */
   private static final class Timer<V> extends CompletableFuture<V> implements ScheduledFuture<V> {
     @Override
     public long getDelay(TimeUnit unit) {
@@ -65,9 +64,9 @@ final class SimulatedProcess extends AbstractExecutorService
   }
 
   /**
-   * A process that has nothing to do yet.
+   * Creates an idle process.
    *
-   * @param failures is told what a task has thrown: no task may
+   * @param failures receives exceptions from tasks, which must never throw
    */
   SimulatedProcess(Events events, RandomGenerator random, Consumer<Throwable> failures) {
     this.events = events;
@@ -83,32 +82,32 @@ final class SimulatedProcess extends AbstractExecutorService
     alive = false;
   }
 
-  /** What the present task follows from. */
+  /** Returns the cause of the current task. */
   Occasion occasion() {
     return occasion;
   }
 
-  /** The rest of the present task follows from something else. */
+  /** Attributes the rest of the current task to a different cause. */
   void goOnFor(Occasion from) {
     occasion = from;
   }
 
-  /** Runs a task now, if the process is alive. */
+  /** Runs a task immediately if the process is alive. */
   void run(Runnable task) {
     run(Occasion.WORK, task);
   }
 
-  /** The same for a task that follows from something. */
+  /** Runs a task with the given cause immediately if the process is alive. */
   void run(Occasion from, Runnable task) {
     if (!alive) {
       return;
     }
-    Occasion outer = occasion; // of a task that waits
+    Occasion outer = occasion; // the cause of the enclosing blocked task
     occasion = from;
     try {
       task.run();
     } catch (Killed e) {
-      // Nobody is left to hear of it.
+      // The process is dead, so there is nobody to notify.
     } catch (RuntimeException e) {
       failures.accept(e);
     } finally {
@@ -180,11 +179,11 @@ final class SimulatedProcess extends AbstractExecutorService
     return future.get();
   }
 
-  /** Lets other events happen for so long, as a thread does that waits for a disk. */
+  /** Runs other events for the given time, like a thread that blocks on disk I/O. */
   void sleep(Duration time) {
     long end = events.nowNanos() + time.toNanos();
     while (alive && events.runNext(end)) {
-      // One event after the other.
+      // Each iteration runs one event.
     }
     if (!alive) {
       throw new Killed();

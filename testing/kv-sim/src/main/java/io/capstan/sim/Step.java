@@ -4,61 +4,64 @@ import io.capstan.v1.Level;
 import io.capstan.v1.Quorum;
 import java.util.Set;
 
-/** One thing that a plan has happen. */
+/** One action in a plan. */
 sealed interface Step {
-  /** When, from the start of the run. */
+  /** Returns the time of the step, relative to the start of the run. */
   long atMillis();
 
   /**
-   * A client writes; its steps take turns.
+   * A client write. Each client executes its steps sequentially.
    *
-   * @param ttlMillis 0: the row does not expire
+   * @param ttlMillis the TTL, or 0 for no expiry
    */
   record Write(long atMillis, int client, int key, boolean deletes, long ttlMillis, Quorum quorum)
       implements Step {}
 
-  /** A client reads. */
+  /** A client read. */
   record Read(long atMillis, int client, int key, Level level, Quorum quorum) implements Step {}
 
-  /** The network is cut between these nodes and the others. */
+  /** A network partition between these nodes and all others. */
   record Cut(long atMillis, Set<String> nodes) implements Step {}
 
-  /** The network is whole again. */
+  /** The end of a network partition. */
   record Heal(long atMillis) implements Step {}
 
-  /** Messages get lost, and arrive twice; of a thousand. */
+  /** A change of the message loss and duplication rates, per thousand messages. */
   record Disturb(long atMillis, int lost, int twice) implements Step {}
 
-  /** The power of a node fails. */
+  /** A power failure of a node. */
   record Kill(long atMillis, String node) implements Step {}
 
-  /** A node starts again, if it is down. */
+  /** A restart of a node, if it is down. */
   record Start(long atMillis, String node) implements Step {}
 
-  /** A node loses its disk, and starts on an empty one. */
+  /** The loss of a node's disk, followed by a restart with an empty one. */
   record Wipe(long atMillis, String node) implements Step {}
 
-  /** A node's clock jumps to a time that is so far ahead of the right one; negative: behind. */
+  /** A jump of a node's clock to the correct time plus an offset, which may be negative. */
   record SetClock(long atMillis, String node, long errorMillis) implements Step {}
 
-  /** A node's clock gains so many milliseconds a second from now on; negative: loses. */
+  /** A change of a node's clock drift, in milliseconds gained per second (negative if lost). */
   record Drift(long atMillis, String node, int perMille) implements Step {}
 
-  /** A node's disk takes nothing, or works again. */
+  /** The start or end of write failures on a node's disk. */
   record FailDisk(long atMillis, String node, boolean fails) implements Step {}
 
-  /** A node's disk takes so long for a sync from now on. */
+  /** A change of the sync latency of a node's disk. */
   record SlowDisk(long atMillis, String node, long syncMillis) implements Step {}
 
-  /** An operator has a node give its slices away. */
+  /** An operator's request to move all slices off a node. */
   record Drain(long atMillis, String node) implements Step {}
 
-  /** An operator has a node take its share of the slices. */
+  /** An operator's request to give a node its share of the slices. */
   record Add(long atMillis, String node) implements Step {}
 
-  /** Deleted rows go because they are old, as a cluster must never decide. */
+  /** Tombstone GC by age alone, which a real cluster must never do. */
   record PurgeByAge(long atMillis) implements Step {}
 
-  /** A session goes on in another process, after it has seen more keys than its token lists. */
+  /**
+   * The handover of a session to another process, after the session has seen more keys than its
+   * token can list.
+   */
   record HandOver(long atMillis, int client) implements Step {}
 }

@@ -1,7 +1,7 @@
 /**
- * A simulator of clusters that serve EVENTUAL keyspaces: the server's own classes, on a machine, a
- * network, clocks and disks that a seed decides on. One thread runs all of it, so that the same
- * seed gives the same run.
+ * A deterministic simulator of clusters with EVENTUAL keyspaces. It runs the real server classes on
+ * simulated threads, networks, clocks and disks that a seed controls. Each run uses a single
+ * thread, so the same seed always gives the same run.
  */
 @NullMarked
 package io.capstan.sim;
