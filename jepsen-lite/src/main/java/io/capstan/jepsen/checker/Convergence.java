@@ -7,11 +7,11 @@ import java.util.TreeMap;
 import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
 
-/** Whether all nodes give the same answers once all is quiet. */
+/** The checker that all nodes return the same values once the system is quiescent. */
 public final class Convergence {
   private Convergence() {}
 
-  /** The acknowledged reads that begin at a place of the history or later. */
+  /** Returns the acknowledged reads that start at or after the given event index. */
   public static List<Operation> reads(List<Operation> operations, int from) {
     return operations.stream()
         .filter(one -> one.acknowledged() && one.start() >= from)
@@ -20,9 +20,9 @@ public final class Convergence {
   }
 
   /**
-   * Judges the last reads of all keys.
+   * Checks the final reads of all keys.
    *
-   * @param form of a value, so that equal forms are equal contents
+   * @param form normalizes a value so that equivalent values are equal
    */
   public static Verdict of(List<Operation> reads, Function<@Nullable String, ?> form) {
     Map<String, Map<String, @Nullable String>> valuesByKey = new TreeMap<>();

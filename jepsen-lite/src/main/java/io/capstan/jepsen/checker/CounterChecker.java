@@ -8,20 +8,21 @@ import java.util.TreeMap;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Whether a counter that only grew ended between the sum of the acknowledged increments and that
- * plus the sum of the unknown ones. The value of an {@code increment} is what it adds.
+ * The checker for a grow-only counter. The final value must be at least the sum of the acknowledged
+ * increments, and at most that sum plus the indeterminate increments. The value of an {@code
+ * increment} is its delta.
  *
- * @param operations increments of the counter
- * @param acknowledged the least that it may be
- * @param unknown how much more it may be
+ * @param operations the number of increments
+ * @param acknowledged the sum of the acknowledged increments
+ * @param unknown the sum of the indeterminate increments
  */
 public record CounterChecker(int operations, long acknowledged, long unknown) {
   private static final CounterChecker NOTHING = new CounterChecker(0, 0, 0);
 
   /**
-   * Adds up the increments of each key that has any.
+   * Returns a checker for each key that has increments.
    *
-   * @throws IllegalArgumentException for an increment by less than 1
+   * @throws IllegalArgumentException if an increment is less than 1
    */
   public static Map<String, CounterChecker> byKey(List<Operation> operations) {
     Map<String, CounterChecker> counters = new TreeMap<>();
@@ -38,7 +39,7 @@ public record CounterChecker(int operations, long acknowledged, long unknown) {
     return counters;
   }
 
-  /** The same for one key. */
+  /** Returns the checker for one key. */
   public static CounterChecker of(List<Operation> operations, String key) {
     return byKey(operations).getOrDefault(key, NOTHING);
   }
@@ -48,23 +49,25 @@ public record CounterChecker(int operations, long acknowledged, long unknown) {
         operations + other.operations, acknowledged + other.acknowledged, unknown + other.unknown);
   }
 
-  /** Is something acknowledged not in the value after the last increment? */
+  /**
+   * Returns true if the final value is below the lower bound, meaning that increments were lost.
+   */
   public boolean misses(long value) {
     return value < acknowledged;
   }
 
-  /** Is more in that value than was asked for? */
+  /** Returns true if the final value is above the upper bound. */
   public boolean exceeds(long value) {
     return value - acknowledged > unknown;
   }
 
-  /** What a verdict on a value rests on, for a person. */
+  /** Returns a human-readable comparison of the value with its bounds. */
   public String reason(long value) {
     return "the counter is %d; %d was acknowledged, %d more is unknown"
         .formatted(value, acknowledged, unknown);
   }
 
-  /** Judges the counter's value after the last increment. */
+  /** Checks the counter's final value. */
   public Verdict check(long value) {
     if (operations == 0) {
       return new Verdict(Verdict.Kind.UNKNOWN, "nothing was counted; " + reason(value));

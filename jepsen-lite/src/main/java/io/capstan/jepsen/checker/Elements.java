@@ -5,11 +5,11 @@ import io.capstan.jepsen.history.foreign.EdnReader;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
 
-/** Reads values that are sets or lists. */
+/** A parser for set and list values. */
 public final class Elements {
   private Elements() {}
 
-  /** Whether a value is a sequence. */
+  /** Returns true if the value is a sequence. */
   public static boolean areIn(String value) {
     try {
       var unused = of(value);
@@ -20,9 +20,9 @@ public final class Elements {
   }
 
   /**
-   * The elements of a sequence such as {@code [a b c]}; none of null.
+   * Returns the elements of a sequence such as {@code [a b c]}, or an empty list for null.
    *
-   * @throws IllegalArgumentException for what is no sequence
+   * @throws IllegalArgumentException if the value is not a sequence
    */
   public static List<String> of(@Nullable String value) {
     if (value == null) {

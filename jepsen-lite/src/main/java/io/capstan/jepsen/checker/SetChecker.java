@@ -12,11 +12,12 @@ import java.util.TreeSet;
 import java.util.stream.Collectors;
 
 /**
- * Whether every acknowledged {@code add} or {@code append} of a value is found at the end, and
- * nothing that was never added, or certainly was not. Every value is added once.
+ * The checker for a grow-only collection. The final read must contain every acknowledged {@code
+ * add} or {@code append}, and no element that was never added or whose add failed. Each value must
+ * be added only once.
  *
- * @param acknowledged must be found
- * @param unknown may be found
+ * @param acknowledged the elements that must be present
+ * @param unknown the elements that may be present
  */
 public record SetChecker(Set<String> acknowledged, Set<String> unknown) {
   private static final int SHOWN_MAX = 5;
@@ -28,9 +29,9 @@ public record SetChecker(Set<String> acknowledged, Set<String> unknown) {
   }
 
   /**
-   * Gathers what a history added, whatever the keys.
+   * Returns a checker for all elements added in a history, regardless of key.
    *
-   * @throws IllegalArgumentException when a value was added twice
+   * @throws IllegalArgumentException if a value was added twice
    */
   public static SetChecker of(List<Operation> operations) {
     Set<String> added = new HashSet<>();
@@ -53,7 +54,7 @@ public record SetChecker(Set<String> acknowledged, Set<String> unknown) {
     return new SetChecker(acknowledged, unknown);
   }
 
-  /** The same for each key by itself. */
+  /** Returns a separate checker for each key. */
   public static Map<String, SetChecker> byKey(List<Operation> operations) {
     Map<String, SetChecker> byKey = new TreeMap<>();
     operations.stream()
@@ -63,9 +64,10 @@ public record SetChecker(Set<String> acknowledged, Set<String> unknown) {
   }
 
   /**
-   * Judges whether every read shows what was acknowledged longer before it than the bound.
+   * Checks that every read contains all elements acknowledged at least {@code max} before the read
+   * began.
    *
-   * @param max zero: all that was acknowledged before the read was asked for
+   * @param max the staleness bound; zero requires all elements acknowledged before the read
    */
   public static Verdict withinBound(List<Operation> operations, Duration max) {
     Tally reads = new Tally("reads");
@@ -93,17 +95,17 @@ public record SetChecker(Set<String> acknowledged, Set<String> unknown) {
     }
   }
 
-  /** What was acknowledged and is not found. */
+  /** Returns the acknowledged elements that are missing. */
   public Set<String> lost(Set<String> found) {
     return minus(acknowledged, found);
   }
 
-  /** What is found and was never added, or certainly was not. */
+  /** Returns the found elements that were never added or whose add failed. */
   public Set<String> alien(Set<String> found) {
     return minus(minus(found, acknowledged), unknown);
   }
 
-  /** Judges what is there after the last add. */
+  /** Checks the final contents of the collection. */
   public Verdict check(Set<String> found) {
     Set<String> lost = lost(found);
     Set<String> alien = alien(found);

@@ -13,38 +13,38 @@ import java.util.random.RandomGenerator;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Makes histories in which everything takes effect at one moment: clients take turns at random to
- * ask, to let the store act, and to hear. One operation in some never ends, and its client goes on
- * as another process. Event follows event by a millisecond.
+ * A generator of histories in which every operation takes effect atomically. Invocations, effects
+ * and completions are interleaved at random. Some operations end as indeterminate, and their client
+ * continues as a new process. Events are one millisecond apart.
  */
 public final class SimulatedStore {
   private static final long NANOS_PER_EVENT = 1_000_000;
 
-  /** What operations on a register, key or set do to the value. */
+  /** The request generator and semantics of a register, key or set. */
   public interface Behaviour {
-    /** Verb and value of the next request. */
+    /** Returns the operation and value of the next request. */
     Request request(RandomGenerator random, int number);
 
-    /** The value after it. */
+    /** Returns the stored value after an operation. */
     String after(String value, String verb, String argument);
   }
 
-  /** What is asked, and what comes of it. */
+  /** The simulated system, which generates requests and executes them. */
   public interface Store {
-    /** What a client asks next. */
+    /** Returns a client's next request. */
     Request request(RandomGenerator random, int number, int client);
 
-    /** What comes of a request. */
+    /** Executes a request and returns its outcome. */
     Outcome act(Event invoke);
 
-    /** It ends now for the one who asked. */
+    /** Signals that the request has completed from the client's point of view. */
     default void ends(Event invoke) {}
   }
 
-  /** What is asked for. */
+  /** A client request. */
   public record Request(String verb, String key, @Nullable String value, String node) {}
 
-  /** What is told. */
+  /** The response to a request. */
   public record Outcome(Event.Type type, @Nullable String value) {}
 
   private record Client(int number, int process) {}
@@ -65,13 +65,13 @@ public final class SimulatedStore {
     this.store = store;
   }
 
-  /** A history of one key. */
+  /** Generates a history on one key. */
   public static History history(
       RandomGenerator random, Behaviour behaviour, String initial, int operations, int atOnce) {
     return history(random, behaviour, initial, operations, atOnce, 1);
   }
 
-  /** A history of several keys. */
+  /** Generates a history on several keys. */
   public static History history(
       RandomGenerator random,
       Behaviour behaviour,
@@ -84,7 +84,10 @@ public final class SimulatedStore {
         .history();
   }
 
-  /** Lets so many clients ask, until so many requests are over. */
+  /**
+   * Runs up to {@code atOnce} concurrent clients until a total of {@code operations} requests have
+   * completed.
+   */
   public SimulatedStore run(int operations, int atOnce) {
     while (begun < operations || !running.isEmpty()) {
       boolean full = running.size() == atOnce || begun == operations;
@@ -98,7 +101,7 @@ public final class SimulatedStore {
     return this;
   }
 
-  /** Asks this now, when all is quiet. */
+  /** Runs one request to completion. No other request may be in flight. */
   public void ask(Request request) {
     Client client = idle.pop();
     begin(client, request);
@@ -106,7 +109,7 @@ public final class SimulatedStore {
     end(0);
   }
 
-  /** What happened so far. */
+  /** Returns the history so far. */
   public History history() {
     return History.recorded(events);
   }
@@ -186,7 +189,10 @@ public final class SimulatedStore {
     }
   }
 
-  /** Reads and writes of so many values; 0: every value is written once. */
+  /**
+   * Returns a mix of reads and writes of {@code values} distinct values, or of unique values if it
+   * is 0.
+   */
   public static Behaviour register(int values) {
     return new Mix(
         (random, number) ->
@@ -195,14 +201,14 @@ public final class SimulatedStore {
             });
   }
 
-  /** Reads, writes and appends. */
+  /** Returns a mix of reads, writes and appends. */
   public static Behaviour key() {
     return new Mix(
         (random, number) ->
             new String[] {random.nextInt(5) == 0 ? "write" : "append", "x" + number + " "});
   }
 
-  /** Reads and additions of elements, some of them twice. */
+  /** Returns a mix of reads and adds, in which some elements are added more than once. */
   public static Behaviour set() {
     return new Mix(
         (random, number) -> new String[] {"add", String.valueOf(random.nextInt(number + 1))});

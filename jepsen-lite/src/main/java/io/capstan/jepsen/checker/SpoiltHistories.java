@@ -10,18 +10,24 @@ import java.util.function.Predicate;
 import java.util.random.RandomGenerator;
 import org.jspecify.annotations.Nullable;
 
-/** Makes histories of one key wrong, most of the time; pure but for what is drawn. */
+/**
+ * Random mutations that usually make a single-key history invalid. Deterministic for a given random
+ * generator.
+ */
 public final class SpoiltHistories {
   private SpoiltHistories() {}
 
-  /** The history spoilt in one of the ways below. */
+  /** Applies one of the mutations at random. */
   public static History spoilt(History history, RandomGenerator random) {
     return random.nextBoolean()
         ? withTwoReadsSwapped(history, random)
         : withoutAWrite(history, random);
   }
 
-  /** Two acknowledged reads change what they were told; the same history when no two differ. */
+  /**
+   * Swaps the results of two acknowledged reads. Returns the history unchanged if no two results
+   * differ.
+   */
   public static History withTwoReadsSwapped(History history, RandomGenerator random) {
     List<Event> events = new ArrayList<>(history.events());
     List<Operation> reads = operations(history, invoke -> invoke.operation().equals("read"));
@@ -47,7 +53,8 @@ public final class SpoiltHistories {
   }
 
   /**
-   * An acknowledged write that somebody may have read was lost; the same history when it has none.
+   * Removes one acknowledged write, which a read may have observed. Returns the history unchanged
+   * if there is none.
    */
   public static History withoutAWrite(History history, RandomGenerator random) {
     List<Operation> writes = operations(history, invoke -> !invoke.operation().equals("read"));

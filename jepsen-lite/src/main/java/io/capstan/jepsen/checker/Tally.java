@@ -1,8 +1,8 @@
 package io.capstan.jepsen.checker;
 
 /**
- * Counts what was looked at and what was wrong, and keeps the first wrong one. Thread safety: for
- * one thread.
+ * A count of checked items and violations, which keeps the first violation as an example. Not
+ * thread-safe.
  */
 public final class Tally {
   private final String what;
@@ -10,15 +10,15 @@ public final class Tally {
   private int wrong;
   private String first = "";
 
-  /** Of things with this name, in the plural. */
+  /** Creates a tally for items described by the given plural noun phrase. */
   public Tally(String what) {
     this.what = what;
   }
 
   /**
-   * Counts one.
+   * Records one checked item.
    *
-   * @param example shown if it is the first that is wrong
+   * @param example the description to report if this is the first violation
    */
   public void look(boolean isWrong, String example) {
     looked++;
@@ -27,7 +27,9 @@ public final class Tally {
     }
   }
 
-  /** INVALID when one was wrong, UNKNOWN when there was nothing to look at. */
+  /**
+   * Returns INVALID if there was a violation, UNKNOWN if nothing was checked, and VALID otherwise.
+   */
   public Verdict verdict() {
     if (looked == 0) {
       return new Verdict(Verdict.Kind.UNKNOWN, "no " + what + " to judge");

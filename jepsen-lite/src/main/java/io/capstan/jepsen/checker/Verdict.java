@@ -3,20 +3,20 @@ package io.capstan.jepsen.checker;
 import java.util.List;
 
 /**
- * What a checker found.
+ * The result of a checker.
  *
- * @param reason for a person, whatever the kind
+ * @param reason a human-readable explanation, present for every kind
  */
 public record Verdict(Kind kind, String reason) {
-  /** The possible findings, from the best to the worst. */
+  /** The possible results, from best to worst. */
   public enum Kind {
     VALID,
-    /** The history does not tell: too little happened in it, or it takes too long to find out. */
+    /** Inconclusive: the history has too few operations, or the analysis hit a resource limit. */
     UNKNOWN,
     INVALID
   }
 
-  /** The first of the worst kind; VALID when there is none at all. */
+  /** Returns the first verdict of the worst kind, or VALID if the list is empty. */
   public static Verdict worst(List<Verdict> verdicts) {
     Verdict worst = new Verdict(Kind.VALID, "nothing to judge");
     for (int i = verdicts.size() - 1; i >= 0; i--) {

@@ -1,4 +1,7 @@
-/** Judgements over histories. Pure; a checker that cannot tell says UNKNOWN. */
+/**
+ * Consistency checkers for histories. They have no side effects, and return UNKNOWN when they
+ * cannot decide.
+ */
 @NullMarked
 package io.capstan.jepsen.checker;
 

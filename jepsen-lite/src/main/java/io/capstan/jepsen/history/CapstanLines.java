@@ -14,7 +14,7 @@ import java.util.Map;
 import java.util.Set;
 import org.jspecify.annotations.Nullable;
 
-/** The inverse of {@link HistoryWriter}; blank lines are skipped. */
+/** The parser for the JSON lines written by {@link HistoryWriter}. It skips blank lines. */
 final class CapstanLines {
   private static final JsonFactory JSON = new JsonFactory();
   private static final Set<String> FIELDS =

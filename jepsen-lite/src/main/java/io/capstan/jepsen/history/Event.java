@@ -4,17 +4,17 @@ import java.util.Locale;
 import org.jspecify.annotations.Nullable;
 
 /**
- * One thing that a client did or was told.
+ * The invocation or completion of a client operation.
  *
- * @param type whether it is a request or which kind of end
- * @param process who: one that has at most one request under way
- * @param nanos when, by one monotonic clock of the whole history
- * @param node id of the node concerned; empty: not known
- * @param level consistency level asked for; empty: none
- * @param operation the verb, such as {@code put}
- * @param key empty: none
- * @param value written or read; null: none
- * @param receipt what an answer says it rests on, as one text; empty: none
+ * @param type the invocation, or the kind of completion
+ * @param process the logical client, which has at most one request in flight
+ * @param nanos the time on a monotonic clock shared by the whole history
+ * @param node the id of the node involved, or empty if unknown
+ * @param level the requested consistency level, or empty for none
+ * @param operation the operation name, such as {@code put}
+ * @param key the key, or empty for none
+ * @param value the value written or read, or null for none
+ * @param receipt the response's receipt as text, or empty for none
  */
 public record Event(
     Type type,
@@ -26,18 +26,18 @@ public record Event(
     String key,
     @Nullable String value,
     String receipt) {
-  /** The place of an event in the life of a request. */
+  /** The event types, as in Jepsen. */
   public enum Type {
-    /** The request was handed in. */
+    /** The operation was invoked. */
     INVOKE,
-    /** It happened. */
+    /** The operation succeeded. */
     OK,
-    /** It did not happen, and never will. */
+    /** The operation definitely failed and had no effect. */
     FAIL,
-    /** It may have happened, or may yet. */
+    /** The outcome is indeterminate: the operation may have taken effect, or may still do so. */
     INFO;
 
-    /** As written in files. */
+    /** Returns the name used in history files. */
     String word() {
       return name().toLowerCase(Locale.ROOT);
     }
@@ -49,7 +49,7 @@ public record Event(
     }
   }
 
-  /** Without a receipt. */
+  /** Creates an event without a receipt. */
   public Event(
       Type type,
       int process,
@@ -62,7 +62,7 @@ public record Event(
     this(type, process, nanos, node, level, operation, key, value, "");
   }
 
-  /** What became of this request. */
+  /** Returns a completion event for this invocation. */
   public Event end(Type type, long nanos, @Nullable String value) {
     if (type == Type.INVOKE) {
       throw new IllegalArgumentException("an end is OK, FAIL or INFO");
@@ -70,7 +70,7 @@ public record Event(
     return new Event(type, process, nanos, node, level, operation, key, value);
   }
 
-  /** The same with who answered, and the receipt of the answer. */
+  /** Returns a copy with the responding node and the receipt. */
   public Event answeredBy(String node, String receipt) {
     return new Event(type, process, nanos, node, level, operation, key, value, receipt);
   }

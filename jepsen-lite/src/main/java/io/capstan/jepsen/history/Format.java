@@ -2,15 +2,18 @@ package io.capstan.jepsen.history;
 
 import java.util.regex.Pattern;
 
-/** A form that a history is stored in. */
+/** A history file format. */
 public enum Format {
-  /** What {@link HistoryWriter} writes. */
+  /** The JSON lines written by {@link HistoryWriter}. */
   CAPSTAN("capstan"),
-  /** Jepsen's and Knossos' EDN: maps, one after another or in one vector. */
+  /** The EDN of Jepsen and Knossos: maps, either concatenated or in one vector. */
   EDN("edn"),
-  /** The same as JSON; also jepsen-in-java's lines, with words in upper case. */
+  /**
+   * The JSON equivalent of the EDN format, including jepsen-in-java's lines with upper-case
+   * keywords.
+   */
   JSON("json"),
-  /** Jepsen's log or stored text: process, type, function and value in columns. */
+  /** Jepsen's log or text history, with columns for process, type, function and value. */
   LOG("log");
 
   private static final Pattern COLUMNS = Pattern.compile("^:?\\w+\\s+:(invoke|info)\\s");
@@ -21,15 +24,15 @@ public enum Format {
     this.word = word;
   }
 
-  /** As written on a command line. */
+  /** Returns the name used on the command line. */
   public String word() {
     return word;
   }
 
   /**
-   * Guesses from the beginning of a text.
+   * Detects the format from the beginning of a file.
    *
-   * @return EDN when nothing tells, as of an empty text
+   * @return the format, or EDN if the text is empty or inconclusive
    */
   public static Format of(String beginning) {
     String text = beginning.stripLeading();

@@ -8,10 +8,10 @@ import java.util.Map;
 import java.util.Set;
 
 /**
- * Events in the order they happened, and where in a file each stands.
+ * A sequence of events in real-time order, with their source positions.
  *
- * @param positions of the events, one for each
- * @param clockSlackNanos how much earlier than an event before it an event may claim to be
+ * @param positions the position of each event in its file
+ * @param clockSlackNanos how far an event's time may precede that of an earlier event
  */
 public record History(List<Event> events, List<Position> positions, long clockSlackNanos) {
   public History {
@@ -23,7 +23,9 @@ public record History(List<Event> events, List<Position> positions, long clockSl
     positions = List.copyOf(positions);
   }
 
-  /** Of events that are in no file: the line is an event's number. */
+  /**
+   * Returns a history of in-memory events, using each event's one-based index as its line number.
+   */
   public static History recorded(List<Event> events) {
     List<Position> positions = new ArrayList<>(events.size());
     for (int i = 0; i < events.size(); i++) {
@@ -33,10 +35,10 @@ public record History(List<Event> events, List<Position> positions, long clockSl
   }
 
   /**
-   * Pairs requests with their ends, in the order of the requests.
+   * Pairs invocations with their completions, in invocation order.
    *
-   * @throws MalformedHistoryException for an end without a request, a second request of a process
-   *     whose first is open, or a clock that goes back
+   * @throws MalformedHistoryException if a completion has no invocation, a process has two requests
+   *     in flight, or time goes backward
    */
   public List<Operation> operations() {
     Pairing pairing = new Pairing();
@@ -46,7 +48,7 @@ public record History(List<Event> events, List<Position> positions, long clockSl
     return pairing.operations;
   }
 
-  /** The refusal of an event for what only its meaning shows. */
+  /** Returns an exception that reports a semantic error at the position of an event. */
   public MalformedHistoryException refusal(int event, String problem) {
     return new MalformedHistoryException(positions.get(event), problem);
   }
@@ -54,7 +56,7 @@ public record History(List<Event> events, List<Position> positions, long clockSl
   private final class Pairing {
     private final List<Operation> operations = new ArrayList<>();
 
-    /** Where the latest request of a process is in the list. */
+    /** The index in {@code operations} of each process's latest operation. */
     private final Map<Integer, Integer> latest = new HashMap<>();
 
     private final Set<Integer> open = new HashSet<>();

@@ -8,16 +8,16 @@ import java.io.BufferedReader;
 import java.io.IOException;
 import java.io.Reader;
 
-/** Reads histories of every {@link Format}. Thread safety: stateless. */
+/** A reader for histories in any {@link Format}. Stateless. */
 public final class HistoryReader {
   private static final int BEGINNING_CHARS = 4096;
 
   private HistoryReader() {}
 
   /**
-   * Reads a whole history whose format shows in its beginning.
+   * Reads a history, detecting its format.
    *
-   * @throws MalformedHistoryException for the first thing that is no event
+   * @throws MalformedHistoryException at the first malformed event
    */
   public static History read(Reader in) throws IOException {
     BufferedReader text = new BufferedReader(in, BEGINNING_CHARS);
@@ -25,9 +25,9 @@ public final class HistoryReader {
   }
 
   /**
-   * Reads a whole history.
+   * Reads a history in the given format.
    *
-   * @throws MalformedHistoryException for the first thing that is no event
+   * @throws MalformedHistoryException at the first malformed event
    */
   public static History read(Reader in, Format format) throws IOException {
     return switch (format) {
@@ -38,7 +38,7 @@ public final class HistoryReader {
     };
   }
 
-  /** The format that a text is in, by its beginning, which can be read all the same. */
+  /** Detects the format without consuming any input. */
   public static Format guess(BufferedReader text) throws IOException {
     return Format.of(beginning(text));
   }

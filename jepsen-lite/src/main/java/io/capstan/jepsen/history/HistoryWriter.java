@@ -6,23 +6,23 @@ import java.io.IOException;
 import java.io.Writer;
 
 /**
- * Writes events as JSON lines: one object a line, every field of {@link Event} under its name, the
- * type in lower case, {@code value} left out when it is null, and {@code receipt} when it is empty.
+ * A writer of events as JSON lines. Each line is one object with the fields of {@link Event}. The
+ * type is in lower case, and a null {@code value} or an empty {@code receipt} is omitted.
  *
- * <p>Thread safety: safe for use by several threads; lines are written in the order of the calls.
+ * <p>Thread safety: safe for concurrent use. Lines are written in call order.
  */
 public final class HistoryWriter implements AutoCloseable {
   private static final JsonFactory JSON = new JsonFactory();
 
   private final Writer out;
 
-  /** Writes to a stream that {@link #close} closes. */
+  /** Creates a writer that owns the stream and closes it in {@link #close}. */
   public HistoryWriter(Writer out) {
     this.out = out;
   }
 
   public synchronized void write(Event event) throws IOException {
-    // The generator buffers a line, leaves the stream open, and leaves it to others to flush it.
+    // The generator buffers one line and neither closes nor flushes the underlying stream.
     JsonGenerator json =
         JSON.createGenerator(out)
             .disable(JsonGenerator.Feature.AUTO_CLOSE_TARGET)
@@ -48,7 +48,9 @@ public final class HistoryWriter implements AutoCloseable {
     out.write('\n');
   }
 
-  /** Hands what was written to the operating system, which keeps it when this process dies. */
+  /**
+   * Flushes written events to the operating system, so that they survive a crash of this process.
+   */
   public synchronized void flush() throws IOException {
     out.flush();
   }

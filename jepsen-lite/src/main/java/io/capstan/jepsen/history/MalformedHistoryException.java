@@ -1,6 +1,6 @@
 package io.capstan.jepsen.history;
 
-/** A history that cannot be: text that is no event, or events that contradict each other. */
+/** Thrown if a history has a syntax error or contradictory events. */
 public final class MalformedHistoryException extends IllegalArgumentException {
   private final Position position;
   private final String problem;
@@ -11,12 +11,12 @@ public final class MalformedHistoryException extends IllegalArgumentException {
     this.problem = problem;
   }
 
-  /** Where the trouble starts. */
+  /** Returns the position of the error. */
   public Position position() {
     return position;
   }
 
-  /** What is wrong, without the place. */
+  /** Returns the error message without the position. */
   public String problem() {
     return problem;
   }

@@ -4,23 +4,23 @@ import java.util.List;
 import java.util.Objects;
 
 /**
- * One request and what became of it.
+ * An invocation paired with its completion.
  *
- * @param invoke the request
- * @param end its last end: an OK after an INFO is what a retry by the same id has told. An INFO at
- *     the same moment when the history has none
- * @param start place of the request in the history
- * @param finish place of the end; {@link #NEVER} unless it is an OK or a FAIL
+ * @param invoke the invocation
+ * @param end the last completion, or a synthetic INFO at the invocation time if there is none. An
+ *     OK can follow an INFO if a retry with the same request id resolved the outcome
+ * @param start the event index of the invocation
+ * @param finish the event index of the completion, or {@link #NEVER} unless it is an OK or a FAIL
  */
 public record Operation(Event invoke, Event end, int start, int finish) {
-  /** The finish of what may happen at any later time. */
+  /** The finish index of an indeterminate operation, which may take effect at any later time. */
   public static final int NEVER = Integer.MAX_VALUE;
 
   static Operation open(Event invoke, int start) {
     return new Operation(invoke, invoke.end(Event.Type.INFO, invoke.nanos(), null), start, NEVER);
   }
 
-  /** The same as it looked before its end. */
+  /** Returns this operation as it was before it completed. */
   public Operation stillOpen() {
     return open(invoke, start);
   }
@@ -33,18 +33,18 @@ public record Operation(Event invoke, Event end, int start, int finish) {
     return end.type() == Event.Type.OK;
   }
 
-  /** May it have happened, or may it yet? */
+  /** Returns true if the outcome is indeterminate. */
   public boolean unknown() {
     return end.type() == Event.Type.INFO;
   }
 
   /**
-   * Pairs requests with their ends.
+   * Pairs invocations with their completions.
    *
-   * @param history in the order it happened
-   * @return in the order of the requests
-   * @throws MalformedHistoryException for an end without a request, a second request of a process
-   *     whose first is open, or a clock that goes back; the line is the event's number
+   * @param history the events in real-time order
+   * @return the operations in invocation order
+   * @throws MalformedHistoryException if a completion has no invocation, a process has two requests
+   *     in flight, or time goes backward; its line number is the event's one-based index
    */
   public static List<Operation> of(List<Event> history) {
     return History.recorded(history).operations();

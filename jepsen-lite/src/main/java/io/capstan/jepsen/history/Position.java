@@ -1,10 +1,10 @@
 package io.capstan.jepsen.history;
 
 /**
- * A place in a text.
+ * A position in a text file.
  *
- * @param line from 1
- * @param column of the character in its line, from 1
+ * @param line the one-based line number
+ * @param column the one-based column, in characters
  */
 public record Position(long line, long column) {
   @Override

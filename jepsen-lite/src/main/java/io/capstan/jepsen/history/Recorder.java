@@ -8,18 +8,18 @@ import java.util.Map;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A history that is being made.
+ * The recorder of a history during a run.
  *
- * <p>Thread safety: safe for use by several threads. Events are in the order of their times, which
- * is that in which they were recorded, so an event must be recorded before a request is handed in,
- * and after its end is known.
+ * <p>Thread safety: safe for concurrent use. Events are ordered and timestamped as they are
+ * recorded, so an invocation must be recorded before the request is sent, and a completion after
+ * its outcome is known.
  */
 public final class Recorder {
   private final Ticker ticker;
   private final long origin;
   private final List<Event> events = new ArrayList<>();
 
-  /** How many of each type; guarded by {@link #events}. */
+  /** The number of events of each type. Guarded by {@link #events}. */
   private final Map<Event.Type, Integer> counts = new EnumMap<>(Event.Type.class);
 
   public Recorder(Ticker ticker) {
@@ -27,12 +27,15 @@ public final class Recorder {
     this.origin = ticker.nanos();
   }
 
-  /** Records a request that is handed in next. */
+  /** Records the invocation of a request that is about to be sent. */
   public Event invoke(int process, String operation, String key, @Nullable String value) {
     return invoke(process, "", "", operation, key, value);
   }
 
-  /** Records a request that is handed in next, of a client beside a node. */
+  /**
+   * Records the invocation of a request that is about to be sent by a client located at the given
+   * node.
+   */
   public Event invoke(
       int process,
       String node,
@@ -46,7 +49,10 @@ public final class Recorder {
     }
   }
 
-  /** Records what became of a request; once more when more is learnt. */
+  /**
+   * Records the completion of a request. May be called again if an indeterminate outcome is
+   * resolved.
+   */
   public Event end(Event invoke, Event.Type type, @Nullable String value) {
     synchronized (events) {
       return add(invoke.end(type, nanos(), value));
@@ -54,10 +60,10 @@ public final class Recorder {
   }
 
   /**
-   * The same with what the answer says of itself.
+   * Records the completion of a request with details from the response.
    *
-   * @param servedBy id of the node that answered; empty: not known
-   * @param receipt of the answer, or the error
+   * @param servedBy the id of the responding node, or empty if unknown
+   * @param receipt the response's receipt, or the error
    */
   public Event end(
       Event invoke, Event.Type type, @Nullable String value, String servedBy, String receipt) {
@@ -66,21 +72,21 @@ public final class Recorder {
     }
   }
 
-  /** What was recorded so far. */
+  /** Returns the events recorded so far. */
   public List<Event> events() {
     synchronized (events) {
       return List.copyOf(events);
     }
   }
 
-  /** The same without so many of the first. */
+  /** Returns the events recorded so far, starting at the given index. */
   public List<Event> eventsFrom(int place) {
     synchronized (events) {
       return List.copyOf(events.subList(place, events.size()));
     }
   }
 
-  /** How many events of a type were recorded so far. */
+  /** Returns the number of recorded events of a type. */
   public int count(Event.Type type) {
     synchronized (events) {
       return counts.getOrDefault(type, 0);
@@ -93,7 +99,7 @@ public final class Recorder {
     return event;
   }
 
-  /** The history's clock: nanoseconds since this was made. */
+  /** Returns the history's time, in nanoseconds since this recorder was created. */
   public long nanos() {
     return ticker.nanos() - origin;
   }

@@ -1,6 +1,6 @@
 /**
- * What clients did and were told, as a list of events, and its form as a file. Pure, but for the
- * streams it is given.
+ * Histories of client operations, and their file formats. The only I/O is on streams supplied by
+ * the caller.
  */
 @NullMarked
 package io.capstan.jepsen.history;

@@ -3,19 +3,19 @@ package io.capstan.jepsen.workload;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
 
-/** How a client of each workload draws its next verb and value. Thread safety: stateless. */
+/** A workload's generator of a client's next operation and value. Stateless. */
 interface Ask {
-  /** A request without its key and node. */
+  /** An operation and its value, without a key or node. */
   record Words(String operation, @Nullable String value) {}
 
   Words draw(Client client, String key);
 
-  /** A read at the lane's own level. */
+  /** Returns a read at the lane's default level. */
   static Words read(String verb) {
     return new Words(verb, null);
   }
 
-  /** Reads, and changes of this kind, each with a value of its own. */
+  /** Returns a mix of reads and of the given mutation, each with a unique value. */
   private static Ask readsAnd(String read, String change) {
     return (client, key) -> client.reads() ? read(read) : new Words(change, client.value());
   }
@@ -36,7 +36,10 @@ interface Ask {
     return readsAnd("read-all", "write-all");
   }
 
-  /** A client compares with what it wrote last itself, which often is still there. */
+  /**
+   * Returns a mix of reads, writes and compare-and-sets. A client expects its own last write, which
+   * is often still current.
+   */
   static Ask compareAndSet() {
     return (client, key) -> {
       String own = client.written(key);
@@ -49,7 +52,10 @@ interface Ask {
     };
   }
 
-  /** By 1 to 4, so that one that is done twice is seldom taken for another. */
+  /**
+   * Returns a mix of reads and increments. Deltas vary from 1 to 4, so that a duplicate is rarely
+   * mistaken for another increment.
+   */
   static Ask counter() {
     List<String> steps = List.of("1", "2", "3", "4");
     return (client, key) ->

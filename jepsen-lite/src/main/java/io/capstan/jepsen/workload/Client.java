@@ -8,11 +8,11 @@ import java.util.random.RandomGenerator;
 import org.jspecify.annotations.Nullable;
 
 /**
- * What a client draws its requests from: keys that it shares with the clients of its group, until
- * it has asked enough about each, and values that nobody else has. Thread safety: for one thread.
+ * The source of keys and values for one client. Keys are shared within the client's group and
+ * retired after a fixed number of requests. Values are unique across clients. Not thread-safe.
  */
 final class Client {
-  /** So many values a client has. */
+  /** The size of each client's range of values. */
   private static final long VALUES = 1_000_000;
 
   private final int number;
@@ -30,7 +30,7 @@ final class Client {
     this.random = random;
   }
 
-  /** A key to ask about next. */
+  /** Returns the key for the next request. */
   String key() {
     while (open.size() < shape.keysAtOnce()) {
       open.add("k" + number / Shape.CLIENTS_PER_KEY + "-" + keys++);
@@ -43,19 +43,21 @@ final class Client {
     return key;
   }
 
-  /** A value that no other request of the run has. */
+  /** Returns a value that is unique in the run. */
   String value() {
     return Long.toString(number * VALUES + ++values);
   }
 
-  /** The same, remembered as what this client wrote last to a key. */
+  /** Returns a unique value and records it as this client's last write to the key. */
   String valueFor(String key) {
     String value = value();
     written.put(key, value);
     return value;
   }
 
-  /** What this client last asked to write to a key; null: nothing. */
+  /**
+   * Returns the value that this client last tried to write to the key, or null if there is none.
+   */
   @Nullable String written(String key) {
     return written.get(key);
   }
@@ -64,7 +66,7 @@ final class Client {
     return random.nextDouble() < shape.readShare();
   }
 
-  /** True once in so many times. */
+  /** Returns true with probability {@code 1 / times}. */
   boolean onceIn(int times) {
     return random.nextInt(times) == 0;
   }

@@ -15,8 +15,8 @@ import java.util.Set;
 import java.util.TreeSet;
 
 /**
- * Judges sets and lists that only grow, of elements that are added once. As none is ever
- * overwritten, it does not matter which is newer.
+ * The checks for grow-only sets and lists of unique elements. Nothing is overwritten, so no version
+ * order is needed.
  */
 final class CollectionJudge {
   private static final String EMPTY = "[]";

@@ -7,17 +7,17 @@ import java.util.function.Function;
 import java.util.function.Predicate;
 import java.util.random.RandomGenerator;
 
-/** A workload out of its parts, in a shape. */
+/** A workload assembled from a request generator, a checker and a key distribution. */
 record Composed(Parts parts, Shape shape) implements Workload {
-  /** A client that hops stays for so many requests, taken over a long time. */
+  /** The average number of requests after which a roaming client picks a node again. */
   private static final int STAY = 3;
 
   /**
-   * What makes a workload.
+   * The components of a workload.
    *
-   * @param fits the lanes that it can be run on
-   * @param hops whether clients go from node to node
-   * @param last what the last reads are
+   * @param fits accepts the lanes on which the workload can run
+   * @param hops whether clients move between nodes
+   * @param last the operation used for the final reads
    */
   record Parts(
       String name,
@@ -28,7 +28,7 @@ record Composed(Parts parts, Shape shape) implements Workload {
       Ask.Words last,
       Judge judge) {}
 
-  /** How answers are judged. */
+  /** The checker of a lane's history. */
   @FunctionalInterface
   interface Judge {
     Judgement judge(LaneHistory history, Bounds bounds);
@@ -54,7 +54,7 @@ record Composed(Parts parts, Shape shape) implements Workload {
     return new Drawn(parts, new Client(client, shape, random), nodes, client % nodes.size());
   }
 
-  /** Thread safety: for one thread. */
+  /** The request stream of one client. Not thread-safe. */
   private static final class Drawn implements Requests {
     private final Parts parts;
     private final Client client;
@@ -84,7 +84,7 @@ record Composed(Parts parts, Shape shape) implements Workload {
     return ofEachKey(asked, nodes, key -> parts.last());
   }
 
-  /** One request for each key that was asked about, at each node. */
+  /** Returns one read per node for each key that was used. */
   static List<Request> ofEachKey(
       List<Request> asked, List<String> nodes, Function<String, Ask.Words> read) {
     List<Request> reads = new ArrayList<>();

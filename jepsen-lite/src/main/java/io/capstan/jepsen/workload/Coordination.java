@@ -20,24 +20,28 @@ import java.util.function.BiConsumer;
 import java.util.random.RandomGenerator;
 
 /**
- * The workloads of watches, locks and leases. Each client stays beside one node. Their requests:
+ * The workloads for watches, locks and leases. Each client stays at one node. The operations are:
  *
  * <ul>
- *   <li>{@code publish} key value: a write. {@code read-watched} key: waits until the client's
- *       watch has reached the key's latest write, and answers with all values that it was told, as
- *       {@code [a b c]}. So a watch that is ordered, complete and unique shows a linearizable list.
- *   <li>{@code lock} key: answers with the fencing token. {@code stall} key: does nothing for
- *       longer than the lease, as a paused process does. {@code unlock} key. {@code read-holder}
- *       key: answers with the token of the holder, or null.
- *   <li>{@code grant} key value: makes a lease, and a row with it. {@code renew} key: {@code false}
- *       when the lease has ended. {@code revoke} key. {@code read-leased} key: a read of the row.
+ *   <li>{@code publish} key value: writes a value.
+ *   <li>{@code read-watched} key: waits until the client's watch reaches the key's latest write,
+ *       and returns all values delivered so far as {@code [a b c]}. A watch that is ordered,
+ *       complete and free of duplicates therefore behaves like a linearizable list.
+ *   <li>{@code lock} key: acquires a lock and returns its fencing token. {@code unlock} key
+ *       releases it.
+ *   <li>{@code stall} key: idles for longer than the lease, like a paused process.
+ *   <li>{@code read-holder} key: returns the holder's token, or null.
+ *   <li>{@code grant} key value: creates a lease and a row attached to it. {@code revoke} key ends
+ *       the lease.
+ *   <li>{@code renew} key: renews the lease, or returns {@code false} if it has ended.
+ *   <li>{@code read-leased} key: reads the leased row.
  * </ul>
  */
 public final class Coordination implements Workload {
-  /** How long all leases last; etcd has no shorter ones. */
+  /** The TTL of all leases, which is the shortest that etcd supports. */
   public static final Duration LEASE = Duration.ofSeconds(2);
 
-  /** What the keys that are watched have in common. */
+  /** The prefix of all watched keys. */
   public static final String WATCHED = Kind.WATCH.prefix;
 
   private static final int LOCKS_PER_STALL = 60;
@@ -122,7 +126,7 @@ public final class Coordination implements Workload {
     return new Drawn(client, nodes.get(client % nodes.size()), random);
   }
 
-  /** Thread safety: for one thread. */
+  /** The request stream of one client. Not thread-safe. */
   private final class Drawn implements Requests {
     private final String node;
     private final Client watcher;
@@ -167,7 +171,10 @@ public final class Coordination implements Workload {
       plan("unlock", key);
     }
 
-    /** Each lease has a key of its own; half of them are revoked, the others left to end. */
+    /**
+     * Plans the next lease request. Each lease has its own key. Half of the leases are revoked, and
+     * the rest are left to expire.
+     */
     private void planLease() {
       if (leases.size() < LEASES_AT_ONCE) {
         String value = locker.value();
@@ -221,7 +228,9 @@ public final class Coordination implements Workload {
     return new Judgement(verdicts, watches.findings(), watches.staleness());
   }
 
-  /** The events of one kind; those of watches with the verbs of lists. */
+  /**
+   * Returns the events of one kind. Watch operations are renamed to the equivalent list operations.
+   */
   private static History part(History whole, Kind kind) {
     List<Event> events = new ArrayList<>();
     List<Position> positions = new ArrayList<>();

@@ -10,7 +10,7 @@ import io.capstan.jepsen.history.Operation;
 import java.util.List;
 import java.util.Map;
 
-/** Judges counters that only grow. */
+/** The checks for grow-only counters. */
 final class CounterJudge {
   private CounterJudge() {}
 

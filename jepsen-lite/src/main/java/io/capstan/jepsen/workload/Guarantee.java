@@ -3,33 +3,41 @@ package io.capstan.jepsen.workload;
 import java.util.Arrays;
 import java.util.Locale;
 
-/** What may be promised of the answers of a store; each has a verdict of its own. */
+/** A consistency guarantee that a store may promise. Each gets a separate verdict. */
 public enum Guarantee {
-  /** Each key has one order of its operations that keeps real time (Herlihy and Wing 1990). */
+  /**
+   * The operations on each key have a total order consistent with real time (Herlihy and Wing
+   * 1990).
+   */
   LINEARIZABLE("linearizable"),
-  /** All operations have one order that keeps that of each process (Lamport 1979). */
+  /**
+   * All operations have a total order consistent with each process's program order (Lamport 1979).
+   */
   SEQUENTIAL("sequential"),
   READ_YOUR_WRITES("read your writes"),
   MONOTONIC_READS("monotonic reads"),
   MONOTONIC_WRITES("monotonic writes"),
   WRITES_FOLLOW_READS("writes follow reads"),
-  /** No read misses a write that was acknowledged longer before it than the bound. */
+  /** No read misses a write that was acknowledged more than the bound before it. */
   BOUNDED_STALENESS("staleness in bound"),
-  /** Of two reads of a list one is the beginning of the other. */
+  /** All reads of a list are prefixes of one another. */
   CONSISTENT_PREFIX("consistent prefix"),
-  /** Nothing that was done once shows twice. */
+  /** No operation takes effect twice. */
   NO_DUPLICATES("no duplicates"),
-  /** After the healing all nodes give the same answers. */
+  /** All nodes return the same values after faults have healed. */
   CONVERGENCE("convergence"),
-  /** What was acknowledged is there at the end, unless something newer is. */
+  /** Every acknowledged write is visible at the end, unless a newer write replaced it. */
   NO_LOST_WRITES("no lost writes"),
-  /** What was deleted does not come back. */
+  /** Deleted values do not reappear. */
   NO_RESURRECTION("no resurrection"),
-  /** Nothing is read that nobody wrote. */
+  /** No read returns a value that was never written. */
   NO_INVENTION("no invention"),
-  /** Of those who believe that they hold a lock, what it protects lets one at a time write. */
+  /**
+   * Only one lock holder at a time can write to the protected resource, even if several believe
+   * that they hold the lock.
+   */
   MUTUAL_EXCLUSION("mutual exclusion"),
-  /** A lease lasts for its time after it was last renewed, and then ends. */
+  /** A lease lasts for its TTL after the last renewal, and then expires. */
   LEASE_TIME("lease time");
 
   private final String label;
@@ -38,20 +46,20 @@ public enum Guarantee {
     this.label = label;
   }
 
-  /** For a person. */
+  /** Returns the display name. */
   public String label() {
     return label;
   }
 
-  /** On the command line and in files, such as {@code read-your-writes}. */
+  /** Returns the name used on the command line and in files, such as {@code read-your-writes}. */
   public String word() {
     return name().toLowerCase(Locale.ROOT).replace('_', '-');
   }
 
   /**
-   * The inverse of {@link #word}.
+   * Returns the guarantee with the given {@link #word}.
    *
-   * @throws IllegalArgumentException for any other word
+   * @throws IllegalArgumentException if there is none
    */
   public static Guarantee of(String word) {
     for (Guarantee guarantee : values()) {

@@ -8,11 +8,11 @@ import java.util.Map;
 import java.util.Optional;
 
 /**
- * What the checkers say of one lane.
+ * The checker results for one lane.
  *
- * @param verdicts on each guarantee that the workload can tell something about
- * @param findings on each key, where linearizability was judged
- * @param staleness where reads can be compared with writes
+ * @param verdicts the verdict on each guarantee that the workload tests
+ * @param findings the result for each key, if linearizability was checked
+ * @param staleness the staleness of reads, if the workload measures it
  */
 public record Judgement(
     Map<Guarantee, Verdict> verdicts, List<KeyFinding> findings, Optional<Staleness> staleness) {
@@ -21,7 +21,7 @@ public record Judgement(
     findings = List.copyOf(findings);
   }
 
-  /** On one guarantee; empty: the workload can tell nothing about it. */
+  /** Returns the verdict on a guarantee, or empty if the workload does not test it. */
   public Optional<Verdict> verdict(Guarantee guarantee) {
     return Optional.ofNullable(verdicts.get(guarantee));
   }

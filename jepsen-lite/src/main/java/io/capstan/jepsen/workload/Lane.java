@@ -8,22 +8,22 @@ import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
 
 /**
- * One way to use a store, which has keys and processes of its own in a run: a row of the report
- * card.
+ * One configuration of the store under test, with its own keys and processes in a run. Each lane is
+ * a row of the report card.
  *
- * @param name as in the level of events, and on the command line: {@code strong}, {@code
- *     strong-session}, {@code eventual-one}
- * @param mode what kind of replication it is, for a person, such as {@code STRONG keyspace}
- * @param reads how it reads, for a person, such as {@code SESSION}
- * @param promised what the store promises of it; the verdict on a run depends on these alone
- * @param stalenessMax how old its answers may be, where that is promised
- * @param conditional whether it has compare-and-set, increment and atomic batches
- * @param sessionsPerKey whether what sessions are promised is about each key by itself
- * @param localReads whether a read shows the rows of one replica, rather than what several agree on
- * @param levels those of {@link #LEVELS} that a read can name instead of the lane's own way; none:
- *     it must not name any
- * @param merges whether a key has no single value, but a set or a counter that merges
- * @param coordinates whether it has watches, leases and locks
+ * @param name the name on the command line and in the level field of events, such as {@code
+ *     strong}, {@code strong-session} or {@code eventual-one}
+ * @param mode the display name of the replication mode, such as {@code STRONG keyspace}
+ * @param reads the display name of the read level, such as {@code SESSION}
+ * @param promised the guarantees that the store promises; only these affect the verdict on a run
+ * @param stalenessMax the promised staleness bound, if any
+ * @param conditional whether compare-and-set, increment and atomic batches are supported
+ * @param sessionsPerKey whether session guarantees apply to each key separately
+ * @param localReads whether a read returns the state of one replica rather than of a quorum
+ * @param levels the {@link #LEVELS} with which a read can override the lane's default; empty if it
+ *     cannot
+ * @param merges whether keys hold CRDT sets or counters rather than single values
+ * @param coordinates whether watches, leases and locks are supported
  */
 public record Lane(
     String name,
@@ -37,16 +37,16 @@ public record Lane(
     Set<String> levels,
     boolean merges,
     boolean coordinates) {
-  /** The level of reads that are linearizable with all writes. */
+  /** The level of linearizable reads. */
   public static final String STRONG = "strong";
 
-  /** The level of reads that see what their session has seen. */
+  /** The level of reads with session guarantees. */
   public static final String SESSION = "session";
 
-  /** The level of reads that may be of any replica. */
+  /** The level of reads that any replica may serve. */
   public static final String EVENTUAL = "eventual";
 
-  /** The levels that a read may name, from the strongest to the weakest. */
+  /** The levels that a read may request, from strongest to weakest. */
   public static final List<String> LEVELS = List.of(STRONG, SESSION, EVENTUAL);
 
   public Lane {
@@ -54,7 +54,7 @@ public record Lane(
     levels = Set.copyOf(levels);
   }
 
-  /** One without watches, leases and locks. */
+  /** Creates a lane without watches, leases and locks. */
   public Lane(
       String name,
       String mode,
@@ -80,7 +80,7 @@ public record Lane(
         false);
   }
 
-  /** One whose keys have values. */
+  /** Creates a lane whose keys hold single values. */
   public Lane(
       String name,
       String mode,
@@ -104,7 +104,7 @@ public record Lane(
         false);
   }
 
-  /** One whose reads name no level. */
+  /** Creates a lane whose reads cannot override the level. */
   public Lane(
       String name,
       String mode,
@@ -127,11 +127,11 @@ public record Lane(
   }
 
   /**
-   * Whether a read tells what it was to tell of the node that was asked. Where a read shows the
-   * rows of one replica, that must be the node's own.
+   * Returns true if a read reflects the state of the node that it targeted. A single-replica read
+   * does so only if that node served it.
    *
-   * @param level that the read names; null: none
-   * @param servedBy empty: not known
+   * @param level the level that the read requested, or null for the default
+   * @param servedBy the id of the responding node, or empty if unknown
    */
   public boolean tellsOf(String node, @Nullable String level, String servedBy) {
     boolean local = localReads || EVENTUAL.equals(level);
@@ -139,24 +139,24 @@ public record Lane(
   }
 
   /**
-   * Whether what it promises holds for reads of many rows too. Where only single rows can be
-   * written, each of them is linearizable by itself, and a scan is not.
+   * Returns true if the lane's guarantees also hold for multi-row reads. On a lane with only
+   * single-row writes, each row may be linearizable while a scan is not.
    */
   public boolean coversScans() {
     return conditional || !promised.contains(Guarantee.LINEARIZABLE);
   }
 
-  /** Whether a key has a value that is written whole. */
+  /** Returns true if keys hold single values that are overwritten as a whole. */
   boolean hasValues() {
     return !merges;
   }
 
-  /** Whether it can add to a number. */
+  /** Returns true if the lane supports counters. */
   boolean counts() {
     return conditional || merges;
   }
 
-  /** The same with other promises. */
+  /** Returns a copy with different promised guarantees. */
   public Lane promising(Set<Guarantee> others) {
     return new Lane(
         name,
@@ -172,7 +172,7 @@ public record Lane(
         coordinates);
   }
 
-  /** The same without one promise. */
+  /** Returns a copy that does not promise the given guarantee. */
   public Lane without(Guarantee guarantee) {
     return promising(promised.stream().filter(one -> one != guarantee).collect(Collectors.toSet()));
   }

@@ -21,15 +21,20 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.function.Predicate;
 
-/** What is found on a lane, one judgement after another. Thread safety: for one thread. */
+/** An accumulator of the checker results for one lane. Not thread-safe. */
 final class LaneFindings {
-  /** For each key of a lane that need not be linearizable. */
+  /** The search step limit per key on a lane that does not promise linearizability. */
   private static final long UNPROMISED_STEPS = 100_000;
 
-  /** One order of all keys is looked for no longer than this where it alone is promised. */
+  /**
+   * The search step limit on a lane that promises sequential consistency but not linearizability.
+   */
   private static final long SEQUENTIAL_STEPS = 2_000;
 
-  /** And elsewhere, as that order is dear to look for. */
+  /**
+   * The step limit for sequential consistency on other lanes, which is low because the search is
+   * expensive.
+   */
   private static final long UNPROMISED_SEQUENTIAL_STEPS = 20;
 
   private static final Verdict NO_KEYS = new Verdict(Verdict.Kind.UNKNOWN, "no keys to judge");
@@ -49,16 +54,16 @@ final class LaneFindings {
     return new Judgement(verdicts, keys, staleness);
   }
 
-  /** Of several verdicts on the same the worst counts. */
+  /** Records a verdict, keeping the worst one for each guarantee. */
   void put(Guarantee guarantee, Verdict verdict) {
     verdicts.merge(guarantee, verdict, (one, other) -> Verdict.worst(List.of(one, other)));
   }
 
   /**
-   * What answers say that cannot be understood was made up.
+   * Reports unparsable response values as violations of {@link Guarantee#NO_INVENTION}.
    *
-   * @param readable whether a value can be one of this workload's
-   * @return the history without such values
+   * @param readable accepts the values that are well formed for this workload
+   * @return the history without the unparsable values
    */
   History understood(History history, Predicate<String> readable) {
     Tally answers = new Tally("answers with a value");
@@ -74,7 +79,7 @@ final class LaneFindings {
     return Retelling.ofReadable(readable, history);
   }
 
-  /** Whether each key has one order, and whether all have one together. */
+  /** Checks linearizability and sequential consistency. */
   void orders(History history, Spec<?> spec) {
     linearizable(history, spec);
     put(Guarantee.SEQUENTIAL, sequential(history, spec));
@@ -95,7 +100,7 @@ final class LaneFindings {
     return lane.lane().promised().contains(guarantee);
   }
 
-  /** Whether each key has one order. */
+  /** Checks that each key is linearizable. */
   void linearizable(History history, Spec<?> spec) {
     Bounds allowed = promises(Guarantee.LINEARIZABLE) ? bounds : bounds.atMost(UNPROMISED_STEPS);
     keys = Linearizability.check(history, spec, allowed);
@@ -120,7 +125,7 @@ final class LaneFindings {
             .formatted(bad.size(), keys.size(), bad.get(0).key(), worst.reason()));
   }
 
-  /** What sessions may rely on. */
+  /** Checks the session guarantees. */
   void sessions(List<Operation> operations) {
     SessionGuarantees found = SessionGuarantees.of(operations, lane.lane().sessionsPerKey());
     put(Guarantee.READ_YOUR_WRITES, found.readYourWrites());
@@ -129,7 +134,7 @@ final class LaneFindings {
     put(Guarantee.WRITES_FOLLOW_READS, found.writesFollowReads());
   }
 
-  /** How old answers are. */
+  /** Measures and records the staleness of reads. */
   Staleness ages(History history) {
     Staleness found = Staleness.of(history);
     staleness = Optional.of(found);
@@ -137,8 +142,8 @@ final class LaneFindings {
   }
 
   /**
-   * Whether they are within the lane's bound, if it has one. Without a log that all replicas follow
-   * only acknowledged writes count.
+   * Checks the lane's staleness bound, if it has one. On lanes without a replicated log, only
+   * acknowledged writes count.
    */
   void bound(History history, Staleness ages) {
     Staleness judged = lane.lane().conditional() ? ages : Staleness.ofAcknowledged(history);
@@ -147,7 +152,7 @@ final class LaneFindings {
         .ifPresent(max -> put(Guarantee.BOUNDED_STALENESS, within(judged, max)));
   }
 
-  /** The same of keys with elements, none of which is ever overwritten. */
+  /** Checks the lane's staleness bound, if it has one, for grow-only collections. */
   void elementsInBound(List<Operation> operations) {
     lane.lane()
         .stalenessMax()
@@ -155,7 +160,10 @@ final class LaneFindings {
             max -> put(Guarantee.BOUNDED_STALENESS, SetChecker.withinBound(operations, max)));
   }
 
-  /** Staleness is the least that the history proves, so that too much of it is certain. */
+  /**
+   * Compares the maximum staleness with a bound. The measurement is a lower bound, so a violation
+   * is certain.
+   */
   private static Verdict within(Staleness staleness, Duration max) {
     Optional<Staleness.Read> oldest =
         staleness.reads().stream().max(Comparator.comparing(Staleness.Read::stale));
@@ -169,7 +177,7 @@ final class LaneFindings {
         : new Verdict(Verdict.Kind.VALID, found);
   }
 
-  /** What the last reads show. */
+  /** Checks the final reads. */
   void quiet(List<Operation> operations, boolean deletes) {
     QuietState found = QuietState.of(operations, lane.quietFrom(), lane::tells);
     put(Guarantee.CONVERGENCE, found.convergence());

@@ -7,28 +7,27 @@ import io.capstan.jepsen.history.Operation;
 import java.util.List;
 
 /**
- * What happened on one lane.
+ * The history of one lane.
  *
- * @param history its events
- * @param quietFrom place of the first event of the last reads; the number of events when there are
- *     none
+ * @param quietFrom the index of the first event of the final reads, or the number of events if
+ *     there are none
  */
 public record LaneHistory(Lane lane, History history, int quietFrom) {
-  /** The last reads that were answered and tell of the nodes that were asked. */
+  /** Returns the acknowledged final reads that reflect the state of their target nodes. */
   List<Operation> lastReads(List<Operation> operations) {
     return Convergence.reads(operations, quietFrom).stream().filter(this::tells).toList();
   }
 
-  /** Whether a last read tells of the node that was asked. */
+  /** Returns true if a final read reflects the state of its target node. */
   boolean tells(Operation read) {
     Event asked = read.invoke();
     return lane.tellsOf(asked.node(), asked.value(), read.end().node());
   }
 
   /**
-   * The same of a part of the history.
+   * Returns the lane history for a subset of the events.
    *
-   * @param part its events, at the positions that they have in the whole
+   * @param part the events, with their positions from the full history
    */
   public LaneHistory part(History part) {
     if (quietFrom >= history.events().size()) {

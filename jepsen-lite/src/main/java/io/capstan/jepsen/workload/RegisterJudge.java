@@ -5,11 +5,11 @@ import io.capstan.jepsen.checker.model.TextSpec;
 import io.capstan.jepsen.history.Event;
 import io.capstan.jepsen.history.History;
 
-/** Judges keys that are read and written. */
+/** The checks for read/write registers. */
 final class RegisterJudge {
   private RegisterJudge() {}
 
-  /** Reads and writes, of one row or of all rows of a key. */
+  /** Checks reads and writes of single rows, or of all rows that belong to a key. */
   static Judgement registers(LaneHistory lane, Bounds bounds) {
     return judge(lane, bounds, TextSpec.register(null), false);
   }
@@ -18,7 +18,7 @@ final class RegisterJudge {
     return judge(lane, bounds, TextSpec.casRegister(null), false);
   }
 
-  /** Reads, writes and deletes. */
+  /** Checks reads, writes and deletes. */
   static Judgement deletes(LaneHistory lane, Bounds bounds) {
     return judge(lane, bounds, TextSpec.casRegister(null), true);
   }
@@ -34,9 +34,9 @@ final class RegisterJudge {
   }
 
   /**
-   * Reads at several levels. Those that are STRONG are in one order with all writes; of those at
-   * level EVENTUAL sessions expect nothing. None is made in the lane's own way, which its bound is
-   * about.
+   * Checks reads at mixed levels. STRONG reads must be linearizable with all writes, and EVENTUAL
+   * reads are exempt from session guarantees. The staleness bound is not checked, because no read
+   * uses the lane's default level.
    */
   static Judgement mixed(LaneHistory lane, Bounds bounds) {
     LaneFindings findings = new LaneFindings(lane, bounds);

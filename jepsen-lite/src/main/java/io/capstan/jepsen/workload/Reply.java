@@ -4,12 +4,12 @@ import io.capstan.jepsen.history.Event;
 import org.jspecify.annotations.Nullable;
 
 /**
- * What became of a request.
+ * The outcome of a request.
  *
- * @param type OK, FAIL when it certainly did not happen, else INFO
- * @param value of an OK; null: none
- * @param servedBy id of the node that answered; empty: not known
- * @param receipt what the answer says it rests on; of a FAIL or INFO the error
+ * @param type OK on success, FAIL on a definite failure, or INFO if the outcome is indeterminate
+ * @param value the result of an OK, or null for none
+ * @param servedBy the id of the responding node, or empty if unknown
+ * @param receipt the receipt of an OK, or the error of a FAIL or INFO
  */
 public record Reply(Event.Type type, @Nullable String value, String servedBy, String receipt) {
   public Reply {
@@ -22,12 +22,12 @@ public record Reply(Event.Type type, @Nullable String value, String servedBy, St
     return new Reply(Event.Type.OK, value, servedBy, receipt);
   }
 
-  /** It certainly did not happen. */
+  /** Returns the reply for a request that definitely had no effect. */
   public static Reply fail(String error) {
     return new Reply(Event.Type.FAIL, null, "", error);
   }
 
-  /** It may have happened, or may yet. */
+  /** Returns the reply for a request that may have taken effect, or may still do so. */
   public static Reply info(String error) {
     return new Reply(Event.Type.INFO, null, "", error);
   }

@@ -9,18 +9,20 @@ import java.util.Map;
 import java.util.function.BinaryOperator;
 import java.util.function.Predicate;
 
-/** Histories as a judgement wants to read them. Every event keeps its place. */
+/** Transformations that prepare a history for a checker. All events keep their positions. */
 final class Retelling {
   private Retelling() {}
 
-  /** What was never written to reads as nothing or as this. */
+  /** Replaces null read results with the given empty value. */
   static History emptyAs(String empty, History history) {
     return ofReads(
         history,
         (invoke, end) -> end.value() == null ? end.end(Event.Type.OK, end.nanos(), empty) : end);
   }
 
-  /** The answers to other reads than these are forgotten. */
+  /**
+   * Discards the results of reads that do not match the predicate, by marking them indeterminate.
+   */
   static History ofOnly(Predicate<Event> reads, History history) {
     return ofReads(
         history,
@@ -28,8 +30,8 @@ final class Retelling {
   }
 
   /**
-   * Values that cannot be understood are forgotten: such a read was told nothing, and of anything
-   * else no more is known than that it was done.
+   * Discards unparsable result values. A read becomes indeterminate; any other operation stays OK
+   * without a value.
    */
   static History ofReadable(Predicate<String> readable, History history) {
     return ofAnswers(
@@ -52,9 +54,9 @@ final class Retelling {
   }
 
   /**
-   * Changes answers.
+   * Transforms every OK event.
    *
-   * @param change of a request and its OK
+   * @param change maps an invocation and its OK event to the replacement event
    */
   private static History ofAnswers(History history, BinaryOperator<Event> change) {
     Map<Integer, Event> latest = new HashMap<>();

@@ -1,18 +1,18 @@
 package io.capstan.jepsen.workload;
 
 /**
- * How requests are spread over keys. Keys are few at a time, so that requests meet, and each gets
- * few requests, so that the search for an order stays small.
+ * The distribution of requests over keys. Few keys are active at a time, to create contention, and
+ * each key gets few requests, to keep the linearizability search small.
  *
- * @param keysAtOnce how many keys a client uses at the same time
- * @param operationsPerKey how many requests a key gets at most, the last reads apart
- * @param readShare the part of the requests that are reads, from 0 to 1
+ * @param keysAtOnce the number of keys that a client uses concurrently
+ * @param operationsPerKey the maximum number of requests per key, excluding the final reads
+ * @param readShare the fraction of requests that are reads, from 0 to 1
  */
 public record Shape(int keysAtOnce, int operationsPerKey, double readShare) {
-  /** How many clients use the same keys. */
+  /** The number of clients that share a set of keys. */
   static final int CLIENTS_PER_KEY = 5;
 
-  /** Four keys at once, 150 requests each, half of them reads. */
+  /** The default: four keys at a time, 150 requests per key, half of them reads. */
   public static final Shape USUAL = new Shape(4, 150, 0.5);
 
   public Shape {
@@ -26,7 +26,7 @@ public record Shape(int keysAtOnce, int operationsPerKey, double readShare) {
     }
   }
 
-  /** How many requests each client makes about a key. */
+  /** Returns the number of requests per client and key. */
   int operationsPerClient() {
     return operationsPerKey / CLIENTS_PER_KEY;
   }

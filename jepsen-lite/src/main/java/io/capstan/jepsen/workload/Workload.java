@@ -4,34 +4,41 @@ import io.capstan.jepsen.checker.linear.Bounds;
 import java.util.List;
 import java.util.random.RandomGenerator;
 
-/** A way to use a store so that its answers tell something. Thread safety: stateless. */
+/**
+ * A request generator paired with the checks for the resulting history. Implementations are
+ * stateless.
+ */
 public interface Workload {
-  /** Its name on the command line, such as {@code register}. */
+  /** Returns the name used on the command line, such as {@code register}. */
   String name();
 
-  /** One line for {@code --help}. */
+  /** Returns a one-line description for {@code --help}. */
   String description();
 
-  /** Whether it can be run on a lane: some need conditional writes. */
+  /**
+   * Returns true if the workload can run on the lane. For example, some need conditional writes.
+   */
   boolean suits(Lane lane);
 
   /**
-   * The requests of one client, the same for the same arguments. When its process is retired, it
-   * goes on with the same requests as another process.
+   * Returns the request stream of one client, which is deterministic for given arguments. When a
+   * client's process is retired, the stream continues under a new process.
    *
-   * @param client a number from 0 that no other client of the lane has; five in a row share keys
-   * @param nodes where clients can stand; one may stay there, or go from one to the next
-   * @param random for this client alone
+   * @param client a zero-based number that is unique within the lane; each group of five shares
+   *     keys
+   * @param nodes the nodes at which the client can be located; it may stay at one or move between
+   *     them
+   * @param random a generator used only by this client
    */
   Requests requests(int client, List<String> nodes, RandomGenerator random);
 
-  /** What is asked at the end, of each node, when nothing is written any more. */
+  /** Returns the final reads, which are sent to every node after writes have stopped. */
   List<Request> lastReads(List<Request> asked, List<String> nodes);
 
-  /** Judges what a lane's clients were told. */
+  /** Checks the history of a lane. */
   Judgement judge(LaneHistory history, Bounds bounds);
 
-  /** The requests of one client, without end. Thread safety: for one thread. */
+  /** An infinite stream of requests for one client. Not thread-safe. */
   @FunctionalInterface
   interface Requests {
     Request next();

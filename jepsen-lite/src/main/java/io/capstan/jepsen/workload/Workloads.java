@@ -5,7 +5,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.stream.Stream;
 
-/** The workloads by name. */
+/** The registry of workloads by name. */
 public final class Workloads {
   private static final Ask.Words READ = Ask.read("read");
   private static final List<Parts> ALL =
@@ -91,13 +91,13 @@ public final class Workloads {
               new Ask.Words("read", Lane.EVENTUAL),
               RegisterJudge::mixed));
 
-  /** The shapes of those that are not in the usual one. */
+  /** The shapes of the workloads that do not use the default. */
   private static final Map<String, Shape> SHAPES = Map.of("session-keys", new Shape(150, 20, 0.5));
 
-  /** Those that only read and write rows. */
+  /** The names of the workloads that only read and write rows. */
   public static final List<String> OF_ROWS = ALL.stream().map(Parts::name).toList();
 
-  /** What {@link #named} knows. */
+  /** The names accepted by {@link #named}. */
   public static final List<String> NAMES =
       Stream.concat(OF_ROWS.stream(), Coordination.all(Shape.USUAL).stream().map(Workload::name))
           .toList();
@@ -105,15 +105,15 @@ public final class Workloads {
   private Workloads() {}
 
   /**
-   * Finds a workload, in its own shape.
+   * Returns the named workload with its default shape.
    *
-   * @throws IllegalArgumentException for a name that is not in {@link #NAMES}
+   * @throws IllegalArgumentException if the name is not in {@link #NAMES}
    */
   public static Workload named(String name) {
     return named(name, SHAPES.getOrDefault(name, Shape.USUAL));
   }
 
-  /** The same in another shape. */
+  /** Returns the named workload with the given shape. */
   public static Workload named(String name, Shape shape) {
     for (Parts parts : ALL) {
       if (parts.name().equals(name)) {

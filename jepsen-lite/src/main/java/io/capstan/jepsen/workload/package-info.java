@@ -1,4 +1,4 @@
-/** What clients ask of a store, seeded, and how the answers are judged. Pure. */
+/** Seeded request generators and the checks for their histories. Performs no I/O. */
 @NullMarked
 package io.capstan.jepsen.workload;
 

@@ -24,31 +24,31 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Health, readiness, metrics and the console over HTTP:
+ * The HTTP server for health, readiness, metrics and the web console.
  *
- * <pre>
- *   GET /         what there is; for a browser, the console
- *   GET /metrics  200, Prometheus's text format
- *   GET /health   200 while the process makes progress, else 503: restart it
- *   GET /ready    200 when the node should get requests, else 503 with the reason
- *   GET /console  a page for people that shows the cluster, with its files below
- *   GET /api/…    what the page shows, as JSON: see ConsoleApi
- *   POST /api/playground…  what the page has done: see Playground
- * </pre>
+ * <ul>
+ *   <li>{@code GET /}: a list of endpoints, or the console for a browser
+ *   <li>{@code GET /metrics}: metrics in the Prometheus text format
+ *   <li>{@code GET /health}: 200 while the process makes progress, 503 if it should be restarted
+ *   <li>{@code GET /ready}: 200 if the node should receive requests, otherwise 503 with the reason
+ *   <li>{@code GET /console}: the web console, with its static files under that path
+ *   <li>{@code GET /api/...}: the console's data as JSON; see {@link ConsoleApi}
+ *   <li>{@code POST /api/playground...}: the console's actions; see {@code Playground}
+ * </ul>
  *
- * <p>Health and readiness are JSON: {@code {"status":"up"}} or {@code
- * {"status":"down","because":"…"}}. The server has threads of its own, so that it answers when the
+ * <p>Health and readiness return JSON: {@code {"status":"up"}} or {@code
+ * {"status":"down","because":"..."}}. The server has its own threads, so it responds even when the
  * event loops are busy.
  *
- * <p>Thread safety: safe for use by several threads.
+ * <p>Thread safety: safe for concurrent use.
  */
 public final class AdminHttp implements AutoCloseable {
   private static final Logger LOG = LoggerFactory.getLogger(AdminHttp.class);
   private static final int BACKLOG = 16;
 
   /**
-   * How long a connection may take to send a request, in seconds: with TLS, one that sends nothing
-   * holds a thread. Java reads the property when the first server is made.
+   * The timeout for receiving a request, in seconds. With TLS, an idle connection would otherwise
+   * hold a thread. The JDK reads the property when the first server is created.
    */
   private static final String REQUEST_SECONDS = "10";
 
@@ -60,7 +60,10 @@ public final class AdminHttp implements AutoCloseable {
   private static final String PROMETHEUS = "text/plain; version=0.0.4; charset=utf-8";
   private static final String JSON = "application/json";
 
-  /** Only what this server sends may run or be shown in the console, and nobody may frame it. */
+  /**
+   * The content security policy: the console loads resources only from this server and cannot be
+   * framed.
+   */
   private static final String CONTENT_SECURITY =
       "default-src 'none'; script-src 'self'; style-src 'self'; img-src 'self'; connect-src 'self';"
           + " base-uri 'none'; form-action 'none'; frame-ancestors 'none'";
@@ -98,12 +101,12 @@ public final class AdminHttp implements AutoCloseable {
   }
 
   /**
-   * Starts listening.
+   * Starts the server.
    *
-   * @param address port 0 is any free one
-   * @param requests answered at once; more wait
-   * @param tls empty: plain HTTP
-   * @throws io.capstan.server.config.ConfigException when the port cannot be had
+   * @param address the address to bind; port 0 selects a free port
+   * @param requests the number of requests served concurrently; further ones are queued
+   * @param tls the TLS context, or empty for plain HTTP
+   * @throws io.capstan.server.config.ConfigException if the address cannot be bound
    */
   public static AdminHttp start(
       HostPort address, int requests, Optional<SSLContext> tls, AdminPages pages) {
@@ -115,7 +118,7 @@ public final class AdminHttp implements AutoCloseable {
     return admin;
   }
 
-  /** The port that it listens on, also when any free one was asked for. */
+  /** Returns the bound port. */
   public int port() {
     return server.getAddress().getPort();
   }
@@ -184,7 +187,9 @@ public final class AdminHttp implements AutoCloseable {
         ByteString.copyFrom(exchange.getRequestBody().readNBytes(Posted.BODY_MAX + 1)));
   }
 
-  /** No thread waits for the answer: other nodes may have to be asked, and health goes on. */
+  /**
+   * Sends a response asynchronously, so that waiting for other nodes does not block health checks.
+   */
   private void sendLater(HttpExchange exchange, CompletionStage<Page> later) {
     var unused =
         later

@@ -5,14 +5,14 @@ import java.util.Optional;
 import java.util.function.Supplier;
 
 /**
- * What the admin server shows, asked anew for each request. The suppliers must answer at once and
- * from any thread.
+ * The content sources of the admin server, which are queried on every request. The suppliers must
+ * be thread-safe and must not block.
  *
- * @param metrics in Prometheus's text format
- * @param notLive why the process should be restarted; empty while it makes progress
- * @param notReady why the node should get no requests now; empty when it should
- * @param console what the console's page asks
- * @param playground what it has done
+ * @param metrics the metrics in the Prometheus text format
+ * @param notLive the reason why the process should be restarted, or empty if it is live
+ * @param notReady the reason why the node should not receive requests, or empty if it is ready
+ * @param console the console's read-only API
+ * @param playground the console's playground API
  */
 public record AdminPages(
     Supplier<String> metrics,

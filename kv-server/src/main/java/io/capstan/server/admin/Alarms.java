@@ -6,11 +6,11 @@ import io.capstan.v1.GetNodeStatusResponse;
 import java.util.ArrayList;
 import java.util.List;
 
-/** What is wrong with a cluster, in words for a person. */
+/** Human-readable descriptions of a cluster's problems. */
 final class Alarms {
   private Alarms() {}
 
-  /** One sentence for each thing; empty: all is well. */
+  /** Returns one sentence per problem, or an empty list if the cluster is healthy. */
   static List<String> of(ClusterAnswers answers, List<ShardReport> shards) {
     if (!answers.state().formed()) {
       return List.of("Node %s belongs to no cluster yet.".formatted(answers.askedNode()));

@@ -7,19 +7,17 @@ import java.util.List;
 import java.util.Optional;
 
 /**
- * The cluster as one node knows it, and what each member said of itself.
+ * One node's view of the cluster, with the status reported by each member. Immutable.
  *
- * <p>Thread safety: immutable.
- *
- * @param askedNode who collected the answers
- * @param members in the order of the cluster's state
+ * @param askedNode the id of the node that collected the statuses
+ * @param members the members, in the order of the cluster state
  */
 record ClusterAnswers(ClusterState state, String askedNode, List<Member> members) {
   /**
-   * One member.
+   * A member and its reported status.
    *
-   * @param status empty: it did not answer
-   * @param silentBecause empty: it did answer
+   * @param status the status, or empty if the member did not respond
+   * @param silentBecause the reason why the member did not respond, or empty if it did
    */
   record Member(Node node, Optional<GetNodeStatusResponse> status, String silentBecause) {
     String id() {

@@ -9,7 +9,7 @@ import io.capstan.v1.Slice;
 import java.io.IOException;
 import java.util.List;
 
-/** The cluster as the console shows it: members, shards, slices, and what is wrong. */
+/** The JSON writer for the console's cluster view: members, shards, slices and alarms. */
 final class ClusterJson {
   private ClusterJson() {}
 

@@ -21,15 +21,15 @@ import java.util.function.Function;
 import java.util.function.Supplier;
 
 /**
- * What the console's page asks, as JSON. This node answers for the whole cluster: it asks all
- * members at once how they are.
+ * The JSON API of the web console. This node reports on the whole cluster by querying all members
+ * in parallel.
  *
- * <pre>
- *   /api/cluster   members, shards, slices, and what is wrong
- *   /api/requests  how many requests there had been at times in the last minutes
- * </pre>
+ * <ul>
+ *   <li>{@code /api/cluster}: members, shards, slices and alarms
+ *   <li>{@code /api/requests}: request counts sampled over the last few minutes
+ * </ul>
  *
- * <p>Thread safety: safe for use by several threads.
+ * <p>Thread safety: safe for concurrent use.
  */
 public final class ConsoleApi {
   @FunctionalInterface
@@ -49,12 +49,13 @@ public final class ConsoleApi {
   private final SharedAnswer recent;
 
   /**
-   * Asks nobody yet.
+   * Creates the API.
    *
    * @param self this node's id
-   * @param own says how this node is
-   * @param members asks another member, by its id; fails soon if that does not answer
-   * @param workers make the JSON
+   * @param own returns this node's status
+   * @param members fetches another member's status by id; must fail quickly if the member does not
+   *     respond
+   * @param workers the executor that builds the JSON
    */
   public ConsoleApi(
       String self,
@@ -72,7 +73,7 @@ public final class ConsoleApi {
     this.recent = new SharedAnswer(() -> answer(true, RequestsJson::write), ticker);
   }
 
-  /** The JSON of a path; empty: there is none. */
+  /** Returns the JSON for a path, or empty if the path is unknown. */
   Optional<CompletionStage<String>> get(String path) {
     return switch (path) {
       case "/api/cluster" -> Optional.of(now.get());
@@ -118,7 +119,7 @@ public final class ConsoleApi {
       content.write(json, answers);
       json.writeEndObject();
     } catch (IOException e) {
-      throw new UncheckedIOException(e); // a StringWriter fails never
+      throw new UncheckedIOException(e); // a StringWriter never throws
     }
     return text + "\n";
   }

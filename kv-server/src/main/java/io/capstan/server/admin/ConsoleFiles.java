@@ -8,13 +8,9 @@ import java.io.UncheckedIOException;
 import java.util.Map;
 import java.util.Optional;
 
-/**
- * The files of the console's page, which are resources beside this class.
- *
- * <p>Thread safety: immutable.
- */
+/** The static files of the web console, which are loaded as class path resources. Stateless. */
 final class ConsoleFiles {
-  /** Text of a type that browsers know. */
+  /** A text file and its content type. */
   record File(String contentType, String text) {}
 
   private static final String ROOT = "/console";
@@ -36,12 +32,12 @@ final class ConsoleFiles {
 
   private ConsoleFiles() {}
 
-  /** The page itself. */
+  /** Returns the console's HTML page. */
   static File page() {
     return read("console.html");
   }
 
-  /** What is served at a path; empty: nothing. */
+  /** Returns the file served at a path, or empty if there is none. */
   static Optional<File> at(String path) {
     if (path.equals(ROOT)) {
       return Optional.of(page());

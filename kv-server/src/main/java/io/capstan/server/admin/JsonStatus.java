@@ -2,7 +2,7 @@ package io.capstan.server.admin;
 
 import com.fasterxml.jackson.core.io.JsonStringEncoder;
 
-/** The bodies of health and readiness: one JSON object and a line feed. */
+/** The response bodies of the health and readiness endpoints: one JSON object and a line feed. */
 final class JsonStatus {
   static final String UP = "{\"status\":\"up\"}\n";
 

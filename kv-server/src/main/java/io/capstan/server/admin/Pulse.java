@@ -5,15 +5,15 @@ import java.time.Duration;
 import java.util.Optional;
 
 /**
- * Whether the process makes progress: some task of its own beats at intervals, and a process that
- * has not been able to for long is to be restarted.
+ * The liveness check of the process. A background task records a periodic heartbeat, and the
+ * process should be restarted if the heartbeats stop for too long.
  *
- * <p>Before the first beat it counts as alive: a start may take long.
+ * <p>The process counts as live before the first heartbeat, because startup can be slow.
  *
- * <p>Thread safety: safe for use by several threads.
+ * <p>Thread safety: safe for concurrent use.
  */
 public final class Pulse {
-  /** Far above any pause that ends on its own. */
+  /** The heartbeat timeout, which is far longer than any transient pause. */
   public static final Duration SILENCE_MAX = Duration.ofSeconds(30);
 
   private final Ticker ticker;
@@ -24,13 +24,13 @@ public final class Pulse {
     this.ticker = ticker;
   }
 
-  /** Says that there is progress. */
+  /** Records a heartbeat. */
   public void beat() {
     lastNanos = ticker.nanos();
     begun = true;
   }
 
-  /** Why the process should be restarted; empty while it makes progress. */
+  /** Returns the reason why the process should be restarted, or empty if it is live. */
   public Optional<String> notLive() {
     Duration silence = Duration.ofNanos(ticker.nanos() - lastNanos);
     return begun && silence.compareTo(SILENCE_MAX) > 0

@@ -8,7 +8,7 @@ import io.capstan.v1.RequestTotals;
 import io.capstan.v1.RequestsWithin;
 import java.io.IOException;
 
-/** How many requests each node has served, by keyspace and duration. */
+/** The JSON writer for each node's request counts, by keyspace and latency. */
 final class RequestsJson {
   private RequestsJson() {}
 
@@ -25,7 +25,7 @@ final class RequestsJson {
     json.writeEndArray();
   }
 
-  /** One field of a node's object: the samples that it sent, oldest first. */
+  /** Writes a node's samples, oldest first, as the {@code requests} field of the current object. */
   static void samples(JsonGenerator json, GetNodeStatusResponse status) throws IOException {
     json.writeArrayFieldStart("requests");
     for (RequestSample sample : status.getRequestsList()) {

@@ -14,24 +14,22 @@ import java.util.function.Function;
 import java.util.stream.Stream;
 
 /**
- * How one Raft group is, put together from what its replicas say.
+ * The status of one Raft group, assembled from the reports of its replicas. Immutable.
  *
- * <p>Thread safety: immutable.
- *
- * @param name for a person
- * @param leader who leads by the latest term that a replica knows of; empty: none knows a leader
+ * @param name the display name
+ * @param leader the leader in the highest term for which a replica knows one, or empty if none does
  */
 record ShardReport(String name, Shard placed, String leader, List<Replica> replicas) {
   /**
-   * One replica.
+   * The status of one replica.
    *
-   * @param status empty: its node does not answer, or does not have it yet
-   * @param lag how many entries it has yet to apply of those that the leader has committed; empty
-   *     when that is not known
+   * @param status empty if the node did not respond or does not have the replica yet
+   * @param lag the number of entries committed by the leader but not yet applied by this replica,
+   *     or empty if unknown
    */
   record Replica(String node, Optional<ShardStatus> status, Optional<Long> lag) {}
 
-  /** All STRONG shards, and then the metadata's own group. */
+  /** Returns the reports of all STRONG shards, followed by that of the metadata group. */
   static List<ShardReport> of(ClusterAnswers answers) {
     if (!answers.state().formed()) {
       return List.of();
@@ -80,7 +78,10 @@ record ShardReport(String name, Shard placed, String leader, List<Replica> repli
     return new ShardReport(name, placed, leader, replicas);
   }
 
-  /** The answers are not from the same moment: a replica may be further than the leader was. */
+  /**
+   * Builds a replica's status. The lag is clamped to zero because the reports were not taken at the
+   * same moment.
+   */
   private static Replica replica(
       String node, Optional<ShardStatus> status, Optional<Long> committed) {
     Optional<Long> lag =

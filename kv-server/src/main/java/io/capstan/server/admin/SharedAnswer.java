@@ -7,9 +7,9 @@ import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
 /**
- * One answer for all who ask within a second, so that many open pages cost what one costs.
+ * A response cached for one second, so that many open consoles cost no more than one.
  *
- * <p>Thread safety: safe for use by several threads.
+ * <p>Thread safety: safe for concurrent use.
  */
 final class SharedAnswer {
   private static final long AGE_MAX_NANOS = Duration.ofSeconds(1).toNanos();
@@ -24,7 +24,10 @@ final class SharedAnswer {
     this.ticker = ticker;
   }
 
-  /** The answer of the last second, or the one that is under way, or else a new one. */
+  /**
+   * Returns the cached response if it is in flight or less than a second old, and otherwise
+   * requests a new one.
+   */
   synchronized CompletableFuture<String> get() {
     CompletableFuture<String> known = latest;
     if (known != null && (!known.isDone() || ticker.nanos() - askedNanos < AGE_MAX_NANOS)) {

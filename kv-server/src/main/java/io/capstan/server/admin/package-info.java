@@ -1,4 +1,7 @@
-/** What operators and their tools ask over HTTP: health, readiness, metrics, and the console. */
+/**
+ * The HTTP endpoints for operators and monitoring tools: health, readiness, metrics and the web
+ * console.
+ */
 @NullMarked
 package io.capstan.server.admin;
 

@@ -73,14 +73,16 @@ import java.util.function.Function;
 import java.util.function.Supplier;
 
 /**
- * The cluster as operators and clients see it.
+ * The gRPC service for cluster status and administration.
  *
- * <p>Thread safety: safe for use by several threads; each call is handed to a worker.
+ * <p>Thread safety: safe for concurrent use. Each call runs on a worker thread.
  */
 public final class AdminService extends AdminGrpc.AdminImplBase {
-  /** What this node can tell of itself and do to its shards. */
+  /** The status queries and shard operations that the service delegates to the local node. */
   public interface LocalNode {
-    /** The leader of a shard as this node knows it. Empty: not known, or no replica here. */
+    /**
+     * Returns the shard's leader, or an empty string if it is unknown or there is no local replica.
+     */
     String leader(int shard);
 
     GetNodeStatusResponse status(GetNodeStatusRequest request);
@@ -88,41 +90,53 @@ public final class AdminService extends AdminGrpc.AdminImplBase {
     /** Returns a stage that completes when the node is ready, or after a short timeout. */
     CompletionStage<Void> awaitReady();
 
-    /** Waits for the mark in every local shard: one future a shard, to be cancelled if unwanted. */
+    /**
+     * Returns one future per local shard, which yields the shard's digest once the mark with this
+     * nonce is applied. The caller should cancel futures that it no longer needs.
+     */
     List<CompletableFuture<ShardDigest>> digest(long nonce);
 
-    /** Writes the mark in every shard that this node leads, and names them. */
+    /**
+     * Writes a digest mark to every shard that this node leads, and returns the ids of those
+     * shards.
+     */
     CompletionStage<List<Integer>> mark(long nonce);
 
-    /** Raises versions in those of the shards that this node leads, and returns where it did. */
+    /**
+     * Raises versions in the given shards that this node leads, and returns the ids of those
+     * shards.
+     */
     CompletionStage<List<Integer>> raiseVersions(
         Collection<Integer> shards, Keyspace keyspace, long above);
 
-    /** Resets shard time in those of the shards that this node leads, and returns where it did. */
+    /**
+     * Resets shard time in the given shards that this node leads, and returns the ids of those
+     * shards.
+     */
     CompletionStage<List<Integer>> resetTime(Collection<Integer> shards);
 
     /**
-     * Begins to replace the replica of a shard by a copy of another one.
+     * Starts replacing the local replica of a shard with a snapshot from another replica.
      *
-     * @return the node that it is copied from
+     * @return the id of the node that sends the snapshot
      */
     String rebuild(int shard);
 
-    /** Has this node use what earlier releases cannot read. */
+    /** Enables the formats that earlier releases cannot read. */
     CompletionStage<Void> finishUpgrade(Collection<String> without);
 
-    /** A member with its addresses as this node knows them now. */
+    /** Returns the member with the latest addresses known to this node. */
     default Node located(Node member) {
       return member;
     }
 
-    /** The sums of the slices that this node holds, as they are now. */
+    /** Returns the current digests of the slices that this node holds. */
     CompletionStage<List<SliceDigest>> slices();
 
-    /** A page of this node's journal of conflicts in an EVENTUAL keyspace. */
+    /** Returns a page of this node's conflict journal for an EVENTUAL keyspace. */
     ListConflictsResponse conflicts(int keyspaceIncarnation, ListConflictsRequest request);
 
-    /** A page of the changes that this node has merged in an EVENTUAL keyspace. */
+    /** Returns a page of the changes that this node has merged in an EVENTUAL keyspace. */
     CompletionStage<ReadMergesResponse> merges(int keyspaceIncarnation, ReadMergesRequest request);
   }
 
@@ -324,7 +338,10 @@ public final class AdminService extends AdminGrpc.AdminImplBase {
         });
   }
 
-  /** Sends the digests in the order of the shards, each when it is done, until one fails. */
+  /**
+   * Streams the shard digests in order as they complete, then the slice digests. Stops at the first
+   * failure.
+   */
   private static void send(
       List<CompletableFuture<ShardDigest>> shards,
       CompletionStage<List<SliceDigest>> slices,

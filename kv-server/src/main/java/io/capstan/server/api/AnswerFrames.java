@@ -11,19 +11,22 @@ import java.util.concurrent.ConcurrentLinkedQueue;
 import java.util.concurrent.atomic.AtomicInteger;
 
 /**
- * The answers of one stream on their way out: packed into frames while the other end reads them, by
- * one thread at a time; whoever finds another one at it leaves it the work. Nobody else touches
- * gRPC's observer, so that the end of the stream never crosses a frame.
+ * The outbound queue of one stream, which packs responses into frames and sends them while the
+ * receiver is ready.
  *
- * <p>Thread safety: safe for use by several threads.
+ * <p>Only one thread drains the queue at a time; other threads leave their work to that thread. All
+ * writes to the gRPC observer happen during a drain, so closing the stream never races with sending
+ * a frame.
+ *
+ * <p>Thread safety: safe for concurrent use.
  */
 final class AnswerFrames<A extends MessageLite, F> {
   private static final int ANSWERS_PER_FRAME = 256;
   private static final int BYTES_PER_FRAME = 512 << 10;
 
   /**
-   * So many bytes are sent without waiting for more, so that the other end has work meanwhile. Each
-   * answer counts for at least {@link #BYTES_PER_ANSWER}.
+   * The number of queued bytes that triggers an immediate flush, which keeps the receiver busy.
+   * Each response counts as its size plus {@link #BYTES_PER_ANSWER}.
    */
   private static final int FLUSH_BYTES = 64 << 10;
 
@@ -36,19 +39,19 @@ final class AnswerFrames<A extends MessageLite, F> {
   private final AtomicInteger newBytes = new AtomicInteger();
   private final Runnable flush = this::drain;
 
-  /** Whose answers they are. Its methods are called by one thread at a time. */
+  /** The stream that owns the responses. Its methods are called by one thread at a time. */
   interface Stream<A, F> {
-    /** Whether nothing may be sent any more. */
+    /** Returns true if the stream is closed. */
     boolean isOver();
 
     /**
-     * A frame of these answers.
+     * Builds a frame from the given responses.
      *
-     * @param bytes of all of them
+     * @param bytes the total serialized size of the responses
      */
     F frame(List<A> answers, int bytes);
 
-    /** All that could be sent was; this is where the stream may be ended. */
+    /** Signals the end of a drain pass. The stream may be closed safely from this callback. */
     void sent();
   }
 
@@ -67,7 +70,10 @@ final class AnswerFrames<A extends MessageLite, F> {
     }
   }
 
-  /** Sends what the other end will take, unless somebody is at it, who then does. */
+  /**
+   * Sends queued responses while the receiver is ready, or leaves that to a thread that is already
+   * draining.
+   */
   void drain() {
     newBytes.set(0);
     if (work.getAndIncrement() != 0) {
@@ -98,7 +104,10 @@ final class AnswerFrames<A extends MessageLite, F> {
     return stream.frame(answers, bytes);
   }
 
-  /** What is large goes alone, so that no frame is larger than the largest answer. */
+  /**
+   * Returns true if the response fits into the current frame. An oversized response is sent in a
+   * frame of its own.
+   */
   private static boolean fits(MessageLite answer, int bytesBefore) {
     return bytesBefore == 0 || bytesBefore + answer.getSerializedSize() <= Limits.FRAME_BYTES_MAX;
   }

@@ -10,15 +10,19 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * The frames of one stream on their way to a worker. Those that arrive while they wait for one are
- * served by the same task, so that many small frames lead to few large ones further on.
+ * The inbound queue of one stream, which hands frames to worker threads. Frames that queue up while
+ * waiting for a worker are processed by one task, so that many small frames produce a few large
+ * batches downstream.
  *
- * <p>Thread safety: safe for use by several threads.
+ * <p>Thread safety: safe for concurrent use.
  */
 final class ArrivedFrames {
   private static final Logger LOG = LoggerFactory.getLogger(ArrivedFrames.class);
 
-  /** Further frames are left to another task, which another worker may take. */
+  /**
+   * The operation count at which a task stops taking frames. The rest go to a new task, which may
+   * run in parallel.
+   */
   static final int OPERATIONS_PER_TASK = 256;
 
   private final Executor workers;
@@ -49,7 +53,8 @@ final class ArrivedFrames {
       taken.add(frame);
       operations += Math.max(1, frame.operations());
     }
-    // In this order: a frame that arrives in between calls its own worker, or is seen here.
+    // Clear the flag before checking the queue: a frame that arrives in between either schedules
+    // its own task or is seen here.
     workerCalled.set(false);
     if (!waiting.isEmpty()) {
       callWorker();

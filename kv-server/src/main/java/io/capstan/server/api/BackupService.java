@@ -21,9 +21,9 @@ import java.util.concurrent.Executor;
 import java.util.function.Supplier;
 
 /**
- * The rows of this node for backups.
+ * The gRPC service that exports this node's rows for backups.
  *
- * <p>Thread safety: safe for use by several threads; each call is handed to another one.
+ * <p>Thread safety: safe for concurrent use. Each call runs on an executor that may block.
  */
 public final class BackupService extends BackupGrpc.BackupImplBase {
   /** Checkpoints of this node's stores. Every method may block. */
@@ -32,7 +32,7 @@ public final class BackupService extends BackupGrpc.BackupImplBase {
 
     ReadCheckpointResponse read(ReadCheckpointRequest request);
 
-    /** Does nothing when it has ended. */
+    /** Releases a checkpoint. Does nothing if it was already released. */
     void end(long checkpoint);
   }
 
@@ -44,9 +44,9 @@ public final class BackupService extends BackupGrpc.BackupImplBase {
   private final Executor blocking;
 
   /**
-   * Makes the service of one node.
+   * Creates the service.
    *
-   * @param blocking runs calls, which may block
+   * @param blocking the executor for calls, which may block
    */
   public BackupService(
       Checkpoints checkpoints, UserAccounts users, Access access, Executor blocking) {

@@ -14,10 +14,10 @@ import io.capstan.v1.Role;
 import java.util.concurrent.CompletionStage;
 
 /**
- * Operations as they are served whatever way they come in: validated, allowed, and then carried
- * out.
+ * The common entry point for operations from any front end, which validates, authorizes and
+ * executes them.
  *
- * <p>Thread safety: safe for use by several threads. {@link #execute} may read from disk.
+ * <p>Thread safety: safe for concurrent use. {@link #execute} may read from disk.
  */
 public final class CheckedOperations {
   private final Coordinator coordinator;
@@ -29,16 +29,17 @@ public final class CheckedOperations {
   }
 
   /**
-   * Carries out one operation. The future never fails: what the coordinator refuses is an outcome.
+   * Executes one operation. The returned stage never fails: coordinator errors are reported in the
+   * outcome.
    *
-   * @throws CapstanException when the operation is malformed, or not allowed to the caller
+   * @throws CapstanException if the operation is malformed or the caller is not authorized
    */
   public CompletionStage<Response> execute(Caller caller, Request request) {
     check(caller, request);
     return coordinator.execute(request);
   }
 
-  /** The same for an operation that has waited for a worker since it arrived. */
+  /** Executes an operation that has been queued since {@code arrivedNanos}. */
   CompletionStage<Response> execute(Caller caller, Request request, long arrivedNanos) {
     check(caller, request);
     return coordinator.execute(request, arrivedNanos);
@@ -50,22 +51,22 @@ public final class CheckedOperations {
   }
 
   /**
-   * Checks that a caller may do something now.
+   * Checks that the caller is currently authorized to perform the operation.
    *
-   * @throws CapstanException UNAUTHENTICATED, PERMISSION_DENIED, EPOCH_STALE
+   * @throws CapstanException UNAUTHENTICATED, PERMISSION_DENIED or EPOCH_STALE
    */
   void check(Caller caller, RequestContext context, OperationHeader header, Operation operation) {
     try {
       access.check(caller, need(caller, header, operation));
     } catch (CapstanException refusal) {
-      coordinator.checkKnows(context); // it may have been allowed a moment ago
+      coordinator.checkKnows(context); // this node may not have seen a recent grant yet
       throw refusal;
     }
   }
 
   private Need need(Caller caller, OperationHeader header, Operation operation) {
     if (operation.hasOpenSession() || operation.hasFindOutcome()) {
-      // A session is the shard's, not a keyspace's.
+      // Sessions belong to a shard, not to a keyspace.
       return access.onlyBacksUp(caller)
           ? Need.of(Role.ROLE_WRITE, header.getKeyspace())
           : Need.KNOWN;

@@ -19,13 +19,13 @@ import io.capstan.v1.Retention;
 import io.capstan.v1.Transaction;
 
 /**
- * {@link Validation} of the requests for keyspaces with history. Pure.
+ * {@link Validation} of requests for keyspaces with history. Stateless.
  *
- * <p>Writes go into the log as they are. So fields that this release does not know are refused: a
- * replica of a later one would act by them, and this one would not.
+ * <p>These writes are appended to the log verbatim, so unknown fields are rejected. Otherwise a
+ * replica of a later release would act on them and diverge from this one.
  */
 final class HistoryValidation {
-  /** So that no sum of it overflows. */
+  /** The highest accepted revision, chosen so that adding 1 cannot overflow. */
   private static final long REVISION_MAX = Long.MAX_VALUE - 1;
 
   private HistoryValidation() {}
@@ -84,7 +84,9 @@ final class HistoryValidation {
         "a history keeps a time or a number of revisions, not both");
   }
 
-  /** Answers with the number of its comparisons and steps. */
+  /**
+   * Validates a transaction and returns its number of comparisons and steps, including nested ones.
+   */
   private static int transaction(Transaction transaction, int depth) {
     known(transaction);
     Limits.checkTransactionDepth(depth);
@@ -155,7 +157,7 @@ final class HistoryValidation {
     bound(keys.getEnd());
   }
 
-  /** It may be the longest key and one byte more. */
+  /** Validates a range bound, which may be one byte longer than the longest key. */
   private static void bound(ByteString bound) {
     if (bound.size() > 1) {
       Limits.checkKey(bound.size() - 1);

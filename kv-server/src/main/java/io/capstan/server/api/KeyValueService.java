@@ -51,12 +51,13 @@ import java.util.function.LongPredicate;
 import java.util.function.UnaryOperator;
 
 /**
- * The data service: unary calls and the pipeline, both in front of one {@link Coordinator}.
+ * The gRPC data service, which passes unary calls and pipelined operations to a {@link
+ * Coordinator}.
  *
- * <p>Calls arrive on gRPC's event loop, where nothing may block: each unary call, and each frame of
- * a pipeline, is handed to a worker once.
+ * <p>Calls arrive on the gRPC event loop, which must not block, so each unary call and each
+ * pipeline frame is handed to a worker once.
  *
- * <p>Thread safety: safe for use by several threads.
+ * <p>Thread safety: safe for concurrent use.
  */
 public final class KeyValueService extends KeyValueGrpc.KeyValueImplBase {
   private final Coordinator coordinator;
@@ -70,11 +71,12 @@ public final class KeyValueService extends KeyValueGrpc.KeyValueImplBase {
   private volatile boolean stopping;
 
   /**
-   * Makes the service.
+   * Creates the service.
    *
-   * @param access who may read and write what
-   * @param workers run what must not block the event loop
-   * @param streamOperations unanswered operations of one pipeline beyond which no frame is taken
+   * @param access the authorization policy
+   * @param workers the executor for work that must not block the event loop
+   * @param streamOperations the number of in-flight operations at which a pipeline stops reading
+   *     frames
    */
   public KeyValueService(
       Coordinator coordinator,
@@ -87,9 +89,9 @@ public final class KeyValueService extends KeyValueGrpc.KeyValueImplBase {
   }
 
   /**
-   * The same for a node that may be broken on purpose.
+   * Creates the service with a hook for fault injection.
    *
-   * @param newFrames may replace each pipeline's check for repeated frames
+   * @param newFrames wraps or replaces each pipeline's duplicate-frame check
    */
   public KeyValueService(
       Coordinator coordinator,
@@ -108,7 +110,7 @@ public final class KeyValueService extends KeyValueGrpc.KeyValueImplBase {
     this.streamOperations = streamOperations;
   }
 
-  /** For what comes in by another way. */
+  /** Returns the entry point for operations that do not arrive through this service. */
   public CheckedOperations operations() {
     return operations;
   }
@@ -308,7 +310,10 @@ public final class KeyValueService extends KeyValueGrpc.KeyValueImplBase {
     return stream;
   }
 
-  /** Ends every pipeline once what it has begun is answered, so that the server can stop. */
+  /**
+   * Closes every pipeline after its in-flight operations complete, so that the server can shut
+   * down.
+   */
   public void endPipelines() {
     stopping = true;
     pipelines.forEach(PipelineStream::end);

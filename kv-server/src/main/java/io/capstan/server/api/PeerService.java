@@ -47,10 +47,10 @@ import java.util.function.Function;
 import java.util.function.Supplier;
 
 /**
- * What nodes ask each other.
+ * The gRPC service for node-to-node calls.
  *
- * <p>Thread safety: safe for use by several threads. What only reads memory is answered on the
- * event loop; changes of the metadata go to a worker.
+ * <p>Thread safety: safe for concurrent use. Calls that only read memory run on the event loop;
+ * metadata changes and snapshot transfers run on a worker.
  */
 public final class PeerService extends PeerGrpc.PeerImplBase {
   private final Greeter greeter;
@@ -69,15 +69,15 @@ public final class PeerService extends PeerGrpc.PeerImplBase {
   private volatile boolean stopping;
 
   /**
-   * Makes the service of one node.
+   * Creates the service.
    *
-   * @param terms answers a term check; must not block
-   * @param freshness answers a freshness probe; must not block
-   * @param replicas answers other coordinators; never fails
-   * @param copies answers nodes that copy a shard; may block
-   * @param metadataReplica this node's, for one that copies it; may block
-   * @param hashes answers nodes that compare a shard; must not block
-   * @param known answers a node that starts, and may have an older copy of its disk
+   * @param terms handles term checks (leadership confirmation); must not block
+   * @param freshness handles freshness probes; must not block
+   * @param replicas handles replica requests from other coordinators; never fails
+   * @param copies handles shard snapshot requests; may block
+   * @param metadataReplica supplies a snapshot of the local metadata replica; may block
+   * @param hashes handles requests for a shard's hash; must not block
+   * @param known handles requests from a starting node that checks whether its disk is stale
    */
   public PeerService(
       Greeter greeter,
@@ -217,7 +217,7 @@ public final class PeerService extends PeerGrpc.PeerImplBase {
     }
     RejoinNode rejoin =
         RejoinNode.newBuilder().setNode(request.getNode()).setOptedIn(request.getRejoin()).build();
-    RejoinTransition.check(view.get(), rejoin); // refuses at once, even without a metadata leader
+    RejoinTransition.check(view.get(), rejoin); // fails fast, even without a metadata leader
     view.get().requireFormat9("rejoining with an empty disk");
     return MetadataCommand.newBuilder().setRejoinNode(rejoin).build();
   }
@@ -253,7 +253,10 @@ public final class PeerService extends PeerGrpc.PeerImplBase {
     return stream;
   }
 
-  /** Ends every stream of other nodes' requests, so that the server can stop; they keep hints. */
+  /**
+   * Closes all inbound replication streams so that the server can shut down. Peers fall back to
+   * hinted handoff.
+   */
   public void endStreams() {
     stopping = true;
     streams.forEach(ReplicaAnswerStream::end);

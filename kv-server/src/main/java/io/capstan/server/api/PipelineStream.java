@@ -28,20 +28,20 @@ import java.util.function.LongPredicate;
 import org.jspecify.annotations.Nullable;
 
 /**
- * One client's pipeline: frames of operations in, frames of outcomes out, as they get done.
+ * The server side of one client pipeline, which receives frames of operations and sends frames of
+ * outcomes in completion order.
  *
- * <p>The next frame is asked for only while fewer than {@code operationsMax} operations are
- * unanswered, and a read is refused as OVERLOADED while {@link #ANSWER_BYTES_MAX} of answers wait
- * to be sent, so that a client that does not read its answers stops being served, and memory stays
- * bounded.
+ * <p>Backpressure bounds memory when a client does not read its responses. The next frame is
+ * requested only while fewer than {@code operationsMax} operations are in flight, and reads are
+ * rejected with OVERLOADED while more than {@link #ANSWER_BYTES_MAX} bytes of responses are queued.
  *
- * <p>Thread safety: gRPC calls in one at a time; outcomes may come from any thread.
+ * <p>Thread safety: gRPC serializes its callbacks; operations may complete on any thread.
  */
 final class PipelineStream implements StreamObserver<RequestFrame> {
   static final int FORMAT = 1;
   private static final int RETRY_AFTER_MILLIS = 50;
 
-  /** The bytes of answers that may wait for the client to read them. */
+  /** The size of the response backlog above which reads are rejected. */
   static final int ANSWER_BYTES_MAX = 16 << 20;
 
   private final Coordinator coordinator;
@@ -65,12 +65,12 @@ final class PipelineStream implements StreamObserver<RequestFrame> {
   private volatile boolean closed;
 
   /**
-   * Takes the stream over and asks for its first frame.
+   * Takes ownership of the stream and requests its first frame.
    *
-   * @param user who the client is
-   * @param allowed fails when the client may not do an operation
-   * @param isNew asked once for each frame's number; see {@link SeenFrames}
-   * @param gone run once, when the stream takes no more frames because it is over
+   * @param user the client's user name
+   * @param allowed throws if the client is not authorized to perform an operation
+   * @param isNew the duplicate check, called once per frame with its number; see {@link SeenFrames}
+   * @param gone called when the stream closes
    */
   PipelineStream(
       Coordinator coordinator,
@@ -101,8 +101,8 @@ final class PipelineStream implements StreamObserver<RequestFrame> {
   }
 
   /**
-   * Answers what is begun and takes no frame any more; then the stream ends as UNAVAILABLE, and the
-   * client goes to another node. What a client sends meanwhile is left unanswered.
+   * Stops requesting frames, completes the in-flight operations, then closes the stream with
+   * UNAVAILABLE so that the client fails over. Frames that were not requested get no response.
    */
   void end() {
     ending = true;
@@ -168,10 +168,13 @@ final class PipelineStream implements StreamObserver<RequestFrame> {
                 done -> answer(sendable(item.getOperation(), answered(item.getId(), done))));
   }
 
-  /** An outcome that no frame can carry is refused by itself; it would end the whole stream. */
+  /**
+   * Replaces a response that cannot be sent with an error. An oversized response would otherwise
+   * fail the whole stream.
+   */
   private ResponseFrame.Item sendable(Operation operation, ResponseFrame.Item item) {
     try {
-      if (operation.hasReadChanges()) { // one write may wake all that had room when they began
+      if (operation.hasReadChanges()) { // one write can wake many already admitted watches
         checkRoom(operation);
       }
       Limits.checkAnswer(item.getSerializedSize());
@@ -226,7 +229,7 @@ final class PipelineStream implements StreamObserver<RequestFrame> {
     frames.add(item);
   }
 
-  /** What {@link AnswerFrames} sends. */
+  /** The callbacks for {@link AnswerFrames}. */
   private final class Outgoing implements AnswerFrames.Stream<ResponseFrame.Item, ResponseFrame> {
     @Override
     public boolean isOver() {

@@ -14,8 +14,8 @@ import io.capstan.v1.Node;
 import java.util.regex.Pattern;
 
 /**
- * Checks what another node wants in the metadata's log: what is there is applied by every replica,
- * now and at each start. Pure.
+ * Validation of commands proposed for the metadata log. Every replica applies a logged command, and
+ * replays it on restart, so invalid ones must be rejected beforehand. Stateless.
  */
 final class Proposals {
   private static final Pattern NAME = Pattern.compile("[a-z0-9-]{1,32}");
@@ -24,10 +24,10 @@ final class Proposals {
   private Proposals() {}
 
   /**
-   * Checks a command.
+   * Validates a command.
    *
-   * @throws CapstanException OPERATION_UNSUPPORTED for a kind that this release does not know,
-   *     LIMIT_EXCEEDED, INVALID_ARGUMENT
+   * @throws CapstanException OPERATION_UNSUPPORTED for a kind unknown to this release,
+   *     LIMIT_EXCEEDED or INVALID_ARGUMENT
    */
   static void check(MetadataCommand command) {
     switch (command.getKindCase()) {
@@ -60,10 +60,10 @@ final class Proposals {
   }
 
   /**
-   * Checks a new keyspace. None begins with a journal of conflicts: earlier releases would keep the
-   * option without knowing it.
+   * Validates a new keyspace. It must not have a conflict journal, because earlier releases would
+   * store that option without understanding it.
    *
-   * @throws CapstanException LIMIT_EXCEEDED, INVALID_ARGUMENT
+   * @throws CapstanException LIMIT_EXCEEDED or INVALID_ARGUMENT
    */
   static void checkCreate(CreateKeyspaceRequest request) {
     HistoryValidation.check(request.getHistory());
@@ -79,7 +79,7 @@ final class Proposals {
   }
 
   /**
-   * Checks a node that wants to be a member.
+   * Validates a prospective member.
    *
    * @throws CapstanException INVALID_ARGUMENT
    */
@@ -95,7 +95,7 @@ final class Proposals {
     address("admin address", node.getAdminAddress());
   }
 
-  /** Checks what a member's share of the replicas depends on. */
+  /** Validates the fields that determine replica placement: id, zone and weight. */
   private static void checkShare(Node node) {
     name("id", node.getId());
     name("zone", node.getZone());
@@ -103,7 +103,7 @@ final class Proposals {
   }
 
   /**
-   * Checks what is to change of a member.
+   * Validates a change to a member's zone or weight.
    *
    * @throws CapstanException INVALID_ARGUMENT
    */

@@ -19,16 +19,17 @@ import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
 
 /**
- * One peer's requests to this node's replicas: frames in, frames of answers out, as they get done.
- * The peer bounds what is unanswered; a frame that is not of this cluster ends the stream.
+ * The server side of one peer's replication stream, which receives frames of replica requests and
+ * sends frames of responses in completion order. The peer limits the requests in flight. A frame
+ * for another cluster closes the stream.
  *
- * <p>Thread safety: gRPC calls in one at a time; answers may come from any thread.
+ * <p>Thread safety: gRPC serializes its callbacks; requests may complete on any thread.
  */
 final class ReplicaAnswerStream
     implements StreamObserver<ReplicaFrame>, AnswerFrames.Stream<ReplicaAnswer, ReplicaAnswers> {
   private static final int FORMAT = 1;
 
-  /** The bytes of answers that may wait for the peer to read them; then it is refused reads. */
+  /** The size of the response backlog above which reads are rejected. */
   private static final long ANSWER_BYTES_MAX = 32 << 20;
 
   private final String clusterId;
@@ -37,7 +38,7 @@ final class ReplicaAnswerStream
   private final ServerCallStreamObserver<ReplicaAnswers> out;
   private final Consumer<ReplicaAnswerStream> gone;
   private final AnswerFrames<ReplicaAnswer, ReplicaAnswers> frames;
-  // Null: nobody has ended the stream.
+  // The action that closes the stream, or null if no close was requested.
   private final AtomicReference<@Nullable Runnable> end = new AtomicReference<>();
   private final AtomicLong answerBytes = new AtomicLong();
   private volatile boolean over;
@@ -87,7 +88,7 @@ final class ReplicaAnswerStream
               if (isRefused(request)) {
                 answer(overloaded(request));
               } else {
-                // Many may have been asked for before the first one was read.
+                // Check again on completion: many reads may be admitted before a backlog builds up.
                 var unused =
                     replicas
                         .apply(request)
@@ -121,7 +122,7 @@ final class ReplicaAnswerStream
     end(() -> out.onError(GrpcErrors.toStatus(refusal.error())));
   }
 
-  /** Ends the stream, whatever is unanswered. */
+  /** Closes the stream without waiting for in-flight requests. */
   void end() {
     refuse(CapstanException.of(Failure.UNAVAILABLE, "this node stops"));
   }

@@ -11,13 +11,13 @@ import java.util.function.Supplier;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
-/** From what the work of a unary call leads to, to its answer. */
+/** Helpers that turn the result of a unary call into its gRPC response. */
 final class Responses {
   private static final Logger LOG = LoggerFactory.getLogger(Responses.class);
 
   private Responses() {}
 
-  /** Does the work and answers once, whatever happens. */
+  /** Runs the work and sends exactly one response or error. */
   static <R> void send(Supplier<CompletionStage<R>> work, StreamObserver<R> answer) {
     CompletionStage<R> done;
     try {
@@ -37,7 +37,7 @@ final class Responses {
             });
   }
 
-  /** What a failure says to the caller; a bug is logged too. */
+  /** Converts a failure to the error for the caller, and logs it if it is an internal error. */
   static Error error(Throwable failure) {
     CapstanException refusal = CapstanException.from(failure);
     if (refusal.failure() == Failure.INTERNAL) {

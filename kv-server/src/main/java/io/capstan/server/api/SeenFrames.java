@@ -1,17 +1,16 @@
 package io.capstan.server.api;
 
 /**
- * The numbers of the frames that have arrived on one stream, so that none is served twice.
+ * The replay window of one stream, which ensures that no frame is processed twice.
  *
- * <p>A client takes a refusal to mean that its write has not happened (protocols.md R7). That is
- * only true if no second copy of the frame can be served after the reason for the refusal has
- * passed. Frames may arrive out of order, within a sliding window like that of IPsec (RFC 4303,
- * section 3.4.3).
+ * <p>A client assumes that a rejected write had no effect (protocols.md R7). That holds only if a
+ * duplicate of the frame cannot succeed after the cause of the rejection has passed. Frames may
+ * arrive out of order within a sliding window, as in IPsec (RFC 4303, section 3.4.3).
  *
- * <p>Thread safety: none; gRPC hands over a stream's frames one at a time.
+ * <p>Thread safety: not thread-safe; gRPC delivers a stream's frames one at a time.
  */
 final class SeenFrames {
-  /** How many numbers are remembered, up to the highest. */
+  /** The number of frame numbers tracked, counting back from the highest. */
   static final int WINDOW = Long.SIZE;
 
   private long highest;
@@ -20,10 +19,10 @@ final class SeenFrames {
   private long seen;
 
   /**
-   * Notes the arrival of a frame.
+   * Records the arrival of a frame.
    *
-   * @param number unsigned; 0 for a frame without a number, which is always new
-   * @return false if it has arrived before, or is too late to tell
+   * @param number the unsigned frame number, or 0 for an unnumbered frame, which is always accepted
+   * @return false if the frame is a duplicate or is older than the window
    */
   boolean add(long number) {
     if (number == 0) {

@@ -19,15 +19,15 @@ import java.util.HashSet;
 import java.util.Set;
 
 /**
- * Checks what a client sent before anything else looks at it.
+ * Validation of client requests, which runs before any other processing. Stateless.
  *
- * <p>Each refusal names the limit, its number and the value seen. Pure.
+ * <p>A limit error names the limit, its value and the offending value.
  */
 final class Validation {
   private Validation() {}
 
   /**
-   * Checks one operation with its header.
+   * Validates an operation and its header.
    *
    * @throws CapstanException INVALID_ARGUMENT or LIMIT_EXCEEDED
    */
@@ -202,7 +202,7 @@ final class Validation {
     }
     for (ByteString bound : new ByteString[] {start, end}) {
       if (bound.size() > 1) {
-        // A page that begins or ends right behind the longest key names that and one byte more.
+        // A page bound just after the longest key is one byte longer than that key.
         Limits.checkKey(bound.size() - 1);
       }
     }

@@ -1,6 +1,6 @@
 /**
- * The gRPC services: decode, validate, hand over, encode. No decision about replication or
- * consistency is taken here.
+ * The gRPC services, which decode, validate and dispatch requests and encode the responses. They
+ * make no replication or consistency decisions.
  */
 @NullMarked
 package io.capstan.server.api;

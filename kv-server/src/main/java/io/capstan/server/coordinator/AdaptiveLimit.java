@@ -8,28 +8,34 @@ import java.util.concurrent.atomic.AtomicInteger;
 import org.jspecify.annotations.Nullable;
 
 /**
- * How many operations a node takes at once. The limit follows their latency, as a TCP window
- * follows losses: it is halved when they are served too slowly, and grows back while they are not.
+ * An adaptive (AIMD) limit on the operations in flight on a node. As in TCP congestion control, the
+ * limit is halved when latency exceeds the target and grows gradually otherwise.
  *
- * <p>It takes hundreds of slow operations that succeed, while many are under way. So a shard that
- * is down, or a few slow scans, change nothing. An operation that began before the last decrease
- * says nothing about the new limit, so a short stall halves it only once.
+ * <p>A decrease requires hundreds of slow, successful operations under high concurrency, so an
+ * unavailable shard or a few slow scans have no effect. Operations that started before the last
+ * decrease are ignored, so a short stall halves the limit only once.
  *
- * <p>Thread safety: safe for use by several threads.
+ * <p>Thread safety: safe for concurrent use.
  */
 final class AdaptiveLimit {
-  /** Enough for two full log entries. */
+  /** The lowest limit, which is enough to fill two log entries. */
   static final int OPERATIONS_MIN = 1_024;
 
   static final int OPERATIONS_MAX = 65_536;
 
-  /** The limit grows by one for so many quick answers. */
+  /** The number of fast responses that raises the limit by one. */
   static final int ANSWERS_PER_STEP = 16;
 
-  /** After so long without a refusal or a decrease, the overload is forgotten. */
+  /**
+   * The time without a rejection or a slow-response signal after which the limit resets to its
+   * maximum.
+   */
   static final long CALM_NANOS = TimeUnit.SECONDS.toNanos(10);
 
-  /** So many slow answers lower the limit, unless there is a longer gap between two of them. */
+  /**
+   * The number of slow responses that lowers the limit. The count restarts after a gap longer than
+   * {@code GAP_NANOS}.
+   */
   static final int SLOW_ANSWERS = 256;
 
   private static final long GAP_NANOS = TimeUnit.SECONDS.toNanos(2);
@@ -38,7 +44,7 @@ final class AdaptiveLimit {
   private final long targetNanos;
   private final AtomicInteger quickAnswers = new AtomicInteger();
 
-  /** Null while the node is not overloaded. */
+  /** The reduced limit, or null if the node has never been overloaded. */
   private volatile @Nullable Limit lowered;
 
   private volatile long overloadedAt;
@@ -48,7 +54,7 @@ final class AdaptiveLimit {
   private int slowAnswers;
   private long slowAt;
 
-  /** With a target of zero the limit stays at its maximum. */
+  /** Creates a limit for a latency target. A target of zero keeps the limit at its maximum. */
   AdaptiveLimit(Duration target) {
     this.targetNanos = target.toNanos();
   }
@@ -58,14 +64,14 @@ final class AdaptiveLimit {
     return limit == null ? OPERATIONS_MAX : limit.getLimit();
   }
 
-  /** An operation was refused for this limit. */
+  /** Records that an operation was rejected because of this limit. */
   void refused(long nowNanos) {
     if (current(nowNanos) != null) {
       overloadedAt = nowNanos;
     }
   }
 
-  /** An operation has succeeded, while so many were under way. */
+  /** Records a successful operation that completed with {@code underWay} operations in flight. */
   void served(long beganNanos, long nowNanos, int underWay) {
     long latency = nowNanos - beganNanos;
     if (latency > targetNanos) {

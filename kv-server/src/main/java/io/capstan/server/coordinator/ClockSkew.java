@@ -11,15 +11,15 @@ import java.util.concurrent.atomic.AtomicLong;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The guard against clocks that are too far off. A stamp from the future would hold against every
- * write until then, one from the past would be lost behind earlier writes. It is asked once for
- * each write, before any replica gets it (protocols.md Q1).
+ * The guard against excessive clock skew. A stamp from the future would override every write until
+ * that time, and one from the past would lose to earlier writes. Each write is checked once, before
+ * it is sent to any replica (protocols.md Q1).
  *
- * <p>A node can judge by its own clock only while most nodes' clocks agree with it. One whose clock
- * is off gives no stamps, lets none pass, and says of no row whether it has expired. A replica
- * needs no clock: whether a write found a value there is judged by the write's stamp.
+ * <p>A node trusts its clock only while it agrees with most other nodes. Otherwise the node does
+ * not issue stamps, accept stamps or evaluate row expiry. Replicas need no clock: they use a
+ * write's stamp to decide whether the previous value was still live.
  *
- * <p>Thread safety: safe for use by several threads.
+ * <p>Thread safety: safe for concurrent use.
  */
 public final class ClockSkew {
   private final PeerClocks peers;
@@ -29,10 +29,10 @@ public final class ClockSkew {
   private volatile long lastMillis;
 
   /**
-   * Makes the guard of one node.
+   * Creates the guard.
    *
-   * @param limit how far the clocks of a client or of most nodes and this node's may differ
-   * @param retries how long after its first attempt a write may still be tried again
+   * @param limit the maximum offset between this node's clock and that of a client or of most nodes
+   * @param retries how long after its first attempt a write may be retried
    */
   public ClockSkew(PeerClocks peers, Duration limit, Duration retries) {
     this.peers = peers;
@@ -41,10 +41,10 @@ public final class ClockSkew {
   }
 
   /**
-   * This node's clock, in milliseconds since 1970.
+   * Returns this node's time in milliseconds since the epoch.
    *
-   * @throws CapstanException CLOCK_SKEW when most nodes' clocks say something else; UNAVAILABLE
-   *     right after the start, when nobody could be asked yet
+   * @throws CapstanException CLOCK_SKEW if the clock disagrees with most nodes, or UNAVAILABLE if
+   *     it has not been compared with them since startup
    */
   public long nowMillis() {
     if (!peers.isSettled()) {
@@ -64,7 +64,9 @@ public final class ClockSkew {
     return compared.nowMillis();
   }
 
-  /** The same when this node can judge by its clock; empty: it cannot, which counts as nothing. */
+  /**
+   * Returns this node's time, or empty if its clock is not trusted. Does not count as a rejection.
+   */
   OptionalLong trustedMillis() {
     return peers.isSettled() && Math.abs(peers.compared().aheadMillis()) <= limitMillis
         ? OptionalLong.of(peers.compared().nowMillis())
@@ -72,18 +74,18 @@ public final class ClockSkew {
   }
 
   /**
-   * The judge of the rows of one answer. It looks at the clock once, when it meets the first row
-   * that expires.
+   * The expiry check for the rows of one response. It reads the clock once, at the first row that
+   * has an expiry.
    *
-   * <p>Thread safety: none; the caller confines it.
+   * <p>Thread safety: not thread-safe.
    */
   final class Judge {
     private @Nullable Long nowMillis;
 
     /**
-     * Whether a reader finds a value in a row.
+     * Returns true if the row is neither deleted nor expired.
      *
-     * @throws CapstanException as {@link ClockSkew#nowMillis}, of a row that expires
+     * @throws CapstanException if the row has an expiry and {@link ClockSkew#nowMillis} fails
      */
     boolean isLive(Row row) {
       if (row.expiryMillis() == 0) {
@@ -96,26 +98,26 @@ public final class ClockSkew {
     }
   }
 
-  /** A judge for one answer. */
+  /** Returns a new expiry check for one response. */
   Judge judge() {
     return new Judge();
   }
 
   /**
-   * Whether no node whose clock is good enough to judge rows finds a value in this one any more.
-   * Two such clocks are apart by at most twice the limit.
+   * Returns true if the row has expired on every node with a trusted clock. Two such clocks differ
+   * by at most twice the limit.
    *
-   * @param row one that expires
-   * @throws CapstanException as {@link #nowMillis}
+   * @param row a row that has an expiry
+   * @throws CapstanException if {@link #nowMillis} fails
    */
   boolean hasExpiredForAll(Row row) {
     return nowMillis() - row.expiryMillis() > 2 * limitMillis;
   }
 
   /**
-   * Lets a stamp pass.
+   * Checks that a stamp is close enough to this node's clock.
    *
-   * @throws CapstanException CLOCK_SKEW, STAMP_TOO_OLD, or as {@link #nowMillis}
+   * @throws CapstanException CLOCK_SKEW, STAMP_TOO_OLD, or any error of {@link #nowMillis}
    */
   void check(Stamp stamp) {
     long ahead = stamp.time().millis() - nowMillis();
@@ -143,12 +145,15 @@ public final class ClockSkew {
     return aheadMillis > 0 ? "ahead of" : "behind";
   }
 
-  /** How far the last stamp was ahead of this node's clock, in milliseconds; negative: behind. */
+  /**
+   * Returns how many milliseconds the last checked stamp was ahead of this node's clock (negative
+   * if behind).
+   */
   public long lastMillis() {
     return lastMillis;
   }
 
-  /** Requests refused since this node started. */
+  /** Returns the number of requests rejected for clock skew since startup. */
   public long refused() {
     return refused.get();
   }

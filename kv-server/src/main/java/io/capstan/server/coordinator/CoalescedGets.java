@@ -11,14 +11,14 @@ import java.util.concurrent.atomic.LongAdder;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Lets STRONG gets of one key share a lookup, when one thread answers them together ({@link
- * Flushes}). The gets of a hot key all go to the leader, so they cannot be spread.
+ * Coalescing of STRONG gets for the same key that one thread serves in one batch ({@link Flushes}).
+ * All gets of a hot key go to the leader, so their load cannot be spread over replicas.
  *
- * <p>A get takes a row that was looked up under its own log index or a later one. That row has
- * every write that was acknowledged before the get began, which is all that its own lookup would
- * promise. Nothing is kept when the thread's series ends.
+ * <p>A get reuses a row only if it was looked up at the get's own log index or later. Such a row
+ * reflects every write acknowledged before the get began, which is all that a separate lookup would
+ * guarantee. The cache is cleared at the end of the batch.
  *
- * <p>Thread safety: safe for use by several threads; each has its own lookups.
+ * <p>Thread safety: safe for concurrent use. Each thread has its own cache.
  */
 final class CoalescedGets {
   private final ThreadLocal<Lookups> ofThread = ThreadLocal.withInitial(Lookups::new);
@@ -33,10 +33,10 @@ final class CoalescedGets {
     final Runnable forget = byKey::clear;
   }
 
-  /** The row of a key at this point or later; null for none. */
+  /** Returns the key's row as of the read point or later, or null if there is none. */
   @Nullable Row get(RowReader shard, int incarnation, ByteString key, ReadPoint point) {
     if (point.path() == ReadPoint.Path.LOCAL) {
-      // Its staleness bound may be that of a later index than its own.
+      // A local read's staleness bound may refer to a later index than its read point.
       return shard.get(incarnation, key);
     }
     Lookups lookups = ofThread.get();
@@ -52,7 +52,7 @@ final class CoalescedGets {
     return row;
   }
 
-  /** How many gets had no lookup of their own. */
+  /** Returns the number of gets that reused another get's lookup. */
   long coalesced() {
     return coalesced.sum();
   }

@@ -29,12 +29,14 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * The way of one operation through this node: keyspace, shard, replica, and back with an outcome.
+ * The request coordinator, which resolves an operation's keyspace, shard and replica, executes the
+ * operation and returns its outcome.
  *
- * <p>An operation that belongs to another node is refused with that node's id; it is never passed
- * on silently. The outcome says whether a write happened, did not, or may have (protocols.md R7).
+ * <p>An operation that belongs on another node is rejected with that node's id, never forwarded.
+ * The outcome says whether a write succeeded, definitely failed or is indeterminate (protocols.md
+ * R7).
  *
- * <p>Thread safety: safe for use by several threads. {@link #execute} may read from disk.
+ * <p>Thread safety: safe for concurrent use. {@link #execute} may read from disk.
  */
 public final class Coordinator {
   private static final Logger LOG = LoggerFactory.getLogger(Coordinator.class);
@@ -54,9 +56,10 @@ public final class Coordinator {
   private final Ticker ticker;
 
   /**
-   * Makes the coordinator of one node.
+   * Creates the coordinator.
    *
-   * @param replicas this node's replica of a shard, null when it has none or it is not open yet
+   * @param replicas returns the local replica of a shard, or null if there is none or it is not
+   *     open yet
    */
   public Coordinator(
       String self,
@@ -88,33 +91,36 @@ public final class Coordinator {
   }
 
   /**
-   * Checks that this node has heard of what a client knows of the cluster.
+   * Checks that this node's metadata is at least as recent as the client's.
    *
-   * @throws CapstanException EPOCH_STALE when not
+   * @throws CapstanException EPOCH_STALE if the client has a later epoch
    */
   public void checkKnows(RequestContext context) {
     Routing.checkKnown(cluster.get(), context);
   }
 
-  /** Whether an operation may change something. */
+  /** Returns true if the operation may modify rows or sessions. */
   public static boolean isWrite(Operation operation) {
     return StrongWrites.isWrite(operation);
   }
 
-  /** The placement epoch that this node serves by. */
+  /** Returns this node's current metadata epoch. */
   public long epoch() {
     return cluster.get().epoch();
   }
 
-  /** Carries out one validated operation. The future never fails: a refusal is an outcome. */
+  /**
+   * Executes a validated operation. The returned stage never fails: errors are reported in the
+   * outcome.
+   */
   public CompletionStage<Response> execute(Request received) {
     return execute(received, ticker.nanos());
   }
 
   /**
-   * The same for an operation that has waited for a worker.
+   * Executes a validated operation that was queued for a worker.
    *
-   * @param began when it arrived; its latency counts from then
+   * @param began the arrival time in ticker nanoseconds, from which latency is measured
    */
   public CompletionStage<Response> execute(Request received, long began) {
     Request request = RequestSpans.begin(received, tracing);
@@ -179,7 +185,7 @@ public final class Coordinator {
     Routing.checkEpoch(state, request);
     Operation operation = request.operation();
     if (operation.hasOpenSession() || operation.hasFindOutcome()) {
-      // A session is the shard's, not a keyspace's.
+      // Sessions belong to a shard, not to a keyspace.
       int shard =
           operation.hasOpenSession()
               ? operation.getOpenSession().getShard()
@@ -253,7 +259,7 @@ public final class Coordinator {
   }
 
   private void checkWrite(Keyspace keyspace, Operation operation) {
-    // In EVENTUAL keyspaces each replica looks at its own disk.
+    // In EVENTUAL keyspaces, each replica checks its own disk.
     boolean ownDisk = keyspace.getMode() != Mode.MODE_EVENTUAL;
     if (ownDisk && StrongWrites.grows(operation) && !disk.writesAllowed()) {
       throw CapstanException.of(
@@ -270,7 +276,7 @@ public final class Coordinator {
   }
 
   private Response measured(Request request, Response response, long began, long now) {
-    if (response.outcome().hasReadChanges()) { // it was meant to wait, and is no measure of latency
+    if (response.outcome().hasReadChanges()) { // long polls would distort the latency metrics
       RequestSpans.end(request.span(), response);
       return response;
     }
@@ -279,7 +285,7 @@ public final class Coordinator {
     long elapsed = now - began;
     slow.note(request, response, began, now);
     RequestSpans.end(request.span(), response);
-    // Names that senders make up would use the labels up.
+    // Unknown keyspace names would exhaust the metric labels.
     String named = request.header().getKeyspace();
     String keyspace = cluster.get().hasKeyspace(named) ? named : "";
     if (response.outcome().hasError()) {

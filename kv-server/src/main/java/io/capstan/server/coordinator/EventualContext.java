@@ -22,9 +22,9 @@ import java.util.Optional;
 import java.util.TreeSet;
 
 /**
- * One operation in an EVENTUAL keyspace, with what its coordinator knows of the cluster.
+ * An operation in an EVENTUAL keyspace, together with its coordinator's view of the cluster.
  *
- * @param self the coordinating node
+ * @param self the id of the coordinating node
  */
 record EventualContext(ClusterState state, String self, Keyspace keyspace, Request request) {
   OperationHeader header() {
@@ -40,19 +40,19 @@ record EventualContext(ClusterState state, String self, Keyspace keyspace, Reque
   }
 
   /**
-   * The replicas of a slice that are read: this node first if it is one, then those in its zone.
+   * Returns the replicas that serve reads of a slice, nearest first.
    *
-   * @throws CapstanException NOT_A_REPLICA when this node does not hold the slice
+   * @throws CapstanException NOT_A_REPLICA if this node does not hold the slice
    */
   List<String> replicas(int slice) {
     return nearestFirst(holders(slice).read());
   }
 
   /**
-   * The sets of replicas of a slice that a write needs a quorum of each: one, or two while the
-   * slice moves. The first is {@link #replicas}.
+   * Returns the replica sets in each of which a write needs a quorum: one set, or two while the
+   * slice is moving. The first set is {@link #replicas}.
    *
-   * @throws CapstanException NOT_A_REPLICA when this node does not hold the slice
+   * @throws CapstanException NOT_A_REPLICA if this node does not hold the slice
    */
   List<List<String>> replicaSets(int slice) {
     SliceHolders holders = holders(slice);
@@ -76,7 +76,7 @@ record EventualContext(ClusterState state, String self, Keyspace keyspace, Reque
     return nearestFirst(state, self, replicas);
   }
 
-  /** The node itself, then those in its zone, then the others; otherwise in the given order. */
+  /** Returns the replicas stably sorted by proximity: this node, then its zone, then the rest. */
   static List<String> nearestFirst(ClusterState state, String self, List<String> replicas) {
     Optional<String> zone = state.node(self).map(Node::getZone);
     List<String> ordered = new ArrayList<>(replicas.size());
@@ -94,21 +94,22 @@ record EventualContext(ClusterState state, String self, Keyspace keyspace, Reque
     return ordered;
   }
 
-  /** What the session has seen; empty for a request without a token. */
+  /** Returns the request's session token, which is empty if the request has none. */
   SessionToken session() {
     return state.session(header().getSession());
   }
 
-  /** The part of the session token that seeing a stamp of a key adds. */
+  /** Returns a session token fragment that records a key as seen at the given stamp. */
   SessionToken seen(ByteString key, Stamp stamp) {
     return state.newSession().withStamp(incarnation(), Token.of(key.toByteArray()), stamp);
   }
 
   /**
-   * Says what the answer adds to the session token.
+   * Sets the session token fragments on a response header.
    *
-   * @param unsettled what of it fewer than a majority of the replicas have. Where rows are synced
-   *     later, a majority may lose one with a single machine's power: then it is all
+   * @param unsettled the part of {@code seen} that is not yet on a majority of replicas. If the
+   *     keyspace defers syncs, all of {@code seen} is reported as unsettled, because one power
+   *     failure can remove a row from a majority
    */
   void saySeen(OutcomeHeader.Builder header, SessionToken seen, SessionToken unsettled) {
     ByteString all = ByteString.copyFrom(seen.toBytes());
@@ -125,13 +126,16 @@ record EventualContext(ClusterState state, String self, Keyspace keyspace, Reque
     return UnsafeByteOperations.unsafeWrap(stamp.toBytes());
   }
 
-  /** The session token of who has seen a stamp and need not see its row again, as it travels. */
+  /**
+   * Returns a serialized session token that advances the session's time to the stamp without
+   * setting a floor for any key.
+   */
   ByteString seenTime(Stamp stamp) {
     SessionToken seen = state.newSession().withTime(stamp);
     return UnsafeByteOperations.unsafeWrap(seen.toBytes());
   }
 
-  /** What every receipt of this operation says. */
+  /** Returns a receipt builder with the fields common to all quorum operations. */
   Receipt.Builder receipt(int shard, Collection<String> replicas, int needed) {
     return Receipt.newBuilder()
         .setServedBy(self)

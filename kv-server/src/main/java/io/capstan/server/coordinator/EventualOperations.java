@@ -14,9 +14,10 @@ import java.util.concurrent.CompletionStage;
 import java.util.concurrent.Executor;
 
 /**
- * Operations in EVENTUAL keyspaces, coordinated by this node, which must hold a replica.
+ * The coordinator of operations in EVENTUAL keyspaces. This node must be a replica of the slices
+ * involved.
  *
- * <p>Thread safety: safe for use by several threads.
+ * <p>Thread safety: safe for concurrent use.
  */
 public final class EventualOperations {
   private final String self;
@@ -26,11 +27,11 @@ public final class EventualOperations {
   private final EventualScans scans;
 
   /**
-   * Makes the operations of one node.
+   * Creates the coordinator.
    *
-   * @param skew judges expiry
-   * @param checks find out how stale reads are
-   * @param workers merge the pages of scans, and go on with batches of reads
+   * @param skew provides the clock for row expiry
+   * @param checks samples reads to measure staleness
+   * @param workers the executor that merges scan pages and continues batch reads
    */
   public EventualOperations(
       String self,
@@ -48,7 +49,10 @@ public final class EventualOperations {
     this.scans = new EventualScans(quorum, skew, workers);
   }
 
-  /** Carries out one operation; fails with why it was refused, or may not have happened. */
+  /**
+   * Executes one operation. The returned stage fails if the operation is rejected or its outcome is
+   * unknown.
+   */
   public CompletionStage<Response> execute(ClusterState state, Keyspace keyspace, Request request) {
     return Registers.lacksStamp(keyspace, request)
         ? run(state, keyspace, Registers.firstPhase(request))
@@ -84,7 +88,10 @@ public final class EventualOperations {
     };
   }
 
-  /** A plain row would stay unseen beside what readers put together from parts. */
+  /**
+   * Rejects plain keys in a keyspace with siblings. Readers assemble values from part rows and
+   * would never see a plain row.
+   */
   private static void requireParts(EventualContext context) {
     Operation operation = context.request().operation();
     List<ByteString> keys =
@@ -111,7 +118,10 @@ public final class EventualOperations {
     };
   }
 
-  /** What needs an order of all writes, and what to do without. */
+  /**
+   * Returns the error text, with an alternative, for an operation that needs a total order of
+   * writes.
+   */
   private static String wayOut(Operation.KindCase kind) {
     return switch (kind) {
       case COMPARE_AND_SET ->

@@ -32,14 +32,14 @@ import java.util.concurrent.Executor;
 import java.util.function.Function;
 
 /**
- * Reads of single rows in EVENTUAL keyspaces, one by one or several at a time.
+ * Gets and batch gets in EVENTUAL keyspaces.
  *
- * <p>Thread safety: safe for use by several threads.
+ * <p>Thread safety: safe for concurrent use.
  */
 final class EventualReads {
   private static final int READS_AT_ONCE = 16;
 
-  /** Version, expiry and the fields' own bytes. */
+  /** The estimated size of a row's version, expiry and field encoding. */
   private static final int ROW_OVERHEAD_BYTES = 64;
 
   private final SliceQuorums quorum;
@@ -49,9 +49,10 @@ final class EventualReads {
   private final Executor workers;
 
   /**
-   * Makes the reads of one node.
+   * Creates the read path.
    *
-   * @param workers go on with a batch: the threads that answers arrive on must not read the disk
+   * @param workers the executor that continues batch reads, because the threads that receive
+   *     replica responses must not read from disk
    */
   EventualReads(SliceQuorums quorum, ClockSkew skew, StalenessChecks checks, Executor workers) {
     this.quorum = quorum;
@@ -61,13 +62,16 @@ final class EventualReads {
     this.workers = workers;
   }
 
-  /** One row, merged, with what it showed to the session. */
+  /** The result of a quorum read of one key. */
   private record Seen(ReplicaKey key, Level level, int needed, ReadResult result) {
     Optional<Row> row() {
       return result.row();
     }
 
-    /** The row that is shown; of a STRONG read it was judged before a majority stored it. */
+    /**
+     * Returns the row if it is visible to the client. A STRONG read has already evaluated expiry,
+     * before its write-back to a majority.
+     */
     Optional<Row> shown(ClockSkew.Judge judge) {
       return row().filter(level == Level.LEVEL_STRONG ? row -> !row.isDeleted() : judge::isLive);
     }
@@ -81,7 +85,7 @@ final class EventualReads {
           context.keyspace().getName(), key, stamp().orElse(null), millis);
     }
 
-    /** Its share of an answer, about. */
+    /** Returns the approximate size of the row in a response. */
     int bytes() {
       return ROW_OVERHEAD_BYTES + row().map(row -> row.payload().size()).orElse(0);
     }
@@ -106,7 +110,7 @@ final class EventualReads {
             });
   }
 
-  /** The rows of several keys, each read on its own: not all at one moment. */
+  /** Reads several keys independently. The result is not a consistent snapshot. */
   CompletionStage<Response> batchGet(EventualContext context) {
     Level level = level(context);
     RequestSpans.noteLevel(context.request().span(), level);
@@ -124,8 +128,8 @@ final class EventualReads {
   }
 
   /**
-   * Reads the keys behind those that were, some at a time, and no more once the answer is too
-   * large: so the memory that a batch takes has a bound.
+   * Reads the remaining keys a few at a time. Fails as soon as the response exceeds the size limit,
+   * which bounds the memory of a batch.
    */
   private CompletionStage<List<Seen>> readFrom(
       List<ByteString> keys, List<Seen> before, Function<ByteString, CompletionStage<Seen>> read) {
@@ -175,8 +179,8 @@ final class EventualReads {
   }
 
   /**
-   * While a slice moves, others may read its other replicas: a row is settled once a majority of
-   * those has it, too.
+   * Writes a settled row to the second replica set of a moving slice. Other coordinators may read
+   * from that set, so the row counts as settled only once a majority of it has the row too.
    */
   private CompletionStage<ReadResult> settledEverywhere(
       EventualContext context, ReplicaKey key, ReadResult result) {
@@ -198,9 +202,10 @@ final class EventualReads {
   }
 
   /**
-   * The level that a read is served at.
+   * Returns the consistency level at which the read is served.
    *
-   * @throws CapstanException LEVEL_UNSUPPORTED for STRONG, unless the rows are registers
+   * @throws CapstanException LEVEL_UNSUPPORTED for STRONG, unless the keyspace has linearizable
+   *     registers
    */
   static Level level(EventualContext context) {
     Level asked = context.header().getLevel();
@@ -216,15 +221,17 @@ final class EventualReads {
   }
 
   /**
-   * R; STRONG asks a majority, BOUNDED so many replicas that one of them has every acknowledged
-   * write, and SESSION so many that one of them has every settled row that the session has seen.
+   * Returns the read quorum R. STRONG needs at least a majority. BOUNDED must overlap every write
+   * quorum, and SESSION must overlap the majority that stores each settled row the session has
+   * seen.
    */
   static int needed(EventualContext context, Level level, SessionToken session, int replicas) {
     KeyspaceOptions options = context.keyspace().getOptions();
     int needed = Quorums.needed(context.header().getQuorum(), options.getReadQuorum(), replicas);
     boolean registers = context.keyspace().getLinearizableRegister();
     if (level == Level.LEVEL_STRONG || (level == Level.LEVEL_BOUNDED && registers)) {
-      return Math.max(needed, Quorums.majority(replicas)); // as all writes do
+      // every register write reaches a majority
+      return Math.max(needed, Quorums.majority(replicas));
     }
     if (level == Level.LEVEL_BOUNDED) {
       int minWrite = Math.max(1, options.getMinWrite());

@@ -22,18 +22,17 @@ import java.util.concurrent.CompletionStage;
 import java.util.concurrent.Executor;
 
 /**
- * Pages of scans in EVENTUAL keyspaces, in order over all the slices asked for.
+ * Paged scans in EVENTUAL keyspaces, in key order across the requested slices.
  *
- * <p>What a page shows raises no floor of the session: its next page, and every read of other keys,
- * would need all replicas. But what the session writes next is later than all that the page was
- * made of, deleted rows too, whose writers' clocks may be ahead.
+ * <p>A page does not raise the session's read floors, because the next page and all reads of other
+ * keys would then need every replica. It does advance the session's time, so the next write is
+ * later than every row and tombstone in the page, even if their writers' clocks were ahead.
  *
- * <p>A page has the merged rows of as many replicas of each slice as a read of one row would ask.
- * At level SESSION it has those of all replicas where the session has seen a row of the slice that
- * was not settled, because a token does not say which keys a page should have had. A page may be
- * empty, deleted rows being left out, and not be the last.
+ * <p>Each slice is read with the same quorum as a get. At level SESSION, all replicas are read if
+ * the session has seen an unsettled row in the slice, because the token does not say which keys a
+ * page should contain. Tombstones are filtered out, so an empty page is not necessarily the last.
  *
- * <p>Thread safety: safe for use by several threads.
+ * <p>Thread safety: safe for concurrent use.
  */
 final class EventualScans {
   private final SliceQuorums quorum;
@@ -41,9 +40,10 @@ final class EventualScans {
   private final Executor workers;
 
   /**
-   * Makes the scans of one node.
+   * Creates the scan path.
    *
-   * @param workers merge pages, which is too much for the threads that they arrive on
+   * @param workers the executor that merges pages, which is too expensive for the threads that
+   *     receive them
    */
   EventualScans(SliceQuorums quorum, ClockSkew skew, Executor workers) {
     this.quorum = quorum;
@@ -72,10 +72,10 @@ final class EventualScans {
   }
 
   /**
-   * The level that a scan is served at. Registers are linearizable one by one: where they are read
-   * at level STRONG by default, a scan that names no level is at level SESSION.
+   * Returns the consistency level at which the scan is served. Registers are only linearizable
+   * individually, so a keyspace default of STRONG becomes SESSION.
    *
-   * @throws CapstanException LEVEL_UNSUPPORTED for STRONG
+   * @throws CapstanException LEVEL_UNSUPPORTED if the request asks for STRONG
    */
   private static Level level(EventualContext context) {
     Level level = EventualReads.level(context);
@@ -88,7 +88,7 @@ final class EventualScans {
     return level == Level.LEVEL_STRONG ? Level.LEVEL_SESSION : level;
   }
 
-  /** What the slices need, in their order. */
+  /** Returns the quorum requirement of each requested slice, in request order. */
   private static List<Need> needs(EventualContext context, Scan scan, Level level) {
     if (scan.getSlicesCount() == 0) {
       throw CapstanException.of(

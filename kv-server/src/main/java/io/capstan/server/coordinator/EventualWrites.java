@@ -30,9 +30,9 @@ import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Writes in EVENTUAL keyspaces: a row under its client's stamp, or a tombstone, to all replicas.
+ * Puts and deletes in EVENTUAL keyspaces, which send a stamped row or tombstone to all replicas.
  *
- * <p>Thread safety: safe for use by several threads.
+ * <p>Thread safety: safe for concurrent use.
  */
 final class EventualWrites {
   private final SliceQuorums quorum;
@@ -43,7 +43,7 @@ final class EventualWrites {
     this.stamps = stamps;
   }
 
-  /** The same request, whose write has a stamp: every attempt must be the same write. */
+  /** Assigns a stamp to a write that has none, so that all attempts use the same stamp. */
   Request stamped(Request request) {
     boolean writes = request.operation().hasPut() || request.operation().hasDelete();
     if (!writes || !request.header().getStamp().isEmpty()) {
@@ -54,9 +54,9 @@ final class EventualWrites {
   }
 
   /**
-   * The same for a write to a register.
+   * Assigns a register write a stamp that is later than the one found in its first phase.
    *
-   * @param latest what its first phase has answered
+   * @param latest the response of the first phase
    */
   Request stampedAfter(Response latest, Request request) {
     ByteString seen = latest.header().getSession();
@@ -101,8 +101,8 @@ final class EventualWrites {
   }
 
   /**
-   * Refuses what replicas would not take. Purges reach up to a time behind all writes that are
-   * under way, unless the clocks were wrong.
+   * Rejects a write stamped before the tombstone GC horizon, which replicas would not accept. The
+   * horizon trails all in-flight writes unless clocks were wrong.
    */
   private static void requireLaterThanPurge(EventualContext context, Stamp stamp) {
     long purgedMillis = context.state().purge(context.incarnation()).getThroughMillis();
@@ -121,7 +121,10 @@ final class EventualWrites {
     return nodes.stream().filter(stored::contains).count() >= Quorums.majority(nodes.size());
   }
 
-  /** Of a slice that moves: the present and the next replicas must have the row. */
+  /**
+   * Combines the writes to the current and the next replica set of a moving slice. Both must
+   * succeed.
+   */
   private static CompletionStage<WriteResult> both(
       CompletionStage<WriteResult> one, CompletionStage<WriteResult> other) {
     CompletionStage<Optional<WriteResult>> stored =
@@ -166,7 +169,10 @@ final class EventualWrites {
     return needed;
   }
 
-  /** A row's life is counted from its stamp, so that a retry makes the same row. */
+  /**
+   * Builds the row to store. The TTL counts from the stamp, so that a retry produces an identical
+   * row.
+   */
   private static Row row(Operation operation, Stamp stamp) {
     if (operation.hasDelete()) {
       return Row.tombstone(stamp);
@@ -177,7 +183,10 @@ final class EventualWrites {
     return new Row(0, expiry, stamp, put.getValue());
   }
 
-  /** What the writer had seen, for a journal of conflicts; null: nothing, or there is none. */
+  /**
+   * Returns the version that the writer last saw, for the conflict journal, or null if there is no
+   * earlier version or no journal.
+   */
   private static @Nullable Stamp seen(EventualContext context, Stamp stamp) {
     ByteString version = context.header().getSeenVersion();
     if (version.isEmpty() || context.keyspace().getOptions().getConflictJournal() == 0) {

@@ -8,19 +8,19 @@ import io.capstan.version.Stamp;
 import io.capstan.version.Version;
 
 /**
- * The client's own stamp, which a retry carries again, if its clock is not too far off; for a
- * client that gives none, one of this node (protocols.md Q1).
+ * A source of write stamps that checks for clock skew. It uses the client's stamp, which stays the
+ * same across retries, or issues one if the client sent none (protocols.md Q1).
  *
- * <p>Thread safety: safe for use by several threads.
+ * <p>Thread safety: safe for concurrent use.
  */
 public final class GuardedStamps implements WriteStamps {
   private final ClockSkew skew;
   private final Stamper stamper;
 
   /**
-   * Makes the stamps of one coordinator.
+   * Creates the stamp source.
    *
-   * @param stamper for clients that give their writes no stamp
+   * @param stamper issues stamps for writes that arrive without one
    */
   public GuardedStamps(ClockSkew skew, Stamper stamper) {
     this.skew = skew;

@@ -25,11 +25,13 @@ import java.util.concurrent.Executor;
 import java.util.concurrent.TimeUnit;
 
 /**
- * Reads the history of one keyspace in one replica, once the level allows it.
+ * Reads of one keyspace's history on the local replica, performed after the consistency level is
+ * satisfied.
  *
- * @param lineage of the shard
- * @param recent of all shards of the node; a change never becomes another one
- * @param readers go on after a wait
+ * @param lineage the shard's lineage
+ * @param recent the node-wide cache of recent changes, which never goes stale because changes are
+ *     immutable
+ * @param readers the executor that resumes a read after a wait
  */
 record HistoryReads(
     HistoryReader history,
@@ -37,7 +39,7 @@ record HistoryReads(
     int keyspace,
     RecentChanges<Watched> recent,
     Executor readers) {
-  /** What is equal in requests that get the same changes. */
+  /** The cache key shared by requests that receive the same changes. */
   record Watched(long lineage, int keyspace, KeyRange keys, boolean wantBefore) {}
 
   HistoryResult read(HistoryRead request, long nowMillis) {
@@ -59,7 +61,7 @@ record HistoryReads(
     return result.build();
   }
 
-  /** A page of changes; when there is none, after one wait for them. */
+  /** Returns a page of changes. If there are none yet, waits once for a change (a long poll). */
   CompletionStage<ChangesResult> changes(ReadChanges request, long deadlineNanos, Ticker ticker) {
     ChangesResult page = page(request);
     long nanos =
@@ -113,7 +115,10 @@ record HistoryReads(
     return page;
   }
 
-  /** Adds the rows that a transaction reads to its answer. Never fails: the write has happened. */
+  /**
+   * Adds the rows read by a transaction to its response. Never fails, because the write is already
+   * committed.
+   */
   CompletionStage<Response> withRows(
       Transaction transaction, HistoryOutcome outcome, Response response) {
     if (!TransactionResults.wantRows(transaction, outcome)) {

@@ -20,11 +20,11 @@ import io.capstan.v1.TransactionResult;
 import java.util.List;
 import java.util.stream.Stream;
 
-/** Translates writes in keyspaces with history between the public contract and the log. Pure. */
+/** Conversions between API requests and log commands for keyspaces with history. Stateless. */
 final class HistoryWrites {
   private HistoryWrites() {}
 
-  /** Refuses what needs a history in a keyspace without one. */
+  /** Rejects an operation that requires history if the keyspace has none. */
   static void requireHistory(Keyspace keyspace, Operation operation) {
     boolean needed =
         operation.hasHistoryWrite() || operation.hasHistoryRead() || operation.hasReadChanges();
@@ -37,8 +37,8 @@ final class HistoryWrites {
   }
 
   /**
-   * The command for a keyspace with history. It is of a kind of its own, so that a replica of an
-   * earlier release stops, and does not write the row without its revision.
+   * Wraps a command for a keyspace with history. The distinct command kind makes a replica of an
+   * earlier release stop instead of writing the row without a revision.
    */
   static Command withHistory(Command plain, Keyspace keyspace) {
     HistoryCommand.Builder command = plain.getHistory().toBuilder();
@@ -61,9 +61,9 @@ final class HistoryWrites {
   }
 
   /**
-   * The public form of what the log answered, without the rows that a transaction reads.
+   * Converts a log outcome to its API form, without the rows that a transaction reads.
    *
-   * @param write as it was sent, or empty for who asks what became of it
+   * @param write the original request, or an empty one for an outcome lookup
    */
   static HistoryResult result(HistoryWrite write, HistoryOutcome outcome) {
     HistoryResult.Builder result = HistoryResult.newBuilder().setRevision(outcome.getRevision());
@@ -78,14 +78,14 @@ final class HistoryWrites {
     return result.build();
   }
 
-  /** The puts in all branches. */
+  /** Returns the puts in all branches of the transaction. */
   static Stream<Transaction.Put> puts(HistoryWrite write) {
     return steps(write.getTransaction())
         .filter(Transaction.Step::hasPut)
         .map(Transaction.Step::getPut);
   }
 
-  /** The keys that a request names one by one, which have to lie in its shard. */
+  /** Returns the individual keys that a request names, all of which must belong to its shard. */
   static Stream<ByteString> keys(Operation operation) {
     Transaction transaction = operation.getHistoryWrite().getTransaction();
     Stream<KeyRange> ofSteps =

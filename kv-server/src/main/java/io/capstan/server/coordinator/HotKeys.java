@@ -9,21 +9,21 @@ import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicLong;
 
 /**
- * Finds the keys that get the most requests, in fixed memory (Misra and Gries, <em>Finding Repeated
- * Elements</em>, 1982). It counts a sample of the requests, in windows of five seconds. A count is
- * too low by at most 1/{@value #COUNTERS} of all requests of its window.
+ * A fixed-memory detector of the most requested keys (Misra and Gries, <em>Finding Repeated
+ * Elements</em>, 1982). It counts a sample of requests in five-second windows, and undercounts a
+ * key by at most 1/{@value #COUNTERS} of the window's requests.
  *
- * <p>Thread safety: safe for use by several threads.
+ * <p>Thread safety: safe for concurrent use.
  */
 final class HotKeys {
   static final long WINDOW_NANOS = 5_000_000_000L;
   private static final int COUNTERS = 256;
   private static final int TOLD_MAX = 32;
 
-  /** One request in 2^4 is counted. */
+  /** The base-2 logarithm of the sampling interval: one request in 16 is counted. */
   private static final int SAMPLE_BITS = 4;
 
-  /** Fewer samples of a key may be chance. */
+  /** The fewest samples for which a key is reported. Fewer may be noise. */
   private static final int SAMPLES_MIN = 4;
 
   private static final long GOLDEN_RATIO = 0x9e3779b97f4a7c15L;
@@ -41,7 +41,10 @@ final class HotKeys {
     this.windowNanos = nowNanos;
   }
 
-  /** Whether to count the next request. Not every 16th: a client may go round 16 keys. */
+  /**
+   * Returns true if the next request should be sampled. The interval is irregular because a client
+   * may cycle through 16 keys.
+   */
   boolean samplesNext() {
     long spread = requests.incrementAndGet() * GOLDEN_RATIO;
     return spread >>> (Long.SIZE - SAMPLE_BITS) == 0;
@@ -58,7 +61,10 @@ final class HotKeys {
     }
   }
 
-  /** Those of the last whole window, the hottest first. The same list until the next one ends. */
+  /**
+   * Returns the hot keys of the last complete window, hottest first. Returns the same instance
+   * until the next window ends.
+   */
   synchronized List<HotKey> hottest(long nowNanos) {
     endWindowIfDue(nowNanos);
     return hottest;

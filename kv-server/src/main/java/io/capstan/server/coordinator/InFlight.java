@@ -9,12 +9,12 @@ import java.util.concurrent.atomic.AtomicInteger;
 import java.util.concurrent.atomic.AtomicLong;
 
 /**
- * The unanswered operations of this node, under two bounds. Their bytes are bounded so that queues
- * do not use up the heap, and their number so that they do not wait too long ({@link
- * AdaptiveLimit}). The second does not hold for requests of watches, which are meant to wait, nor
- * for renewals of leases, whose refusal would take locks away.
+ * Admission control for the operations in flight on this node. A byte limit keeps queues from
+ * exhausting the heap, and a count limit ({@link AdaptiveLimit}) bounds queueing delay. The count
+ * limit exempts watches, which wait by design, and lease renewals, whose rejection would make
+ * clients lose locks.
  *
- * <p>Thread safety: safe for use by several threads.
+ * <p>Thread safety: safe for concurrent use.
  */
 public final class InFlight {
   private static final int RETRY_AFTER_MILLIS = 50;
@@ -26,9 +26,10 @@ public final class InFlight {
   private final AtomicInteger operations = new AtomicInteger();
 
   /**
-   * Counts nothing yet.
+   * Creates the limiter.
    *
-   * @param latencyTarget fewer operations are taken while they take longer than this; zero: never
+   * @param latencyTarget the latency above which the count limit is lowered, or zero to never lower
+   *     it
    */
   public InFlight(long bytesMax, Duration latencyTarget, Ticker ticker) {
     this.bytesMax = bytesMax;
@@ -37,9 +38,10 @@ public final class InFlight {
   }
 
   /**
-   * Counts an operation in; whoever calls this calls {@link #leave} once it is answered.
+   * Admits an operation. The caller must call {@link #leave} when the operation completes.
    *
-   * @throws CapstanException OVERLOADED when it does not fit; then it is not counted
+   * @throws CapstanException OVERLOADED if a limit is exceeded, in which case the operation is not
+   *     counted
    */
   void enter(Operation operation, long nowNanos) {
     long size = operation.getSerializedSize();
@@ -75,12 +77,12 @@ public final class InFlight {
     }
   }
 
-  /** The bytes now. */
+  /** Returns the total size of the operations in flight. */
   public long bytes() {
     return bytes.get();
   }
 
-  /** How many operations this node takes at once now. */
+  /** Returns the current limit on the number of operations in flight. */
   public int operationsMax() {
     return limit.get(ticker.nanos());
   }

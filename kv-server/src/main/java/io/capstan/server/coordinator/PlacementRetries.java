@@ -19,26 +19,25 @@ import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Has an operation in an EVENTUAL keyspace carried out again when its slice took a step to other
- * nodes meanwhile: its quorum may be none any more (protocols.md Q6). It can be, because writes are
- * merged by their stamp.
+ * Retries of EVENTUAL operations whose slice changed placement while they ran, which may have
+ * invalidated their quorum (protocols.md Q6). Retrying is safe because writes are merged by stamp.
  *
- * <p>Thread safety: safe for use by several threads.
+ * <p>Thread safety: safe for concurrent use.
  */
 final class PlacementRetries {
   private final Placements placements;
   private final Ticker ticker;
   private final Executor workers;
 
-  /** One attempt, by a placement. */
+  /** One attempt of an operation under a given placement. */
   interface Attempt {
     CompletionStage<Response> by(ClusterState state, Keyspace keyspace);
   }
 
   /**
-   * Retries nothing yet.
+   * Creates the retry policy.
    *
-   * @param workers begin later attempts, which may read the disk
+   * @param workers the executor for retries, which may read from disk
    */
   PlacementRetries(Placements placements, Ticker ticker, Executor workers) {
     this.placements = placements;
@@ -47,9 +46,9 @@ final class PlacementRetries {
   }
 
   /**
-   * Carries out an operation.
+   * Runs an operation, retrying after placement changes.
    *
-   * @param request whose stamp stays the same, if it is a write
+   * @param request the request; a write must keep the same stamp in all attempts
    */
   CompletionStage<Response> run(
       ClusterState state, Keyspace keyspace, Request request, Attempt attempt) {
@@ -57,7 +56,7 @@ final class PlacementRetries {
   }
 
   /**
-   * Makes one attempt, and more if it takes them.
+   * Makes one attempt and retries if necessary.
    *
    * @param written whether an earlier attempt may have stored the write
    */
@@ -100,7 +99,10 @@ final class PlacementRetries {
         .thenCompose(Function.identity());
   }
 
-  /** Once a write may have been stored, no later refusal means that it was not. */
+  /**
+   * Returns a failed future. A definite failure becomes OUTCOME_UNKNOWN if an earlier attempt may
+   * have stored the write.
+   */
   private static CompletableFuture<Response> failed(CapstanException failure, boolean written) {
     return CompletableFuture.failedFuture(
         written && failure.failure().definite()
@@ -121,7 +123,9 @@ final class PlacementRetries {
     return operation.hasPut() || operation.hasDelete();
   }
 
-  /** Whether the answer rests on quorums that may not overlap with those of others now. */
+  /**
+   * Returns true if the attempt used quorums that may not overlap those of the current placement.
+   */
   private boolean isOvertaken(
       ClusterState state, Operation operation, @Nullable CapstanException failure) {
     ClusterState now = placements.now();
@@ -138,7 +142,10 @@ final class PlacementRetries {
         != now.holdersOfSlice(slice).placed().getChangedEpoch();
   }
 
-  /** Whether a write by the one placement has a quorum of all sets that the other one names. */
+  /**
+   * Returns true if a write under {@code state} reached a quorum in every replica set of {@code
+   * now}.
+   */
   private static boolean covers(ClusterState state, ClusterState now, int slice) {
     return state.holdersOfSlice(slice).areChanging()
         && sets(state, slice).containsAll(sets(now, slice));

@@ -11,9 +11,9 @@ import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicLong;
 
 /**
- * The placement that this node acts by as a coordinator, and whether others act by a later one.
+ * The coordinator's view of replica placement, with a signal for when replicas know a newer one.
  *
- * <p>Thread safety: safe for use by several threads.
+ * <p>Thread safety: safe for concurrent use.
  */
 public final class Placements {
   private static final Duration PATIENCE = Duration.ofMillis(100);
@@ -24,9 +24,9 @@ public final class Placements {
   private final AtomicLong refusals = new AtomicLong();
 
   /**
-   * Those of one node.
+   * Creates a view that uses the JDK's shared timer for timeouts.
    *
-   * @param workers go on when a later placement is known
+   * @param workers the executor that resumes operations after waiting for a newer placement
    */
   public Placements(MembershipView view, Executor workers) {
     this(
@@ -35,7 +35,7 @@ public final class Placements {
         CompletableFuture.delayedExecutor(PATIENCE.toMillis(), TimeUnit.MILLISECONDS));
   }
 
-  /** The same with timers of the node's own. */
+  /** Creates a view that uses the given scheduler for timeouts. */
   public Placements(MembershipView view, Executor workers, ScheduledExecutorService timers) {
     this(
         view,
@@ -46,9 +46,9 @@ public final class Placements {
   }
 
   /**
-   * Those of one node.
+   * Creates a view.
    *
-   * @param late runs what it gets when nobody waits any longer
+   * @param late runs each task after the wait timeout
    */
   private Placements(MembershipView view, Executor workers, Executor late) {
     this.view = view;
@@ -56,12 +56,12 @@ public final class Placements {
     this.late = late;
   }
 
-  /** Notes that a replica has refused a request because it knows a later placement. */
+  /** Records that a replica rejected a request because it knows a newer placement. */
   public void refused() {
     refusals.incrementAndGet();
   }
 
-  /** How often that was noted. */
+  /** Returns the number of calls to {@link #refused}. */
   long refusals() {
     return refusals.get();
   }
@@ -70,13 +70,16 @@ public final class Placements {
     return view.get();
   }
 
-  /** A later placement than that of an epoch, or the same when none is heard of for a moment. */
+  /** Returns a state newer than the given epoch, or the current state after a short timeout. */
   CompletionStage<ClusterState> after(long epoch) {
     var unused = view.fetched(epoch + 1);
     return inTime(view.reached(epoch + 1));
   }
 
-  /** The placement once other members were asked for an epoch, or had no time to answer. */
+  /**
+   * Fetches the given epoch from other members. Falls back to the current state after a short
+   * timeout.
+   */
   CompletionStage<ClusterState> fetched(long epoch) {
     return inTime(view.fetched(epoch));
   }

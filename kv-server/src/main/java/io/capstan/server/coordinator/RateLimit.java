@@ -3,16 +3,20 @@ package io.capstan.server.coordinator;
 import java.util.concurrent.atomic.AtomicLong;
 
 /**
- * Admits so many requests a second, and a second's worth at once (the generic cell rate algorithm).
+ * A rate limiter (generic cell rate algorithm) that allows a burst of one second's worth of
+ * requests.
  *
- * <p>Thread safety: safe for use by several threads.
+ * <p>Thread safety: safe for concurrent use.
  */
 final class RateLimit {
   private static final long BURST_NANOS = 1_000_000_000;
 
   private final int perSecond;
 
-  /** When all that were admitted so far would have been due. */
+  /**
+   * The theoretical arrival time: when the requests admitted so far would be paid off at the steady
+   * rate.
+   */
   private final AtomicLong dueNanos;
 
   RateLimit(int perSecond, long nowNanos) {
@@ -24,7 +28,7 @@ final class RateLimit {
     return perSecond;
   }
 
-  /** Whether one more is admitted now; then it is counted. */
+  /** Admits and counts one request, or returns false if the rate is exceeded. */
   boolean admit(long nowNanos) {
     while (true) {
       long due = dueNanos.get();

@@ -11,10 +11,10 @@ import io.capstan.v1.OutcomeHeader;
 import io.capstan.v1.Receipt;
 
 /**
- * What goes with one outcome: the part of the session token that it adds, and, when asked for, the
- * receipt.
+ * A builder of response headers for STRONG keyspaces: the session token fragment and, on request,
+ * the receipt.
  *
- * <p>A receipt holds only what was observed while the request was served.
+ * <p>A receipt contains only facts observed while serving the request.
  */
 final class Receipts {
   private final ClusterState state;
@@ -29,7 +29,7 @@ final class Receipts {
     this.replica = replica;
   }
 
-  /** The answer to a write whose entry was applied here, by the leader that proposed it. */
+  /** Builds the response to a write that this node proposed as leader and has applied. */
   Response written(Operation operation, Written written) {
     Outcome outcome = StrongWrites.outcome(operation, written.outcome());
     var header = OutcomeHeader.newBuilder().setSession(sessionPart(written.position().index()));
@@ -48,11 +48,11 @@ final class Receipts {
   }
 
   /**
-   * The answer to a read.
+   * Builds the response to a read.
    *
-   * @param given the level that was kept to
-   * @param index a log index that is not before anything that the read saw
-   * @param version of the row, empty for none or for several
+   * @param given the consistency level served
+   * @param index a log index at or after everything that the read saw
+   * @param version the row's version, or empty if there is not exactly one row
    */
   Response read(ReadPoint point, Level given, long index, ByteString version, Outcome outcome) {
     var header = OutcomeHeader.newBuilder().setSession(sessionPart(index));
@@ -74,7 +74,10 @@ final class Receipts {
     return new Response(header.build(), outcome);
   }
 
-  /** The header for an answer that shows rows as they are at a later index too. */
+  /**
+   * Returns the header with its session token advanced, for a response that includes rows read at a
+   * later index.
+   */
   OutcomeHeader upTo(OutcomeHeader header, long index) {
     return header.toBuilder().setSession(sessionPart(index)).build();
   }
@@ -94,7 +97,10 @@ final class Receipts {
         .setEpoch(state.epoch());
   }
 
-  /** Nothing for a replica that has applied no entry yet: it showed nothing to be remembered. */
+  /**
+   * Returns the session token fragment for a log index, or empty if the replica has applied no
+   * entry.
+   */
   private ByteString sessionPart(long index) {
     if (index <= 0) {
       return ByteString.EMPTY;

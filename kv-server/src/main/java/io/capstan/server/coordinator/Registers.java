@@ -25,15 +25,15 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 
 /**
- * What makes the rows of a keyspace linearizable registers, without a leader (protocols.md Q8;
- * Attiya, Bar-Noy and Dolev, <em>Sharing Memory Robustly in Message-Passing Systems</em>, 1995;
- * with several writers: Lynch and Shvartsman, <em>Robust Emulation of Shared Memory Using Dynamic
- * Quorum-Acknowledged Broadcasts</em>, 1997).
+ * The ABD protocol, which makes the rows of a keyspace linearizable registers without a leader
+ * (protocols.md Q8; Attiya, Bar-Noy and Dolev, <em>Sharing Memory Robustly in Message-Passing
+ * Systems</em>, 1995; for multiple writers, Lynch and Shvartsman, <em>Robust Emulation of Shared
+ * Memory Using Dynamic Quorum-Acknowledged Broadcasts</em>, 1997).
  *
- * <p>A write has two phases: its writer asks a majority for the latest stamp, and then has a
- * majority store the row under a later one. A read shows nothing that a majority does not have.
+ * <p>A write first reads the latest stamp from a majority, then stores the row on a majority with a
+ * later stamp. A read returns a row only after a majority has stored it.
  *
- * <p>Thread safety: safe for use by several threads.
+ * <p>Thread safety: safe for concurrent use.
  */
 final class Registers {
   private final SliceQuorums quorum;
@@ -44,7 +44,10 @@ final class Registers {
     this.skew = skew;
   }
 
-  /** Whether a write came without a stamp, so that this node must go through the first phase. */
+  /**
+   * Returns true for a register write without a stamp, for which this node must run the first
+   * phase.
+   */
   static boolean lacksStamp(Keyspace keyspace, Request request) {
     Operation operation = request.operation();
     return keyspace.getLinearizableRegister()
@@ -52,7 +55,7 @@ final class Registers {
         && request.header().getStamp().isEmpty();
   }
 
-  /** The first phase of a write, as a request of its own. */
+  /** Returns the stamp-only read that forms the first phase of a write. */
   static Request firstPhase(Request write) {
     Get get =
         Get.newBuilder().setKey(EventualWrites.key(write.operation())).setStampOnly(true).build();
@@ -68,10 +71,10 @@ final class Registers {
   }
 
   /**
-   * Refuses a write that would be none of a register.
+   * Rejects a write that would violate the register protocol.
    *
-   * @throws CapstanException VERSION_UNSUPPORTED when its stamp may be earlier than that of a write
-   *     that has ended, INVALID_ARGUMENT for quorum ONE
+   * @throws CapstanException VERSION_UNSUPPORTED if the stamp may be earlier than that of a
+   *     completed write, or INVALID_ARGUMENT for quorum ONE
    */
   static void checkWrite(EventualContext context) {
     String name = context.keyspace().getName();
@@ -89,7 +92,10 @@ final class Registers {
     }
   }
 
-  /** The latest stamp that a majority has of a row, deleted or not, in the session token. */
+  /**
+   * Reads the latest stamp of a row or tombstone from a majority, and returns it in the session
+   * token.
+   */
   CompletionStage<Response> latestStamp(EventualContext context) {
     ReplicaKey key = context.key(context.request().operation().getGet().getKey());
     List<String> nodes = context.replicas(key.slice());
@@ -113,13 +119,13 @@ final class Registers {
   }
 
   /**
-   * Makes sure that whoever reads later sees what a read is about to show, or something later: a
-   * majority must have the row, of both sets of replicas while its slice moves. In the place of a
-   * row that has expired comes a tombstone, unless it is so old that no node can still show it:
-   * another node's clock may be behind.
+   * Performs the write-back phase of a read, so that later reads see the same row or a newer one. A
+   * majority must store the row, in both replica sets if the slice is moving. An expired row is
+   * replaced with a tombstone, because a node whose clock is behind could still return it, unless
+   * it has expired on every node.
    *
-   * @return with a row that is shown unless it is a tombstone; fails with UNAVAILABLE when a
-   *     majority could not store it in time
+   * @return the result, whose row is visible unless it is a tombstone; fails with UNAVAILABLE if a
+   *     majority does not store the row in time
    */
   CompletionStage<ReadResult> confirmed(EventualContext context, ReplicaKey key, ReadResult read) {
     if (read.row().isEmpty()) {
@@ -133,7 +139,10 @@ final class Registers {
     return CompletableFuture.completedFuture(expired ? nothing(row, read) : read);
   }
 
-  /** Of a row that nobody can see any more; what the session has seen is still that row. */
+  /**
+   * Returns a tombstone result for a row that has expired on every node. It keeps the row's stamp
+   * for the session token.
+   */
   private static ReadResult nothing(Row expired, ReadResult read) {
     Row gone = Row.tombstone(LastWriteWins.stamp(expired));
     return new ReadResult(Optional.of(gone), read.answered(), true);

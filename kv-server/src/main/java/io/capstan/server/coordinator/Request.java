@@ -6,11 +6,11 @@ import io.capstan.v1.OperationHeader;
 import io.capstan.v1.RequestContext;
 
 /**
- * One operation as it came in, and when its sender stops waiting.
+ * A received operation with its caller and deadline.
  *
- * @param user who has sent it; empty: everybody may do everything
- * @param deadlineNanos by the node's {@link io.capstan.runtime.Ticker}
- * @param span what this node does for it
+ * @param user the caller's name, or empty if authentication is disabled
+ * @param deadlineNanos the deadline on the node's {@link io.capstan.runtime.Ticker}
+ * @param span the trace span of this node's work on the operation
  */
 public record Request(
     RequestContext context,
@@ -20,7 +20,7 @@ public record Request(
     long deadlineNanos,
     Span span) {
 
-  /** One whose work has not begun. */
+  /** Creates a request without a trace span. */
   public Request(
       RequestContext context,
       OperationHeader header,
@@ -30,7 +30,7 @@ public record Request(
     this(context, header, operation, user, deadlineNanos, Span.none());
   }
 
-  /** One of a cluster without users. */
+  /** Creates a request for a cluster without authentication. */
   Request(RequestContext context, OperationHeader header, Operation operation, long deadlineNanos) {
     this(context, header, operation, "", deadlineNanos);
   }

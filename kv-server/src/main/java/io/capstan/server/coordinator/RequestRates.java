@@ -14,10 +14,10 @@ import java.util.concurrent.atomic.LongAdder;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Watches which keys get the most requests at this node, and keeps keys and keyspaces to their
- * limits. Only hot keys are held to theirs, from the end of the window in which they became hot.
+ * Hot key detection and rate limiting per key and per keyspace on this node. The per-key limit
+ * applies only to hot keys, starting at the end of the window in which they became hot.
  *
- * <p>Thread safety: safe for use by several threads.
+ * <p>Thread safety: safe for concurrent use.
  */
 public final class RequestRates {
   private static final int RETRY_AFTER_MILLIS = 100;
@@ -29,14 +29,14 @@ public final class RequestRates {
   private final LongAdder refused = new LongAdder();
   private volatile Limited limited = new Limited(List.of(), Map.of());
 
-  /** The limits of the keys that are hot. */
+  /** The current hot keys and their rate limiters. */
   private record Limited(List<HotKey> hot, Map<HotKeys.Key, RateLimit> limits) {}
 
   /**
-   * Has seen no request yet.
+   * Creates the limiter.
    *
-   * @param keyRate requests a second for one key; 0: any number
-   * @param keyspaceRates the same for the keyspaces that have a limit, by name
+   * @param keyRate the limit per key in requests per second, or 0 for no limit
+   * @param keyspaceRates the limits in requests per second, by keyspace name
    */
   public RequestRates(int keyRate, Map<String, Integer> keyspaceRates, Ticker ticker) {
     this.keyRate = keyRate;
@@ -47,9 +47,9 @@ public final class RequestRates {
   }
 
   /**
-   * Counts a request.
+   * Counts a request and checks it against the limits.
    *
-   * @throws CapstanException OVERLOADED when its key or its keyspace has had too many
+   * @throws CapstanException OVERLOADED if its key or keyspace is over the limit
    */
   void admit(String keyspace, Operation operation) {
     ByteString key = Routing.onlyKey(operation);
@@ -59,7 +59,7 @@ public final class RequestRates {
         limitHotKeys();
       }
     }
-    // The key first: what is refused for it must not use up the quota of the other keys.
+    // Check the key first, so that its rejected requests do not consume the keyspace's quota.
     if (key != null && keyRate > 0) {
       require(
           limited.limits().get(new HotKeys.Key(keyspace, key)),
@@ -79,7 +79,7 @@ public final class RequestRates {
     }
   }
 
-  @SuppressWarnings("ReferenceEquality") // another list is another window
+  @SuppressWarnings("ReferenceEquality") // each window produces a new list instance
   private synchronized void limitHotKeys() {
     List<HotKey> hot = hottest();
     if (hot == limited.hot()) {
@@ -93,17 +93,17 @@ public final class RequestRates {
     limited = new Limited(hot, limits);
   }
 
-  /** The keys with the most requests in the last seconds, the hottest first. */
+  /** Returns the most requested keys of the last window, hottest first. */
   public List<HotKey> hottest() {
     return hotKeys.hottest(ticker.nanos());
   }
 
-  /** The requests a second for the hottest key; 0: none stands out. */
+  /** Returns the requests per second of the hottest key, or 0 if no key is hot. */
   public long highestKeyRate() {
     return hottest().stream().mapToLong(HotKey::getRequestsPerSecond).max().orElse(0);
   }
 
-  /** How many requests were over a limit. */
+  /** Returns the number of requests rejected by a rate limit. */
   public long refused() {
     return refused.sum();
   }

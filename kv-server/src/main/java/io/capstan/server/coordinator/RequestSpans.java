@@ -9,16 +9,16 @@ import io.capstan.v1.Quorum;
 import java.util.Locale;
 
 /**
- * What a trace shows of a request at the node that serves it. Attributes are those of the semantic
- * conventions for databases, and Capstan's own.
+ * Helpers for a request's server span. Attributes follow the OpenTelemetry semantic conventions for
+ * databases, with Capstan-specific additions.
  */
 final class RequestSpans {
-  /** The shard, or in EVENTUAL keyspaces the slice, that a request belongs to. */
+  /** The attribute for the request's shard, or its slice in an EVENTUAL keyspace. */
   static final String SHARD = "capstan.shard";
 
   private RequestSpans() {}
 
-  /** The same request, whose work has begun. */
+  /** Starts a server span if the request is traced, and returns the request with that span. */
   static Request begin(Request request, Tracing tracing) {
     OperationHeader header = request.header();
     Span sender = tracing.sender(header.getTraceparent());
@@ -41,14 +41,14 @@ final class RequestSpans {
     return request.with(span);
   }
 
-  /** The level that a read is served at. */
+  /** Records the consistency level at which a read is served. */
   static void noteLevel(Span span, Level given) {
     if (span.isTraced()) {
       span.note("capstan.level.given", word(given));
     }
   }
 
-  /** How many replicas of a slice must answer. */
+  /** Records the slice and the number of replicas that must respond. */
   static void noteQuorum(EventualContext context, int slice, int needed) {
     context.request().span().note(SHARD, slice).note("capstan.replicas.needed", needed);
   }
@@ -62,7 +62,7 @@ final class RequestSpans {
     }
   }
 
-  /** As operators write it: {@code LEVEL_SESSION} is session. */
+  /** Returns the user-facing name of a constant, such as "session" for {@code LEVEL_SESSION}. */
   private static String word(Enum<?> constant) {
     return constant.name().replaceFirst("^(LEVEL|QUORUM)_", "").toLowerCase(Locale.ROOT);
   }

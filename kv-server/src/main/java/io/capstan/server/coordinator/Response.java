@@ -4,9 +4,9 @@ import io.capstan.v1.Error;
 import io.capstan.v1.Outcome;
 import io.capstan.v1.OutcomeHeader;
 
-/** What an operation led to. A refusal is an outcome too, with {@link Outcome#getError}. */
+/** The result of an operation. Errors are also outcomes; see {@link Outcome#getError}. */
 public record Response(OutcomeHeader header, Outcome outcome) {
-  /** What a failure led to. */
+  /** Returns a response that carries an error. */
   public static Response refused(Error error) {
     return new Response(
         OutcomeHeader.getDefaultInstance(), Outcome.newBuilder().setError(error).build());

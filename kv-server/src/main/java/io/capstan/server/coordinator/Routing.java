@@ -17,13 +17,16 @@ import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Where a request belongs, and whether its sender knows enough of the cluster to have it served.
- * Pure.
+ * Request routing, and checks that the client's view of the cluster is compatible with this node's.
+ * Stateless.
  */
 final class Routing {
   private Routing() {}
 
-  /** A write's identity shows which mode its sender takes the keyspace to have. */
+  /**
+   * Checks that the client assumes the right keyspace mode: stamps are for EVENTUAL writes, request
+   * ids for STRONG ones.
+   */
   static void checkMode(OperationHeader header, Keyspace keyspace) {
     boolean eventual = keyspace.getMode() == Mode.MODE_EVENTUAL;
     boolean stamped = !header.getStamp().isEmpty();
@@ -39,8 +42,8 @@ final class Routing {
   }
 
   /**
-   * Whoever takes the key for another shard's sends that one's session, and its ids may be those
-   * that this shard has given somebody else.
+   * Checks that the client mapped the key to the right shard. Otherwise it would send another
+   * shard's session id, which this shard may have issued to a different client.
    */
   static void checkShard(OperationHeader header, Keyspace keyspace, Shard shard) {
     boolean known =
@@ -55,7 +58,7 @@ final class Routing {
     }
   }
 
-  /** What is meant for EVENTUAL keyspaces is refused, not ignored. */
+  /** Rejects options that apply only to EVENTUAL keyspaces instead of ignoring them. */
   static void checkStrong(OperationHeader header, Operation operation) {
     if (header.getQuorum() != Quorum.QUORUM_UNSPECIFIED) {
       throw CapstanException.of(
@@ -88,8 +91,8 @@ final class Routing {
   }
 
   /**
-   * Whether the sender knows a later state. A read at level EVENTUAL takes what there is, and
-   * replicas check the placement of EVENTUAL keyspaces themselves.
+   * Returns true if the request needs a later epoch than this node has. Reads at level EVENTUAL
+   * accept any state, and replicas of EVENTUAL keyspaces check the placement themselves.
    */
   static boolean isBehind(ClusterState state, Request request) {
     return Long.compareUnsigned(request.context().getEpoch(), state.epoch()) > 0
@@ -97,14 +100,14 @@ final class Routing {
         && !state.isEventual(request.header().getKeyspace());
   }
 
-  /** Refuses a request whose sender knows more. */
+  /** Rejects a request that needs a later epoch than this node has. */
   static void checkEpoch(ClusterState state, Request request) {
     if (isBehind(state, request)) {
       checkKnown(state, request.context());
     }
   }
 
-  /** Refuses a sender who knows more. */
+  /** Rejects any client whose epoch is later than this node's. */
   static void checkKnown(ClusterState state, RequestContext context) {
     if (Long.compareUnsigned(context.getEpoch(), state.epoch()) > 0) {
       throw CapstanException.of(
@@ -138,7 +141,9 @@ final class Routing {
     return state.shardOf(keyspace, key.toByteArray());
   }
 
-  /** The shard that a request names, if its keys lie there. */
+  /**
+   * Returns the shard that the request names, after checking that its keys belong to that shard.
+   */
   private static Shard named(ClusterState state, Keyspace keyspace, Operation operation, int id) {
     Shard shard = state.shard(id);
     if (state.shards().size() > 1
@@ -166,7 +171,7 @@ final class Routing {
     return first;
   }
 
-  /** The key of an operation on one row; null for any other. */
+  /** Returns the key of a single-row operation, or null for any other operation. */
   static @Nullable ByteString onlyKey(Operation operation) {
     return switch (operation.getKindCase()) {
       case GET -> operation.getGet().getKey();

@@ -8,11 +8,14 @@ import io.capstan.v1.Outcome;
 import io.capstan.v1.Scan;
 import io.capstan.v1.ScanResult;
 
-/** Scans of both orders, which are operations of two kinds. Pure. */
+/**
+ * Helpers that treat forward and reverse scans, which are distinct operation kinds, uniformly.
+ * Stateless.
+ */
 public final class Scans {
   private Scans() {}
 
-  /** Whether the operation reads a page of a range. */
+  /** Returns true if the operation is a forward or reverse scan. */
   public static boolean isScan(Operation operation) {
     return operation.hasScan() || operation.hasReverseScan();
   }
@@ -33,9 +36,10 @@ public final class Scans {
   }
 
   /**
-   * What the next page is asked with: its start, or in a reverse scan its end, which is not in it.
+   * Returns the cursor for the next page: its inclusive start, or its exclusive end in a reverse
+   * scan.
    *
-   * @param first key of the next page
+   * @param first the first key of the next page
    */
   static ByteString next(ByteString first, ScanOrder order) {
     return order == ScanOrder.FORWARD

@@ -12,13 +12,11 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Writes requests that took long to a log of their own, with what they may have waited for. Keys
- * and values are not written.
+ * The slow request log, which includes replica latencies and the receipt but never keys or values.
  *
- * <p>Thread safety: safe for use by several threads.
+ * <p>Thread safety: safe for concurrent use.
  */
 public final class SlowRequests {
-  /** Writes the log of slow requests. */
   private static final Logger LOG = LoggerFactory.getLogger("io.capstan.slow");
 
   private static final long SECOND = Duration.ofSeconds(1).toNanos();
@@ -30,21 +28,17 @@ public final class SlowRequests {
   private final AtomicLong inSecond = new AtomicLong();
 
   /**
-   * Writes nothing yet.
+   * Creates the log.
    *
-   * @param slow from how long on a request is written; zero: none is
-   * @param replicas how long those of EVENTUAL keyspaces took to answer lately, by node
+   * @param slow the latency at which a request is logged, or zero to disable the log
+   * @param replicas supplies the recent response times of EVENTUAL replicas, by node
    */
   public SlowRequests(Duration slow, Supplier<Map<String, Duration>> replicas) {
     this.slowNanos = slow.isZero() ? Long.MAX_VALUE : slow.toNanos();
     this.replicas = replicas;
   }
 
-  /**
-   * Looks at a request that is answered.
-   *
-   * @param began and {@code ended}: by one ticker
-   */
+  /** Logs a completed request if it was slow. Both times must come from the same ticker. */
   void note(Request request, Response response, long began, long ended) {
     if (ended - began < slowNanos || !hasRoom(ended)) {
       return;
@@ -70,7 +64,7 @@ public final class SlowRequests {
             : "");
   }
 
-  /** A cluster that is slow altogether must not fill disks with that. */
+  /** Rate-limits the log so that a generally slow cluster does not fill its disks. */
   private boolean hasRoom(long now) {
     long current = now / SECOND;
     if (second.getAndSet(current) != current) {

@@ -20,14 +20,14 @@ import java.util.concurrent.atomic.AtomicLong;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Finds out how stale the gets in EVENTUAL keyspaces are: it compares a few of them with all
- * replicas of the row.
+ * A sampler that measures the staleness of gets in EVENTUAL keyspaces by comparing their results
+ * with all replicas.
  *
- * <p>A get has missed a write if a replica has a later row that was written before it began. While
- * a replica does not answer, nobody knows, so the get is compared later: those of a partition are
- * the stalest. If the row was written again meanwhile, it says nothing about the get.
+ * <p>A get missed a write if a replica has a newer row that was written before the get began. If a
+ * replica is unreachable, the sample is retried later rather than dropped, because gets during a
+ * partition are the stalest. A sample is discarded if the row was overwritten after the get began.
  *
- * <p>Thread safety: safe for use by several threads.
+ * <p>Thread safety: safe for concurrent use.
  */
 public final class StalenessChecks {
   private static final int WAITING_MAX = 1_000;
@@ -42,33 +42,33 @@ public final class StalenessChecks {
   private final long intervalNanos;
   private final AtomicLong dueNanos;
   private volatile Listener listener = (keyspace, missedMillis) -> {};
-  // Guarded by this. In the order in which they are tried.
+  // Samples awaiting a retry, in retry order. Guarded by this.
   private Queue<Shown> waiting = new ArrayDeque<>();
 
-  /** Is told how stale a get was. */
+  /** A receiver of staleness measurements. */
   @FunctionalInterface
   public interface Listener {
     /**
-     * A get was compared.
+     * Reports the staleness of one get.
      *
-     * @param missedMillis how old the latest write was that it missed; 0: it missed none
+     * @param missedMillis the age of the latest write that the get missed, or 0 if it missed none
      */
     void compared(String keyspace, long missedMillis);
   }
 
   /**
-   * What a get has returned.
+   * The result of a sampled get.
    *
-   * @param stamp null: there was no row
-   * @param atMillis when it began
+   * @param stamp the stamp of the returned row, or null if there was no row
+   * @param atMillis the time at which the get began
    */
   record Shown(String keyspace, ReplicaKey key, @Nullable Stamp stamp, long atMillis) {}
 
   /**
-   * Compares nothing yet.
+   * Creates the sampler.
    *
-   * @param workers may read the disk
-   * @param perSecond how many gets are compared at most; 0: none
+   * @param workers the executor for comparisons, which may read from disk
+   * @param perSecond the maximum number of gets sampled per second, or 0 to disable sampling
    */
   public StalenessChecks(
       Placements placements,
@@ -86,12 +86,12 @@ public final class StalenessChecks {
     this.dueNanos = new AtomicLong(ticker.nanos());
   }
 
-  /** Has somebody told from now on. */
+  /** Sets the listener for subsequent measurements. */
   public void tellTo(Listener told) {
     listener = told;
   }
 
-  /** The time, when the get that begins now is one of those to be compared. */
+  /** Returns the current time if the get that is starting should be sampled, or empty otherwise. */
   OptionalLong begin() {
     if (intervalNanos == 0) {
       return OptionalLong.empty();
@@ -105,10 +105,10 @@ public final class StalenessChecks {
   }
 
   /**
-   * Compares a get, and one of those that wait, soon.
+   * Schedules the comparison of a sampled get, and of one sample that awaits a retry.
    *
-   * @param bytes of the value, which each replica sends: after a large one the next get is compared
-   *     later
+   * @param bytes the size of the value; a large value delays the next sample, because every replica
+   *     sends it
    */
   void compare(Shown shown, int bytes) {
     long pause = intervalNanos * (bytes / BYTES_PER_INTERVAL);
@@ -160,7 +160,10 @@ public final class StalenessChecks {
     return waiting.poll();
   }
 
-  /** When there are too many, every second one goes: the others are from all of the time. */
+  /**
+   * Queues a sample for a retry. On overflow, drops every other sample, so that the rest still span
+   * the whole period.
+   */
   private synchronized void keep(Shown shown) {
     waiting.add(shown);
     if (waiting.size() > WAITING_MAX) {

@@ -34,16 +34,16 @@ import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Reads in STRONG keyspaces: first a point in the shard's log that the level allows, then the rows
- * at or after it.
+ * Reads in STRONG keyspaces. A read first obtains a log position (read point) that satisfies its
+ * consistency level, then reads rows at or after that position.
  *
- * <p>A read may see more than its point: rows move on meanwhile. What goes into the session token
- * is therefore taken after the rows were read, and is never before what they show.
+ * <p>Entries are applied concurrently, so a read may see data beyond its read point. The index for
+ * the session token is therefore taken after the rows are read, and covers everything they show.
  *
- * <p>Only the log says that a row has expired (protocols.md R9). When this node's clock says so
- * first, the rows are not answered: the leader lets the log decide, and they are read again.
+ * <p>Only the log can expire a row (protocols.md R9). If a row has expired by the local clock but
+ * not yet in the log, the leader appends a tick and the rows are read again.
  *
- * <p>Thread safety: safe for use by several threads.
+ * <p>Thread safety: safe for concurrent use.
  */
 public final class StrongReads {
   private final String self;
@@ -53,9 +53,9 @@ public final class StrongReads {
   private final CoalescedGets gets = new CoalescedGets();
 
   /**
-   * Makes the reads of one node.
+   * Creates the read path.
    *
-   * @param readers reads rows of requests that had to wait for their point
+   * @param readers the executor for reads that had to wait for their read point
    */
   public StrongReads(String self, Executor readers, InstantSource clock) {
     this.self = self;
@@ -70,7 +70,7 @@ public final class StrongReads {
     boolean floorIsOfTheShard =
         header.hasShard() || Scans.isScan(request.operation()) || !keyspace.getHashTags();
     if (level == Level.LEVEL_SESSION && !floorIsOfTheShard) {
-      level = Level.LEVEL_STRONG; // of a client that does not know hash tags
+      level = Level.LEVEL_STRONG; // the client does not support hash tags
     }
     long floor = 0;
     if (level == Level.LEVEL_SESSION) {
@@ -94,7 +94,7 @@ public final class StrongReads {
             read, isOfOneRow(request.operation()) ? Flushes.hereOr(readers) : readers);
   }
 
-  /** How many gets were answered by the lookup of another one. */
+  /** Returns the number of gets that reused another get's lookup. */
   public long coalesced() {
     return gets.coalesced();
   }
@@ -109,8 +109,8 @@ public final class StrongReads {
   }
 
   /**
-   * Adds the row that a compare-and-set met to its outcome, if that was asked for. It is read after
-   * the comparison: who tries again with it has what is at least as new.
+   * Adds the current row to the outcome of a failed compare-and-set, if requested. The row is read
+   * after the comparison, so it is at least as new as the one that was compared.
    */
   CompletionStage<Response> withPresent(
       ShardReplica replica,
@@ -159,7 +159,7 @@ public final class StrongReads {
     return state.session(token).strongFloor(replica.shard().getLineage());
   }
 
-  /** Reads the rows of one request, once its point is known. */
+  /** The row lookup of one request, which runs once the read point is known. */
   private final class Answer {
     private final ShardReplica replica;
     private final int incarnation;

@@ -32,11 +32,11 @@ import io.capstan.v1.Touch;
 import io.capstan.v1.TouchResult;
 import java.util.List;
 
-/** Translates writes between the public contract and the log's commands. Pure. */
+/** Conversions between API write operations and log commands. Stateless. */
 final class StrongWrites {
   private StrongWrites() {}
 
-  /** The log's form of a write operation. */
+  /** Converts a write operation to a log command. */
   static Command command(Operation operation, RequestId id, int keyspaceIncarnation) {
     var command =
         Command.newBuilder()
@@ -144,10 +144,10 @@ final class StrongWrites {
     return batch.build();
   }
 
-  /** The public form of what the log answered to {@code operation}. */
+  /** Converts the log's outcome of {@code operation} to its API form. */
   static Outcome outcome(Operation operation, WriteOutcome done) {
     var outcome = Outcome.newBuilder();
-    // Of a write that may not be looked at, nothing is known.
+    // A denied lookup is an error of the lookup, not the outcome of the write.
     boolean refused = done.getError() == ErrorCode.ERROR_CODE_PERMISSION_DENIED;
     if (operation.hasFindOutcome() && !refused) {
       Outcome found = outcome(operation.getFindOutcome().getWrite(), done);
@@ -233,7 +233,7 @@ final class StrongWrites {
     return result.build();
   }
 
-  /** The keys that a batch writes. */
+  /** Returns the keys that a batch writes. */
   static List<ByteString> keys(BatchWrite batch) {
     return batch.getWritesList().stream().map(StrongWrites::key).toList();
   }
@@ -248,7 +248,7 @@ final class StrongWrites {
     };
   }
 
-  /** Can this write make the data grow? */
+  /** Returns true if the write can increase disk usage. */
   static boolean grows(Operation operation) {
     return switch (operation.getKindCase()) {
       case DELETE, DELETE_RANGE -> false;
@@ -263,7 +263,7 @@ final class StrongWrites {
     };
   }
 
-  /** The length of the longest value that a write carries, in bytes. */
+  /** Returns the size in bytes of the largest value in a write. */
   static int longestValue(Operation operation) {
     return switch (operation.getKindCase()) {
       case PUT -> operation.getPut().getValue().size();
@@ -287,7 +287,7 @@ final class StrongWrites {
     };
   }
 
-  /** Is this an operation that changes rows or sessions? */
+  /** Returns true if the operation modifies rows or sessions. */
   static boolean isWrite(Operation operation) {
     return switch (operation.getKindCase()) {
       case PUT,

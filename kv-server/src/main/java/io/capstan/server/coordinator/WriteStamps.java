@@ -4,20 +4,20 @@ import com.google.protobuf.ByteString;
 import io.capstan.version.Stamp;
 
 /**
- * The stamps that writes in EVENTUAL keyspaces go by: {@link GuardedStamps}.
+ * The source of stamps for writes in EVENTUAL keyspaces. See {@link GuardedStamps}.
  *
- * <p>Thread safety: safe for use by several threads.
+ * <p>Thread safety: safe for concurrent use.
  */
 public interface WriteStamps {
   /**
-   * The stamp of one write.
+   * Returns the stamp for a write.
    *
-   * @param given what came with it; empty: nothing
-   * @throws io.capstan.error.CapstanException when the write must not go on: INVALID_ARGUMENT,
-   *     CLOCK_SKEW, STAMP_TOO_OLD, UNAVAILABLE
+   * @param given the stamp sent by the client, or empty if there is none
+   * @throws io.capstan.error.CapstanException INVALID_ARGUMENT, CLOCK_SKEW, STAMP_TOO_OLD or
+   *     UNAVAILABLE if the write must be rejected
    */
   Stamp of(ByteString given);
 
-  /** Another writer's stamp was seen: what is given to a write that brings none is later. */
+  /** Observes another writer's stamp, so that stamps issued from now on are later. */
   default void seen(Stamp stamp) {}
 }

@@ -1,6 +1,6 @@
 /**
- * From a validated operation to its outcome: which keyspace, which shard, what the level demands,
- * what the receipt says. Decisions only; replication and storage are elsewhere.
+ * Coordination of validated operations: routing to a keyspace and shard, enforcing the consistency
+ * level, and building the receipt. Replication and storage are implemented in other packages.
  */
 @NullMarked
 package io.capstan.server.coordinator;

@@ -3,15 +3,15 @@ package io.capstan.server.core;
 import io.capstan.error.Failure;
 import io.capstan.log.v1.WriteOutcome;
 
-/** What request memory says of a request that is about to be applied. */
+/** The result of looking up a request in the deduplication table before applying it. */
 public sealed interface Admission {
-  /** Never seen: apply it, then remember its outcome. */
+  /** A new request, which must be applied and have its outcome recorded. */
   record Fresh() implements Admission {}
 
-  /** Applied before, with this outcome: answer it again and apply nothing. */
+  /** A retry of an applied request, which gets the recorded outcome and is not applied again. */
   record Duplicate(WriteOutcome outcome) implements Admission {}
 
-  /** Not to be applied, and not remembered either. */
+  /** A rejected request, which is neither applied nor recorded. */
   record Refused(Failure failure, String message) implements Admission {}
 
   Admission FRESH = new Fresh();

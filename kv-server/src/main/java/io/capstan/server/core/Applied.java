@@ -3,9 +3,9 @@ package io.capstan.server.core;
 import io.capstan.log.v1.WriteOutcome;
 
 /**
- * What one write led to.
+ * The result of applying one write.
  *
- * @param outcome what its sender is told
- * @param effect what happens to the row
+ * @param outcome the outcome returned to the client
+ * @param effect the change to the row
  */
 public record Applied(WriteOutcome outcome, Effect effect) {}

@@ -7,11 +7,11 @@ import java.util.LinkedHashMap;
 import java.util.Map;
 
 /**
- * What one batch led to.
+ * The result of applying one batch.
  *
- * @param outcome what its sender is told
- * @param effects the last effect on each key, in the order in which the keys were first written;
- *     empty when the batch was not applied
+ * @param outcome the outcome returned to the client
+ * @param effects the final effect on each key, in order of first write; empty if the batch was not
+ *     applied
  */
 public record BatchApplied(WriteOutcome outcome, Map<ByteString, Effect> effects) {
   public BatchApplied {

@@ -4,8 +4,7 @@ import com.google.protobuf.ByteString;
 import java.util.OptionalLong;
 
 /**
- * A signed 64-bit number as a row holds it: ASCII digits, perhaps behind a minus sign, nothing
- * else.
+ * The row encoding of a signed 64-bit integer: ASCII digits with an optional leading minus sign.
  */
 final class DecimalNumber {
   private static final int LENGTH_MAX = Long.toString(Long.MIN_VALUE).length();
@@ -16,7 +15,7 @@ final class DecimalNumber {
     return ByteString.copyFromUtf8(Long.toString(number));
   }
 
-  /** Empty: the bytes are no number, or one that 64 bits do not hold. */
+  /** Parses a number, or returns empty if the bytes are malformed or overflow 64 bits. */
   static OptionalLong parse(ByteString text) {
     if (!isDecimal(text)) {
       return OptionalLong.empty();

@@ -1,14 +1,14 @@
 package io.capstan.server.core;
 
-/** What a write does to the row of its key. */
+/** The change that a write makes to a row. */
 public sealed interface Effect {
-  /** The row stays as it is. */
+  /** Leaves the row unchanged. */
   record None() implements Effect {}
 
-  /** The row becomes this one. */
+  /** Stores the given row. */
   record Store(Row row) implements Effect {}
 
-  /** The row goes away and leaves nothing behind: a log has no use for tombstones. */
+  /** Removes the row. Log-replicated shards need no tombstones. */
   record Remove() implements Effect {}
 
   Effect NONE = new None();

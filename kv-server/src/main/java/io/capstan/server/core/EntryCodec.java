@@ -7,22 +7,23 @@ import java.io.IOException;
 import java.nio.ByteBuffer;
 
 /**
- * The bytes of one entry in a shard's log: a format byte, then the {@link ShardEntry}.
+ * The encoding of a shard log entry: a format byte followed by the {@link ShardEntry}.
  *
- * <p>No checksum: the log has its own.
+ * <p>There is no checksum, because the log has its own.
  */
 public final class EntryCodec {
   /** The format of releases 1 and 2. */
   public static final int FORMAT = 1;
 
   /**
-   * The format of entries with the leader's age, which release 2 would misapply. It stops at them.
+   * The format of entries that carry the leader's age. Release 2 would misapply them, so this
+   * format makes it stop.
    */
   public static final int FORMAT_MAX = 2;
 
   private EntryCodec() {}
 
-  /** The inverse of {@link #decode}. */
+  /** Encodes an entry in the lowest format that can represent it. */
   public static byte[] encode(ShardEntry entry) {
     byte[] bytes = new byte[1 + entry.getSerializedSize()];
     bytes[0] = (byte) (entry.hasLeaderAgeMillis() ? FORMAT_MAX : FORMAT);
@@ -35,9 +36,9 @@ public final class EntryCodec {
   }
 
   /**
-   * Reads an entry; nothing of the result refers to the buffer, and its position stays.
+   * Decodes an entry without changing the buffer's position or retaining a reference to it.
    *
-   * @throws UnknownCommandException when the bytes are not an entry of a known format
+   * @throws UnknownCommandException if the bytes are not an entry in a known format
    */
   public static ShardEntry decode(ByteBuffer bytes) {
     ByteBuffer rest = bytes.duplicate();

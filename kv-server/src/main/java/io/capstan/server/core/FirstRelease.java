@@ -3,11 +3,11 @@ package io.capstan.server.core;
 import io.capstan.log.v1.Command;
 import io.capstan.log.v1.Write;
 
-/** Which commands of a shard's log the first release, commit 53c4fc9, can apply. Pure. */
+/** The set of shard log commands that release 1 can apply. Stateless. */
 public final class FirstRelease {
   private FirstRelease() {}
 
-  /** Whether its replicas go on from such a command; at all others they stop. */
+  /** Returns true if release 1 can apply the command. Its replicas stop at any other command. */
   public static boolean knows(Command command) {
     return switch (command.getKindCase()) {
       case WRITE -> knows(command.getWrite());

@@ -21,15 +21,15 @@ import java.util.TreeMap;
 import java.util.stream.Collectors;
 
 /**
- * The keyspaces with history in one shard, and their commands. Each change goes into the history
- * and into the plain rows.
+ * The state machine for a shard's keyspaces with history. Each change is written both to the
+ * history and to the plain rows.
  *
  * <p>Thread safety: confined to the apply thread.
  */
 final class Histories {
   private final Map<Integer, HistoryHead> heads = new TreeMap<>(Integer::compareUnsigned);
 
-  // Of the entry that is being applied.
+  // The histories touched by the entry being applied.
   private final Map<Integer, History> open = new HashMap<>();
   private Budget budget = new Budget();
   private long timeMillis;
@@ -38,7 +38,9 @@ final class Histories {
     heads.put(keyspace, head);
   }
 
-  /** The lease time from which an entry has work here; {@link Long#MAX_VALUE}: never. */
+  /**
+   * Returns the lease time at which maintenance is next due, or {@link Long#MAX_VALUE} if none is.
+   */
   long dueMillis() {
     long due = Long.MAX_VALUE;
     for (HistoryHead head : heads.values()) {
@@ -65,7 +67,10 @@ final class Histories {
     history(keyspace, rows).raiseRevision(floor);
   }
 
-  /** Begins an entry with what is due. Histories go by lease time ({@link ShardTime}). */
+  /**
+   * Begins an entry and runs any maintenance that is due. Histories use lease time ({@link
+   * ShardTime}).
+   */
   void begin(long leaseTimeMillis, long index, Rows rows) {
     timeMillis = leaseTimeMillis;
     budget = new Budget();
@@ -77,7 +82,7 @@ final class Histories {
         });
   }
 
-  /** Ends an entry, and says what it has added, by keyspace. */
+  /** Finishes an entry and returns the revisions that it added, by keyspace. */
   Map<Integer, History.Added> finish() {
     if (open.isEmpty()) {
       return Map.of();
@@ -100,7 +105,7 @@ final class Histories {
   /**
    * Applies one command.
    *
-   * @param rangeRowsMax what a deletion of a range may take away
+   * @param rangeRowsMax the maximum number of rows that a range delete may remove
    */
   WriteOutcome apply(
       HistoryCommand command, int keyspace, LogVersion at, int rangeRowsMax, Rows rows) {
@@ -140,7 +145,10 @@ final class Histories {
     }
   }
 
-  /** A sum lives as long as the number that was there; every other write ends the row's lease. */
+  /**
+   * Converts effects to history writes. An increment keeps the row's lease; every other write
+   * detaches it.
+   */
   private static List<History.Write> writes(List<Write> asked, Map<ByteString, Effect> effects) {
     Set<ByteString> sums =
         asked.stream().filter(Write::hasIncrement).map(Write::getKey).collect(Collectors.toSet());

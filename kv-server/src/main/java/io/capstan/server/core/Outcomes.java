@@ -3,17 +3,17 @@ package io.capstan.server.core;
 import io.capstan.error.Failure;
 import io.capstan.log.v1.WriteOutcome;
 
-/** The outcomes that several commands share. */
+/** Outcomes shared by several commands. */
 final class Outcomes {
   static final WriteOutcome DONE = WriteOutcome.newBuilder().setApplied(true).build();
 
-  /** Of a write whose outcome was asked for before it had one. */
+  /** The outcome of a write that was fenced by an outcome lookup before it was applied. */
   static final WriteOutcome FENCED =
       refused(Failure.FENCED, "the write had not happened when its outcome was asked for");
 
   private Outcomes() {}
 
-  /** The command changed nothing, and never will. */
+  /** Returns the outcome of a command that was rejected and had no effect. */
   static WriteOutcome refused(Failure failure, String message) {
     return WriteOutcome.newBuilder().setError(failure.proto()).setMessage(message).build();
   }

@@ -6,18 +6,18 @@ import io.capstan.version.Version;
 import org.jspecify.annotations.Nullable;
 
 /**
- * What a key holds.
+ * The value stored under a key, with its metadata.
  *
- * @param flags one byte of bits that say how to read the payload; 0: the user's own bytes
- * @param expiryMillis the shard time from which the row is gone; 0: never
- * @param version names the write that made the row
+ * @param flags one byte of flags that describe the payload; 0 for a plain user value
+ * @param expiryMillis the shard time at which the row expires, or 0 for never
+ * @param version the version of the write that produced the row
  * @param payload the user's value
- * @param seen of a write on its way in an EVENTUAL keyspace: the version of the row that its writer
- *     has seen last; null: none, or the row is at rest
+ * @param seen for an in-flight write in an EVENTUAL keyspace, the version that its writer last saw;
+ *     null if there is none or the row is already stored
  */
 public record Row(
     int flags, long expiryMillis, Version version, ByteString payload, @Nullable Stamp seen) {
-  /** The bit of a row that says that its key was deleted. In EVENTUAL keyspaces only. */
+  /** The flag that marks a tombstone. Used only in EVENTUAL keyspaces. */
   public static final int DELETED = 1;
 
   public Row {
@@ -29,22 +29,22 @@ public record Row(
     }
   }
 
-  /** A row at rest, or a write whose writer has seen none. */
+  /** Creates a row without a seen version. */
   public Row(int flags, long expiryMillis, Version version, ByteString payload) {
     this(flags, expiryMillis, version, payload, null);
   }
 
-  /** The same as the write of somebody who has seen this version of the row. */
+  /** Returns a copy with the version that the writer last saw. */
   public Row withSeen(@Nullable Stamp last) {
     return new Row(flags, expiryMillis, version, payload, last);
   }
 
-  /** A row of the user's own bytes that never expires. */
+  /** Returns a plain row that never expires. */
   public static Row of(Version version, ByteString payload) {
     return new Row(0, 0, version, payload);
   }
 
-  /** What a delete leaves in an EVENTUAL keyspace. */
+  /** Returns the tombstone that a delete writes in an EVENTUAL keyspace. */
   public static Row tombstone(Version version) {
     return new Row(DELETED, 0, version, ByteString.EMPTY);
   }
@@ -53,7 +53,10 @@ public record Row(
     return (flags & DELETED) != 0;
   }
 
-  /** Whether a reader finds a value in it, at a moment of the clock that its expiry goes by. */
+  /**
+   * Returns true if the row is neither deleted nor expired at the given time, which must be on the
+   * same clock as its expiry.
+   */
   public boolean isLiveAt(long nowMillis) {
     return !isDeleted() && (expiryMillis == 0 || nowMillis < expiryMillis);
   }

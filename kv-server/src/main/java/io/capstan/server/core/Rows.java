@@ -5,24 +5,22 @@ import io.capstan.log.v1.DeleteRange;
 import io.capstan.server.core.history.Records;
 import org.jspecify.annotations.Nullable;
 
-/**
- * The rows of one shard as its commands see and change them, earlier commands' changes included.
- */
+/** A mutable view of one shard's rows, including the changes made by earlier commands. */
 public interface Rows {
-  /** Null: no row. */
+  /** Returns the row, or null if there is none. */
   @Nullable Row get(int keyspaceIncarnation, ByteString key);
 
   void change(int keyspaceIncarnation, ByteString key, Effect effect);
 
   /**
-   * Takes away rows that are gone from this shard time on: of each keyspace in the order of their
-   * expiry, keyspace by keyspace, until there are no more or so many are taken. Comes before the
-   * entry's commands.
+   * Removes up to {@code rowsMax} rows that have expired by the given shard time, keyspace by
+   * keyspace and in expiry order within each. Called before the entry's commands are applied.
    */
   void expire(long shardTimeMillis, int rowsMax);
 
   /**
-   * Takes away the first rows of a range, at most so many, and those that have expired with them.
+   * Removes up to {@code rowsMax} rows from the start of a range, together with expired rows among
+   * them.
    *
    * @param rowsMax at least 1
    */
@@ -30,16 +28,16 @@ public interface Rows {
       int keyspaceIncarnation, DeleteRange range, long shardTimeMillis, int rowsMax);
 
   /**
-   * What was taken away of a range.
+   * The result of a range delete.
    *
-   * @param rows those that had not expired
-   * @param next where the rest of the range begins; empty: nothing is left
+   * @param rows the number of unexpired rows removed
+   * @param next the start of the remaining range, or empty if the range is exhausted
    */
   record Removed(long rows, ByteString next) {}
 
-  /** The history of a keyspace, which changes with the rows. */
+  /** Returns the history records of a keyspace, which are updated together with the rows. */
   Records.Writable history(int keyspaceIncarnation);
 
-  /** Takes away every row of that life of a keyspace, and its history. */
+  /** Removes all rows and the history of a keyspace incarnation. */
   void drop(int keyspaceIncarnation);
 }

@@ -9,12 +9,13 @@ import java.util.Map;
 import java.util.TreeMap;
 
 /**
- * The outcomes of one client session's recent requests, so that a retry gets the first one's.
+ * The deduplication state of one client session: the outcomes of its recent requests, so that a
+ * retry gets the original outcome.
  *
- * <p>The window starts at the first incomplete sequence number, as the client reports it, and is
- * {@link Limits#SESSION_WINDOW} long. What is below it is forgotten, what is beyond it is refused,
- * so at most that many outcomes are held (protocols.md R6; Lee et al., "Implementing
- * Linearizability at Large Scale and Low Latency", SOSP 2015, section 4, has the same shape).
+ * <p>The window starts at the first incomplete sequence number reported by the client and spans
+ * {@link Limits#SESSION_WINDOW} numbers. Outcomes below the window are discarded and requests
+ * beyond it are rejected, which bounds the number of stored outcomes (protocols.md R6; compare Lee
+ * et al., "Implementing Linearizability at Large Scale and Low Latency", SOSP 2015, section 4).
  *
  * <p>Thread safety: confined to the apply thread.
  */
@@ -33,20 +34,23 @@ public final class SessionMemory {
   }
 
   /**
-   * A session without requests; the first one has sequence number 1.
+   * Returns a new session, whose first request has sequence number 1.
    *
-   * @param user who may use it; empty: everybody
+   * @param user the session's owner, or empty to allow any user
    */
   public static SessionMemory opened(String user, long shardTimeMillis) {
     return new SessionMemory(user, 1, shardTimeMillis);
   }
 
-  /** Whether a user may use it. The administrator may, to find out what became of a write. */
+  /**
+   * Returns true if the user may use this session. The administrator always may, in order to look
+   * up the outcome of a write.
+   */
   boolean isFor(String asking) {
     return user.isEmpty() || user.equals(asking) || asking.equals(ADMINISTRATOR);
   }
 
-  /** The inverse of {@link #toRecord}. */
+  /** Restores a session from the result of {@link #toRecord}. */
   public static SessionMemory fromRecord(SessionRecord row) {
     SessionMemory memory =
         new SessionMemory(row.getUser(), row.getFirstIncomplete(), row.getLastUsedMillis());
@@ -56,7 +60,10 @@ public final class SessionMemory {
     return memory;
   }
 
-  /** Outcomes in the order of their sequence numbers: equal memories give equal bytes. */
+  /**
+   * Returns the persistent form. Outcomes are sorted by sequence number, so equal states serialize
+   * identically.
+   */
   public SessionRecord toRecord() {
     return SessionRecord.newBuilder()
         .setFirstIncomplete(firstIncomplete)
@@ -67,9 +74,11 @@ public final class SessionMemory {
   }
 
   /**
-   * Moves the window up to where the client says it starts, never back, and looks the request up.
+   * Advances the window to the start reported by the client, never backward, and looks up the
+   * request.
    *
-   * @param firstIncompleteSeen what the request carries; a late duplicate carries an old one
+   * @param firstIncompleteSeen the window start in the request, which is outdated in a delayed
+   *     duplicate
    */
   public Admission admit(long sequence, long firstIncompleteSeen) {
     forgetBelow(firstIncompleteSeen);
@@ -85,7 +94,7 @@ public final class SessionMemory {
     return first == null ? Admission.FRESH : new Admission.Duplicate(first.getOutcome());
   }
 
-  /** Keeps the outcome of a request that was admitted as {@link Admission.Fresh} just now. */
+  /** Records the outcome of a request that was just admitted as {@link Admission.Fresh}. */
   public void remember(long sequence, WriteOutcome outcome) {
     if (sequence < firstIncomplete || sequence - firstIncomplete >= Limits.SESSION_WINDOW) {
       throw new IllegalStateException(
@@ -97,7 +106,7 @@ public final class SessionMemory {
     }
   }
 
-  /** Notes that the session is alive. */
+  /** Updates the time of last use. */
   void touch(long shardTimeMillis) {
     lastUsedMillis = Math.max(lastUsedMillis, shardTimeMillis);
   }

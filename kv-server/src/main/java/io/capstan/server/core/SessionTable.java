@@ -14,30 +14,32 @@ import java.util.TreeSet;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The client sessions of one shard, as its log registered them (protocols.md R6).
+ * The deduplication table of one shard: the client sessions registered in its log (protocols.md
+ * R6).
  *
- * <p>A session goes when it has been idle too long, by shard time and never by a clock, or when
- * there are too many: then the one used longest ago, the lower id first. Both bounds are part of
- * the replicated state machine: replicas with different ones would part, so they are constants.
+ * <p>A session expires when it has been idle too long, measured in shard time rather than by a
+ * local clock. When the table is full, the least recently used session is evicted, with ties going
+ * to the lower id. Both limits are constants because replicas with different limits would diverge.
  *
- * <p>Invariant: {@code byLastUse} has exactly one element for each session. Thread safety: confined
- * to the apply thread.
+ * <p>Invariant: {@code byLastUse} has exactly one element per session.
+ *
+ * <p>Thread safety: confined to the apply thread.
  */
 public final class SessionTable {
-  /** A session is forgotten when it was not used for longer than this, in milliseconds. */
+  /** The idle time after which a session expires, in milliseconds. */
   public static final long IDLE_MILLIS_MAX = 3_600_000;
 
-  /** The most sessions that one shard remembers. */
+  /** The maximum number of sessions per shard. */
   public static final int SESSIONS_MAX = 20_000;
 
   private static final int POSITION_BITS = LogVersion.POSITION_BITS;
 
-  /** The most commands that one entry may have, so that each could open a session. */
+  /** The maximum number of commands per entry, such that each can be given a unique session id. */
   public static final int ENTRY_COMMANDS_MAX = 1 << POSITION_BITS;
 
   private final Map<Long, SessionMemory> sessions = new HashMap<>();
   private final NavigableSet<LastUse> byLastUse = new TreeSet<>();
-  // Present: to be written. Empty: to be deleted.
+  // Pending changes: a present value is to be written, an empty one deleted.
   private final TreeMap<Long, Optional<SessionMemory>> changes = new TreeMap<>();
 
   private record LastUse(long millis, long session) implements Comparable<LastUse> {
@@ -49,9 +51,10 @@ public final class SessionTable {
   }
 
   /**
-   * The id of a session opened by the command at this place; never 0, which means no session.
+   * Returns the id of a session opened at the given log position. Never returns 0, which means no
+   * session.
    *
-   * @param position of the command in its entry, from 0
+   * @param position the zero-based position of the command in its entry
    */
   public static long idOf(long index, int position) {
     if (index < 1 || index > Long.MAX_VALUE >> POSITION_BITS) {
@@ -65,9 +68,9 @@ public final class SessionTable {
   }
 
   /**
-   * Registers a session under an id that no session ever had.
+   * Registers a session under an id that was never used before.
    *
-   * @param user who may use it; empty: everybody
+   * @param user the session's owner, or empty to allow any user
    */
   public void open(long session, String user, long shardTimeMillis) {
     if (sessions.size() == SESSIONS_MAX) {
@@ -78,12 +81,12 @@ public final class SessionTable {
     changes.put(session, Optional.of(memory));
   }
 
-  /** Takes back a session that was written before, when a replica starts. */
+  /** Restores a persisted session when the replica starts. */
   public void restore(long session, SessionRecord row) {
     register(session, SessionMemory.fromRecord(row));
   }
 
-  /** Looks a request of a user up, and notes that its session is alive. */
+  /** Looks up a user's request and updates its session's time of last use. */
   public Admission admit(
       long session, String user, long sequence, long firstIncomplete, long shardTimeMillis) {
     SessionMemory memory = sessions.get(session);
@@ -101,7 +104,7 @@ public final class SessionTable {
     return memory.admit(sequence, firstIncomplete);
   }
 
-  /** Keeps the outcome of a request that was admitted as {@link Admission.Fresh} just now. */
+  /** Records the outcome of a request that was just admitted as {@link Admission.Fresh}. */
   public void remember(long session, long sequence, WriteOutcome outcome) {
     SessionMemory memory = find(session);
     if (memory == null) {
@@ -110,14 +113,14 @@ public final class SessionTable {
     memory.remember(sequence, outcome);
   }
 
-  /** Forgets the sessions that have been idle too long. */
+  /** Removes the sessions that have been idle too long. */
   public void expire(long shardTimeMillis) {
     while (!byLastUse.isEmpty() && shardTimeMillis - byLastUse.first().millis() > IDLE_MILLIS_MAX) {
       forget(byLastUse.first().session());
     }
   }
 
-  /** Null: not known, never opened or forgotten. */
+  /** Returns the session, or null if it was never opened or has been removed. */
   public @Nullable SessionMemory find(long session) {
     return sessions.get(session);
   }
@@ -127,8 +130,8 @@ public final class SessionTable {
   }
 
   /**
-   * The sessions that changed since the last call, in the order of their ids: each one's memory as
-   * it is now, or empty when it was forgotten.
+   * Returns the sessions changed since the last call, sorted by id. Each maps to its current state,
+   * or to empty if it was removed.
    */
   public SortedMap<Long, Optional<SessionRecord>> takeChanges() {
     TreeMap<Long, Optional<SessionRecord>> taken = new TreeMap<>();

@@ -23,41 +23,54 @@ import java.util.TreeSet;
 import java.util.function.Supplier;
 
 /**
- * What a STRONG shard holds beside its rows: its time, its client sessions and the keyspaces whose
- * drop it has applied; and the one place where entries of the log change all of it.
+ * The replicated state machine of a STRONG shard. It holds the shard time, the client sessions and
+ * the set of dropped keyspaces, and is the only place where log entries change this state and the
+ * rows.
  *
- * <p>Commands take effect one after the other, as if each were an entry of its own. Request memory
- * covers writes, batches and deletions of ranges; it is asked before the keyspace is, so a retry of
- * a write that took effect before a drop is told so (protocols.md R6, R8). Whoever asks for the
- * outcome of a write that has none uses up its id. The other commands may be repeated at will.
+ * <p>Commands are applied sequentially, as if each were a separate entry. Writes, batches and range
+ * deletes are deduplicated. Deduplication precedes the keyspace check, so a retry of a write
+ * applied before a drop gets its original outcome (protocols.md R6, R8). Looking up the outcome of
+ * an unapplied write fences its request id. All other commands are safe to repeat.
  *
- * <p>After an exception the state is undefined. Thread safety: confined to the apply thread.
+ * <p>The state is undefined after an exception.
+ *
+ * <p>Thread safety: confined to the apply thread.
  */
 public final class ShardState {
-  /** How many expired rows an entry takes away; more when it makes more, so that none pile up. */
+  /**
+   * The minimum quota of expired rows to remove per entry. Entries that write many rows get more,
+   * to avoid a backlog.
+   */
   private static final int EXPIRED_ROWS_MIN = 256;
 
-  /** How many rows all deletions of ranges in an entry may take away, shared out evenly. */
+  /**
+   * The total number of rows that the range deletes of one entry may remove, divided evenly among
+   * them.
+   */
   private static final int RANGE_ROWS_MAX = 1000;
 
   /**
-   * While there are leases, the most time without an entry. A failover extends them by that much.
+   * The maximum time between entries while leases exist. A failover can extend a lease by this
+   * much.
    */
   private static final long LEASE_TICK_MILLIS = 5000;
 
   private ShardTime time = ShardTime.ZERO;
   private long versionOffset;
-  // Of the entry that is being applied: what each deletion of a range may take away.
+  // The row limit of each range delete in the entry being applied.
   private int rangeRowsMax;
   private final SessionTable sessions = new SessionTable();
   private final Histories histories = new Histories();
   private Map<Integer, History.Added> added = Map.of();
   private final TreeSet<Integer> droppedKeyspaces = new TreeSet<>(Integer::compareUnsigned);
 
-  /** A shard that has applied nothing. */
+  /** Creates the state of a shard that has applied no entries. */
   public ShardState() {}
 
-  /** A shard as its own record had it; sessions come next, one {@link #restoreSession} each. */
+  /**
+   * Restores the state from its persistent record. The caller must then call {@link
+   * #restoreSession} for each session.
+   */
   public static ShardState fromRecord(AppliedRecord row) {
     ShardState state = new ShardState();
     state.time = ShardTime.of(row);
@@ -74,13 +87,14 @@ public final class ShardState {
     histories.restore(keyspaceIncarnation, head);
   }
 
-  /** What the last entry has added to histories, by keyspace. */
+  /** Returns the revisions that the last entry added, by keyspace. */
   public Map<Integer, History.Added> added() {
     return added;
   }
 
   /**
-   * Returns the wall-clock time from which leases or histories need an entry; the highest: never.
+   * Returns the wall-clock time at which leases or histories next need an entry, or {@link
+   * Long#MAX_VALUE} for never.
    */
   public long historyDueMillis() {
     long due = time.leaseToWall(histories.dueMillis());
@@ -116,12 +130,12 @@ public final class ShardState {
     return sessions.size();
   }
 
-  /** The incarnations of the keyspaces whose drop this shard has applied. */
+  /** Returns the incarnations of the keyspaces whose drop this shard has applied. */
   public Set<Integer> droppedKeyspaces() {
     return Set.copyOf(droppedKeyspaces);
   }
 
-  /** The state but for the sessions, as it is after the entry at this place. */
+  /** Returns the persistent form of the state, excluding sessions, as of the given entry. */
   public AppliedRecord toRecord(long term, long index) {
     return AppliedRecord.newBuilder()
         .setTerm(term)
@@ -142,8 +156,9 @@ public final class ShardState {
   /**
    * Applies one entry.
    *
-   * @param index of the entry, higher than that of every entry before
-   * @return one outcome a command, in their order; that of an opened session has its id as number
+   * @param index the entry's index, which must be higher than that of every earlier entry
+   * @return one outcome per command, in order; the outcome of opening a session has the id in its
+   *     number field
    */
   public List<WriteOutcome> apply(ShardEntry entry, long index, Rows rows) {
     if (entry.getCommandsCount() > SessionTable.ENTRY_COMMANDS_MAX) {
@@ -225,7 +240,9 @@ public final class ShardState {
     return WriteOutcome.newBuilder().setApplied(true).setExisted(existed).build();
   }
 
-  /** The outcome that the command's id has; the first command with it takes effect. */
+  /**
+   * Applies a command at most once per request id, and returns the outcome recorded for that id.
+   */
   private WriteOutcome once(Command command, Supplier<WriteOutcome> effect) {
     Admission admission =
         sessions.admit(
@@ -241,7 +258,7 @@ public final class ShardState {
       return Outcomes.refused(refused.failure(), refused.message());
     }
     WriteOutcome outcome = effect.get();
-    // What did not fit into this entry is tried again under the same id.
+    // A command that exceeded this entry's budget will be retried with the same id.
     if (outcome.getError() != Failure.OVERLOADED.proto()) {
       sessions.remember(command.getSession(), command.getSequence(), outcome);
     }

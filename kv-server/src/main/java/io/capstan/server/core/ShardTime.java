@@ -6,13 +6,13 @@ import io.capstan.log.v1.ShardEntry;
 /**
  * The replicated clock of a shard (protocols.md R9), in milliseconds. Immutable.
  *
- * <p>Shard time decides when rows expire, and lease time when leases end. Neither ever goes back,
- * so nothing that has expired comes back, whatever the wall clocks do.
+ * <p>Rows expire by shard time, and leases by lease time. Both are monotonic, so nothing that has
+ * expired reappears, however the wall clocks change.
  *
- * @param millis shard time
- * @param offsetMillis what is added to wall-clock time to get shard time; zero until a {@link
+ * @param millis the shard time
+ * @param offsetMillis the amount added to wall-clock time to get shard time; zero until a {@link
  *     #reset}
- * @param leasePauseMillis what is subtracted from shard time to get lease time
+ * @param leasePauseMillis the amount subtracted from shard time to get lease time
  */
 public record ShardTime(long millis, long offsetMillis, long leasePauseMillis) {
   public static final ShardTime ZERO = new ShardTime(0, 0, 0);
@@ -61,7 +61,10 @@ public record ShardTime(long millis, long offsetMillis, long leasePauseMillis) {
     return Math.max(millis, wallMillis + offsetMillis) - leasePauseMillis;
   }
 
-  /** Returns a row that is live in shard time with its expiry in wall-clock time. */
+  /**
+   * Returns the row with its expiry converted to wall-clock time. The row must be live in shard
+   * time.
+   */
   public Row withWallExpiry(Row row) {
     return offsetMillis == 0 || row.expiryMillis() == 0
         ? row

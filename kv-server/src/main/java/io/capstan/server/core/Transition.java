@@ -16,16 +16,18 @@ import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The transition function of a STRONG shard: (write, row) to (outcome, effect). Schneider,
+ * The transition function of a STRONG shard, from (write, row) to (outcome, effect). See Schneider,
  * "Implementing fault-tolerant services using the state machine approach", section 2.
  *
- * <p>A write that cannot be done is an outcome like any other, the same on every replica. An
- * exception means that this release does not know the command: the replica must stop.
+ * <p>A rejected write is an ordinary outcome, identical on every replica. An exception means that
+ * this release does not know the command, and the replica must stop.
  */
 public final class Transition {
   private Transition() {}
 
-  /** Whether the write's result depends on the row that is there; otherwise nobody need read it. */
+  /**
+   * Returns true if the write depends on the current row. Otherwise the caller can skip reading it.
+   */
   public static boolean readsCurrent(Write write) {
     return write.getKindCase() != Write.KindCase.PUT;
   }
@@ -33,10 +35,10 @@ public final class Transition {
   /**
    * Applies one write.
    *
-   * @param current the row of the write's key, null for none; ignored unless {@link #readsCurrent}.
-   *     One that has expired counts as none
-   * @param version the version of the row to be made; no other write of this key ever has it
-   * @param shardTimeMillis what the row's life is counted from
+   * @param current the key's current row, or null if there is none; ignored unless {@link
+   *     #readsCurrent}. An expired row counts as absent
+   * @param version the version of the new row, unique among all writes of this key
+   * @param shardTimeMillis the time from which the row's TTL is counted
    */
   public static Applied apply(
       Write write, @Nullable Row current, LogVersion version, long shardTimeMillis) {
@@ -57,13 +59,14 @@ public final class Transition {
   }
 
   /**
-   * Applies the writes of a batch in order, each to what the ones before it left; all or none.
+   * Applies the writes of a batch atomically and in order. Each write sees the effects of the
+   * previous ones.
    *
-   * <p>When a compare-and-set does not hold, the outcome's parts end with it, and those before it
-   * are blank, for they were undone. When a write is refused, so is the batch.
+   * <p>If a compare-and-set fails, it is the last part of the outcome, and the earlier parts are
+   * blank because they were rolled back. If any write is rejected, the whole batch is rejected.
    *
-   * @param read the rows as they are before the batch
-   * @param version of all rows that the batch makes
+   * @param read returns rows as they were before the batch
+   * @param version the version of all rows that the batch writes
    */
   public static BatchApplied applyBatch(
       Batch batch,
@@ -89,7 +92,7 @@ public final class Transition {
     return new BatchApplied(outcome.setVersion(bytes(version)).build(), effects);
   }
 
-  /** The shard time from which a row is gone; 0: never. What is beyond all numbers is the last. */
+  /** Returns the expiry in shard time, or 0 for never. Saturates at {@link Long#MAX_VALUE}. */
   private static long expiry(long shardTimeMillis, long ttlMillis) {
     if (ttlMillis == 0) {
       return 0;
@@ -138,9 +141,9 @@ public final class Transition {
   }
 
   /**
-   * The sum lives as long as the number that was there.
+   * Applies an increment, which keeps the expiry of an existing row.
    *
-   * @param firstExpiryMillis when the sum is gone if there was none; 0: never
+   * @param firstExpiryMillis the expiry if the row is new, or 0 for never
    */
   private static Applied increment(
       long delta, long firstExpiryMillis, @Nullable Row current, LogVersion version) {
@@ -172,7 +175,10 @@ public final class Transition {
     return new Applied(stored.outcome().toBuilder().setExisted(true).build(), stored.effect());
   }
 
-  /** The change, whose outcome has the value that was there. */
+  /**
+   * Adds the previous value to the outcome of a change, or rejects the change if that value is too
+   * large.
+   */
   private static Applied telling(@Nullable Row before, Applied change) {
     if (before == null) {
       return change;
@@ -191,7 +197,10 @@ public final class Transition {
     return new Applied(outcome, change.effect());
   }
 
-  /** A sum overflows exactly when it has the sign of neither operand (Hacker's Delight, 2-13). */
+  /**
+   * Returns true if the sum overflowed, that is, its sign differs from that of both operands
+   * (Hacker's Delight, 2-13).
+   */
   private static boolean overflows(long a, long b, long sum) {
     return ((a ^ sum) & (b ^ sum)) < 0;
   }
@@ -212,7 +221,7 @@ public final class Transition {
         refusal.toBuilder()
             .setMessage(
                 String.format(
-                    Locale.ROOT, // the outcome is replicated: no node's own language
+                    Locale.ROOT, // outcomes are replicated, so they must not depend on the locale
                     "write %d of %d in the batch: %s",
                     position + 1,
                     batch.getWritesCount(),

@@ -1,8 +1,8 @@
 package io.capstan.server.core;
 
 /**
- * An entry of the log that this release cannot read: a bug, or a log written by a later release.
- * The replica must stop, for going on would part it from the others.
+ * Thrown for a log entry that this release cannot read, because of a bug or because a later release
+ * wrote it. The replica must stop, since continuing would make it diverge.
  */
 public final class UnknownCommandException extends RuntimeException {
   public UnknownCommandException(String what) {

@@ -5,16 +5,16 @@ import io.capstan.error.Failure;
 
 /**
  * The number from which versions and revisions continue after a restore or a recovery (protocols.md
- * R17). Pure.
+ * R17). Stateless.
  *
- * <p>The old cluster may have gone on after its backup, and may have been restored before, so no
- * gap above the backup is safe. The floor is the time in microseconds since 1970 instead. A shard
- * issues fewer than one index or revision per microsecond, so its counters never overtake that
- * time. The floor stays below 2<sup>53</sup>, which JSON numbers and {@code LogVersion.number} can
- * hold.
+ * <p>The old cluster may have kept running after its backup, and may have been restored before, so
+ * no fixed gap above the backup is safe. The floor is instead the time in microseconds since 1970.
+ * A shard issues fewer than one index or revision per microsecond, so its counters never overtake
+ * that time. The floor stays below 2<sup>53</sup>, which JSON numbers and {@code LogVersion.number}
+ * can hold.
  */
 public final class VersionFloor {
-  /** Microseconds at some time in the year 2112. A later clock is wrong. */
+  /** The latest plausible clock reading in microseconds, which falls in the year 2112. */
   private static final long CLOCK_MAX = 1L << 52;
 
   private static final long KNOWN_MAX = CLOCK_MAX + (1L << 50);
@@ -31,9 +31,9 @@ public final class VersionFloor {
   }
 
   /**
-   * Checks a known number that a client has sent.
+   * Validates a highest known number sent by a client.
    *
-   * @throws CapstanException INVALID_ARGUMENT if no cluster issues such a number
+   * @throws CapstanException INVALID_ARGUMENT if no cluster can have issued the number
    */
   public static void check(long known) {
     if (known < 0 || known > KNOWN_MAX) {

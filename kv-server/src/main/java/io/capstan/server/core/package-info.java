@@ -1,7 +1,7 @@
 /**
- * What commands mean: the pure functions that every replica of a shard runs over the same log, so
- * that all come to the same rows, the same request memory and the same answers. No I/O, clock,
- * thread or randomness; it depends on the JDK, protobuf and kv-proto alone. Start with {@link
+ * The deterministic state machine that every replica of a shard runs over the same log, so that all
+ * reach the same rows, deduplication table and outcomes. It uses no I/O, clocks, threads or
+ * randomness, and depends only on the JDK, protobuf and kv-proto. Start with {@link
  * io.capstan.server.core.Transition}, then {@link io.capstan.server.core.ShardState}.
  */
 @NullMarked

@@ -12,24 +12,30 @@ import java.util.TreeSet;
 import java.util.stream.Collectors;
 
 /**
- * Checks leases, each of which has one key and one row.
+ * The checker for leases, each of which has one key and one row.
  *
- * @param keepTheirTime none is gone within its time after a renewal was asked for, unless it was
- *     revoked; and none is there that was left alone for long
- * @param stayEnded none is seen after it was revoked, or seen to be gone
+ * @param keepTheirTime no lease expires within its TTL after a renewal was requested, unless it is
+ *     revoked, and no lease survives long without renewal
+ * @param stayEnded no lease is observed after it was revoked or observed to have ended
  */
 public record LeaseChecker(Verdict keepTheirTime, Verdict stayEnded) {
-  /** Stores count in milliseconds, by a clock that may run a little faster than the history's. */
+  /**
+   * The tolerance for stores that count in milliseconds, on a clock that may run slightly faster
+   * than the history's.
+   */
   private static final Duration SLACK = Duration.ofMillis(20);
 
-  /** In which the store has answered: it may give a lease new time when it gets another leader. */
+  /**
+   * The maximum survival time of an unrenewed lease. Only seconds in which the store responded
+   * count, because a leader change may extend leases.
+   */
   private static final int SECONDS_LEFT_ALONE_MAX = 10;
 
   /**
-   * Checks them.
+   * Checks the leases of a history.
    *
-   * @param operations {@code grant}, {@code renew}, {@code revoke} and {@code read-leased}, in
-   *     order
+   * @param operations the {@code grant}, {@code renew}, {@code revoke} and {@code read-leased}
+   *     operations, in order
    */
   public static LeaseChecker of(List<Operation> operations, Duration time) {
     NavigableSet<Long> served =
@@ -53,7 +59,7 @@ public record LeaseChecker(Verdict keepTheirTime, Verdict stayEnded) {
     return new LeaseChecker(lasting.verdict(), ending.verdict());
   }
 
-  /** Up to when a lease lasts that an acknowledged request has granted or renewed. */
+  /** Returns the time until which an acknowledged grant or renewal guarantees the lease. */
   static long sureUntil(Operation request, Duration time) {
     return request.invoke().nanos() + time.minus(SLACK).toNanos();
   }
@@ -97,7 +103,7 @@ public record LeaseChecker(Verdict keepTheirTime, Verdict stayEnded) {
                     .forEach(later -> tally.look(showsIt(later), later + " after " + gone)));
   }
 
-  /** Whether it was answered that the lease, or its row, is there. */
+  /** Returns true if the response shows that the lease or its row exists. */
   private static boolean showsIt(Operation operation) {
     if (!operation.acknowledged() || is("revoke", operation)) {
       return false;

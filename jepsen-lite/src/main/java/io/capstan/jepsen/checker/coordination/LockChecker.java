@@ -17,10 +17,10 @@ import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Checks locks. A process believes that it holds one from the answer to its {@code lock} until it
- * asks to {@code unlock}. When its lease ends meanwhile, two believe it at once; that is safe only
- * if what they write to can tell the later one by its token (Burrows, <em>The Chubby lock
- * service</em>, 2006, section 2.4).
+ * The checker for locks. A process believes that it holds a lock from the response to its {@code
+ * lock} until it invokes {@code unlock}. If its lease expires in between, two processes believe so
+ * at once. That is safe only if the protected resource can identify the later holder by its fencing
+ * token (Burrows, <em>The Chubby lock service</em>, 2006, section 2.4).
  *
  * <p>Thread safety: immutable.
  */
@@ -30,7 +30,10 @@ public final class LockChecker {
 
   private record Hold(Operation lock, long untilNanos) {}
 
-  /** Takes {@code lock}, {@code stall}, {@code unlock} and {@code read-holder}, in their order. */
+  /**
+   * Creates a checker for the {@code lock}, {@code stall}, {@code unlock} and {@code read-holder}
+   * operations, in order.
+   */
   public LockChecker(List<Operation> operations) {
     Map<Integer, Operation> held = new HashMap<>();
     for (Operation operation : operations) {
@@ -62,8 +65,8 @@ public final class LockChecker {
   }
 
   /**
-   * No two holders have one token, and no token is lower than one that was told before it was asked
-   * for.
+   * Checks that no two holders share a token, and that no operation returns a lower token than one
+   * returned before it began.
    */
   public Verdict tokensRise() {
     Tally tokens = new Tally("fencing tokens");
@@ -94,19 +97,23 @@ public final class LockChecker {
     return Long.parseLong(String.valueOf(answer.end().value()));
   }
 
-  /** No two believe at once that they hold a lock: what a program without tokens relies on. */
+  /**
+   * Checks that no two processes believe at once that they hold a lock. Programs without fencing
+   * tokens rely on this.
+   */
   public Verdict neverOverlap() {
     return overlaps(Hold::untilNanos);
   }
 
-  /** Nobody gets a lock whose holder's lease cannot have ended yet. */
+  /** Checks that no process acquires a lock while the holder's lease is guaranteed to be live. */
   public Verdict neverOverlapWithin(Duration lease) {
     return overlaps(
         hold -> Math.min(hold.untilNanos(), LeaseChecker.sureUntil(hold.lock(), lease)));
   }
 
   /**
-   * Who gets a lock while its lease is sure to last has a higher token than all who got it before.
+   * Checks that a process that acquires a lock while its own lease is guaranteed to be live has a
+   * higher token than all earlier holders.
    */
   public Verdict heldInTheOrderOfTokens(Duration lease) {
     Tally all = new Tally("holds of locks");

@@ -1,4 +1,4 @@
-/** Checkers of locks and leases, by the times of a history's one clock. */
+/** Checkers for locks and leases, based on the timestamps of a history's single clock. */
 @NullMarked
 package io.capstan.jepsen.checker.coordination;
 

@@ -5,22 +5,25 @@ import java.time.Duration;
 import java.util.OptionalLong;
 
 /**
- * How much work one analysis may do.
+ * The resource limits of an analysis.
  *
- * @param stepsMax operations placed, on each key
- * @param memoryWordsMax size of the table of configurations in words of 8 bytes, and once more that
- *     of the states, one key at a time; the table takes up to twice as much while it grows
- * @param ticker what time is measured with
- * @param time for all keys together
- * @param endNanos by the ticker: when all analyses have to be at their end; empty: each has its
- *     time
+ * @param stepsMax the maximum number of search steps per key
+ * @param memoryWordsMax the maximum size in 8-byte words of the configuration table, and separately
+ *     of the states, for one key at a time; the table needs up to twice as much while it grows
+ * @param ticker the time source
+ * @param time the time limit for all keys together
+ * @param endNanos a ticker deadline shared by several analyses, or empty if each has its own time
+ *     limit
  */
 public record Bounds(
     long stepsMax, int memoryWordsMax, Ticker ticker, Duration time, OptionalLong endNanos) {
   private static final long STEPS = 1_000_000_000L;
   private static final int WORDS = 1 << 26;
 
-  /** The table, its copy while it grows, the states, and as much again for all else. */
+  /**
+   * The heap bytes budgeted per word: the table, its copy during growth, the states, and headroom
+   * for everything else.
+   */
   private static final int HEAP_BYTES_PER_WORD = 40;
 
   public Bounds {
@@ -31,33 +34,36 @@ public record Bounds(
     }
   }
 
-  /** Each analysis has a time of its own. */
+  /** Creates limits without a shared deadline. */
   public Bounds(long stepsMax, int memoryWordsMax, Ticker ticker, Duration time) {
     this(stepsMax, memoryWordsMax, ticker, time, OptionalLong.empty());
   }
 
-  /** A thousand million steps, tables of up to half a gibibyte, a minute. */
+  /** Returns the default limits: one billion steps, 512 MiB per table and one minute. */
   public static Bounds usual(Ticker ticker) {
     return new Bounds(STEPS, WORDS, ticker, Duration.ofMinutes(1));
   }
 
-  /** The same with no more than so many steps for each key. */
+  /** Returns a copy with at most the given number of steps per key. */
   public Bounds atMost(long steps) {
     return new Bounds(Math.min(stepsMax, steps), memoryWordsMax, ticker, time, endNanos);
   }
 
-  /** The same for several analyses, which from now on have the time together. */
+  /** Returns a copy whose time limit starts now and is shared by all analyses that use it. */
   public Bounds together() {
     return new Bounds(stepsMax, memoryWordsMax, ticker, time, OptionalLong.of(analysisEndNanos()));
   }
 
-  /** When an analysis has to end that begins now, by the ticker. */
+  /** Returns the ticker deadline for an analysis that starts now. */
   long analysisEndNanos() {
     long own = ticker.nanos() + time.toNanos();
     return endNanos.isPresent() && endNanos.getAsLong() - own < 0 ? endNanos.getAsLong() : own;
   }
 
-  /** The same with another time, in a heap of so many bytes. */
+  /**
+   * Returns the default limits with the given time limit, scaled down to fit a heap of the given
+   * size.
+   */
   public static Bounds within(long heapBytes, Duration time, Ticker ticker) {
     long words = Math.max(1, Math.min(WORDS, heapBytes / HEAP_BYTES_PER_WORD));
     return new Bounds(STEPS, (int) words, ticker, time);

@@ -5,7 +5,10 @@ import io.capstan.jepsen.checker.model.Spec;
 import java.util.ArrayList;
 import java.util.List;
 
-/** Tries every order of calls on one key; slow, and plainly right. */
+/**
+ * A slow but obviously correct linearizability checker that tries every order of the calls on one
+ * key.
+ */
 final class BruteForce {
   private BruteForce() {}
 

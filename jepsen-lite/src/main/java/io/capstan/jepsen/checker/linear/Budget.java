@@ -1,8 +1,8 @@
 package io.capstan.jepsen.checker.linear;
 
-/** What is left of the bounds on one key. Thread safety: for one thread. */
+/** The remaining resources for the analysis of one key. Not thread-safe. */
 final class Budget {
-  /** The clock is read once in so many steps. */
+  /** The number of steps between clock reads. */
   private static final int STEPS_PER_LOOK = 1024;
 
   private final Bounds bounds;
@@ -15,7 +15,7 @@ final class Budget {
     this.endNanos = endNanos;
   }
 
-  /** Takes a step; false when there is none left. */
+  /** Counts a step. Returns false if the step limit or time limit is exceeded. */
   boolean step() {
     steps++;
     if (steps > bounds.stepsMax()) {
@@ -28,7 +28,10 @@ final class Budget {
     return true;
   }
 
-  /** Whether a table may have this size. */
+  /**
+   * Returns true if a table of this size is within the memory limit, and otherwise marks the budget
+   * as exhausted.
+   */
   boolean words(long words) {
     return words <= bounds.memoryWordsMax()
         || exhaust("more than " + bounds.memoryWordsMax() + " words of memory");
@@ -38,7 +41,7 @@ final class Budget {
     return steps;
   }
 
-  /** Which bound was hit; empty: none. */
+  /** Returns a description of the exceeded limit, or an empty string if there is none. */
   String exhausted() {
     return exhausted;
   }

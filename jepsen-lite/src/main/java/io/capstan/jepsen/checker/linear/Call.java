@@ -3,16 +3,18 @@ package io.capstan.jepsen.checker.linear;
 import io.capstan.jepsen.history.Operation;
 
 /**
- * What an operation did to one key.
+ * An operation's step on one key.
  *
- * @param <T> steps of the model
+ * @param <T> the model's step type
  */
 record Call<T>(Operation operation, T step) {
   int start() {
     return operation.start();
   }
 
-  /** {@link Operation#NEVER} for one that may be left out. */
+  /**
+   * Returns the completion index, or {@link Operation#NEVER} for an optional (indeterminate) call.
+   */
   int finish() {
     return operation.finish();
   }

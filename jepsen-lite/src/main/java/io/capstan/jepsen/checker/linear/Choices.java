@@ -4,24 +4,24 @@ import java.util.Arrays;
 import java.util.List;
 
 /**
- * The levels of a search: for each the state, and which calls are still to be tried from it. Thread
- * safety: for one thread.
+ * The backtracking stack of a search. Each level holds a state and the calls still to be tried from
+ * it. Not thread-safe.
  */
 final class Choices {
   private final int[] finishOf;
 
-  // A level each.
+  // Indexed by level.
   private final int[] states;
   private final int[] takenBefore;
   private final int[] from;
   private final int[] cursor;
   private int depth;
 
-  // The choices of all levels.
+  // The candidate calls of all levels, concatenated.
   private int[] calls = new int[64];
   private int size;
 
-  // For each step: the level's stamp at which it was last offered, and where.
+  // Indexed by step: the stamp of the level that last offered it, and its index in calls.
   private final long[] offeredAt;
   private final int[] place;
   private long stamp;
@@ -45,7 +45,10 @@ final class Choices {
     stamp++;
   }
 
-  /** Adds a call to the level; of those with the same step the one that ends first stays. */
+  /**
+   * Adds a candidate to the current level. Among calls with the same step, only the one that ends
+   * first is kept.
+   */
   void offer(int call, int step) {
     if (offeredAt[step] == stamp) {
       boolean sooner = finishOf[call] < finishOf[calls[place[step]]];
@@ -60,7 +63,7 @@ final class Choices {
     calls[size++] = call;
   }
 
-  /** Those that end first are tried first. */
+  /** Sorts the current level's candidates so that those that end first are tried first. */
   void sort() {
     for (int i = from[depth - 1] + 1; i < size; i++) {
       int call = calls[i];
@@ -72,7 +75,7 @@ final class Choices {
     }
   }
 
-  /** The next call of the level; -1 when all were tried. */
+  /** Returns the current level's next candidate, or -1 if all were tried. */
   int next() {
     return cursor[depth - 1] < size ? calls[cursor[depth - 1]++] : -1;
   }
@@ -81,7 +84,7 @@ final class Choices {
     return states[depth - 1];
   }
 
-  /** Ends the level; gives how many calls were taken before it. */
+  /** Pops the current level and returns the number of calls that were linearized before it. */
   int close() {
     depth--;
     size = from[depth];

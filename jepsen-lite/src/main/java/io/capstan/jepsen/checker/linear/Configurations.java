@@ -3,14 +3,15 @@ package io.capstan.jepsen.checker.linear;
 import java.util.Arrays;
 
 /**
- * The configurations that a search has been at: which required calls are placed, the state after
- * them, and which optional calls were used up. One is as good as another with the same placed calls
- * and state that has used no more.
+ * The memoization table of a search. A configuration consists of the linearized required calls, the
+ * resulting state and the optional calls used. It subsumes another that has the same required calls
+ * and state and uses a superset of its optional calls.
  *
- * <p>Entries lie one after another in one array of words: the entry that follows in the same bucket
- * and the state; first word and number of words of the placed calls; the hash; the words of the
- * placed calls that are neither all ones at the front nor all zeros at the back; the words of the
- * used ones. Thread safety: for one thread.
+ * <p>Entries are packed into one array of words, each laid out as follows: the state and the next
+ * entry in the bucket; the length and offset of the required-call bitset; the hash; that bitset
+ * without leading all-ones and trailing all-zeros words; the optional-call bitset.
+ *
+ * <p>Thread safety: not thread-safe.
  */
 final class Configurations {
   private static final int HEADER_WORDS = 3;
@@ -24,9 +25,9 @@ final class Configurations {
   private int entries;
 
   /**
-   * An empty table.
+   * Creates an empty table.
    *
-   * @param usedWords how many words tell which optional calls were used
+   * @param usedWords the length in words of the optional-call bitset
    */
   Configurations(Budget budget, int usedWords) {
     this.budget = budget;
@@ -34,10 +35,11 @@ final class Configurations {
   }
 
   /**
-   * Adds one.
+   * Adds a configuration.
    *
-   * @param hash of the placed calls
-   * @return false when one as good was there, or memory has run out, as the budget tells
+   * @param hash the hash of the linearized required calls
+   * @return false if an existing entry subsumes the configuration, or if the memory budget is
+   *     exhausted
    */
   boolean add(long hash, int state, long[] placed, long[] used) {
     int first = 0;
@@ -57,7 +59,7 @@ final class Configurations {
     return append(mixed, state, placed, first, end, used);
   }
 
-  /** A good spread of bits, as of splitmix64. */
+  /** Applies the SplitMix64 mixing function. */
   static long mix(long bits) {
     long z = bits + 0x9E3779B97F4A7C15L;
     z = (z ^ (z >>> 30)) * 0xBF58476D1CE4E5B9L;

@@ -10,12 +10,12 @@ import java.util.TreeMap;
 import java.util.stream.Stream;
 
 /**
- * What every way to judge the calls on one key says of them.
+ * The verdicts of all linearizability algorithms on one key, for comparing them with each other.
  *
- * @param key empty: the history has no keys
- * @param verdicts by the name of the way: {@code search} always, {@code naive} (the search with a
- *     model that knows nothing beforehand) always, {@code zones} where they apply, {@code orders}
- *     (every order tried) when asked for
+ * @param key the key, or empty if the history has no keys
+ * @param verdicts the verdicts by algorithm: always {@code search} and {@code naive} (the search
+ *     with an unoptimized model), {@code zones} if applicable, and {@code orders} (brute force) if
+ *     requested
  */
 public record CrossCheck(String key, Map<String, Verdict.Kind> verdicts) {
   public CrossCheck {
@@ -23,12 +23,11 @@ public record CrossCheck(String key, Map<String, Verdict.Kind> verdicts) {
   }
 
   /**
-   * Judges a history in all ways.
+   * Checks a history with every algorithm.
    *
-   * @param bounds of each search
-   * @param orders whether every order is tried as well, in a time that grows as the factorial of
-   *     the number of operations
-   * @return for each key in alphabetic order
+   * @param bounds the limits of each search
+   * @param orders whether to include the brute-force check, which takes factorial time
+   * @return one result per key, in alphabetical order
    */
   public static <T> List<CrossCheck> of(
       History history, Spec<T> spec, Bounds bounds, boolean orders) {
@@ -56,12 +55,12 @@ public record CrossCheck(String key, Map<String, Verdict.Kind> verdicts) {
     return new Budget(bounds, bounds.analysisEndNanos());
   }
 
-  /** Whether no two of those that know say different things. */
+  /** Returns true if all algorithms that reached a verdict agree. */
   public boolean agrees() {
     return known().count() <= 1;
   }
 
-  /** What all that know say; UNKNOWN when none knows, or they do not agree. */
+  /** Returns the common verdict, or UNKNOWN if no algorithm reached one or they disagree. */
   public Verdict.Kind agreed() {
     return agrees() ? known().findFirst().orElse(Verdict.Kind.UNKNOWN) : Verdict.Kind.UNKNOWN;
   }

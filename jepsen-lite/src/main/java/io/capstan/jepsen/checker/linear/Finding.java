@@ -5,11 +5,11 @@ import io.capstan.jepsen.history.Operation;
 import java.util.List;
 
 /**
- * What one pass over the calls on a key gave.
+ * The result of one linearizability check of the calls on a key.
  *
- * @param reason of anything but VALID
- * @param conflict operations that cannot be brought into one order; only of INVALID
- * @param reached no prefix that ends before this place of the history fails; only of INVALID
+ * @param reason the explanation, or empty if VALID
+ * @param conflict if INVALID, the operations that cannot be linearized
+ * @param reached if INVALID, an event index such that no prefix that ends before it fails
  */
 record Finding(Verdict.Kind kind, String reason, List<Operation> conflict, int reached) {
   Finding {

@@ -6,13 +6,13 @@ import java.util.List;
 import java.util.Optional;
 
 /**
- * The judgement on one key.
+ * The linearizability result for one key.
  *
- * @param key empty: the history has no keys
- * @param operations how many of its operations were acknowledged or may have happened
+ * @param key the key, or empty if the history has no keys
+ * @param operations the number of acknowledged or indeterminate operations on the key
  * @param method {@code zones} or {@code search}
- * @param steps of the search
- * @param witness what shows that it is INVALID
+ * @param steps the number of search steps
+ * @param witness the counterexample, if the verdict is INVALID
  */
 public record KeyFinding(
     String key,
@@ -23,11 +23,12 @@ public record KeyFinding(
     Optional<Witness> witness) {
 
   /**
-   * Why no order exists.
+   * A counterexample to linearizability.
    *
-   * @param failingEvents the history fails already when it ends after so many events
-   * @param shortest whether no shorter beginning of it fails; false: bounds were hit looking
-   * @param conflict operations of that beginning that cannot be brought into one order
+   * @param failingEvents the length in events of a prefix of the history that already fails
+   * @param shortest whether no shorter prefix fails; false if a resource limit prevented proving
+   *     that
+   * @param conflict the operations in that prefix that cannot be linearized
    */
   public record Witness(int failingEvents, boolean shortest, List<Operation> conflict) {
     public Witness {

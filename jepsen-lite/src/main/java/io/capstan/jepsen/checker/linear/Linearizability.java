@@ -12,19 +12,19 @@ import java.util.Map;
 import java.util.TreeMap;
 
 /**
- * Judges whether every key of a history behaves as if each operation took effect at one moment
- * between its request and its answer. What never ended may take effect at any later time, or never;
- * what failed has none.
+ * The linearizability checker, which verifies for each key that every operation appears to take
+ * effect atomically between its invocation and its response. An indeterminate operation may take
+ * effect at any later time or never, and a failed one has no effect.
  */
 public final class Linearizability {
   private Linearizability() {}
 
   /**
-   * Judges a history.
+   * Checks a history.
    *
-   * @return for each key in alphabetic order
-   * @throws MalformedHistoryException for a history that cannot be, or an operation that the spec
-   *     does not know
+   * @return one result per key, in alphabetical order
+   * @throws MalformedHistoryException if the history is malformed or has an operation unknown to
+   *     the spec
    */
   public static <T> List<KeyFinding> check(History history, Spec<T> spec, Bounds bounds) {
     long endNanos = bounds.analysisEndNanos();
@@ -35,7 +35,7 @@ public final class Linearizability {
     return findings;
   }
 
-  /** The worst verdict of all keys; VALID when there is none. */
+  /** Returns the worst verdict of all keys, or VALID if there are no keys. */
   public static Verdict overall(List<KeyFinding> findings) {
     return Verdict.worst(findings.stream().map(KeyFinding::verdict).toList());
   }

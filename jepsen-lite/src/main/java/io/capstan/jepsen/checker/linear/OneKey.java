@@ -9,9 +9,9 @@ import java.util.List;
 import java.util.Optional;
 
 /**
- * Judges the calls on one key, and finds the shortest beginning that fails.
+ * The linearizability check of one key, including the search for the shortest failing prefix.
  *
- * @param calls in the order of their starts
+ * @param calls the calls in invocation order
  */
 record OneKey<T>(String key, List<Call<T>> calls, Spec<T> spec, Bounds bounds, long endNanos) {
   private record Judged(Finding finding, String method, long steps) {}
@@ -45,8 +45,8 @@ record OneKey<T>(String key, List<Call<T>> calls, Spec<T> spec, Bounds bounds, l
   }
 
   /**
-   * A beginning of what can be ordered can be ordered, so the shortest that fails is found by
-   * halving. The first guess is where the search was stuck.
+   * Finds the shortest failing prefix by binary search, which works because linearizability is
+   * prefix-closed. The first probe is where the search got stuck.
    */
   private KeyFinding shortest(Judged whole) {
     List<Integer> ends = calls.stream().filter(Call::required).map(Call::finish).sorted().toList();
@@ -71,7 +71,9 @@ record OneKey<T>(String key, List<Call<T>> calls, Spec<T> spec, Bounds bounds, l
     return found(whole, verdict, Optional.of(witness));
   }
 
-  /** What was known at a place of the history: what ends later is still open. */
+  /**
+   * Returns the calls as of an event index. Calls that complete later are treated as indeterminate.
+   */
   private List<Call<T>> until(int place) {
     List<Call<T>> known = new ArrayList<>();
     for (Call<T> call : calls) {

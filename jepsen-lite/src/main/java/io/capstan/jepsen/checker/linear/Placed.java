@@ -2,17 +2,17 @@ package io.capstan.jepsen.checker.linear;
 
 import java.util.List;
 
-/** Which calls of a search are placed, as bits. Thread safety: for one thread. */
+/** The bitsets of the calls that a search has linearized so far. Not thread-safe. */
 final class Placed {
   private final Configurations met;
 
-  /** One bit for each required call. */
+  /** One bit per required call. */
   private final long[] required;
 
-  /** One bit for each other call. */
+  /** One bit per optional call. */
   private final long[] optional;
 
-  /** The bit of a required call; the complement of the bit of another. */
+  /** The bit index of each call, complemented for optional calls. */
   private final int[] bitOf;
 
   private final long[] hashOf;
@@ -33,7 +33,7 @@ final class Placed {
     met = new Configurations(budget, optional.length);
   }
 
-  /** Places a call, or takes it away. */
+  /** Toggles whether a call is linearized. */
   void flip(int call) {
     int bit = bitOf[call];
     if (bit >= 0) {
@@ -44,7 +44,10 @@ final class Placed {
     hash ^= hashOf[call];
   }
 
-  /** Whether these were never placed with the same state before, or one as good. */
+  /**
+   * Records the current configuration. Returns false if a visited one subsumes it or memory is
+   * exhausted.
+   */
   boolean isNew(int state) {
     return met.add(hash, state, required, optional);
   }

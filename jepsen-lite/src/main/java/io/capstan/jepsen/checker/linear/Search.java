@@ -7,28 +7,28 @@ import java.util.ArrayList;
 import java.util.List;
 
 /**
- * Looks for an order of the calls on one key that the model allows, depth first.
+ * A depth-first search for a linearization of the calls on one key.
  *
- * <p>The search of Wing and Gong: take any call that begins before the first end of those left, if
- * the model allows its step, and go on from there; when none is left to take, go back. Lowe: a
- * configuration that was met before is not entered again ({@link Configurations}).
+ * <p>This is the algorithm of Wing and Gong: linearize any call that starts before the earliest
+ * remaining completion and whose step the model allows, and backtrack if there is none. Following
+ * Lowe, visited configurations are memoized ({@link Configurations}).
  *
- * <p>Four more things keep it small; none changes what it finds:
+ * <p>Four more rules prune the search without changing its result:
  *
  * <ul>
- *   <li>A call that only observes is taken as soon as it may be, with no alternative: if there is
- *       an order in which it comes later, there is one in which it comes now.
- *   <li>Of calls with the same step only the one that ends first is tried: the others can change
- *       places with it. One that never ended comes last.
- *   <li>A call that never ended and would change nothing is not tried.
- *   <li>A configuration that has used up more of those that never ended than one met before, with
- *       all else equal, is not entered: whatever it can do, the other could.
+ *   <li>A read-only call is linearized as early as possible, without branching. If any valid order
+ *       has it later, another has it now.
+ *   <li>Among calls with the same step, only the one that completes first is tried, because they
+ *       are interchangeable. Indeterminate calls come last.
+ *   <li>An indeterminate call that would not change the state is skipped.
+ *   <li>A configuration is skipped if it differs from a visited one only by having used more
+ *       indeterminate calls, because it allows no additional continuation.
  * </ul>
  *
- * <p>Thread safety: for one thread; used once.
+ * <p>Thread safety: not thread-safe. Each instance is used once.
  */
 final class Search<S, T> {
-  /** How many operations before the blocked one are shown. */
+  /** The number of operations before the blocked one to include in a counterexample. */
   private static final int SHOWN_BEFORE = 2;
 
   private final List<Call<T>> calls;
@@ -40,12 +40,12 @@ final class Search<S, T> {
   private final int[] stepOf;
   private int requiredLeft;
 
-  /** Calls in the order they were taken. */
+  /** The linearized calls, in order. */
   private final int[] taken;
 
   private int takenCount;
 
-  // The configuration that got furthest in time.
+  // The configuration that got furthest in the history.
   private int furthest = -1;
   private int blockedCall = -1;
   private int blockedState;
@@ -64,7 +64,7 @@ final class Search<S, T> {
     this.taken = new int[this.calls.size()];
   }
 
-  /** Searches among calls that are in the order of their starts. */
+  /** Runs the search on calls that are sorted in invocation order. */
   static <T> Finding run(List<Call<T>> calls, Spec<T> spec, Budget budget) {
     return run(calls, spec.model(calls.stream().map(Call::step).toList()), budget);
   }
@@ -91,7 +91,7 @@ final class Search<S, T> {
     return Finding.valid();
   }
 
-  /** Begins a level of the search in a state that the calls taken so far lead to. */
+  /** Opens a search level in the state reached by the calls linearized so far. */
   private void enter(int state, int takenBefore) {
     int node = takeObservers(state);
     if (requiredLeft == 0) {
@@ -104,7 +104,10 @@ final class Search<S, T> {
     }
   }
 
-  /** Gives the end of the first call that must be placed and is not. */
+  /**
+   * Linearizes all eligible read-only calls, and returns the timeline node of the earliest
+   * remaining completion.
+   */
   private int takeObservers(int state) {
     int node = timeline.first();
     while (requiredLeft > 0 && timeline.begins(node)) {
@@ -141,7 +144,7 @@ final class Search<S, T> {
     requiredLeft -= calls.get(call).required() ? 1 : 0;
   }
 
-  /** Ends a level; false when it was the first. */
+  /** Backtracks one level. Returns false if no level remains. */
   private boolean goBack() {
     int takenBefore = choices.close();
     while (takenCount > takenBefore) {

@@ -18,31 +18,32 @@ import java.util.TreeMap;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Judges whether all operations of a history, over all keys, have one order that keeps each
- * process's own (Lamport 1979). What never ended may be anywhere in it, or nowhere.
+ * The sequential consistency checker, which looks for a total order of all operations on all keys
+ * that respects each process's program order (Lamport 1979). An indeterminate operation may appear
+ * anywhere in the order, or not at all.
  *
- * <p>They have when every key is linearizable, and have not when one key alone has no such order.
- * Else all keys must be searched at once, and that often ends as UNKNOWN. The search goes depth
- * first and is led by when operations ended, as an order close to that is the likeliest. As in
- * {@link Search}, what only observes is taken as soon as it may be.
+ * <p>A history is valid if every key is linearizable, and invalid if any single key has no such
+ * order. Otherwise all keys must be searched together, which often ends as UNKNOWN. The depth-first
+ * search prefers completion order, because a valid order is most likely close to it. As in {@link
+ * Search}, read-only operations are taken as early as possible.
  */
 public final class SequentialConsistency {
   private SequentialConsistency() {}
 
   /**
-   * Judges a history.
+   * Checks a history.
    *
-   * @throws io.capstan.jepsen.history.MalformedHistoryException for a history that cannot be, or an
-   *     operation that the spec does not know
+   * @throws io.capstan.jepsen.history.MalformedHistoryException if the history is malformed or has
+   *     an operation unknown to the spec
    */
   public static <T> Verdict check(History history, Spec<T> spec, Bounds bounds) {
     return check(history, spec, Linearizability.check(history, spec, bounds), bounds);
   }
 
   /**
-   * Judges a history of which it is known whether each key is linearizable.
+   * Checks a history whose keys have already been checked for linearizability.
    *
-   * @param findings on all keys
+   * @param findings the linearizability results of all keys
    */
   public static <T> Verdict check(
       History history, Spec<T> spec, List<KeyFinding> findings, Bounds bounds) {
@@ -64,7 +65,7 @@ public final class SequentialConsistency {
     return walk(history, spec, calls, bounds, endNanos);
   }
 
-  /** Searches among the operations on some keys. */
+  /** Searches for an order of the operations on the given keys. */
   private static <T> Verdict walk(
       History history,
       Spec<T> spec,
@@ -77,10 +78,10 @@ public final class SequentialConsistency {
   }
 
   /**
-   * One operation.
+   * An operation in numeric form.
    *
-   * @param keys that it is on
-   * @param steps on each of the keys
+   * @param keys the keys that the operation accesses
+   * @param steps the step on each of those keys
    */
   private record Move(List<Integer> keys, List<Integer> steps, boolean observes, int finish) {
     boolean required() {
@@ -88,7 +89,7 @@ public final class SequentialConsistency {
     }
   }
 
-  /** Numbers for keys and for the steps on each. */
+  /** The numbering of the keys and of the steps on each key. */
   private static final class Keys<T> {
     private final Map<String, Integer> numbers = new TreeMap<>();
     private final List<Transitions<?, T>> transitions = new ArrayList<>();
@@ -101,7 +102,10 @@ public final class SequentialConsistency {
           });
     }
 
-    /** The moves of each process in its order; what never ended stands alone. */
+    /**
+     * Returns each process's moves in program order. Each indeterminate operation forms a separate
+     * sequence.
+     */
     Collection<List<Move>> lines(History history, Spec<T> spec) {
       Map<Integer, List<Move>> lines = new TreeMap<>();
       for (Operation operation : history.operations()) {
@@ -131,7 +135,10 @@ public final class SequentialConsistency {
     }
   }
 
-  /** How far each process has come, and what each key holds then; its arrays are never changed. */
+  /**
+   * A search node: the progress of each process and the state of each key. Its arrays are never
+   * modified.
+   */
   private static final class Place {
     private final int[] next;
     private final int[] states;
@@ -196,7 +203,7 @@ public final class SequentialConsistency {
       return true;
     }
 
-    /** What ended last is pushed first, so that it is visited last. */
+    /** Pushes the successors of a node so that the move that completed first is visited first. */
     private void goOn(Place place) {
       List<Integer> order = new ArrayList<>();
       for (int line = 0; line < lines.size(); line++) {
@@ -220,7 +227,7 @@ public final class SequentialConsistency {
       return lines.get(line).get(place.next[line]);
     }
 
-    /** Takes all that may come now and only observes; changes the array of places. */
+    /** Advances past all eligible read-only moves, modifying {@code next} in place. */
     private Place observed(int[] next, int[] states) {
       for (int line = 0; line < lines.size(); line++) {
         List<Move> moves = lines.get(line);
@@ -233,7 +240,7 @@ public final class SequentialConsistency {
       return new Place(next, states);
     }
 
-    /** The states after a move; empty when a key refuses it. */
+    /** Returns the states after a move, or an empty array if the model of any key rejects it. */
     private int[] after(Move move, int[] states) {
       int[] after = states.clone();
       for (int i = 0; i < move.keys().size(); i++) {

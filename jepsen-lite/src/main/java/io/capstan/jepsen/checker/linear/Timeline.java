@@ -5,9 +5,9 @@ import java.util.Comparator;
 import java.util.List;
 
 /**
- * The beginnings and ends of calls in the order they happened, as a list from which calls are taken
- * out and put back in reverse order (Lowe 2017, section 3). Calls are numbered by their starts.
- * Thread safety: for one thread.
+ * A doubly linked list of invocations and completions in real-time order, from which calls are
+ * removed and then restored in reverse order (Lowe 2017, section 3). Calls are numbered in
+ * invocation order. Not thread-safe.
  */
 final class Timeline {
   private static final int NONE = -1;
@@ -19,7 +19,7 @@ final class Timeline {
   private final int[] previous;
   private final int head;
 
-  /** Of calls in the order of their starts. */
+  /** Creates the timeline of calls that are sorted in invocation order. */
   Timeline(List<? extends Call<?>> calls) {
     int count = calls.size();
     int[][] events = events(calls);
@@ -43,7 +43,10 @@ final class Timeline {
     }
   }
 
-  /** Rows of place, call, and 1 for an end, sorted by place. */
+  /**
+   * Returns rows of (event index, call, 1 for a completion or 0 for an invocation), sorted by event
+   * index.
+   */
   private static int[][] events(List<? extends Call<?>> calls) {
     ArrayList<int[]> events = new ArrayList<>();
     for (int i = 0; i < calls.size(); i++) {
@@ -56,7 +59,7 @@ final class Timeline {
     return events.toArray(new int[0][]);
   }
 
-  /** The first node; the head itself when nothing is left. */
+  /** Returns the first node, or the sentinel head if the list is empty. */
   int first() {
     return next[head];
   }
@@ -65,12 +68,12 @@ final class Timeline {
     return next[node];
   }
 
-  /** Whether a node is a call's beginning, not an end. */
+  /** Returns true if the node is an invocation rather than a completion. */
   boolean begins(int node) {
     return callOf[node] >= 0;
   }
 
-  /** The call that begins or ends at a node. */
+  /** Returns the call that a node belongs to. */
   int call(int node) {
     return callOf[node] >= 0 ? callOf[node] : ~callOf[node];
   }
@@ -82,7 +85,7 @@ final class Timeline {
     }
   }
 
-  /** The inverse of the latest {@link #takeOut} that was not undone yet. */
+  /** Reverts the most recent {@link #takeOut} that has not been reverted yet. */
   void putBack(int call) {
     if (end[call] != NONE) {
       link(end[call]);

@@ -8,8 +8,8 @@ import java.util.List;
 import java.util.Map;
 
 /**
- * A model with numbers for states and steps, so that the search compares no objects. Thread safety:
- * for one thread.
+ * A model whose states and steps are interned as integers, so that the search compares no objects.
+ * Not thread-safe.
  */
 final class Transitions<S, T> {
   static final int REFUSED = -1;
@@ -18,12 +18,12 @@ final class Transitions<S, T> {
 
   private static final int NOT_TRIED = -2;
 
-  /** Rows of known transitions are kept while they stay small. */
+  /** The number of states whose transitions are cached. */
   private static final int ROWS_MAX = 1 << 14;
 
   private static final int ROW_LENGTH_MAX = 512;
 
-  /** With what refers to it. */
+  /** The estimated size of an object, including references to it. */
   private static final int WORDS_PER_OBJECT = 8;
 
   private final Model<S, T> model;
@@ -38,7 +38,10 @@ final class Transitions<S, T> {
     intern(model.initial());
   }
 
-  /** The number of a step; equal steps have the same. All are numbered before the first next. */
+  /**
+   * Interns a step and returns its number. All steps must be interned before the first call to
+   * {@link #next}.
+   */
   int number(T step) {
     return numberOfStep.computeIfAbsent(
         step,
@@ -57,8 +60,8 @@ final class Transitions<S, T> {
   }
 
   /**
-   * What {@link #next} gives, but for another state it may be {@link #OTHER}, so that states that
-   * are only looked at need not be kept.
+   * Returns the same as {@link #next}, but may return {@link #OTHER} for a changed state, to avoid
+   * interning states that are never entered.
    */
   int peek(int state, int step) {
     if (hasRow(state)) {
@@ -69,7 +72,7 @@ final class Transitions<S, T> {
     return after == null ? REFUSED : after.equals(before) ? state : OTHER;
   }
 
-  /** The state after a step; {@link #REFUSED} when there is none. */
+  /** Returns the state after a step, or {@link #REFUSED} if the model rejects the step. */
   int next(int state, int step) {
     if (!hasRow(state)) {
       return compute(state, step);
@@ -81,7 +84,7 @@ final class Transitions<S, T> {
     return row[step];
   }
 
-  /** About how much memory the states and rows take, in words of 8 bytes. */
+  /** Returns the estimated size of the states and cached transitions, in 8-byte words. */
   long words() {
     long stepCount = steps.size();
     long row = stepCount / 2 + WORDS_PER_OBJECT;

@@ -12,15 +12,17 @@ import java.util.Optional;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Judges a register of which every value was written once, in O(n log n) (Gibbons and Korach 1997,
- * theorem 4.4).
+ * An O(n log n) linearizability checker for a register whose written values are unique (Gibbons and
+ * Korach 1997, theorem 4.4).
  *
- * <p>The write of a value and its reads are a cluster. Its zone lies between the earliest end and
- * the latest start in it: forward when the end comes first, and then the register held the value
- * all the while; backward when all its calls overlap. There is an order when no two forward zones
- * overlap and no backward zone lies within a forward one. What was there at first counts as written
- * before everything; the zone of a write that never ended and was never read has no end, so that it
- * lies within none.
+ * <p>A cluster is the write of a value together with its reads. Its zone is the interval between
+ * its earliest completion and its latest invocation. The zone is forward if the completion comes
+ * first, in which case the register held the value throughout, and backward if all its calls
+ * overlap. The history is linearizable if no two forward zones overlap and no forward zone contains
+ * a backward one.
+ *
+ * <p>The initial value counts as written before all events. The zone of an indeterminate write that
+ * was never read is unbounded, so no other zone contains it.
  */
 final class Zones {
   private static final int BEFORE_ALL = -1;
@@ -61,9 +63,9 @@ final class Zones {
   private Zones() {}
 
   /**
-   * Judges calls.
+   * Checks the calls on one key.
    *
-   * @return empty when they are not all reads and writes, or a value was written twice
+   * @return empty if a call is neither a read nor a write, or if a value was written twice
    */
   static Optional<Finding> judge(List<? extends Call<?>> calls, @Nullable String initial) {
     Zones zones = new Zones();

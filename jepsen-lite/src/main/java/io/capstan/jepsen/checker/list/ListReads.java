@@ -13,17 +13,16 @@ import java.util.Map;
 import java.util.Set;
 
 /**
- * What reads of lists that are only appended to show, whatever the level they were made at.
+ * The verdicts on reads of append-only lists, which apply at every consistency level.
  *
- * @param consistentPrefix of any two reads of a key one is the beginning of the other
- * @param noDuplicates no read shows an element more often than it was asked to be appended
+ * @param consistentPrefix of any two reads of a key, one is a prefix of the other
+ * @param noDuplicates no read contains an element more often than it may have been appended
  */
 public record ListReads(Verdict consistentPrefix, Verdict noDuplicates) {
   /**
-   * Judges operations {@code append} of an element and {@code read} of a sequence, each of one key;
-   * others are left out.
+   * Checks the single-key {@code append} and {@code read} operations, and ignores all others.
    *
-   * @throws IllegalArgumentException for a read that was told no sequence
+   * @throws IllegalArgumentException if a read did not return a sequence
    */
   public static ListReads of(List<Operation> operations) {
     Map<String, List<Read>> readsByKey = new HashMap<>();
@@ -55,7 +54,10 @@ public record ListReads(Verdict consistentPrefix, Verdict noDuplicates) {
     return new Read(operation, Elements.of(operation.end().value()));
   }
 
-  /** Each need only be compared with the next longer one. */
+  /**
+   * Checks the prefix property. By transitivity, each read needs comparing only with the next
+   * longer one.
+   */
   private static void comparePrefixes(List<Read> reads, Tally prefixes) {
     List<Read> byLength = new ArrayList<>(reads);
     byLength.sort(Comparator.comparingInt(read -> read.elements().size()));

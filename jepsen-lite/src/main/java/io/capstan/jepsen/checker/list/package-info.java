@@ -1,4 +1,4 @@
-/** Judgements over lists that are only appended to. Pure. */
+/** Checkers for append-only lists. They have no side effects. */
 @NullMarked
 package io.capstan.jepsen.checker.list;
 

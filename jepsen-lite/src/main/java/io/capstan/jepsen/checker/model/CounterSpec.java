@@ -7,8 +7,8 @@ import java.util.Map;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Counters that start at 0. The value of an {@code add} or {@code decrement} is what it changes by;
- * an {@code increment} may moreover be told the sum after it.
+ * The spec of counters that start at 0. The value of an {@code add} or {@code decrement} is its
+ * delta. An {@code increment} may also return the resulting sum.
  */
 record CounterSpec() implements Spec<CounterSpec.Step> {
   /** A step on a counter. */
@@ -18,7 +18,7 @@ record CounterSpec() implements Spec<CounterSpec.Step> {
 
   record Read(long value) implements Step {}
 
-  /** The model. */
+  /** The sequential model of a counter. */
   record Counter() implements Model<Long, Step> {
     @Override
     public Long initial() {

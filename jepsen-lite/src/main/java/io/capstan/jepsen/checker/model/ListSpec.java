@@ -15,11 +15,12 @@ import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Lists that transactions append to and read, each key by itself: what one key sees of a
- * transaction happens at once. A list is the text of its elements, each with an end mark.
+ * The spec of lists that transactions append to and read. Each key is checked separately, and a
+ * transaction's steps on one key are atomic. A list is represented as a string of terminated
+ * elements.
  */
 record ListSpec() implements Spec<TextStep> {
-  /** EDN has no way to write it bare. */
+  /** The element terminator, which cannot appear unescaped in EDN. */
   private static final char END = '\0';
 
   @Override

@@ -3,21 +3,25 @@ package io.capstan.jepsen.checker.model;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A sequential thing. Pure; implementations are immutable.
+ * The sequential specification of an object. Implementations are immutable and have no side
+ * effects.
  *
- * @param <S> its states, which are compared by equals
- * @param <T> what is done to it, compared by equals
+ * @param <S> the state type, compared with {@code equals}
+ * @param <T> the step type, compared with {@code equals}
  */
 public interface Model<S, T> {
   S initial();
 
   /**
-   * Does one step.
+   * Applies one step.
    *
-   * @return the state after it; null when it cannot have been told what it was told
+   * @return the next state, or null if the step's observed result is impossible in this state
    */
   @Nullable S step(S state, T step);
 
-  /** Does this step leave every state that allows it as it is? */
+  /**
+   * Returns true if the step is read-only, that is, it never changes a state in which it is
+   * allowed.
+   */
   boolean observes(T step);
 }

@@ -6,7 +6,7 @@ import io.capstan.jepsen.history.Operation;
 import java.util.List;
 import java.util.Map;
 
-/** A lock: a register that is compared and set between free and held. */
+/** The spec of a lock, modeled as a register with compare-and-set between free and held. */
 record MutexSpec() implements Spec<TextStep> {
   private static final String FREE = "free";
   private static final String HELD = "held";

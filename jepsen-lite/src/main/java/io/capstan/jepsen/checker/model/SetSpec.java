@@ -8,7 +8,7 @@ import java.util.Map;
 import java.util.Set;
 import org.jspecify.annotations.Nullable;
 
-/** Sets that only grow: {@code add} an element, {@code read} them all. */
+/** The spec of grow-only sets, with {@code add} for one element and {@code read} for all. */
 record SetSpec() implements Spec<SetSpec.Step> {
   /** A step on a set. */
   sealed interface Step {}
@@ -21,7 +21,7 @@ record SetSpec() implements Spec<SetSpec.Step> {
     }
   }
 
-  /** The model as one would write it first. */
+  /** The unoptimized model of a set. */
   record Naive() implements Model<Set<String>, Step> {
     @Override
     public Set<String> initial() {

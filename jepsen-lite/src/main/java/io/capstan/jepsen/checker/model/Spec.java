@@ -5,22 +5,27 @@ import java.util.List;
 import java.util.Map;
 
 /**
- * Reads operations as steps on independent keys. Pure; implementations are immutable.
+ * An interpretation of operations as steps on independent keys. Implementations are immutable and
+ * have no side effects.
  *
- * @param <T> a step on one key
+ * @param <T> the type of a step on one key
  */
 public interface Spec<T> {
   /**
-   * What an operation that is not a FAIL did, key by key.
+   * Returns the steps of an operation that did not fail, by key.
    *
-   * @return empty when it tells nothing and changes nothing, as a read without an answer
-   * @throws IllegalArgumentException for an operation that the spec does not know
+   * @return an empty map if the operation neither observes nor changes anything, such as a read
+   *     without a response
+   * @throws IllegalArgumentException if the operation is unknown to this spec
    */
   Map<String, T> steps(Operation operation);
 
-  /** How a key behaves that only these steps are done to, as often as they stand here. */
+  /**
+   * Returns a model optimized for a key that receives only the given steps, each at most as often
+   * as it is listed.
+   */
   Model<?, T> model(List<T> steps);
 
-  /** The same with no cleverness, for tests to compare with. */
+  /** Returns an unoptimized model, as a reference for tests. */
   Model<?, T> naive();
 }

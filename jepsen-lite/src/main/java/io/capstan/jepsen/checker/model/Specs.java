@@ -8,19 +8,19 @@ import java.util.Set;
 import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
 
-/** The specs by name. */
+/** The registry of specs by name. */
 public final class Specs {
-  /** What {@link #named} knows. */
+  /** The names accepted by {@link #named}. */
   public static final List<String> NAMES =
       List.of("register", "cas-register", "kv", "mutex", "counter", "set", "list-append");
 
   private Specs() {}
 
   /**
-   * Finds a spec.
+   * Returns the named spec.
    *
-   * @param initial what registers and keys hold at first; null: nothing
-   * @throws IllegalArgumentException for a name that is not in {@link #NAMES}
+   * @param initial the initial value of registers and keys, or null if they start absent
+   * @throws IllegalArgumentException if the name is not in {@link #NAMES}
    */
   public static Spec<?> named(String name, @Nullable String initial) {
     return switch (name) {
@@ -35,7 +35,7 @@ public final class Specs {
     };
   }
 
-  /** The name of the spec that fits the operations of a history; register when there are none. */
+  /** Infers the name of the spec from a history's operations. The default is {@code register}. */
   public static String guess(History history) {
     Set<String> verbs = history.events().stream().map(Event::operation).collect(Collectors.toSet());
     boolean sequences = history.events().stream().anyMatch(Specs::readsSequence);
@@ -59,9 +59,9 @@ public final class Specs {
   }
 
   /**
-   * What registers and keys hold at first in the histories that are found in a format: 0 in those
-   * of Knossos and jepsen-in-java, nothing in logs of etcd tests and in our own. The keys of a
-   * key-value history in a foreign format start as the empty text.
+   * Returns the conventional initial value for a format: 0 for Knossos and jepsen-in-java
+   * histories, and null for etcd test logs and Capstan histories. Keys in EDN or JSON key-value
+   * histories start as the empty string.
    */
   public static @Nullable String usualInitial(String name, Format format) {
     return switch (format) {

@@ -10,11 +10,11 @@ import java.util.Objects;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Holds one text or nothing: a register, a mutex, a key, a list of elements that end in a
- * separator.
+ * The model of a nullable string, used for registers, mutexes, keys and lists of terminated
+ * elements.
  */
 final class TextModel implements Model<TextModel.State, TextStep> {
-  /** What it holds. */
+  /** The state of the model. */
   sealed interface State {}
 
   record Holds(@Nullable String value) implements State {
@@ -24,14 +24,17 @@ final class TextModel implements Model<TextModel.State, TextStep> {
     }
   }
 
-  /** Any value that nobody will read or compare with before it is overwritten. */
+  /**
+   * The single state that stands for all values that are never read or compared before they are
+   * overwritten.
+   */
   enum Unwatched implements State {
     UNWATCHED
   }
 
   private final @Nullable String initial;
 
-  /** Null: every value is kept. */
+  /** The observed values, or null to keep all values distinct. */
   private final @Nullable Watched watched;
 
   TextModel(@Nullable String initial, @Nullable Watched watched) {
@@ -95,7 +98,7 @@ final class TextModel implements Model<TextModel.State, TextStep> {
     }
     String before = holds.value() == null ? "" : holds.value();
     State after = holding(before + value);
-    // What only grows and has not grown to what is read cannot become that any more.
+    // An append-only value that has diverged from every read can never match the longest one.
     boolean lost = watched != null && watched.onlyGrows() && before.length() < watched.longest();
     return lost && after == Unwatched.UNWATCHED ? null : after;
   }

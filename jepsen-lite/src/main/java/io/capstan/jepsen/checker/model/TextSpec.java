@@ -16,10 +16,10 @@ import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Registers and keys. A read of nil tells nothing, unless a key starts as nil.
+ * The spec of registers and keys. A read of nil is ignored unless the initial value is nil.
  *
- * @param verbs the operations that it knows
- * @param initial what a key holds at first
+ * @param verbs the supported operations
+ * @param initial the initial value of each key
  */
 public record TextSpec(String name, Set<String> verbs, @Nullable String initial)
     implements Spec<TextStep> {

@@ -4,35 +4,35 @@ import java.util.List;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
-/** A step on something that holds one text, or nothing, which is null. */
+/** A step on a string value, where null means absent. */
 public sealed interface TextStep {
-  /** Was told this value. */
+  /** A read that returned this value. */
   record Read(@Nullable String value) implements TextStep {}
 
   record Write(@Nullable String value) implements TextStep {}
 
-  /** Compared, and wrote if it matched. */
+  /** A compare-and-set with its observed outcome. */
   record CompareAndSet(@Nullable String from, @Nullable String to, Outcome outcome)
       implements TextStep {}
 
-  /** Adds to the end; nothing counts as the empty text. */
+  /** An append, which treats an absent value as the empty string. */
   record Append(String value) implements TextStep {}
 
-  /** Several at once. */
+  /** Several steps applied atomically. */
   record All(List<TextStep> steps) implements TextStep {
     public All {
       steps = List.copyOf(steps);
     }
   }
 
-  /** What a compare-and-set was told. */
+  /** The observed outcome of a compare-and-set. */
   enum Outcome {
     SWAPPED,
     MISSED,
     UNKNOWN
   }
 
-  /** This one, or what it consists of. */
+  /** Returns the component steps of an {@link All}, or otherwise this step alone. */
   default Stream<TextStep> single() {
     return this instanceof All all ? all.steps().stream() : Stream.of(this);
   }

@@ -7,14 +7,14 @@ import java.util.ArrayList;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
 
-/** Reads the values of events that are more than a text. */
+/** Parsers for structured event values. */
 final class Values {
   private Values() {}
 
   /**
-   * The elements of a value that is a sequence; an element of nil is null.
+   * Returns the elements of a sequence value, with null for nil.
    *
-   * @throws IllegalArgumentException when it is none
+   * @throws IllegalArgumentException if the value is not a sequence
    */
   static List<@Nullable String> items(Event event) {
     List<@Nullable String> texts = new ArrayList<>();

@@ -12,12 +12,12 @@ import java.util.TreeSet;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The values of one key that somebody reads or compares with.
+ * The values of one key that some operation reads or compares with.
  *
- * @param texts those that are not nothing, sorted
- * @param appended whether something is appended, so that their beginnings count too
- * @param onlyGrows whether nothing is ever overwritten
- * @param longest length of the longest value that is certainly read
+ * @param texts the non-null values, sorted
+ * @param appended whether the key has appends, in which case prefixes of the values also matter
+ * @param onlyGrows whether the key is never overwritten
+ * @param longest the length of the longest value that was read
  */
 record Watched(
     Set<@Nullable String> values,
@@ -51,7 +51,7 @@ record Watched(
     return new Watched(values, texts, appended, onlyGrows, longest);
   }
 
-  /** Does somebody look for this value, or for one that appending can make of it? */
+  /** Returns true if this value, or one that appends can produce from it, is ever observed. */
   boolean mayBecomeKnown(@Nullable String value) {
     if (!appended || values.contains(value)) {
       return values.contains(value);

@@ -12,16 +12,16 @@ import java.util.Set;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A set whose reads are known beforehand. As it only grows, they come in the order of their sizes,
- * and an element that first shows in one read cannot be added before all of the read before is
- * there. Elements that nobody reads are one: bit 0.
+ * A model of a grow-only set that is optimized for known reads. Reads must occur in order of size,
+ * so an element that first appears in one read cannot be added until all elements of the previous
+ * read are present. All elements that are never read share bit 0.
  */
 final class WatchedSet implements Model<BitSet, Step> {
   private static final int UNREAD = 0;
 
   private final Map<String, Integer> bits = new HashMap<>();
 
-  /** What must be there before an element is added. */
+  /** For each element's bit, the elements that must be present before it is added. */
   private final Map<Integer, BitSet> before = new HashMap<>();
 
   private final Map<Set<String>, BitSet> reads = new HashMap<>();

@@ -12,13 +12,13 @@ import java.util.regex.Pattern;
 import java.util.stream.Collectors;
 
 /**
- * With which codes requests failed, and how often: what did not happen and what is unknown, by the
- * word in capitals that the error begins with, such as {@code DISK_FULL}.
+ * The counts of failed and indeterminate requests by error code. The code is the upper-case word at
+ * the start of the error, such as {@code DISK_FULL}.
  *
- * @param counts by code, the most frequent first
+ * @param counts the counts by code, most frequent first
  */
 public record FailureCodes(Map<String, Integer> counts) {
-  /** Of an error that does not begin with a code. */
+  /** The key for errors that do not start with a code. */
   public static final String OTHER = "other";
 
   private static final Pattern CODE = Pattern.compile("([A-Z][A-Z0-9_]*)(:.*)?", Pattern.DOTALL);
@@ -27,7 +27,7 @@ public record FailureCodes(Map<String, Integer> counts) {
     counts = Collections.unmodifiableMap(new LinkedHashMap<>(counts));
   }
 
-  /** Those of all operations that were not acknowledged. */
+  /** Counts the error codes of all unacknowledged operations. */
   public static FailureCodes of(List<Operation> operations) {
     Map<String, Integer> counts = new TreeMap<>();
     for (Operation operation : operations) {
@@ -47,7 +47,10 @@ public record FailureCodes(Map<String, Integer> counts) {
     return matcher.matches() ? matcher.group(1) : OTHER;
   }
 
-  /** Such as {@code 1203 DISK_FULL, 12 OUTCOME_UNKNOWN}; empty when nothing failed. */
+  /**
+   * Returns a summary such as {@code 1203 DISK_FULL, 12 OUTCOME_UNKNOWN}, or an empty string if
+   * nothing failed.
+   */
   @Override
   public String toString() {
     return counts.entrySet().stream()

@@ -9,12 +9,12 @@ import java.util.TreeMap;
 import java.util.function.Function;
 
 /**
- * How many requests of a group were served, and how fast.
+ * The availability and latency of a group of requests.
  *
- * @param ok how many were acknowledged
- * @param fail how many certainly did not happen
- * @param info how many are unknown
- * @param latencies of the acknowledged ones, sorted
+ * @param ok the number of acknowledged requests
+ * @param fail the number of requests that definitely failed
+ * @param info the number of indeterminate requests
+ * @param latencies the sorted latencies of the acknowledged requests
  */
 public record Service(int ok, int fail, int info, List<Duration> latencies) {
   public Service {
@@ -25,10 +25,10 @@ public record Service(int ok, int fail, int info, List<Duration> latencies) {
   }
 
   /**
-   * Counts by group, such as the level and the side of a partition that the asked node was on.
+   * Computes statistics per group, such as per consistency level and side of a partition.
    *
-   * @param group gives the name of an operation's group; empty: it is left out
-   * @return by name, in alphabetic order
+   * @param group returns an operation's group name, or an empty string to exclude the operation
+   * @return the statistics by group name, in alphabetical order
    */
   public static Map<String, Service> byGroup(
       List<Operation> operations, Function<Operation, String> group) {
@@ -56,16 +56,16 @@ public record Service(int ok, int fail, int info, List<Duration> latencies) {
     return Duration.ofNanos(operation.end().nanos() - operation.invoke().nanos());
   }
 
-  /** The part of the requests that were acknowledged; NaN when there were none. */
+  /** Returns the fraction of requests that were acknowledged, or NaN if there were no requests. */
   public double availability() {
     return (double) ok / (ok + fail + info);
   }
 
   /**
-   * The latency that so large a part of the acknowledged requests did not exceed.
+   * Returns a latency quantile of the acknowledged requests.
    *
-   * @param part from 0 to 1
-   * @return zero when there were none
+   * @param part the quantile, from 0 to 1
+   * @return the latency, or zero if no request was acknowledged
    */
   public Duration latency(double part) {
     int rank = (int) Math.ceil(part * ok) - 1;

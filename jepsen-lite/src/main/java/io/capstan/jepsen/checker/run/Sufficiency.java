@@ -6,18 +6,19 @@ import java.util.ArrayList;
 import java.util.List;
 
 /**
- * What a run must have had for its verdict to mean anything.
+ * The minimum activity that a run needs for its verdict to be meaningful.
  *
- * @param acknowledgedMin operations that were acknowledged
- * @param underFaultMin acknowledged operations that were under way while a fault bit
- * @param finalReadsMin acknowledged reads after the last fault had healed
+ * @param acknowledgedMin the minimum number of acknowledged operations
+ * @param underFaultMin the minimum number of acknowledged operations that overlapped an active
+ *     fault
+ * @param finalReadsMin the minimum number of acknowledged reads after the last fault healed
  */
 public record Sufficiency(int acknowledgedMin, int underFaultMin, int finalReadsMin) {
   /**
-   * A time in which a fault was seen to bite.
+   * An interval during which a fault was observed to be in effect.
    *
-   * @param fromNanos by the history's clock
-   * @param untilNanos when it was seen to have healed
+   * @param fromNanos the start, on the history's clock
+   * @param untilNanos the time at which the fault was observed to have healed
    */
   public record Bite(String fault, long fromNanos, long untilNanos) {
     public Bite {
@@ -33,12 +34,12 @@ public record Sufficiency(int acknowledgedMin, int underFaultMin, int finalReads
   }
 
   /**
-   * Judges whether a run had all that.
+   * Checks that a run meets the minimums and that every scheduled fault took effect.
    *
-   * @param operations all of the run
-   * @param scheduled names of the faults that the schedule had
-   * @param bites when which fault bit
-   * @return VALID, or UNKNOWN with all that was missing
+   * @param operations all operations of the run
+   * @param scheduled the names of the scheduled faults
+   * @param bites the intervals during which faults were in effect
+   * @return VALID, or UNKNOWN with a list of the unmet requirements
    */
   public Verdict judge(List<Operation> operations, List<String> scheduled, List<Bite> bites) {
     List<Operation> ok = operations.stream().filter(Operation::acknowledged).toList();

@@ -1,6 +1,6 @@
 /**
- * What a whole run was worth: whether enough happened in it to tell anything, and how many of its
- * requests were served, how fast. Pure.
+ * Statistics for a whole run: availability, latency, and whether it had enough activity for a
+ * meaningful verdict. Performs no I/O.
  */
 @NullMarked
 package io.capstan.jepsen.checker.run;

@@ -9,11 +9,11 @@ import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 
-/** Parts of a history: some of its operations, with all their events. */
+/** A factory for sub-histories that contain selected operations with all their events. */
 final class Parts {
   private final History whole;
 
-  /** The number of the operation that each event belongs to. */
+  /** The index of the operation that each event belongs to. */
   private final List<Integer> operationOf = new ArrayList<>();
 
   Parts(History whole) {
@@ -28,7 +28,9 @@ final class Parts {
     }
   }
 
-  /** The operations of these numbers, each event at the position that it has in the whole. */
+  /**
+   * Returns the sub-history of the given operations. Events keep their original source positions.
+   */
   History of(BitSet operations) {
     List<Event> events = new ArrayList<>();
     List<Position> positions = new ArrayList<>();

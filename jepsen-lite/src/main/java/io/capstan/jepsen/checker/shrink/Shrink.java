@@ -8,20 +8,21 @@ import java.util.List;
 import java.util.function.Predicate;
 
 /**
- * Takes operations away from a history that breaks a promise for as long as the rest breaks it too:
- * first parts of it, ever smaller (ddmin, Zeller and Hildebrandt 2002), then one by one.
+ * A minimizer of failing histories. It removes operations as long as the rest still violates the
+ * guarantee, first in ever smaller chunks (ddmin, Zeller and Hildebrandt 2002), then one by one.
  *
- * <p>With an operation stay those that its answer rests on, such as the write of a value that was
- * read. Otherwise every read alone would break the promise that nothing is made up.
+ * <p>An operation is kept together with its dependencies, such as the write of a value that it
+ * read. Otherwise any read on its own would fail by returning a value that was never written.
  */
 public final class Shrink {
   /**
-   * What is left.
+   * A minimized failing history.
    *
-   * @param history each event at the position that it had in the whole
-   * @param operations how many
-   * @param tries how many histories were judged
-   * @param minimal whether no single operation can be taken away; false: it took too many tries
+   * @param history the remaining events, with their original source positions
+   * @param operations the number of remaining operations
+   * @param tries the number of histories checked
+   * @param minimal whether no single operation can be removed; false if the limit on tries was
+   *     reached
    */
   public record Witness(History history, int operations, int tries, boolean minimal) {}
 
@@ -42,11 +43,12 @@ public final class Shrink {
   }
 
   /**
-   * Shrinks a history.
+   * Minimizes a failing history.
    *
-   * @param fails whether a history breaks the promise; false when that is unknown
-   * @param triesMax how many histories may be judged
-   * @throws IllegalArgumentException when the whole history does not fail
+   * @param fails returns true if a history violates the guarantee, and false if it does not or the
+   *     result is unknown
+   * @param triesMax the maximum number of histories to check
+   * @throws IllegalArgumentException if the full history does not fail
    */
   public static Witness of(History whole, Predicate<History> fails, int triesMax) {
     Shrink shrink = new Shrink(whole, fails, triesMax);
@@ -77,7 +79,10 @@ public final class Shrink {
     return left;
   }
 
-  /** One of so many parts, or all but one of them; what was given when none of these fails. */
+  /**
+   * Splits the operations into {@code number} chunks and returns a chunk or complement that still
+   * fails, or {@code left} if there is none.
+   */
   private BitSet smaller(BitSet left, int number) {
     int[] numbers = left.stream().toArray();
     List<BitSet> candidates = new ArrayList<>();

@@ -15,9 +15,9 @@ import java.util.Set;
 import java.util.stream.Collectors;
 
 /**
- * Which operations the answer to each rests on. A part of a history that has, with each operation,
- * those that its answer rests on breaks nothing that the whole keeps: what is missing is not seen
- * by anyone in it.
+ * The dependencies of each operation's result on other operations. A sub-history that is closed
+ * under these dependencies introduces no new violations, because none of its operations observes a
+ * removed one.
  */
 final class Sources {
   private static final Set<String> READS = Set.of("read", "get", "r", "read-all");
@@ -25,7 +25,10 @@ final class Sources {
   private static final Set<String> ADDITIONS =
       Set.of("add", "append", "increment", "inc", "incr", "decrement", "dec");
 
-  /** A value, or an element of one; of a key, all that ever changes it. */
+  /**
+   * A dependency target: one value or element of a key, or all changes to the key if {@code all} is
+   * set.
+   */
   private record Trace(String key, String value, boolean all) {}
 
   private final List<Operation> operations;
@@ -47,7 +50,7 @@ final class Sources {
     }
   }
 
-  /** These operations, and all that their answers rest on, by their numbers. */
+  /** Returns the given operations and their transitive dependencies, by index. */
   BitSet with(BitSet some) {
     BitSet all = new BitSet();
     Deque<Integer> open = new ArrayDeque<>();
@@ -67,7 +70,7 @@ final class Sources {
     return all;
   }
 
-  /** What an operation leaves for others to see. */
+  /** Returns the effects of an operation that other operations can observe. */
   private static List<Trace> left(Operation operation) {
     Event invoke = operation.invoke();
     String verb = invoke.operation();
@@ -83,7 +86,7 @@ final class Sources {
     return List.of(all(invoke));
   }
 
-  /** What its answer shows of others. */
+  /** Returns the effects that an operation's result depends on. */
   private List<Trace> seen(Operation operation) {
     Event invoke = operation.invoke();
     String verb = invoke.operation();
@@ -107,7 +110,7 @@ final class Sources {
     return List.of(sum ? all(end) : one(end, String.valueOf(value)));
   }
 
-  /** Does it tell what an increment led to? */
+  /** Returns true if the operation is an increment that returned the resulting sum. */
   private static boolean isSum(Operation operation) {
     return operation.acknowledged()
         && operation.invoke().operation().startsWith("inc")

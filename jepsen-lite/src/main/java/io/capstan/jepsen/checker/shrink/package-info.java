@@ -1,6 +1,6 @@
 /**
- * What is left of a history that breaks a promise when everything is taken away that is not needed
- * for it. Pure.
+ * Minimization of a failing history to the operations needed to show the violation. Performs no
+ * I/O.
  */
 @NullMarked
 package io.capstan.jepsen.checker.shrink;

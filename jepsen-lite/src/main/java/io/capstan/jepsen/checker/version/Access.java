@@ -14,18 +14,18 @@ import java.util.Map;
 import org.jspecify.annotations.Nullable;
 
 /**
- * An operation as a read or a write of one key.
+ * An operation viewed as a read or a write of one key.
  *
- * @param value read or written; null: nothing, as after a delete
+ * @param value the value read or written, or null if absent or deleted
  */
 record Access(Operation operation, String key, boolean write, @Nullable String value) {
   private static final TextSpec SPEC = TextSpec.casRegister(null);
 
   /**
-   * Those that may have happened, in the order of their starts. A compare-and-set is a write unless
-   * it missed.
+   * Converts the operations that did not fail, in invocation order. A compare-and-set counts as a
+   * write unless its comparison failed.
    *
-   * @throws IllegalArgumentException for an operation that is neither read nor write
+   * @throws IllegalArgumentException if an operation is neither a read nor a write
    */
   static List<Access> of(List<Operation> operations) {
     List<Access> accesses = new ArrayList<>();

@@ -11,25 +11,26 @@ import java.util.Map;
 import java.util.function.Predicate;
 
 /**
- * What the last reads show, once faults have healed and writing has stopped.
+ * The verdicts on the final reads, which run after faults have healed and writes have stopped.
  *
- * @param convergence all nodes that were asked give the same value for a key
- * @param noLostWrites no key shows less than a write of it that was acknowledged
- * @param noResurrection no key shows a value that an acknowledged delete had removed
- * @param noInvention no read of the whole history shows what nobody wrote
+ * @param convergence all queried nodes return the same value for each key
+ * @param noLostWrites no key has a value older than one of its acknowledged writes
+ * @param noResurrection no key has a value that an acknowledged delete removed
+ * @param noInvention no read in the entire history returns a value that was never written
  */
 public record QuietState(
     Verdict convergence, Verdict noLostWrites, Verdict noResurrection, Verdict noInvention) {
 
   /**
-   * Judges reads and writes.
+   * Checks a history of reads and writes.
    *
-   * @param operations in the order of their starts
-   * @param quietFrom the place in the history from which reads are the last ones; no write may
-   *     begin there
-   * @param counts whether one of them counts; others are looked at for invention only
-   * @throws IllegalArgumentException for a write that begins there, or an operation that is neither
-   *     read nor write
+   * @param operations the operations in invocation order
+   * @param quietFrom the event index at which the final reads begin; no write may start at or after
+   *     it
+   * @param counts selects the final reads to check; the others are checked only for values that
+   *     were never written
+   * @throws IllegalArgumentException if a write starts during the final reads, or an operation is
+   *     neither a read nor a write
    */
   public static QuietState of(
       List<Operation> operations, int quietFrom, Predicate<Operation> counts) {
@@ -59,12 +60,15 @@ public record QuietState(
         invention.verdict());
   }
 
-  /** All four, the worst first. */
+  /** Returns the worst of the four verdicts. */
   public Verdict worst() {
     return Verdict.worst(List.of(convergence, noLostWrites, noResurrection, noInvention));
   }
 
-  /** The newest acknowledged write of each key, or delete. */
+  /**
+   * Returns the start index of each key's latest acknowledged write, or of its latest acknowledged
+   * delete if {@code deletes} is set.
+   */
   private static Map<String, Integer> newest(List<Access> accesses, boolean deletes) {
     Map<String, Integer> starts = new HashMap<>();
     for (Access access : accesses) {

@@ -11,17 +11,16 @@ import java.util.List;
 import java.util.Map;
 
 /**
- * What each process may rely on between its own operations, wherever they were served (Terry et al.
- * 1994). A session is a process. Read your writes and monotonic reads are about one key; the other
- * two about all, or about each by itself: then who has seen a write of a key need not see what its
- * session had done to others before it.
+ * The verdicts on the four session guarantees (Terry et al. 1994), where each process is a session.
+ * Read-your-writes and monotonic reads apply per key. The other two apply across keys, or
+ * optionally per key, in which case observing a write implies nothing about its session's earlier
+ * operations on other keys.
  *
- * @param readYourWrites no read sees less than an earlier acknowledged write of its session
- * @param monotonicReads no read sees less than an earlier read of its session
- * @param monotonicWrites who has seen a write sees no less than what its session had written before
- *     it
- * @param writesFollowReads who has seen a write sees no less than what its session had read before
- *     it
+ * @param readYourWrites no read is older than an earlier acknowledged write of its session
+ * @param monotonicReads no read is older than an earlier read of its session
+ * @param monotonicWrites a session that observes a write also observes the writer's earlier writes
+ * @param writesFollowReads a session that observes a write also observes the values that the writer
+ *     had read before
  */
 public record SessionGuarantees(
     Verdict readYourWrites,
@@ -30,11 +29,11 @@ public record SessionGuarantees(
     Verdict writesFollowReads) {
 
   /**
-   * Judges reads and writes.
+   * Checks a history of reads and writes.
    *
-   * @param operations in the order of their starts
-   * @param perKey whether each key is judged by itself
-   * @throws IllegalArgumentException for an operation that is neither read nor write
+   * @param operations the operations in invocation order
+   * @param perKey whether each key is checked separately
+   * @throws IllegalArgumentException if an operation is neither a read nor a write
    */
   public static SessionGuarantees of(List<Operation> operations, boolean perKey) {
     Judge judge = new Judge(new Versions(Access.of(operations)), perKey);
@@ -43,18 +42,21 @@ public record SessionGuarantees(
     return judge.verdicts();
   }
 
-  /** The start of the newest write that must be seen, by key. */
+  /** For each key, the start index of the newest write that reads must reflect. */
   private static final class Floors {
     private final Map<String, Integer> starts = new HashMap<>();
 
-    /** How much of each list is in them; by identity, for the lists grow. */
+    /**
+     * The number of elements of each list that are already merged. Keyed by identity because the
+     * lists grow.
+     */
     private final IdentityHashMap<List<Floor>, Integer> raisedTo = new IdentityHashMap<>();
 
     void raise(String key, int start) {
       starts.merge(key, start, Math::max);
     }
 
-    /** Raises them to the first so many of a list that only grows. */
+    /** Raises the floors to the first {@code count} elements of an append-only list. */
     void raise(List<Floor> floors, int count) {
       int done = raisedTo.getOrDefault(floors, 0);
       for (int i = done; i < count; i++) {
@@ -72,7 +74,7 @@ public record SessionGuarantees(
     }
   }
 
-  /** What a session has done so far. */
+  /** The floors that a session's reads must satisfy, one set per guarantee. */
   private static final class Session {
     private final Floors written = new Floors();
     private final Floors read = new Floors();
@@ -82,17 +84,19 @@ public record SessionGuarantees(
 
   private record Floor(String key, int start) {}
 
-  /** What a session does, one after the other; where keys are judged by themselves, with one. */
+  /**
+   * A session's writes and reads in order, restricted to one key if keys are checked separately.
+   */
   private static final class Deeds {
     private final List<Floor> written = new ArrayList<>();
     private final List<Floor> read = new ArrayList<>();
   }
 
   /**
-   * What a write's session had done before it.
+   * The operations of a session that precede one of its writes.
    *
-   * @param written how many of its writes that were
-   * @param read how many of its reads
+   * @param written the number of preceding writes
+   * @param read the number of preceding reads
    */
   private record Before(Deeds deeds, int written, int read) {}
 
@@ -143,7 +147,7 @@ public record SessionGuarantees(
       }
     }
 
-    /** What is not known to have happened need not be seen. */
+    /** Returns the floor that a write sets. An indeterminate write sets none. */
     private static int writtenFloor(Access write) {
       return write.operation().acknowledged() ? write.start() : Versions.BEFORE_ALL;
     }

@@ -11,20 +11,20 @@ import java.util.List;
 import java.util.Map;
 
 /**
- * How old answers were: for every acknowledged read, how long before it began a newer value than
- * any it can have seen was certainly there (delta-atomicity), and how many newer ones were
- * (k-atomicity, less 1). Both are the least that the history proves.
+ * The staleness of every acknowledged read, measured as the time for which a newer value had
+ * certainly been visible when the read began (delta-atomicity), and as the number of such values
+ * (k-atomicity, minus 1). Both are lower bounds proved by the history.
  *
- * @param reads of which these are the numbers, in the order of their starts
+ * @param reads the measurements, in invocation order
  */
 public record Staleness(List<Read> reads) {
   /**
-   * One read.
+   * The staleness of one read.
    *
-   * @param stale by how much it was out of date; zero: fresh
-   * @param newerVersions how many newer values were certainly there
-   * @param sinceAck time from the end of the last acknowledged write of the key to the read's
-   *     start; negative: there was none
+   * @param stale how long the value had been out of date, or zero if it was fresh
+   * @param newerVersions the number of newer values that were certainly visible
+   * @param sinceAck the time from the key's last write acknowledgment to the start of the read, or
+   *     negative if there was none
    */
   public record Read(Operation operation, Duration stale, int newerVersions, Duration sinceAck) {
     public boolean fresh() {
@@ -37,17 +37,17 @@ public record Staleness(List<Read> reads) {
   }
 
   /**
-   * Measures reads and writes.
+   * Measures the staleness of the reads in a history.
    *
-   * @throws IllegalArgumentException for an operation that is neither read nor write
+   * @throws IllegalArgumentException if an operation is neither a read nor a write
    */
   public static Staleness of(History history) {
     return of(history, true);
   }
 
   /**
-   * The same by acknowledged writes alone: what some replicas have of another one may be read, and
-   * then be missed by who reads others.
+   * Measures staleness against acknowledged writes only. In a quorum system, an unacknowledged
+   * write may be seen by one read and missed by a later one.
    */
   public static Staleness ofAcknowledged(History history) {
     return of(history, false);
@@ -91,16 +91,16 @@ public record Staleness(List<Read> reads) {
     }
     Duration sinceAck =
         ack == Long.MIN_VALUE ? Duration.ofNanos(-1) : Duration.ofNanos(readNanos - ack);
-    // Two events may bear the same time; what is older is stale all the same.
+    // A read that missed a newer value is stale even if both events have the same timestamp.
     long stale = newer == 0 ? 0 : Math.max(1, readNanos - newerSince);
     return new Read(read.operation(), Duration.ofNanos(stale), newer, sinceAck);
   }
 
   /**
-   * The staleness that so large a part of the reads did not exceed.
+   * Returns a quantile of the staleness.
    *
-   * @param part from 0 to 1; 1 gives delta
-   * @return zero when there are no reads
+   * @param part the quantile, from 0 to 1; 1 gives the delta of delta-atomicity
+   * @return the staleness, or zero if there are no reads
    */
   public Duration quantile(double part) {
     List<Duration> sorted = new ArrayList<>(reads.stream().map(Read::stale).toList());
@@ -109,14 +109,14 @@ public record Staleness(List<Read> reads) {
     return sorted.isEmpty() ? Duration.ZERO : sorted.get(Math.max(0, rank));
   }
 
-  /** The k of k-atomicity: no read saw less than one of the k newest versions. */
+  /** Returns the k of k-atomicity: every read returned one of the k newest versions. */
   public int versions() {
     return 1 + reads.stream().mapToInt(Read::newerVersions).max().orElse(0);
   }
 
   /**
-   * How many of the reads that began at least one time and less than another after the last
-   * acknowledged write of their key were fresh; NaN when there was none.
+   * Returns the fraction of fresh reads among those that began in {@code [from, until)} after their
+   * key's last write acknowledgment, or NaN if there are no such reads.
    */
   public double freshProbability(Duration from, Duration until) {
     List<Read> within =

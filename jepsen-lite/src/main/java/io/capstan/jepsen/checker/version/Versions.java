@@ -8,22 +8,25 @@ import java.util.Map;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The writes of every key, and which of them each read can have seen. Nothing was written before
- * the history.
+ * An index of each key's writes and of the writes that each read may have observed. All keys are
+ * assumed to start absent.
  */
 final class Versions {
-  /** The place of what was there before the history. */
+  /** The event index of the initial state. */
   static final int BEFORE_ALL = -1;
 
   /**
-   * What a read can have seen.
+   * The range of writes that a read may have observed.
    *
-   * @param since start of the oldest write that it can be
-   * @param by where the last of these was certainly there for all to see; {@link Operation#NEVER}:
-   *     nowhere
+   * @param since the start index of the oldest candidate write
+   * @param by the event index by which all candidates were certainly visible to all readers, or
+   *     {@link Operation#NEVER}
    */
   record Seen(int since, int by) {
-    /** Is everything that it can be certainly older than a write that began there? */
+    /**
+     * Returns true if every candidate is certainly older than a write that started at the given
+     * index.
+     */
     boolean olderThan(int writeStart) {
       return by < writeStart;
     }
@@ -34,10 +37,10 @@ final class Versions {
   private final List<Access> accesses;
   private final Map<Key, List<Access>> writes = new HashMap<>();
 
-  /** By the start of a write. */
+  /** Keyed by the start index of a write. */
   private final Map<Integer, Integer> visibleBy = new HashMap<>();
 
-  /** By the start of a read. */
+  /** Keyed by the start index of a read. */
   private final Map<Integer, Seen> seen = new HashMap<>();
 
   Versions(List<Access> accesses) {
@@ -45,8 +48,10 @@ final class Versions {
   }
 
   /**
-   * @param readsShow whether what one read has shown is there for all to see from then on; else
-   *     only what was acknowledged is
+   * Indexes the accesses.
+   *
+   * @param readsShow whether a write counts as visible to all once a read has returned it, rather
+   *     than only once it is acknowledged
    */
   Versions(List<Access> accesses, boolean readsShow) {
     this.accesses = List.copyOf(accesses);
@@ -69,17 +74,23 @@ final class Versions {
     return accesses;
   }
 
-  /** What a read can have seen; null: nobody had begun to write its value. */
+  /**
+   * Returns the writes that a read may have observed, or null if no write of its value started
+   * before the read completed.
+   */
   @Nullable Seen seen(Access read) {
     return seen.get(read.start());
   }
 
-  /** Where a write was certainly there for all to see; {@link Operation#NEVER}: nowhere. */
+  /**
+   * Returns the event index by which a write was certainly visible to all readers, or {@link
+   * Operation#NEVER}.
+   */
   int visibleBy(Access write) {
     return visibleBy.getOrDefault(write.start(), Operation.NEVER);
   }
 
-  /** The one write that a read can have seen; null: there are several, or none. */
+  /** Returns the only write that a read can have observed, or null if there are several or none. */
   @Nullable Access source(Access read) {
     List<Access> candidates = candidates(read);
     return candidates.size() == 1 && read.value() != null ? candidates.get(0) : null;

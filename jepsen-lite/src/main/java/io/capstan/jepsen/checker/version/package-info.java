@@ -1,13 +1,13 @@
 /**
- * Judgements that rest on which writes a read can have seen, and which writes are certainly newer:
- * the session guarantees (Terry et al. 1994), what holds when all is quiet again, and how old
- * answers are (Golab, Li and Shah 2011). Pure.
+ * Checkers based on which writes a read may have observed and which writes are certainly newer:
+ * session guarantees (Terry et al. 1994), the final state after quiescence, and staleness (Golab,
+ * Li and Shah 2011). They have no side effects.
  *
- * <p>One write is newer than another on its key when it began after the other had ended, or after
- * somebody had read the other. That is the order of a STRONG keyspace; of an EVENTUAL one it is as
- * long as clients' clocks are closer together than such writes. Writes that overlap are in no
- * order, and a value that several writes wrote may be of any of them, so that what is INVALID here
- * is certainly wrong; tests that write each value once see the most.
+ * <p>A write is newer than another on the same key if it started after the other completed or was
+ * read. A STRONG keyspace always respects this order. An EVENTUAL keyspace does so as long as
+ * client clock skew is smaller than the gap between such writes. Concurrent writes are unordered,
+ * and a value written several times may come from any of those writes, so an INVALID verdict is
+ * always a real violation. Workloads with unique values detect the most violations.
  */
 @NullMarked
 package io.capstan.jepsen.checker.version;

@@ -5,12 +5,15 @@ import java.util.Map;
 import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
 
-/** A value of EDN or JSON, without what histories do not need: tags and the kinds of sequences. */
+/**
+ * An EDN or JSON value. Tags and the distinctions between sequence types are dropped, because
+ * histories do not need them.
+ */
 public sealed interface Datum {
 
   /** A number, keyword (without its colon), symbol, boolean or nil, as written. */
   record Atom(String name) implements Datum {
-    /** Stands for nil and null. */
+    /** EDN's nil and JSON's null. */
     public static final Atom NIL = new Atom("nil");
   }
 
@@ -24,14 +27,17 @@ public sealed interface Datum {
     }
   }
 
-  /** A map or object, by the text of its keys. */
+  /** A map or object, keyed by the text of its keys. */
   record Table(Map<String, Datum> fields) implements Datum {
     public Table {
       fields = Map.copyOf(fields);
     }
   }
 
-  /** As the value of an event: null for nil, a string bare, anything else as EDN. */
+  /**
+   * Returns this datum as an event value: null for nil, a string without quotes, and EDN for
+   * anything else.
+   */
   default @Nullable String plain() {
     if (this instanceof Text text) {
       return text.value();
@@ -39,7 +45,9 @@ public sealed interface Datum {
     return equals(Atom.NIL) ? null : edn();
   }
 
-  /** As EDN; equal data have equal texts, but for the order in maps and sets. */
+  /**
+   * Returns this datum as EDN. Equal values have equal text, apart from the order of set elements.
+   */
   default String edn() {
     if (this instanceof Atom atom) {
       return atom.name();

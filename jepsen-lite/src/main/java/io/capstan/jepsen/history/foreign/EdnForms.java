@@ -6,12 +6,16 @@ import java.io.IOException;
 import java.io.Reader;
 import org.jspecify.annotations.Nullable;
 
-/** Maps of EDN, one after another, or in one vector or list. Thread safety: for one thread. */
+/**
+ * A reader of EDN maps that are concatenated or enclosed in one vector or list. Not thread-safe.
+ */
 public final class EdnForms implements Forms {
   private final EdnText text;
   private final EdnReader reader;
 
-  /** What closes the sequence around the maps; 0: there is none, or it was closed. */
+  /**
+   * The closing delimiter of the enclosing sequence, or 0 if there is none or it was already read.
+   */
   private int close;
 
   private Position opened = new Position(1, 1);

@@ -11,13 +11,13 @@ import java.util.List;
 import java.util.Map;
 
 /**
- * Reads EDN (github.com/edn-format/edn), one datum after another. Tags are dropped, so that a
- * record reads as the map it is.
+ * A streaming parser for EDN (github.com/edn-format/edn). Tags are dropped, so a record is read as
+ * a plain map.
  *
- * <p>Thread safety: for one thread.
+ * <p>Thread safety: not thread-safe.
  */
 public final class EdnReader {
-  /** Deeper text is refused, so that no text exhausts the stack. */
+  /** The maximum nesting depth, which prevents a stack overflow. */
   private static final int DEPTH_MAX = 100;
 
   private static final String CLOSING = ")]}";
@@ -34,9 +34,10 @@ public final class EdnReader {
   }
 
   /**
-   * Reads a text that is one datum.
+   * Parses a string that contains exactly one datum.
    *
-   * @throws io.capstan.jepsen.history.MalformedHistoryException when it is not
+   * @throws io.capstan.jepsen.history.MalformedHistoryException if the string contains anything
+   *     else
    */
   public static Datum parse(String edn) {
     try {
@@ -52,9 +53,9 @@ public final class EdnReader {
   }
 
   /**
-   * Reads the next datum, which must be there.
+   * Reads the next datum.
    *
-   * @throws io.capstan.jepsen.history.MalformedHistoryException when it is not
+   * @throws io.capstan.jepsen.history.MalformedHistoryException if it is missing or malformed
    */
   public Datum read() throws IOException {
     int c = text.skipBlank();
@@ -91,7 +92,7 @@ public final class EdnReader {
     return items;
   }
 
-  /** What the next item of a collection, or its end, begins with. */
+  /** Peeks at the first character of a collection's next item, or at its closing delimiter. */
   private int nextItem(Position start) throws IOException {
     int c = skipDiscarded();
     if (c == EdnText.END) {
@@ -100,7 +101,7 @@ public final class EdnReader {
     return c;
   }
 
-  /** Skips blanks and what {@code #_} discards. */
+  /** Skips whitespace and forms discarded by {@code #_}, and peeks at the next character. */
   int skipDiscarded() throws IOException {
     int c = text.skipBlank();
     while (c == '#') {
@@ -182,7 +183,7 @@ public final class EdnReader {
     return (char) value;
   }
 
-  /** {@code \a}, {@code \newline}, and also a bracket by itself. */
+  /** Reads a character literal, such as {@code \a}, {@code \newline} or an escaped bracket. */
   private String character(Position start) throws IOException {
     text.read();
     int first = text.read();

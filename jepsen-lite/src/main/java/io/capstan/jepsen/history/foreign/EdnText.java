@@ -6,7 +6,7 @@ import java.io.IOException;
 import java.io.PushbackReader;
 import java.io.Reader;
 
-/** Characters with their places; white space and comments of EDN are skipped on request. */
+/** A character stream that tracks line and column, and can skip EDN whitespace and comments. */
 final class EdnText {
   static final int END = -1;
 
@@ -14,14 +14,14 @@ final class EdnText {
   private long line = 1;
   private long column = 1;
 
-  /** Where the line break that was read last stands. */
+  /** The column of the most recently read line break. */
   private long lineBreakColumn = 1;
 
   EdnText(Reader in) {
     this.in = new PushbackReader(in, 2);
   }
 
-  /** The place of the next character. */
+  /** Returns the position of the next character. */
   Position position() {
     return new Position(line, column);
   }
@@ -38,7 +38,7 @@ final class EdnText {
     return c;
   }
 
-  /** Gives the last character back, or after it the one before. */
+  /** Pushes back a character. Up to two can be pushed back, in reverse order of reading. */
   void unread(int c) throws IOException {
     if (c == END) {
       return;
@@ -54,7 +54,7 @@ final class EdnText {
     return c;
   }
 
-  /** Skips to the next character that means something, and gives it without taking it. */
+  /** Skips whitespace and comments, and returns the next character without consuming it. */
   int skipBlank() throws IOException {
     int c = read();
     while (Character.isWhitespace(c) || c == ',' || c == ';') {

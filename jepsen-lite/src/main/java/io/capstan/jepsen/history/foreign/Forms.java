@@ -4,16 +4,16 @@ import io.capstan.jepsen.history.Position;
 import java.io.IOException;
 import org.jspecify.annotations.Nullable;
 
-/** The events of a file, before anybody has looked into them. */
+/** A stream of parsed but uninterpreted events from a file. */
 public interface Forms {
   /**
-   * The next one.
+   * Reads the next form.
    *
-   * @return null at the end
-   * @throws io.capstan.jepsen.history.MalformedHistoryException for text that is no form
+   * @return the form, or null at the end of the input
+   * @throws io.capstan.jepsen.history.MalformedHistoryException on a syntax error
    */
   @Nullable Form next() throws IOException;
 
-  /** An event as fields, and where it starts. */
+  /** The raw fields of an event and its position in the file. */
   record Form(Position position, Datum datum) {}
 }

@@ -13,23 +13,26 @@ import java.util.Map;
 import java.util.Set;
 
 /**
- * What the fields of Jepsen's operations mean: {@code type}, {@code process}, {@code f}, {@code
- * value}, {@code time} and {@code key}; others are ignored.
+ * The conversion of Jepsen operations to events. It reads the fields {@code type}, {@code process},
+ * {@code f}, {@code value}, {@code time} and {@code key}, and ignores all others.
  *
- * <p>Events of a process that is no number, such as the nemesis, are left out: they are not about
- * the store. A missing process is process 0, a missing function {@code txn}, and a missing time
- * what the event before has. Values that all are pairs, but for those of {@code cas}, are a key and
- * a value, as of jepsen.independent. Words may be in upper case; times are then milliseconds, as
- * jepsen-in-java writes them, else nanoseconds.
+ * <p>Events of non-numeric processes, such as the nemesis, are skipped because they are not store
+ * operations. The process defaults to 0, the function to {@code txn}, and the time to that of the
+ * previous event. If all invocation values other than those of {@code cas} and {@code txn} are
+ * pairs, values are read as [key value], as in jepsen.independent. Times are in nanoseconds, or in
+ * milliseconds if the type is in upper case, as jepsen-in-java writes it.
  */
 public final class JepsenEvents {
-  /** Jepsen stamps an event before it gives it its place among the others. */
+  /**
+   * The tolerated timestamp disorder. Jepsen timestamps an event before appending it to the
+   * history.
+   */
   private static final long CLOCK_SLACK_NANOS = 1_000_000_000L;
 
-  /** A millisecond is 10 to this many nanoseconds. */
+  /** The power of ten that converts milliseconds to nanoseconds. */
   private static final int MILLI_DIGITS = 6;
 
-  /** Their values are pairs or transactions anyway. */
+  /** The functions whose values are sequences even in a history without keys. */
   private static final Set<String> NEVER_KEYED = Set.of("cas", "txn");
 
   private record Client(Position position, Map<String, Datum> fields) {}
@@ -39,7 +42,7 @@ public final class JepsenEvents {
   /**
    * Reads all events.
    *
-   * @throws MalformedHistoryException for the first form that is no event
+   * @throws MalformedHistoryException at the first form that is not a valid event
    */
   public static History of(Forms forms) throws IOException {
     List<Client> clients = new ArrayList<>();
@@ -122,7 +125,7 @@ public final class JepsenEvents {
         return process;
       }
     } catch (NumberFormatException e) {
-      // Told below, with its place.
+      // Reported below, with the position.
     }
     throw new MalformedHistoryException(
         client.position(), "process " + text + " is not from 0 to " + Integer.MAX_VALUE);
@@ -153,7 +156,7 @@ public final class JepsenEvents {
             .allMatch(Character::isDigit);
   }
 
-  /** A field that is one word, whether written as a keyword, a string or a number. */
+  /** Returns a scalar field as text, whether it is a keyword, a string or a number. */
   private static String name(Client client, String field, String missing) {
     String text = client.fields().getOrDefault(field, Datum.Atom.NIL).plain();
     return text == null ? missing : text;

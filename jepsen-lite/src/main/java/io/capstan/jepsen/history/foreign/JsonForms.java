@@ -15,7 +15,7 @@ import java.util.List;
 import java.util.Map;
 import org.jspecify.annotations.Nullable;
 
-/** Objects of JSON, one after another, or in one array. Thread safety: for one thread. */
+/** A reader of JSON objects that are concatenated or enclosed in one array. Not thread-safe. */
 public final class JsonForms implements Forms {
   private static final JsonFactory JSON = new JsonFactory();
 
@@ -50,7 +50,7 @@ public final class JsonForms implements Forms {
         : new Position(Math.max(1, location.getLineNr()), Math.max(1, location.getColumnNr()));
   }
 
-  /** Jackson itself refuses what is nested too deep. */
+  /** Reads a value recursively. Jackson limits the nesting depth. */
   private Datum datum(JsonToken token) throws IOException {
     return switch (token) {
       case START_OBJECT -> new Datum.Table(fields());

@@ -13,9 +13,9 @@ import java.util.regex.Pattern;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Lines of a Jepsen log such as {@code INFO jepsen.util - 3 :invoke :cas [1 2]}, or of the history
- * that Jepsen stores as text, which are the same without the logger. Lines of other loggers and of
- * processes that are no number are skipped. Thread safety: for one thread.
+ * A reader of Jepsen log lines such as {@code INFO jepsen.util - 3 :invoke :cas [1 2]}, and of
+ * Jepsen's text history, which omits the logger prefix. Lines from other loggers or from
+ * non-numeric processes are skipped. Not thread-safe.
  */
 public final class LogForms implements Forms {
   private static final Pattern HEADER =
@@ -23,7 +23,10 @@ public final class LogForms implements Forms {
 
   private static final Pattern NEMESIS = Pattern.compile("(^|jepsen\\.util(\\s+-)?\\s+):\\w.*");
 
-  /** Any logger's line, so that a piece of a line is not taken for one. */
+  /**
+   * A complete line from any logger. Anything else is an error, so that a truncated line is not
+   * silently skipped.
+   */
   private static final Pattern OTHER =
       Pattern.compile("^.*(TRACE|DEBUG|INFO|WARN|ERROR)\\b.* - .*");
 

@@ -1,7 +1,8 @@
 /**
- * Reads what other harnesses have recorded. Each format's reader ({@code EdnForms}, {@code
- * JsonForms}, {@code LogForms}) gives forms, one for each event, and where it stands; {@code
- * JepsenEvents} alone knows what the fields of a form mean. Pure, but for the streams it is given.
+ * Readers for histories recorded by other test harnesses. The reader of each format ({@code
+ * EdnForms}, {@code JsonForms}, {@code LogForms}) produces one form per event, with its position,
+ * and {@code JepsenEvents} interprets the fields. The only I/O is on streams supplied by the
+ * caller.
  */
 @NullMarked
 package io.capstan.jepsen.history.foreign;

@@ -15,11 +15,12 @@ import java.util.concurrent.CompletionStage;
 import java.util.function.Supplier;
 
 /**
- * The links of a cluster that was started to be taken apart: somebody outside of it cuts them.
+ * Fault injection for a demo cluster, delegated to an external controller that cuts links and
+ * pauses nodes.
  *
- * <p>Thread safety: safe for use by several threads.
+ * <p>Thread safety: safe for concurrent use.
  *
- * @param cutter who does; empty: nobody can
+ * @param cutter the controller's address, or empty if fault injection is unavailable
  */
 record Links(
     String self,
@@ -30,25 +31,25 @@ record Links(
   private static final Set<String> FIELDS = Set.of("action", "node");
 
   private enum Action {
-    /** Every link between the node and the others, both ways. */
+    /** Cuts all links between the node and the others, in both directions. */
     CUT,
-    /** All links are as they were. */
+    /** Restores all links. */
     HEAL,
-    /** The node's process stands still. */
+    /** Suspends the node's process. */
     PAUSE,
     RESUME
   }
 
-  /** What is cut and who is paused. */
+  /** Returns the cut links and the paused nodes. */
   CompletionStage<Reply> state() {
     return neighbours.links(require());
   }
 
   /**
-   * Changes something.
+   * Injects or heals a fault.
    *
-   * @return what is cut then
-   * @throws CapstanException when that is not possible, or not allowed
+   * @return the resulting state of the links
+   * @throws CapstanException if the request is invalid or not permitted
    */
   CompletionStage<Reply> change(Caller caller, ByteString body) {
     HostPort address = require();

@@ -20,12 +20,13 @@ import javax.net.ssl.SSLContext;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Passes on what the page asks of others: a browser lets it talk to this node alone.
+ * A proxy for the console's requests to other nodes and to the fault controller, which the
+ * browser's same-origin policy prevents it from calling directly.
  *
- * <p>Thread safety: safe for use by several threads.
+ * <p>Thread safety: safe for concurrent use.
  */
 final class Neighbours {
-  /** Longer than a node takes to answer. */
+  /** The HTTP timeout, which is longer than a node's deadline for a playground request. */
   private static final Duration TIMEOUT = Duration.ofSeconds(5);
 
   private final Optional<SSLContext> tls;
@@ -33,16 +34,16 @@ final class Neighbours {
   private @Nullable HttpClient http;
 
   /**
-   * Connects to nobody yet.
+   * Creates the proxy.
    *
-   * @param tls of the nodes' admin ports; empty: plain HTTP
+   * @param tls the TLS context for the nodes' admin ports, or empty for plain HTTP
    */
   Neighbours(Optional<SSLContext> tls, Executor workers) {
     this.tls = tls;
     this.workers = workers;
   }
 
-  /** Made for the first who needs it, because it has a thread. */
+  /** Returns the HTTP client, which is created lazily because it starts a thread. */
   private synchronized HttpClient http() {
     HttpClient made = http;
     if (made == null) {
@@ -59,7 +60,7 @@ final class Neighbours {
     return made;
   }
 
-  /** Has another node answer what this one was asked. */
+  /** Forwards a row request to another node. */
   CompletionStage<Reply> ask(String node, HostPort address, Posted asked) {
     HttpRequest.Builder request =
         request(tls.isPresent() ? "https" : "http", address, Playground.ROWS)
@@ -71,18 +72,21 @@ final class Neighbours {
     return send(node, request);
   }
 
-  /** Asks what cuts the links which are cut. */
+  /** Fetches the state of the links from the fault controller. */
   CompletionStage<Reply> links(HostPort address) {
     return send("what cuts the links", request("http", address, "/").GET());
   }
 
-  /** Has it change something. */
+  /** Sends a command to the fault controller. */
   CompletionStage<Reply> change(HostPort address, String path) {
     return send(
         "what cuts the links", request("http", address, path).POST(BodyPublishers.noBody()));
   }
 
-  /** What was sent may have been done: only who could not be called has done nothing. */
+  /**
+   * Converts an HTTP failure to an error. Only a connection failure is definite; any other request
+   * may have taken effect.
+   */
   private static CapstanException silence(String who, Throwable failure) {
     Throwable cause = failure instanceof CompletionException ? failure.getCause() : failure;
     boolean called = !(cause instanceof ConnectException);

@@ -10,23 +10,22 @@ import java.util.stream.Collectors;
 import java.util.stream.Stream;
 
 /**
- * Tells this node's own pages from those of others, which a developer's browser shows too and which
- * must not do anything here.
+ * The guard against cross-site requests from other pages that are open in a developer's browser.
  *
- * <p>A page from elsewhere gives itself away by its origin. One whose owner has its name point to
- * this node (DNS rebinding) has the right origin, but calls the node by a name that is not the
- * node's. An address cannot be made to point elsewhere.
+ * <p>A foreign page is detected by its Origin header. With DNS rebinding the origin matches, but
+ * the Host header is not one of this node's names. IP addresses are always accepted because they
+ * cannot be rebound.
  *
  * <p>Thread safety: immutable.
  *
- * @param names by which the node is called, in lower case
+ * @param names the node's host names, in lower case
  */
 record OwnPages(Set<String> names) {
   OwnPages {
     names = Set.copyOf(names);
   }
 
-  /** Those of a node that is called by these names, or from its own machine. */
+  /** Returns a guard that accepts the given host names and {@code localhost}. */
   static OwnPages of(String... names) {
     return new OwnPages(
         Stream.concat(Stream.of("localhost"), Stream.of(names))
@@ -40,9 +39,9 @@ record OwnPages(Set<String> names) {
   private static final Pattern SCHEME = Pattern.compile("^https?://");
 
   /**
-   * Checks where a request comes from.
+   * Checks the Host and Origin headers of a request.
    *
-   * @throws CapstanException PERMISSION_DENIED for a page of others
+   * @throws CapstanException PERMISSION_DENIED for a cross-site request
    */
   void check(Posted request) {
     String host = request.host().toLowerCase(Locale.ROOT);

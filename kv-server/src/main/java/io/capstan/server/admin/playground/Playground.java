@@ -26,17 +26,17 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * What the console's playground asks, as JSON:
+ * The JSON API of the console's playground.
  *
- * <pre>
- *   GET  /api/playground           what can be done here
- *   POST /api/playground           puts, gets or deletes a row through this node
- *   POST /api/playground/nodes/ID  the same through another node
- *   GET  /api/playground/links     which links are cut
- *   POST /api/playground/links     cuts them, and heals them
- * </pre>
+ * <ul>
+ *   <li>{@code GET /api/playground}: lists the available features
+ *   <li>{@code POST /api/playground}: puts, gets or deletes a row through this node
+ *   <li>{@code POST /api/playground/nodes/ID}: puts, gets or deletes a row through another node
+ *   <li>{@code GET /api/playground/links}: lists the cut links
+ *   <li>{@code POST /api/playground/links}: cuts or heals links
+ * </ul>
  *
- * <p>Thread safety: safe for use by several threads.
+ * <p>Thread safety: safe for concurrent use.
  */
 public final class Playground {
   static final String ROWS = "/api/playground";
@@ -56,11 +56,11 @@ public final class Playground {
   private final Executor workers;
 
   /**
-   * Makes the playground of a node.
+   * Creates the playground.
    *
-   * @param operations empty until the node serves
-   * @param tls of the admin ports; empty: plain HTTP
-   * @param workers run what may take a while
+   * @param operations supplies the entry point for operations, or empty while the node is starting
+   * @param tls the TLS context for the admin ports, or empty for plain HTTP
+   * @param workers the executor for work that may block
    */
   public Playground(
       ServerConfig config,
@@ -81,12 +81,12 @@ public final class Playground {
     this.workers = workers;
   }
 
-  /** Whether something can be sent to a path. */
+  /** Returns true if the path accepts POST requests. */
   public boolean takes(String path) {
     return path.equals(ROWS) || path.equals(LINKS) || path.startsWith(NODES);
   }
 
-  /** The answer to who only looks; empty: there is nothing at this path. */
+  /** Handles a GET request, or returns empty if the path is unknown. */
   public Optional<CompletionStage<Reply>> get(String path) {
     return switch (path) {
       case ROWS -> Optional.of(CompletableFuture.completedFuture(Reply.of(this::offer)));
@@ -95,7 +95,7 @@ public final class Playground {
     };
   }
 
-  /** Does what was sent to one of the paths. The future never fails: a refusal is an answer. */
+  /** Handles a POST request. The returned stage never fails: errors become error responses. */
   public CompletionStage<Reply> post(Posted posted) {
     return answered(
         () -> {

@@ -5,12 +5,12 @@ import io.capstan.error.CapstanException;
 import io.capstan.error.Failure;
 
 /**
- * What a browser, or another program, sent to be done. Headers that it did not send are empty.
+ * An HTTP POST request to the playground. Missing headers are empty strings.
  *
- * @param host as the sender calls this node
- * @param origin the page that sent it
- * @param address where the connection comes from
- * @param body at most one byte more than {@link #BODY_MAX}
+ * @param host the Host header
+ * @param origin the Origin header
+ * @param address the client's IP address
+ * @param body the body, truncated to one byte more than {@link #BODY_MAX}
  */
 public record Posted(
     String path,
@@ -20,16 +20,16 @@ public record Posted(
     String authorization,
     String address,
     ByteString body) {
-  /** Beyond it nothing is read: a playground is no way to store much. */
+  /** The maximum body size in bytes. The playground is not meant for large values. */
   public static final int BODY_MAX = 64 << 10;
 
   private static final String JSON = "application/json";
 
   /**
-   * Checks the form. A page from elsewhere cannot send JSON without asking first, which nobody
-   * allows.
+   * Checks the content type and body size. Requiring JSON forces a cross-origin page to send a CORS
+   * preflight, which this server never approves.
    *
-   * @throws CapstanException INVALID_ARGUMENT, LIMIT_EXCEEDED
+   * @throws CapstanException INVALID_ARGUMENT or LIMIT_EXCEEDED
    */
   void checkForm() {
     String type = contentType.split(";", 2)[0].strip();

@@ -10,15 +10,15 @@ import java.io.StringWriter;
 import java.io.UncheckedIOException;
 
 /**
- * An answer of the playground.
+ * An HTTP response of the playground.
  *
- * @param status of HTTP
- * @param json one object
+ * @param status the HTTP status code
+ * @param json the body, which is one JSON object
  */
 public record Reply(int status, String json) {
   private static final JsonFactory JSON = new JsonFactory();
 
-  /** The fields of an object. */
+  /** A writer of the fields of a JSON object. */
   @FunctionalInterface
   interface Fields {
     void write(JsonGenerator json) throws IOException;
@@ -28,12 +28,12 @@ public record Reply(int status, String json) {
     return new Reply(200, object(fields));
   }
 
-  /** What a refusal says, and what HTTP calls it. */
+  /** Returns an error response with the matching HTTP status. */
   static Reply refused(CapstanException refusal) {
     return new Reply(status(refusal.failure()), object(json -> error(json, refusal.error())));
   }
 
-  /** The field that tells a refusal from another answer. */
+  /** Writes the {@code error} field, whose presence marks a response as an error. */
   static void error(JsonGenerator json, Error error) throws IOException {
     Failure failure = Failure.of(error.getCode());
     json.writeObjectFieldStart("error");
@@ -62,7 +62,7 @@ public record Reply(int status, String json) {
       fields.write(json);
       json.writeEndObject();
     } catch (IOException e) {
-      throw new UncheckedIOException(e); // a StringWriter fails never
+      throw new UncheckedIOException(e); // a StringWriter never throws
     }
     return text + "\n";
   }

@@ -14,12 +14,12 @@ import java.util.List;
 import java.util.Locale;
 
 /**
- * What became of one request, for the page.
+ * The result of a row request, as shown in the console.
  *
- * @param askedNode who was asked: this node
- * @param mode of the keyspace
- * @param holders the nodes that have a replica of the row
- * @param session what the page has seen by now
+ * @param askedNode this node's id
+ * @param mode the keyspace's mode
+ * @param holders the nodes that hold a replica of the row
+ * @param session the page's updated session token
  */
 record RowAnswer(
     String askedNode,
@@ -98,7 +98,9 @@ record RowAnswer(
     json.writeEndArray();
   }
 
-  /** A constant as the page writes it; empty for the one that says nothing. */
+  /**
+   * Returns a constant's name in lower case without its prefix, or an empty string for UNSPECIFIED.
+   */
   static String word(Enum<?> constant, String prefix) {
     String word = constant.name().substring(prefix.length()).toLowerCase(Locale.ROOT);
     return word.equals("unspecified") ? "" : word;

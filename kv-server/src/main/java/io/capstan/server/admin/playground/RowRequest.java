@@ -13,12 +13,12 @@ import java.util.Base64;
 import java.util.Set;
 
 /**
- * One row to be put, got or deleted, as the page asks for it.
+ * A put, get or delete of one row, sent by the console.
  *
- * @param session what the page has seen so far
+ * @param session the page's session token
  */
 record RowRequest(OperationHeader header, Operation operation, ByteString key, ByteString session) {
-  /** How old a read at level BOUNDED may be. */
+  /** The staleness bound for reads at level BOUNDED. */
   static final int BOUND_MILLIS = 1_000;
 
   private static final Set<String> FIELDS =
@@ -31,7 +31,7 @@ record RowRequest(OperationHeader header, Operation operation, ByteString key, B
   }
 
   /**
-   * Reads what the page sent. Whether such a keyspace has such a level is not for here to say.
+   * Parses a request body. Does not check whether the keyspace supports the level.
    *
    * @throws CapstanException INVALID_ARGUMENT
    */

@@ -21,26 +21,26 @@ import java.util.concurrent.CompletionStage;
 import java.util.function.Supplier;
 
 /**
- * Puts, gets and deletes rows as any client may who asks this node alone: what the page shows is
- * what this node answers.
+ * The executor of the playground's row requests. It acts like a client connected only to this node,
+ * so the page shows this node's own responses.
  *
- * <p>Thread safety: safe for use by several threads. {@link #answer} may read from disk.
+ * <p>Thread safety: safe for concurrent use. {@link #answer} may read from disk.
  *
  * @param self this node's id
- * @param operations empty until this node serves
+ * @param operations supplies the entry point for operations, or empty while the node is starting
  */
 record Rows(
     String self,
     Supplier<ClusterState> cluster,
     Supplier<Optional<CheckedOperations>> operations,
     Ticker ticker) {
-  /** Long enough for an election, short enough for a person. */
+  /** The request timeout: long enough for a leader election, short enough for interactive use. */
   private static final Duration DEADLINE = Duration.ofSeconds(3);
 
   /**
-   * Carries out a request.
+   * Executes a request.
    *
-   * @throws CapstanException when it is malformed or not allowed
+   * @throws CapstanException if the request is malformed or not permitted
    */
   CompletionStage<Reply> answer(Caller caller, RowRequest asked) {
     ClusterState state = cluster.get();

@@ -16,7 +16,7 @@ import java.util.Map;
 import java.util.Set;
 
 /**
- * A JSON object whose fields are all texts. One that is missing is empty.
+ * A JSON object with only string fields. A missing field reads as an empty string.
  *
  * <p>Thread safety: immutable.
  */
@@ -24,9 +24,9 @@ record TextFields(Map<String, String> fields) {
   private static final JsonFactory JSON = new JsonFactory();
 
   /**
-   * Reads an object.
+   * Parses an object.
    *
-   * @param known its fields; others are refused, because they would do nothing
+   * @param known the allowed field names; other fields are rejected rather than silently ignored
    * @throws CapstanException INVALID_ARGUMENT
    */
   static TextFields parse(ByteString body, Set<String> known) {
@@ -43,7 +43,7 @@ record TextFields(Map<String, String> fields) {
     } catch (JsonProcessingException e) {
       throw invalid(e.getOriginalMessage());
     } catch (IOException e) {
-      throw new UncheckedIOException(e); // bytes in memory fail never
+      throw new UncheckedIOException(e); // reading from memory never fails
     }
     return new TextFields(Map.copyOf(fields));
   }
@@ -53,10 +53,10 @@ record TextFields(Map<String, String> fields) {
   }
 
   /**
-   * One of an enum's constants, written in lower case.
+   * Parses a field as an enum constant, ignoring case.
    *
-   * @param prefix of the constants' names, which is left out
-   * @param missing for an empty field
+   * @param prefix the common prefix of the constant names, which the field omits
+   * @param missing the default for an empty field
    * @throws CapstanException INVALID_ARGUMENT
    */
   <E extends Enum<E>> E choice(String name, String prefix, E missing) {

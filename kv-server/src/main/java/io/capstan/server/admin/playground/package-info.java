@@ -1,4 +1,7 @@
-/** The console's playground: rows are put and got by hand, and a cluster's links are cut. */
+/**
+ * The console's playground, for reading and writing rows interactively and injecting network
+ * faults.
+ */
 @NullMarked
 package io.capstan.server.admin.playground;
 

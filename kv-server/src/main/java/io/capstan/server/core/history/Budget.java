@@ -6,19 +6,22 @@ import io.capstan.error.Failure;
 import io.capstan.limits.Limits;
 
 /**
- * How many rows of ranges and leases the commands of one log entry may still compare or delete. An
- * entry is applied in memory, and holds up the next one.
+ * The number of rows that the transactions and lease removals of one log entry may still compare or
+ * delete. The limit exists because an entry is applied in memory and delays the next one.
  *
  * <p>Thread safety: confined to the apply thread.
  */
 public final class Budget {
-  /** So many bytes of a key count as one more row: each change has several copies of it. */
+  /**
+   * The number of key bytes that count as one extra row, because each change stores the key several
+   * times.
+   */
   private static final int KEY_BYTES = 128;
 
   private int left = 2 * Limits.TRANSACTION_ROWS_MAX;
   private int ofCommand;
 
-  /** For a new entry. */
+  /** Creates a full budget for a new entry. */
   public Budget() {}
 
   static int rowsOf(ByteString key) {
@@ -30,9 +33,10 @@ public final class Budget {
   }
 
   /**
-   * Counts rows of a transaction.
+   * Charges rows to the current transaction.
    *
-   * @throws CapstanException LIMIT_EXCEEDED, or OVERLOADED when it may fit into another entry
+   * @throws CapstanException LIMIT_EXCEEDED, or OVERLOADED if the transaction may fit into another
+   *     entry
    */
   void spend(int rows) {
     ofCommand += rows;
@@ -42,7 +46,7 @@ public final class Budget {
     }
   }
 
-  /** Counts rows of work that can be done later; false: they do not fit, and are not counted. */
+  /** Charges rows for deferrable work. Returns false, and charges nothing, if they do not fit. */
   boolean take(int rows) {
     boolean fits = rows <= left;
     left -= fits ? rows : 0;

@@ -11,9 +11,12 @@ import io.capstan.v1.ReadChanges;
 import java.util.ArrayList;
 import java.util.List;
 
-/** Reads the changes of a history in their order. */
+/** Reads of a history's changes in revision order. */
 public final class ChangeReads {
-  /** How many changes one page looks at, also those of other keys. */
+  /**
+   * The maximum number of changes examined per page, including those outside the requested key
+   * range.
+   */
   private static final int LOOKED_AT_MAX = 10_000;
 
   private static final int STEP = 256;
@@ -21,7 +24,7 @@ public final class ChangeReads {
   private ChangeReads() {}
 
   /**
-   * One page, without waiting.
+   * Returns one page of changes without waiting for new ones.
    *
    * @throws io.capstan.error.CapstanException REVISION_COMPACTED
    */
@@ -52,13 +55,16 @@ public final class ChangeReads {
     return page.addAllChanges(changes).setNext(end).build();
   }
 
-  /** The stored changes from a position on. */
+  /** Returns the stored changes starting at a position. */
   static Iterable<Keyed<ChangeRecord>> from(HistoryView view, Position from) {
     return view.records()
         .scan(HistoryKeys.change(from), HistoryKeys.CHANGES_END, STEP, ChangeRecord.parser());
   }
 
-  /** Leaves a revision that does not fit to the next page, unless it is the only one. */
+  /**
+   * Returns the start of the next page. Removes a partial last revision from {@code changes},
+   * unless it is the page's first revision.
+   */
   private static Position endOfPage(Position from, Position reached, List<Change> changes) {
     if (reached.getRevision() == from.getRevision()) {
       return reached;

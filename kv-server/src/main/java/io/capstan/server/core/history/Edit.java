@@ -5,10 +5,10 @@ import io.capstan.log.v1.RowState;
 import org.jspecify.annotations.Nullable;
 
 /**
- * What is to become of one row in the next revision.
+ * A pending change to one row in the next revision.
  *
- * @param before null: there is no row
- * @param value null: it stays, or the row is deleted
+ * @param before the current row, or null if there is none
+ * @param value the new value, or null if the value is kept or the row is deleted
  */
 record Edit(
     ByteString key,
@@ -25,7 +25,7 @@ record Edit(
     return new Edit(key, before, true, null, 0);
   }
 
-  /** The row after a put. */
+  /** Returns the state of the row after a put. */
   RowState after(long revision) {
     return RowState.newBuilder()
         .setCreated(before == null ? revision : before.getCreated())

@@ -13,9 +13,9 @@ import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The history of one keyspace while one log entry changes it.
+ * A mutable view of one keyspace's history while a log entry is applied.
  *
- * <p>A method that throws a {@link io.capstan.error.CapstanException} has changed nothing.
+ * <p>A method that throws a {@link io.capstan.error.CapstanException} has made no changes.
  *
  * <p>Thread safety: confined to the apply thread.
  */
@@ -29,21 +29,21 @@ public final class History {
   private final Leases leases;
   private boolean skipped;
 
-  /** The plain rows of the keyspace, which have the latest values for gets, scans and backups. */
+  /** The plain rows of the keyspace, which hold the latest values for gets, scans and backups. */
   public interface LatestValues {
-    /** Null: the row is deleted. */
+    /** Sets the value of a row, or deletes the row if the value is null. */
     void set(ByteString key, @Nullable ByteString value);
   }
 
   /**
-   * What a write that is no transaction does to a row.
+   * A non-transactional write to one row.
    *
-   * @param value null: it is deleted
+   * @param value the new value, or null to delete the row
    */
   public record Write(ByteString key, @Nullable ByteString value, boolean keepsLease) {}
 
   /**
-   * What an entry has added to a history: the revisions from one up to another, and their keys.
+   * The range of revisions that an entry added to a history, and the keys that they changed.
    *
    * @param skipped whether the revision was raised, which ends every watch with a compaction error
    */
@@ -51,9 +51,9 @@ public final class History {
       long firstRevision, long lastRevision, List<ByteString> keys, boolean skipped) {}
 
   /**
-   * For one entry.
+   * Opens the history for one entry.
    *
-   * @param head as the entry before has left it; null: there is none yet
+   * @param head the head after the previous entry, or null for a new history
    * @param timeMillis the lease time of the entry
    */
   public History(
@@ -67,7 +67,10 @@ public final class History {
     this.leases = new Leases(records, this.head, revisions, timeMillis);
   }
 
-  /** The lease time from which {@link #tend} has work; {@link Long#MAX_VALUE}: never. */
+  /**
+   * Returns the lease time at which lease expiry or trimming is next due, or {@link Long#MAX_VALUE}
+   * for never.
+   */
   public static long dueMillis(HistoryHead head) {
     return Math.min(orNever(head.getLeasesDueMillis()), orNever(head.getTrimDueMillis()));
   }
@@ -76,7 +79,7 @@ public final class History {
     return millis == 0 ? Long.MAX_VALUE : millis;
   }
 
-  /** Ends leases, as far as that is due. Comes before the commands. */
+  /** Expires the leases that are due. Called before the entry's commands are applied. */
   public void tend(LatestValues latest) {
     if (orNever(head.getLeasesDueMillis()) <= timeMillis) {
       leases.expire(budget, latest);
@@ -97,9 +100,9 @@ public final class History {
   }
 
   /**
-   * Carries out a request.
+   * Applies a request.
    *
-   * @param freshId for a lease; no other command has the same
+   * @param freshId an id for a new lease, unique to this command
    */
   public HistoryOutcome apply(HistoryWrite write, long freshId, LatestValues latest) {
     HistoryOutcome.Builder outcome = HistoryOutcome.newBuilder();
@@ -118,7 +121,7 @@ public final class History {
     return outcome.setRevision(head.getRevision()).build();
   }
 
-  /** Makes one revision of writes of different keys. Rows that are deleted must be there. */
+  /** Applies writes to distinct keys as one revision. Rows to be deleted must exist. */
   public void apply(List<Write> writes, LatestValues latest) {
     HistoryView view = revisions.view();
     List<Edit> edits = new ArrayList<>(writes.size());
@@ -133,7 +136,7 @@ public final class History {
     revisions.add(edits, latest);
   }
 
-  /** The first keys of a range that have rows, at most so many. */
+  /** Returns the first {@code max} existing keys of a range. */
   public List<ByteString> keys(KeyRange keys, int max) {
     List<ByteString> found = new ArrayList<>();
     ByteString from = HistoryKeys.row(keys.getStart());

@@ -8,21 +8,22 @@ import io.capstan.v1.Position;
 import java.nio.ByteBuffer;
 
 /**
- * The keys of a history's records, as they are on disk for ever. Numbers are big endian; a position
- * is a revision (8 bytes) and the number of a change (4).
+ * The on-disk key layout of history records, which must never change. Numbers are big-endian. A
+ * position is a revision (8 bytes) followed by the index of a change within it (4 bytes).
  *
- * <pre>
- *   0                              HistoryHead
- *   1  key                         RowState: the row as it is now
- *   2  revision  key               ValueRecord: what that revision has put
- *   3  position                    ChangeRecord
- *   4  escaped key  0 0  position  ChangeRecord with only the row before: the changes by key
- *   5  lease                       LeaseRecord
- *   6  end  lease                  EmptyRecord: the leases in the order in which they end
- *   7  lease  key                  EmptyRecord: the rows of a lease
- * </pre>
+ * <ul>
+ *   <li>{@code 0}: the HistoryHead
+ *   <li>{@code 1 key}: the current RowState
+ *   <li>{@code 2 revision key}: the ValueRecord written by that revision
+ *   <li>{@code 3 position}: a ChangeRecord
+ *   <li>{@code 4 escapedKey 0 0 position}: a ChangeRecord with only the previous row, which indexes
+ *       changes by key
+ *   <li>{@code 5 lease}: a LeaseRecord
+ *   <li>{@code 6 end lease}: an EmptyRecord, which indexes leases by expiry
+ *   <li>{@code 7 lease key}: an EmptyRecord, which indexes rows by lease
+ * </ul>
  *
- * <p>In an escaped key each zero byte is followed by a 1, which keeps the order of keys.
+ * <p>In an escaped key, each zero byte is followed by a 1, which preserves key order.
  */
 final class HistoryKeys {
   static final ByteString HEAD = kind(0);
@@ -70,7 +71,7 @@ final class HistoryKeys {
     return Position.newBuilder().setRevision(revision).setChange(change).build();
   }
 
-  /** The prefix of all changes of a key. */
+  /** Returns the prefix shared by all changes of a key. */
   static ByteString changesOf(ByteString key) {
     ByteString.Output escaped = ByteString.newOutput(key.size() + 2);
     for (int i = 0; i < key.size(); i++) {
@@ -92,7 +93,7 @@ final class HistoryKeys {
     return keys.getEnd().isEmpty() ? LEASE : changesOf(keys.getEnd());
   }
 
-  /** The inverse of {@link #changeOf}. */
+  /** Extracts the user key from a result of {@link #changeOf}. */
   static ByteString keyOfChange(ByteString changeOf) {
     ByteString escaped = changeOf.substring(1, changeOf.size() - POSITION_BYTES - 2);
     ByteString.Output key = ByteString.newOutput(escaped.size());
@@ -110,7 +111,7 @@ final class HistoryKeys {
     return LEASE_END.concat(number(endMillis)).concat(number(id));
   }
 
-  /** The id in a key of {@link #lease} or {@link #leaseEnd}. */
+  /** Extracts the lease id from a result of {@link #lease} or {@link #leaseEnd}. */
   static long leaseOf(ByteString key) {
     return key.substring(key.size() - Long.BYTES).asReadOnlyByteBuffer().getLong();
   }

@@ -9,23 +9,26 @@ import io.capstan.log.v1.ValueRecord;
 import io.capstan.v1.RowRevision;
 import org.jspecify.annotations.Nullable;
 
-/** A history at one moment: what all that read it need. */
+/** A read-only, point-in-time view of a history. */
 public record HistoryView(Records records, HistoryHead head) {
-  /** Of a keyspace that nothing was written to. */
+  /** The head of a keyspace that was never written to. */
   static final HistoryHead NEW = HistoryHead.newBuilder().setRevision(1).build();
 
-  /** With the head that the records have. */
+  /** Returns a view that uses the head stored in the records. */
   public static HistoryView of(Records records) {
     HistoryHead head = records.get(HistoryKeys.HEAD, HistoryHead.parser());
     return new HistoryView(records, head == null ? NEW : head);
   }
 
-  /** The row as it is now; null: there is none. */
+  /** Returns the current state of a row, or null if there is none. */
   @Nullable RowState latest(ByteString key) {
     return records.get(HistoryKeys.row(key), RowState.parser());
   }
 
-  /** Whether a row has a lease, in the records of a history or of a keyspace without one. */
+  /**
+   * Returns true if the row is attached to a lease. Also accepts the records of a keyspace without
+   * history.
+   */
   public static boolean isLeased(Records records, ByteString key) {
     RowState row = records.get(HistoryKeys.row(key), RowState.parser());
     return row != null && row.getLease() != 0;
@@ -52,14 +55,14 @@ public record HistoryView(Records records, HistoryHead head) {
         .build();
   }
 
-  /** Refuses a revision that was compacted. */
+  /** Throws REVISION_COMPACTED if the revision has been compacted. */
   void requireKept(long revision) {
     if (revision < head.getCompacted()) {
       throw compacted(revision);
     }
   }
 
-  /** Refuses a revision that is still to come. */
+  /** Throws REVISION_AHEAD if the revision does not exist yet. */
   void requireReached(long revision) {
     if (revision > head.getRevision()) {
       throw CapstanException.of(

@@ -13,14 +13,14 @@ import io.capstan.v1.Lease;
 import java.util.ArrayList;
 import java.util.List;
 
-/** Reads the leases of a history. One whose time is up is there until the log has removed it. */
+/** Reads of a history's leases. An expired lease remains visible until a log entry removes it. */
 public final class LeaseReads {
   private static final int PAGE = Limits.SCAN_ROWS_MAX;
 
   private LeaseReads() {}
 
   /**
-   * One lease, with a page of its keys.
+   * Returns one lease and, on request, a page of its keys.
    *
    * @throws CapstanException LEASE_UNKNOWN
    */
@@ -39,7 +39,7 @@ public final class LeaseReads {
         : result.addAllKeys(keys).build();
   }
 
-  /** A page of all leases. */
+  /** Returns a page of leases. */
   public static HistoryResult.Leases all(
       HistoryView view, HistoryRead.Leases request, long nowMillis) {
     HistoryResult.Leases.Builder page = HistoryResult.Leases.newBuilder();
@@ -55,7 +55,7 @@ public final class LeaseReads {
     return page.build();
   }
 
-  /** The first keys of a lease from one on, at most so many. */
+  /** Returns up to {@code max} keys attached to a lease, beginning at {@code start}. */
   static List<ByteString> keys(Records records, long id, ByteString start, int max) {
     List<ByteString> keys = new ArrayList<>();
     ByteString from = HistoryKeys.leased(id, start);

@@ -13,16 +13,16 @@ import java.util.ArrayList;
 import java.util.List;
 
 /**
- * Grants leases, keeps them alive and ends them (Gray and Cheriton, <em>Leases</em>, 1989), by
- * lease time.
+ * Lease grants, renewals and expiry, measured in lease time (Gray and Cheriton, <em>Leases</em>,
+ * 1989).
  *
- * <p>The rows of a lease go in one revision, unless they are more than a transaction may delete.
- * Then the next entries go on, and the lease cannot be used meanwhile.
+ * <p>The rows of a lease are deleted in one revision, unless they exceed the transaction row limit.
+ * In that case later entries delete the rest, and the lease is unusable in the meantime.
  *
  * <p>Thread safety: confined to the apply thread.
  */
 final class Leases {
-  /** What ending a lease costs beside its rows, in rows. */
+  /** The fixed budget cost of removing a lease, in rows. */
   private static final int COST = 10;
 
   private final Records.Writable records;
@@ -38,9 +38,9 @@ final class Leases {
   }
 
   /**
-   * Makes a lease.
+   * Grants a lease.
    *
-   * @param freshId taken when the request names none; no other command has the same
+   * @param freshId the id to use if the request specifies none; unique to this command
    */
   Lease grant(Lease wanted, long freshId) {
     long id = wanted.getId() == 0 ? freshId : wanted.getId();
@@ -72,7 +72,7 @@ final class Leases {
     }
   }
 
-  /** Refuses a lease that has ended, also while its rows are still there. */
+  /** Returns the lease, or throws LEASE_UNKNOWN if it has ended, even if its rows still exist. */
   LeaseRecord requireLive(long id) {
     LeaseRecord lease = records.get(HistoryKeys.lease(id), LeaseRecord.parser());
     if (lease == null || lease.getEndMillis() <= timeMillis) {
@@ -81,7 +81,7 @@ final class Leases {
     return lease;
   }
 
-  /** Removes the leases whose time is up, and notes when the next one ends. */
+  /** Removes expired leases and records the time of the next expiry. */
   void expire(Budget budget, History.LatestValues latest) {
     ByteString from = HistoryKeys.leaseEnd(head.getLeasesDueMillis(), 0);
     head.setLeasesDueMillis(0);
@@ -105,7 +105,7 @@ final class Leases {
     ALL
   }
 
-  /** Removes the rows of a lease, and the lease. */
+  /** Removes a lease and its rows, as far as the budget and the row limit allow. */
   private Removed remove(long id, LeaseRecord lease, Budget budget, History.LatestValues latest) {
     List<ByteString> keys =
         LeaseReads.keys(records, id, ByteString.EMPTY, Limits.TRANSACTION_ROWS_MAX + 1);

@@ -14,11 +14,13 @@ import io.capstan.v1.RowRevision;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Reads rows as they were at a position. A row was then what its first change from there on has
- * replaced, or without such a change what it is now.
+ * Range reads as of a position in the history. A row's state at a position is the state replaced by
+ * its first change at or after that position, or its current state if there is no such change.
  */
 public final class RangeReads {
-  /** How many keys one page looks at, also those without a row then. */
+  /**
+   * The maximum number of keys examined per page, including keys that had no row at the position.
+   */
   private static final int KEYS_MAX = 10_000;
 
   private final HistoryView view;
@@ -30,7 +32,7 @@ public final class RangeReads {
   private long bytes;
   private int keys;
 
-  /** The next key that has a row now, in a read of earlier ones. */
+  /** In a historical read, the next key that currently has a row. */
   private @Nullable ByteString present;
 
   private RangeReads(HistoryView view, Range range, Position at, long bytesMax) {
@@ -43,19 +45,19 @@ public final class RangeReads {
   }
 
   /**
-   * One page.
+   * Returns one page of a range.
    *
-   * @throws io.capstan.error.CapstanException REVISION_COMPACTED, REVISION_AHEAD
+   * @throws io.capstan.error.CapstanException REVISION_COMPACTED or REVISION_AHEAD
    */
   public static RangeResult page(HistoryView view, Range range) {
     return page(view, range, end(view), Limits.SCAN_BYTES_MAX);
   }
 
   /**
-   * The same within a transaction.
+   * Returns one page of a range that is read within a transaction.
    *
-   * @param now the position to read at, unless the range names one
-   * @param bytesMax from which on it takes no more rows
+   * @param now the position to read at, unless the range specifies one
+   * @param bytesMax the page size at which no more rows are added
    */
   static RangeResult page(HistoryView view, Range range, Position now, long bytesMax) {
     check(view, range);
@@ -69,7 +71,7 @@ public final class RangeReads {
     return new RangeReads(view, range, at, bytesMax).read();
   }
 
-  /** Refuses a range of a moment that the history does not have. */
+  /** Rejects a range whose revision is compacted or in the future. */
   static void check(HistoryView view, Range range) {
     if (range.hasRevision()) {
       view.requireKept(range.getRevision());
@@ -81,7 +83,7 @@ public final class RangeReads {
     }
   }
 
-  /** The position behind the latest revision. */
+  /** Returns the position after the latest revision. */
   static Position end(HistoryView view) {
     return HistoryKeys.position(view.head().getRevision() + 1, 0);
   }
@@ -116,7 +118,10 @@ public final class RangeReads {
     }
   }
 
-  /** Adds a row to the page; false: it is full, and the next one begins with this key. */
+  /**
+   * Adds a row to the page. Returns false if the page is full, in which case the next page starts
+   * at this key.
+   */
   private boolean take(ByteString key, @Nullable RowState row) {
     boolean full = row != null && (page.getCount() == rowsMax || bytes >= bytesMax);
     if (full || keys++ == KEYS_MAX) {
@@ -135,11 +140,14 @@ public final class RangeReads {
     return true;
   }
 
-  /** The first key from one on that has a row now, or a change. */
+  /**
+   * Returns the first key at or after {@code from} that has a current row or a change, or null if
+   * there is none.
+   */
   private @Nullable ByteString firstKey(ByteString from) {
     Records records = view.records();
     KeyRange wanted = range.getKeys();
-    // Only when it was passed: to look for it may skip many rows that were deleted.
+    // Seek again only after passing the cached key, because a seek may skip many deleted rows.
     if (keys == 0 || (present != null && KeyRanges.ORDER.compare(present, from) < 0)) {
       Keyed<RowState> row =
           records.first(HistoryKeys.row(from), HistoryKeys.rowsEnd(wanted), RowState.parser());

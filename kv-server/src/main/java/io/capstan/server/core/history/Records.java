@@ -6,30 +6,31 @@ import com.google.protobuf.Parser;
 import java.util.Iterator;
 import org.jspecify.annotations.Nullable;
 
-/** The records of one keyspace's history in one shard, in the order of their keys. */
+/** The records of one keyspace's history in one shard, sorted by key. */
 public interface Records {
-  /** Null: there is none. */
+  /** Returns the record, or null if there is none. */
   <M extends MessageLite> @Nullable M get(ByteString key, Parser<M> parser);
 
   /**
-   * Those from one key up to another. What is changed meanwhile may show or not.
+   * Returns the records from {@code from} (inclusive) to {@code to} (exclusive). Changes made
+   * during iteration may or may not be visible.
    *
-   * @param step how many to read from the disk at a time
+   * @param step the number of records to read from disk at a time
    */
   <M extends MessageLite> Iterable<Keyed<M>> scan(
       ByteString from, ByteString to, int step, Parser<M> parser);
 
-  /** The first of those; null: there is none. */
+  /** Returns the first record in a range, or null if there is none. */
   default <M extends MessageLite> @Nullable Keyed<M> first(
       ByteString from, ByteString to, Parser<M> parser) {
     Iterator<Keyed<M>> found = scan(from, to, 1, parser).iterator();
     return found.hasNext() ? found.next() : null;
   }
 
-  /** A record under its key. */
+  /** A record and its key. */
   record Keyed<M>(ByteString key, M value) {}
 
-  /** As a command sees and changes them, the changes of earlier commands included. */
+  /** A mutable view of the records, including the changes made by earlier commands. */
   interface Writable extends Records {
     void put(ByteString key, MessageLite value);
 

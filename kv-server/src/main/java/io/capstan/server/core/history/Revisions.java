@@ -13,13 +13,14 @@ import java.util.ArrayList;
 import java.util.List;
 
 /**
- * Adds revisions to a history, and removes old ones.
+ * The writer that appends revisions to a history and trims old ones.
  *
  * <p>Thread safety: confined to the apply thread.
  */
 final class Revisions {
   /**
-   * Whatever the retention: a transaction's reads, and a watcher's next page, come a little late.
+   * The minimum retention, regardless of settings. A transaction's reads and a watcher's next page
+   * lag slightly behind the write.
    */
   static final long KEPT_MILLIS_MIN = 10_000;
 
@@ -32,7 +33,7 @@ final class Revisions {
   private final List<ByteString> changedKeys = new ArrayList<>();
 
   /**
-   * For one log entry.
+   * Creates the writer for one log entry.
    *
    * @param timeMillis the lease time of the entry
    */
@@ -46,12 +47,12 @@ final class Revisions {
     return new HistoryView(records, head.build());
   }
 
-  /** Of all revisions that were added. */
+  /** Returns the keys changed by all revisions added so far. */
   List<ByteString> changedKeys() {
     return changedKeys;
   }
 
-  /** Makes the next revision of edits of different keys; none of no edits. */
+  /** Adds one revision with edits to distinct keys. Does nothing if there are no edits. */
   void add(List<Edit> edits, History.LatestValues latest) {
     if (edits.isEmpty()) {
       return;
@@ -102,7 +103,7 @@ final class Revisions {
     }
   }
 
-  /** Refuses earlier revisions from now on; {@link #trim} removes them. */
+  /** Makes earlier revisions unreadable. {@link #trim} removes them later. */
   void compact(long revision) {
     HistoryView view = view();
     view.requireReached(revision);
@@ -112,9 +113,9 @@ final class Revisions {
     head.setCompacted(revision).setTrimDueMillis(Math.max(1, timeMillis));
   }
 
-  /** Removes the first changes that are not to be kept, and notes when there may be more. */
+  /** Removes the oldest changes that are past retention, and schedules the next trim. */
   void trim() {
-    int max = TRIMMED_AT_ONCE + 2 * changedKeys.size(); // so that none pile up
+    int max = TRIMMED_AT_ONCE + 2 * changedKeys.size(); // outpaces writes
     int removed = 0;
     long due = 0;
     for (Keyed<ChangeRecord> stored :
@@ -134,7 +135,10 @@ final class Revisions {
     head.setTrimDueMillis(due);
   }
 
-  /** The lease time from which a change may go; {@link Long#MAX_VALUE}: not as things stand. */
+  /**
+   * Returns the lease time at which a change may be removed, or {@link Long#MAX_VALUE} if it must
+   * be kept for now.
+   */
   private long keptUntil(long revision, ChangeRecord change) {
     if (revision < head.getCompacted()) {
       return 0;
@@ -148,7 +152,7 @@ final class Revisions {
         : Long.MAX_VALUE;
   }
 
-  /** With a change goes the value that it has replaced. */
+  /** Removes a change and the value that it replaced. */
   private void remove(Position at, ChangeRecord change) {
     head.setTrimmed(at.getRevision())
         .setCompacted(Math.max(head.getCompacted(), at.getRevision() + 1));

@@ -17,12 +17,13 @@ import java.util.List;
 import java.util.Map;
 
 /**
- * Finds out what a transaction does, without changing anything: so it can be refused at any step.
+ * The evaluation of a transaction into a list of edits. It does not modify the history, so any step
+ * can still reject the transaction.
  *
  * <p>Thread safety: confined to the apply thread.
  */
 final class TransactionPlan {
-  /** So many bytes of a value that is compared count as one more row. */
+  /** The number of compared value bytes that count as one extra row. */
   private static final int ROW_BYTES = 4096;
 
   private final HistoryView view;
@@ -33,9 +34,9 @@ final class TransactionPlan {
   private final HistoryOutcome.Builder outcome = HistoryOutcome.newBuilder();
 
   /**
-   * Plans it.
+   * Evaluates the transaction.
    *
-   * @throws CapstanException when it is refused
+   * @throws CapstanException if the transaction is rejected
    */
   TransactionPlan(Transaction transaction, HistoryView view, Leases leases, Budget budget) {
     this.view = view;
@@ -49,7 +50,7 @@ final class TransactionPlan {
     return List.copyOf(edits.values());
   }
 
-  /** Without the revision. */
+  /** Returns the outcome, without its revision set. */
   HistoryOutcome.Builder outcome() {
     return outcome;
   }
@@ -141,7 +142,7 @@ final class TransactionPlan {
     return value;
   }
 
-  /** The rows of a range before the transaction, under the user's keys. */
+  /** Returns the rows of a range as they were before the transaction, by user key. */
   private List<Keyed<RowState>> rows(KeyRange keys) {
     if (KeyRanges.isOne(keys)) {
       RowState row = view.latest(keys.getStart());

@@ -14,8 +14,9 @@ import java.util.Iterator;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Makes the result of a transaction from its outcome. Its reads are done here, at their positions
- * in the history: so only the replica that answers does them, and request memory holds no rows.
+ * A builder of a transaction's result from its logged outcome. Reads are evaluated here, at their
+ * positions in the history, so only the responding replica performs them and the deduplication
+ * table stores no rows.
  */
 public final class TransactionResults {
   private final @Nullable HistoryView view;
@@ -35,29 +36,29 @@ public final class TransactionResults {
     this.changes = outcome.getChangesList().iterator();
   }
 
-  /** Whether a step that was taken asks for rows. */
+  /** Returns true if any executed step returns rows. */
   public static boolean wantRows(Transaction transaction, HistoryOutcome outcome) {
     TransactionResults results = new TransactionResults(outcome, null);
     var unused = results.of(transaction);
     return results.wantsRows;
   }
 
-  /** The result without any rows. */
+  /** Returns the result without rows. */
   public static TransactionResult withoutRows(Transaction transaction, HistoryOutcome outcome) {
     return new TransactionResults(outcome, null).of(transaction);
   }
 
   /**
-   * The whole result.
+   * Returns the result with rows.
    *
-   * @param view after the transaction, or later
-   * @throws io.capstan.error.CapstanException REVISION_COMPACTED, LIMIT_EXCEEDED
+   * @param view a view taken at any time after the transaction
+   * @throws io.capstan.error.CapstanException REVISION_COMPACTED or LIMIT_EXCEEDED
    */
   public static TransactionResult withRows(
       Transaction transaction, HistoryOutcome outcome, HistoryView view) {
     TransactionResult result = new TransactionResults(outcome, view).of(transaction);
     Limits.checkAnswer(
-        result.getSerializedSize() + (long) Limits.SCAN_BYTES_MAX); // with room for the rest
+        result.getSerializedSize() + (long) Limits.SCAN_BYTES_MAX); // leaves headroom
     return result;
   }
 

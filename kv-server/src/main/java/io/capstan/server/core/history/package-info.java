@@ -1,6 +1,7 @@
 /**
- * What one shard keeps of a STRONG keyspace with history: revisions of rows, the order of their
- * changes, and leases; and transactions on them (protocols.md R18). Pure.
+ * The multi-version storage of a STRONG keyspace with history in one shard: row revisions, the
+ * ordered change log, leases and transactions (protocols.md R18). Deterministic, with no I/O of its
+ * own.
  */
 @NullMarked
 package io.capstan.server.core.history;

@@ -4,13 +4,13 @@ import com.google.protobuf.ByteString;
 import io.capstan.server.core.Row;
 
 /**
- * The tombstone that takes the place of a register that a reader has found expired (protocols.md
- * Q8). It is nobody's deletion, which its expiry tells: other tombstones have none. Pure.
+ * The tombstone that replaces a register after a reader finds it expired (protocols.md Q8). Unlike
+ * the tombstone of a client's delete, it has a nonzero expiry. Stateless.
  */
 public final class ExpiryMark {
   private ExpiryMark() {}
 
-  /** The mark of a row that has expired. */
+  /** Returns the expiry mark for an expired row. */
   public static Row of(Row expired) {
     return new Row(
         Row.DELETED,
@@ -19,12 +19,12 @@ public final class ExpiryMark {
         ByteString.EMPTY);
   }
 
-  /** Whether a row is the mark of another one. */
+  /** Returns true if the row is an expiry mark. */
   static boolean is(Row row) {
     return row.isDeleted() && row.expiryMillis() != 0;
   }
 
-  /** Whether a row is the mark of this one. */
+  /** Returns true if {@code row} is the expiry mark of {@code expired}. */
   static boolean isOf(Row expired, Row row) {
     return is(row) && LastWriteWins.isDeletionOf(row, expired);
   }

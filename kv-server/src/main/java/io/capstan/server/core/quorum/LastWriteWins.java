@@ -7,12 +7,11 @@ import java.util.Comparator;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The merge of two rows of one key: the later stamp holds. Commutative, associative and idempotent,
- * so that replicas that have seen the same rows, in whatever order and however often, hold the same
- * one.
+ * The last-write-wins merge of two rows of one key. It is commutative, associative and idempotent,
+ * so replicas that receive the same rows converge regardless of order and duplication.
  *
- * <p>Two different rows under one stamp are a fault of the writer; the larger one then holds, on
- * every replica, and {@link Fate#CONFLICT} says so (protocols.md Q1).
+ * <p>Two different rows with the same stamp indicate a faulty writer. The greater row then wins on
+ * every replica, and the merge reports {@link Fate#CONFLICT} (protocols.md Q1).
  */
 public final class LastWriteWins {
   private static final Comparator<Row> CONTENT =
@@ -23,9 +22,10 @@ public final class LastWriteWins {
   private LastWriteWins() {}
 
   /**
-   * As unsigned bytes. Values are long, and mostly equal: protobuf's comparator goes byte by byte.
+   * Compares as unsigned bytes. Protobuf's byte-by-byte comparator is too slow for long values that
+   * are usually equal.
    */
-  @SuppressWarnings("ReferenceEquality") // spares reading what is the same anyway
+  @SuppressWarnings("ReferenceEquality") // fast path for the same instance
   private static int compare(ByteString a, ByteString b) {
     if (a == b) {
       return 0;
@@ -39,25 +39,25 @@ public final class LastWriteWins {
         : Byte.compareUnsigned(a.byteAt(first), b.byteAt(first));
   }
 
-  /** What became of the row that arrived. */
+  /** The result of a merge for the incoming row. */
   public enum Fate {
-    /** It holds now. */
+    /** The incoming row won. */
     STORED,
-    /** It was there. */
+    /** The same row was already present. */
     KNOWN,
-    /** A later one was there, and holds. */
+    /** The present row is later and won. */
     SUPERSEDED,
-    /** Another row was there under the same stamp. */
+    /** A different row with the same stamp was present. */
     CONFLICT
   }
 
-  /** The row that holds, and what became of the one that arrived. */
+  /** The winning row and the result for the incoming one. */
   public record Merged(Row row, Fate fate) {}
 
   /**
-   * Merges a row that arrives into the present one.
+   * Merges an incoming row with the present one.
    *
-   * @param present null: none
+   * @param present the stored row, or null if there is none
    */
   public static Merged merge(@Nullable Row present, Row arriving) {
     if (present == null) {
@@ -74,7 +74,7 @@ public final class LastWriteWins {
     return new Merged(content > 0 ? arriving : present, Fate.CONFLICT);
   }
 
-  /** The later of two rows, either of which may be absent. */
+  /** Returns the later of two rows, either of which may be null. */
   public static @Nullable Row later(@Nullable Row a, @Nullable Row b) {
     if (a == null || b == null) {
       return a == null ? b : a;
@@ -83,8 +83,8 @@ public final class LastWriteWins {
   }
 
   /**
-   * From when on a row holds nothing that a reader wants, by the clock of stamps; {@link
-   * Long#MAX_VALUE}: it is a value that stays.
+   * Returns the stamp time from which a row is deleted or expired and can be garbage-collected, or
+   * {@link Long#MAX_VALUE} for a value that never expires.
    */
   public static long removableFromMillis(Row row) {
     long written = stamp(row).time().millis();
@@ -94,7 +94,10 @@ public final class LastWriteWins {
     return row.expiryMillis() == 0 ? Long.MAX_VALUE : Math.max(written, row.expiryMillis());
   }
 
-  /** What deletes exactly this row: no other write has a stamp between the two. */
+  /**
+   * Returns a tombstone that deletes only this row: no other write can have a stamp between the
+   * two.
+   */
   public static Row deletionOf(Row row) {
     Stamp stamp = stamp(row);
     Stamp behind =
@@ -106,15 +109,15 @@ public final class LastWriteWins {
     return Row.tombstone(behind);
   }
 
-  /** Whether a row is {@link #deletionOf} another one. */
+  /** Returns true if {@code deletion} is the {@link #deletionOf} {@code row}. */
   public static boolean isDeletionOf(Row deletion, Row row) {
     return deletion.isDeleted() && deletion.version().equals(deletionOf(row).version());
   }
 
   /**
-   * The stamp of a row of an EVENTUAL keyspace.
+   * Returns the stamp of a row of an EVENTUAL keyspace.
    *
-   * @throws IllegalArgumentException for a row of a STRONG one
+   * @throws IllegalArgumentException if the row is from a STRONG keyspace
    */
   public static Stamp stamp(Row row) {
     if (row.version() instanceof Stamp stamp) {

@@ -3,14 +3,18 @@ package io.capstan.server.core.quorum;
 import io.capstan.server.core.Row;
 import java.util.Optional;
 
-/** What is lost when {@link LastWriteWins} merges two rows of a key (protocols.md Q11). Pure. */
+/**
+ * Detection of the write that is lost when {@link LastWriteWins} merges two rows (protocols.md
+ * Q11). Stateless.
+ */
 public final class Loser {
   private Loser() {}
 
   /**
-   * The one of two rows that does not hold. Empty when nothing is lost with it: both are the same
-   * write, it had expired when the other one was written, or that one says the same for as long.
-   * That a row has expired is no write of anybody ({@link ExpiryMark}).
+   * Returns the losing row, or empty if no information is lost. That is the case if both rows are
+   * the same write or both are tombstones, the loser had expired before the winner was written, or
+   * the winner has the same value and lives at least as long. An {@link ExpiryMark} does not count
+   * as a write.
    */
   public static Optional<Row> of(Row present, Row arriving) {
     boolean arrivingHolds = LastWriteWins.merge(present, arriving).row().equals(arriving);

@@ -2,19 +2,19 @@ package io.capstan.server.core.quorum;
 
 import java.util.Set;
 
-/** What a coordinator does for a page of a scan. */
+/** An action that the coordinator must take for a scan page. */
 public sealed interface PageEffect {
-  /** Ask a node for its page. */
+  /** Requests a page from a node. */
   record Ask(String node) implements PageEffect {}
 
-  /** Answer with the merged pages of these nodes. */
+  /** Responds with the merged pages of these nodes. */
   record Answer(Set<String> nodes) implements PageEffect {}
 
   /**
-   * Answer: not now.
+   * Fails the request because a quorum is unavailable.
    *
-   * @param need what cannot be had
-   * @param silent those of its replicas that were asked and do not answer
+   * @param need the requirement that cannot be met
+   * @param silent its replicas that were queried and did not respond
    */
   record Refused(PageQuorum.Need need, Set<String> silent) implements PageEffect {}
 }

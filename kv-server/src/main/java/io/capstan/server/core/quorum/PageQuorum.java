@@ -12,25 +12,25 @@ import java.util.Set;
 import java.util.stream.Collectors;
 
 /**
- * One page of a scan: it is answered when so many replicas of every slice have given their rows as
- * that slice needs. A node gives those of all slices that it holds at once.
+ * The quorum state machine for one scan page, which completes when enough replicas of every slice
+ * have responded. One response from a node covers all slices that it holds.
  *
- * <p>Thread safety: none; the caller confines it.
+ * <p>Thread safety: not thread-safe.
  */
 public final class PageQuorum {
   private final Set<Need> needs;
   private final Set<String> waitedFor = new LinkedHashSet<>();
   private final Set<String> answered = new LinkedHashSet<>();
   private final Set<String> silent = new LinkedHashSet<>();
-  // Of those that are waited for, those that nobody counts on any more.
+  // Pending nodes that were hedged and no longer count toward the expected responses.
   private final Set<String> slow = new LinkedHashSet<>();
   private boolean over;
 
   /**
-   * What a slice needs, or several that have the same replicas.
+   * The quorum requirement of one slice, or of several with the same replicas.
    *
-   * @param replicas N different nodes, those to ask first in front
-   * @param count how many of them, 1 to N
+   * @param replicas N distinct nodes, in order of preference
+   * @param count the number of responses required, from 1 to N
    */
   public record Need(List<String> replicas, int count) {
     public Need {
@@ -40,7 +40,7 @@ public final class PageQuorum {
       replicas = List.copyOf(replicas);
     }
 
-    /** In words. */
+    /** Describes the requirement for error messages. */
     public String wanted() {
       return Quorums.describe(count, replicas);
     }
@@ -50,17 +50,16 @@ public final class PageQuorum {
     }
   }
 
-  /** A page that nobody was asked for yet. */
   public PageQuorum(Collection<Need> needs) {
     this.needs = new LinkedHashSet<>(needs);
   }
 
-  /** Asks as many as are needed. */
+  /** Starts the read by querying the required number of replicas. */
   public List<PageEffect> begin() {
     return decide();
   }
 
-  /** A node has given its page. */
+  /** Handles a node's response. */
   public List<PageEffect> answered(String node) {
     if (waitedFor.remove(node)) {
       answered.add(node);
@@ -68,7 +67,7 @@ public final class PageQuorum {
     return decide();
   }
 
-  /** A node will not answer any more: another is asked, if there is one. */
+  /** Handles a node's failure by querying another replica, if there is one. */
   public List<PageEffect> lost(String node) {
     if (waitedFor.remove(node)) {
       silent.add(node);
@@ -76,13 +75,13 @@ public final class PageQuorum {
     return decide();
   }
 
-  /** Those that were asked take long: as many others are as answers are missing. */
+  /** Sends hedged requests to one more replica per missing response. */
   public List<PageEffect> hedge() {
     slow.addAll(waitedFor);
     return decide();
   }
 
-  /** The request's time is up. */
+  /** Handles the expiry of the request's deadline. */
   public List<PageEffect> expired() {
     silent.addAll(waitedFor);
     waitedFor.clear();
@@ -90,7 +89,7 @@ public final class PageQuorum {
     return over || unmet.isEmpty() ? List.of() : refuse(unmet.get());
   }
 
-  /** Whether it was answered. */
+  /** Returns true if the request has succeeded or failed. */
   public boolean isOver() {
     return over;
   }

@@ -19,18 +19,18 @@ import java.util.Set;
 import org.jspecify.annotations.Nullable;
 
 /**
- * One read of a key: the merged answer of R replicas, or of as many more as it takes to reach the
- * session's floor (protocols.md Q7). Replicas that are found to lack the merged row are repaired,
- * those that answer late too (DeCandia et al., <em>Dynamo</em>, section 5).
+ * The state machine of a quorum read of one key. It merges the responses of R replicas, or more if
+ * needed to reach the session's floor (protocols.md Q7). Stale replicas get a read repair, even if
+ * they respond late (DeCandia et al., <em>Dynamo</em>, section 5).
  *
- * <p>"No row" needs as many replicas as a row does.
+ * <p>Reporting that a row is absent requires the same quorum as returning one.
  *
- * <p>A read of a majority leaves the row that it answers with at a majority: where fewer have it,
- * it is answered once enough were repaired. So no later read of a majority gives an older row (the
- * second phase of Attiya, Bar-Noy and Dolev, <em>Sharing Memory Robustly in Message-Passing
- * Systems</em>, 1995). When that takes long, the answer says that the row is not settled.
+ * <p>A majority read completes only after repairs have put the row on a majority, so no later
+ * majority read returns an older row (the write-back phase of Attiya, Bar-Noy and Dolev,
+ * <em>Sharing Memory Robustly in Message-Passing Systems</em>, 1995). If the repairs take too long,
+ * the row is returned as unsettled.
  *
- * <p>Thread safety: none; the caller confines it.
+ * <p>Thread safety: not thread-safe.
  */
 public final class QuorumRead {
   private final List<String> replicas;
@@ -45,10 +45,10 @@ public final class QuorumRead {
   private boolean answered;
 
   /**
-   * A read that was not begun.
+   * Creates a read.
    *
-   * @param replicas N different nodes, those to ask first in front
-   * @param needed R, 1 to N
+   * @param replicas N distinct nodes, in order of preference
+   * @param needed the read quorum R, from 1 to N
    */
   public QuorumRead(List<String> replicas, int needed, SessionFloor floor) {
     if (needed < 1 || needed > replicas.size()) {
@@ -60,25 +60,27 @@ public final class QuorumRead {
     this.unasked = new ArrayDeque<>(replicas);
   }
 
-  /** R, how many answers it takes. */
+  /** Returns the read quorum R. */
   public int needed() {
     return needed;
   }
 
-  /** What it takes, in words. */
+  /** Describes the quorum for error messages. */
   public String wanted() {
     return Quorums.describe(needed, replicas);
   }
 
-  /** Asks as many as are needed; all, when only the answers of all will surely do. */
+  /**
+   * Starts the read by querying R replicas, or all of them if the session's floor may require it.
+   */
   public List<ReadEffect> begin() {
     return ask(floor.isMetByAllOnly() ? replicas.size() : needed);
   }
 
   /**
-   * A replica has answered.
+   * Handles a replica's response.
    *
-   * @param row null: it has none
+   * @param row the replica's row, or null if it has none
    */
   public List<ReadEffect> answered(String node, @Nullable Row row) {
     if (!waitedFor.remove(node)) {
@@ -88,7 +90,10 @@ public final class QuorumRead {
     return answered ? repair() : decide();
   }
 
-  /** The row as another replica gave it, if one did, so that later comparisons need not read it. */
+  /**
+   * Returns an equal row from an earlier response if there is one, so that later comparisons can
+   * use identity.
+   */
   private Optional<Row> shared(@Nullable Row row) {
     for (Optional<Row> other : answers.values()) {
       if (row != null
@@ -100,7 +105,7 @@ public final class QuorumRead {
     return Optional.ofNullable(row);
   }
 
-  /** A replica has stored the row that it was sent, or a later one. */
+  /** Handles a successful read repair: the replica has stored the row or a later one. */
   public List<ReadEffect> repaired(String node, Row row) {
     if (answered) {
       return List.of();
@@ -109,16 +114,16 @@ public final class QuorumRead {
     return decide();
   }
 
-  /** A replica has not stored the row that it was sent, or not that it is known. */
+  /** Handles a read repair that failed or has an unknown outcome. */
   public List<ReadEffect> notRepaired(String node) {
     if (answered) {
       return List.of();
     }
     unrepaired.add(node);
-    return unasked.isEmpty() ? decide() : ask(1); // which may have the row
+    return unasked.isEmpty() ? decide() : ask(1); // it may have the row
   }
 
-  /** A replica will not answer any more. */
+  /** Handles a replica's failure to respond. */
   public List<ReadEffect> lost(String node) {
     if (!waitedFor.remove(node)) {
       return List.of();
@@ -128,8 +133,8 @@ public final class QuorumRead {
   }
 
   /**
-   * Those that were asked take long: as many others are as answers are missing, if there are so
-   * many; one, when only the session's floor is.
+   * Sends hedged requests to one more replica per missing response, or to one replica if the quorum
+   * is already met. Completes the read if it has enough responses and no replica is left to query.
    */
   public List<ReadEffect> hedge() {
     if (answered) {
@@ -140,7 +145,7 @@ public final class QuorumRead {
         : ask(Math.max(1, needed - answers.size()));
   }
 
-  /** The request's time is up. */
+  /** Handles the expiry of the request's deadline. */
   public List<ReadEffect> expired() {
     silent.addAll(waitedFor);
     waitedFor.clear();
@@ -151,7 +156,7 @@ public final class QuorumRead {
     return isEnough() ? answer(merged()) : decide();
   }
 
-  /** Whether it was answered and nobody is waited for any more. */
+  /** Returns true if the read has completed and no responses are pending. */
   public boolean isOver() {
     return answered && waitedFor.isEmpty();
   }
@@ -171,7 +176,7 @@ public final class QuorumRead {
     return hopeless ? refuse(false) : List.of();
   }
 
-  /** Whether there are as many answers as are needed, and new enough ones. */
+  /** Returns true if the responses meet both the quorum and the session's floor. */
   private boolean isEnough() {
     return answers.size() >= needed && floor.isMetBy(merged(), answers.size() == replicas.size());
   }
@@ -190,7 +195,7 @@ public final class QuorumRead {
             >= Quorums.majority(replicas.size());
   }
 
-  /** Whether a majority was asked, and enough of it can be repaired. */
+  /** Returns true if this is a majority read and repairs can still put the row on a majority. */
   private boolean maySettle() {
     int majority = Quorums.majority(replicas.size());
     return needed >= majority && answers.size() - unrepaired.size() >= majority;
@@ -219,7 +224,7 @@ public final class QuorumRead {
     return merged;
   }
 
-  /** Sends the merged row to those that lack it, once to each. */
+  /** Sends the merged row once to each replica that responded without it. */
   private List<ReadEffect> repair() {
     Row merged = merged();
     List<ReadEffect> effects = new ArrayList<>();

@@ -12,13 +12,15 @@ import java.util.List;
 import java.util.Set;
 
 /**
- * One write on its way to all N replicas of its key, answered when W have stored it (DeCandia et
- * al., <em>Dynamo</em>, section 4.5, with strict membership: no other node stands in).
+ * The state machine of a quorum write, which is sent to all N replicas and succeeds when W have
+ * stored it (DeCandia et al., <em>Dynamo</em>, section 4.5, but with strict rather than sloppy
+ * quorums).
  *
- * <p>It is answered once. Fewer than W is unknown and never refused, unless nothing was sent
- * (protocols.md Q2). A replica that does not store it in time gets it later, by a hint.
+ * <p>The write completes exactly once. With fewer than W acknowledgments its outcome is unknown; it
+ * fails definitely only if nothing was sent (protocols.md Q2). Replicas that do not acknowledge in
+ * time get the row through hinted handoff.
  *
- * <p>Thread safety: none; the caller confines it.
+ * <p>Thread safety: not thread-safe.
  */
 public final class QuorumWrite {
   private final List<String> replicas;
@@ -30,10 +32,10 @@ public final class QuorumWrite {
   private boolean answered;
 
   /**
-   * A write that was not begun.
+   * Creates a write.
    *
-   * @param replicas N different nodes
-   * @param needed W, 1 to N
+   * @param replicas N distinct nodes
+   * @param needed the write quorum W, from 1 to N
    */
   public QuorumWrite(List<String> replicas, int needed) {
     if (needed < 1 || needed > replicas.size()) {
@@ -43,20 +45,20 @@ public final class QuorumWrite {
     this.needed = needed;
   }
 
-  /** W, how many replicas must store it. */
+  /** Returns the write quorum W. */
   public int needed() {
     return needed;
   }
 
-  /** What it takes, in words. */
+  /** Describes the quorum for error messages. */
   public String wanted() {
     return Quorums.describe(needed, replicas);
   }
 
   /**
-   * Begins, unless too few can be reached.
+   * Starts the write, or rejects it if fewer than W replicas are reachable.
    *
-   * @param reachable the replicas that seem to be there now
+   * @param reachable the replicas currently believed to be up
    */
   public List<WriteEffect> begin(Collection<String> reachable) {
     replicas.stream().filter(reachable::contains).forEach(waitedFor::add);
@@ -73,7 +75,7 @@ public final class QuorumWrite {
     return effects;
   }
 
-  /** A replica has stored the row, or one that is later. */
+  /** Handles a replica's acknowledgment that it has stored the row or a later one. */
   public List<WriteEffect> stored(String node, boolean laterWasThere, boolean valueWasThere) {
     if (!waitedFor.remove(node)) {
       return List.of();
@@ -88,7 +90,7 @@ public final class QuorumWrite {
     return List.of(new Done(Set.copyOf(stored), superseded, existed));
   }
 
-  /** A replica will not answer any more; it may have stored the row or not. */
+  /** Handles a replica's failure to respond. The replica may or may not have stored the row. */
   public List<WriteEffect> lost(String node) {
     if (!waitedFor.remove(node)) {
       return List.of();
@@ -101,7 +103,7 @@ public final class QuorumWrite {
     return effects;
   }
 
-  /** The request's time is up: who is still waited for is given up. */
+  /** Handles the expiry of the request's deadline by storing hints for all pending replicas. */
   public List<WriteEffect> expired() {
     List<WriteEffect> effects = new ArrayList<>();
     waitedFor.forEach(node -> effects.add(new Hint(node)));
@@ -110,7 +112,7 @@ public final class QuorumWrite {
     return effects;
   }
 
-  /** Whether nobody is waited for any more. */
+  /** Returns true if no responses are pending. */
   public boolean isOver() {
     return waitedFor.isEmpty();
   }

@@ -4,16 +4,16 @@ import io.capstan.v1.Quorum;
 import java.util.Collection;
 import java.util.TreeSet;
 
-/** How many replicas of N an operation needs. */
+/** Quorum size calculations. */
 public final class Quorums {
   private Quorums() {}
 
   /**
-   * The replicas that a quorum means.
+   * Returns the number of replicas in a quorum.
    *
-   * @param asked of the request; UNSPECIFIED: the keyspace's
-   * @param usual of the keyspace; UNSPECIFIED: a majority
-   * @param replicas N
+   * @param asked the request's quorum, or UNSPECIFIED for the keyspace's default
+   * @param usual the keyspace's default, or UNSPECIFIED for a majority
+   * @param replicas the replication factor N
    */
   public static int needed(Quorum asked, Quorum usual, int replicas) {
     Quorum meant = asked == Quorum.QUORUM_UNSPECIFIED ? usual : asked;
@@ -24,23 +24,22 @@ public final class Quorums {
     };
   }
 
-  /** More than half of N: any two majorities share a replica. */
+  /** Returns the size of a majority. Any two majorities intersect. */
   public static int majority(int replicas) {
     return replicas / 2 + 1;
   }
 
-  /** Such as {@code 2 of the replicas [n1, n2, n3]}. */
+  /** Describes a quorum, for example {@code 2 of the replicas [n1, n2, n3]}. */
   static String describe(int needed, Collection<String> replicas) {
     String count = needed == replicas.size() ? "all" : Integer.toString(needed);
     return count + " of the replicas " + new TreeSet<>(replicas);
   }
 
   /**
-   * The replicas that a read must ask so that one of them has every acknowledged write: any two
-   * sets of W and of N - W + 1 replicas share a member.
+   * Returns N - W + 1, the smallest read quorum that intersects every write quorum.
    *
-   * @param replicas N
-   * @param minWrite the least W of any write
+   * @param replicas the replication factor N
+   * @param minWrite the smallest W that any write may use
    */
   public static int overlapping(int replicas, int minWrite) {
     return replicas - minWrite + 1;

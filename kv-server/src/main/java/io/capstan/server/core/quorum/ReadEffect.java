@@ -4,28 +4,28 @@ import io.capstan.server.core.Row;
 import java.util.Set;
 import org.jspecify.annotations.Nullable;
 
-/** What a coordinator does for a read. */
+/** An action that the coordinator must take for a quorum read. */
 public sealed interface ReadEffect {
-  /** Ask a replica for its row. */
+  /** Requests the row from a replica. */
   record Ask(String node) implements ReadEffect {}
 
   /**
-   * Answer with a row.
+   * Responds with the merged row.
    *
-   * @param row null: no replica that answered has one
-   * @param answered the replicas that the answer rests on
+   * @param row the row, or null if no responding replica has one
+   * @param answered the replicas whose responses were merged
    * @param settled whether a majority of all replicas has the row
    */
   record Answer(@Nullable Row row, Set<String> answered, boolean settled) implements ReadEffect {}
 
-  /** Send a replica the row that it lacks. */
+  /** Sends a read repair to a stale replica. */
   record Repair(String node, Row row) implements ReadEffect {}
 
   /**
-   * Answer: not now.
+   * Fails the read.
    *
-   * @param silent the replicas that were asked and do not answer
-   * @param floorMissed enough do, but the session has seen something newer
+   * @param silent the replicas that were queried and did not respond
+   * @param floorMissed true if a quorum responded, but the session has seen a newer row
    */
   record Refused(Set<String> silent, boolean floorMissed) implements ReadEffect {}
 }

@@ -6,20 +6,20 @@ import java.util.Optional;
 import org.jspecify.annotations.Nullable;
 
 /**
- * What a session has seen of one key of an EVENTUAL keyspace, and so wants to see again
- * (protocols.md Q7).
+ * The oldest version of a key that a SESSION read in an EVENTUAL keyspace may return (protocols.md
+ * Q7).
  *
- * @param exact the stamp seen of this key
- * @param evicted when there is no exact one: the session has seen this key no further than this, or
- *     not at all
+ * @param exact the stamp that the session has seen for this key
+ * @param evicted an upper bound on the stamp that the session may have seen for this key, used if
+ *     there is no exact stamp
  */
 public record SessionFloor(Optional<Stamp> exact, Optional<Stamp> evicted) {
-  /** Of a session that has seen nothing. */
+  /** The floor of a session that has seen nothing. */
   public static final SessionFloor NONE = new SessionFloor(Optional.empty(), Optional.empty());
 
   /**
-   * What is left of the floor when all replicas have the rows that were written before a time, or
-   * have removed them since (protocols.md Q4).
+   * Returns the floor without stamps older than the tombstone GC horizon. All replicas have the
+   * rows written before that time, or have since removed them (protocols.md Q4).
    */
   public SessionFloor since(long millis) {
     return new SessionFloor(
@@ -28,10 +28,10 @@ public record SessionFloor(Optional<Stamp> exact, Optional<Stamp> evicted) {
   }
 
   /**
-   * Whether an answer is new enough.
+   * Returns true if a read result satisfies this floor.
    *
-   * @param merged of the replicas that answered; null: none has the key
-   * @param allAnswered whether those are all N replicas
+   * @param merged the merged row, or null if no responding replica has the key
+   * @param allAnswered whether all N replicas responded
    */
   public boolean isMetBy(@Nullable Row merged, boolean allAnswered) {
     if (exact.isPresent()) {
@@ -40,7 +40,10 @@ public record SessionFloor(Optional<Stamp> exact, Optional<Stamp> evicted) {
     return evicted.isEmpty() || allAnswered || reaches(merged, evicted.get());
   }
 
-  /** Whether it takes the answers of all N replicas, unless one is later than all that was seen. */
+  /**
+   * Returns true if all N replicas must respond, unless one returns a row at or after the evicted
+   * stamp.
+   */
   boolean isMetByAllOnly() {
     return exact.isEmpty() && evicted.isPresent();
   }

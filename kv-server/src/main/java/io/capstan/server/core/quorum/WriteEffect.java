@@ -2,27 +2,25 @@ package io.capstan.server.core.quorum;
 
 import java.util.Set;
 
-/** What a coordinator does for a write. */
+/** An action that the coordinator must take for a quorum write. */
 public sealed interface WriteEffect {
-  /** Send the row to a replica. */
+  /** Sends the row to a replica. */
   record Send(String node) implements WriteEffect {}
 
-  /** Keep the row until a replica takes it. */
+  /** Stores the row for hinted handoff to a replica. */
   record Hint(String node) implements WriteEffect {}
 
   /**
-   * Answer: done.
+   * Reports success.
    *
-   * @param superseded a later write was there
-   * @param existed one of the replicas had a value
+   * @param superseded whether a replica already had a later write
+   * @param existed whether a replica had a value for the key
    */
   record Done(Set<String> stored, boolean superseded, boolean existed) implements WriteEffect {}
 
-  /** Answer: too few replicas can be reached, and nothing was sent to any. */
+  /** Reports a definite failure: too few replicas are reachable, and nothing was sent. */
   record Refused(Set<String> reachable) implements WriteEffect {}
 
-  /**
-   * Answer: may have happened, because fewer replicas than needed have said that they stored it.
-   */
+  /** Reports an unknown outcome: fewer than W replicas acknowledged the write. */
   record Unknown(Set<String> stored) implements WriteEffect {}
 }
