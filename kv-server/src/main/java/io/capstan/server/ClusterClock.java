@@ -11,16 +11,19 @@ import java.time.InstantSource;
 import java.util.function.Supplier;
 
 /**
- * The wall clock that a majority of the nodes agrees on (protocols.md R9): the local clock if it is
- * close to theirs, and otherwise theirs. One wrong clock therefore neither moves shard time nor
- * stops writes.
+ * The wall clock that a majority of the nodes agrees on (protocols.md R9). It reads the local clock
+ * if that is close to the majority's time, and the majority's time otherwise. A single skewed clock
+ * therefore neither moves shard time nor blocks writes.
  *
- * <p>Thread safety: safe for use by several threads.
+ * <p>Thread safety: safe for concurrent use.
  */
 final class ClusterClock implements ShardClock {
   private static final long TOLERANCE_MILLIS = 500;
 
-  /** How long the first entry waits for a peer's clock. A leader normally has one long before. */
+  /**
+   * Maximum time that the first entry waits for a peer's clock reading. A leader normally has a
+   * reading long before it writes.
+   */
   private static final Duration FIRST_READING_MAX = Duration.ofSeconds(2);
 
   private static final Duration POLL = Duration.ofMillis(10);

@@ -31,17 +31,21 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * How a node gets into its cluster, and stays informed of it: by forming it with the other first
- * nodes, by joining it, or, when it has been in it before, from its own disk.
+ * The startup procedure that makes a node part of its cluster and keeps its metadata current. The
+ * node bootstraps the cluster with the other initial nodes, joins an existing cluster, or restores
+ * its membership from disk.
  *
- * <p>Thread safety: {@link #start} is called once; what follows happens on {@code background}.
+ * <p>Thread safety: {@link #start} is called once; all later work runs on {@code background}.
  */
 final class ClusterEntry {
   private static final Logger LOG = LoggerFactory.getLogger(ClusterEntry.class);
   private static final long BOOTSTRAP_MILLIS = 50;
   private static final long POLL_MILLIS = 100;
 
-  /** Of the polls, so many are left out; none while slices move, as old news is refused then. */
+  /**
+   * Number of polls skipped between two metadata requests. None are skipped while slices are
+   * moving, because requests with a stale epoch are rejected then.
+   */
   private static final int POLLS_LEFT_OUT = 4;
 
   private final ClusterConfig config;
@@ -55,13 +59,13 @@ final class ClusterEntry {
   private final PeerClient peers;
   private final ScheduledExecutorService scheduler;
   private final Executor background;
-  // Confined to the background.
+  // Confined to the background executor.
   private int polls;
 
   /**
-   * Creates the entry of one node.
+   * Creates the startup procedure for one node.
    *
-   * @param rowsLost durably records that the node lacks EVENTUAL rows that it has acknowledged
+   * @param rowsLost durably records that the node has lost EVENTUAL rows that it acknowledged
    */
   ClusterEntry(
       ClusterConfig config,
@@ -89,9 +93,10 @@ final class ClusterEntry {
   }
 
   /**
-   * Begins, with the Raft host running.
+   * Starts forming or joining the cluster. The Raft host must be running.
    *
-   * @return completes when the node is on its way; fails when the cluster refuses it
+   * @return a stage that completes once the node is a member or has started to become one, and
+   *     fails if the cluster rejects the node
    */
   CompletionStage<?> start() {
     metadata.open(new Replica());
@@ -109,7 +114,7 @@ final class ClusterEntry {
     return (seeds.isEmpty() ? form() : join(seeds)).exceptionallyCompose(this::rejoin);
   }
 
-  /** Why a node cannot go on that the cluster has forgotten. */
+  /** Returns the error that stops a node after it has been removed from the cluster. */
   static CapstanException removed(String self) {
     return CapstanException.of(
         Failure.INVALID_ARGUMENT,
@@ -118,7 +123,8 @@ final class ClusterEntry {
   }
 
   /**
-   * This node's replica of the metadata group, whichever it is: it may be opened again, or move.
+   * The log of the local metadata replica. The replica is looked up on each call, because it can be
+   * reopened or moved.
    */
   private final class Replica implements MetadataGroup.Log {
     @Override
@@ -144,7 +150,7 @@ final class ClusterEntry {
     return host.group(states.metadataLineage());
   }
 
-  /** The configured first members: id and address, nothing else is known of them. */
+  /** Returns the configured initial members, with only their ID and address set. */
   static List<Node> first(ClusterConfig config) {
     return config.initialNodes().stream()
         .map(
@@ -185,7 +191,10 @@ final class ClusterEntry {
             .build());
   }
 
-  /** Every holder proposes until there is a state; the group's log decides whose comes first. */
+  /**
+   * Proposes the bootstrap command until the cluster has formed. Every metadata replica proposes,
+   * and the first command in the log wins.
+   */
   private void bootstrap(MetadataCommand command) {
     if (view.get().formed()) {
       return;
@@ -210,14 +219,16 @@ final class ClusterEntry {
             TimeUnit.MILLISECONDS);
   }
 
-  /** Joins as a spare, once a seed answers. A node that was removed comes back this way too. */
+  /** Joins as a spare once a seed responds. A removed node also comes back this way. */
   private CompletionStage<Void> join(List<String> seeds) {
     return new Joining(config.clusterId(), self, peers)
         .runUntilReached(seeds, scheduler)
         .thenAcceptAsync(this::joined, background);
   }
 
-  /** Asks to replace this node's former self, if the cluster knows its name with another disk. */
+  /**
+   * Asks to replace this node's previous incarnation if the cluster knows its ID with another disk.
+   */
   private CompletionStage<Void> rejoin(Throwable thrown) {
     Failure failure = CapstanException.from(thrown).failure();
     List<String> seeds =
@@ -231,7 +242,7 @@ final class ClusterEntry {
     if (failure == Failure.DISK_REPLACED) {
       return rejoining.runUntilReached(seeds, scheduler).thenAcceptAsync(this::joined, background);
     }
-    // At another address the name is more likely a mistake, so one attempt has to do.
+    // A known ID at a different address is probably a configuration mistake, so try only once.
     return failure == Failure.NODE_ID_TAKEN && !seeds.isEmpty()
         ? rejoining
             .run(seeds)
@@ -243,12 +254,12 @@ final class ClusterEntry {
   private void joined(List<Node> members) {
     if (!view.get().formed() && Joining.hasRejoined(members, self)) {
       LOG.warn("This node has rejoined with an empty disk, and fetches its data from the others");
-      rowsLost.run(); // first: the node serves as soon as it knows the cluster
+      rowsLost.run(); // Must come first: the node starts serving as soon as it knows the cluster.
     }
     view.introduce(members);
   }
 
-  /** Asks others for the metadata, while no replica here tells them. */
+  /** Schedules polling of peers for the metadata while no local replica supplies it. */
   private void follow() {
     var unused =
         scheduler.scheduleWithFixedDelay(
@@ -256,7 +267,7 @@ final class ClusterEntry {
   }
 
   private void poll() {
-    // A replica without a leader may have been replaced while it was away.
+    // A replica without a leader may have been replaced while this node was down.
     boolean told =
         replica()
             .filter(group -> !group.leaderNodeId().isEmpty() && group.hasAppliedItsLog())

@@ -26,9 +26,9 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * How this node connects to others, and they to it: with TLS or without, everywhere the same.
+ * Factory for a node's inbound and outbound connections. Either all of them use TLS or none do.
  *
- * <p>Thread safety: safe for use by several threads.
+ * <p>Thread safety: safe for concurrent use.
  */
 final class Connections {
   private static final Logger LOG = LoggerFactory.getLogger(Connections.class);
@@ -42,15 +42,15 @@ final class Connections {
   }
 
   /**
-   * Reads the certificates, if there are any.
+   * Loads the certificates if TLS is configured.
    *
-   * @throws CertificateFileException when one cannot be used
+   * @throws CertificateFileException if a certificate file is unusable
    */
   static Connections of(SecurityConfig config) {
     return new Connections(config, config.tls().map(Certificates::load));
   }
 
-  /** Opens connections to other nodes. */
+  /** Returns a factory for channels to other nodes. */
   ChannelFactory channels() {
     return certificates
         .<ChannelFactory>map(
@@ -64,7 +64,7 @@ final class Connections {
         .orElseGet(() -> new PlaintextChannels(1));
   }
 
-  /** Listens for clients and other nodes. */
+  /** Returns a factory for the server that accepts clients and other nodes. */
   ServerFactory servers(int threads, Access access) {
     if (certificates.isEmpty()) {
       return NettyServers.plaintext(threads, List.of());
@@ -80,14 +80,14 @@ final class Connections {
         List.of(new CallerInterceptor(access, config.users())));
   }
 
-  /** Connects Raft groups. */
+  /** Returns the transport for Raft traffic. */
   RaftTransport raft() {
     return certificates
         .map(own -> RaftTransport.secured(identity(own), new AuditedTrust(own.nodes())))
         .orElseGet(RaftTransport::plaintext);
   }
 
-  /** For the admin port; empty: plain HTTP. */
+  /** Returns the TLS context of the admin port, or empty for plain HTTP. */
   Optional<SSLContext> https() {
     return certificates.map(
         own -> {
@@ -101,7 +101,7 @@ final class Connections {
         });
   }
 
-  /** Uses new certificates from now on, if there are any. */
+  /** Reloads the certificates if they have changed. */
   void refresh() {
     try {
       if (certificates.isPresent() && certificates.get().refresh()) {

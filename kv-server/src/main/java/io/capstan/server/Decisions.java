@@ -4,15 +4,15 @@ import io.capstan.log.v1.MetadataCommand;
 import java.util.concurrent.CompletionStage;
 
 /**
- * How a node takes part in what the cluster decides about EVENTUAL keyspaces: which deleted rows
- * go, and where slices are.
+ * A node's access to cluster-wide decisions about EVENTUAL keyspaces: tombstone GC and slice
+ * placement.
  *
- * <p>Thread safety: implementations are safe for use by several threads.
+ * <p>Thread safety: implementations are safe for concurrent use.
  */
 public interface Decisions {
-  /** Whether this node is the one that begins what concerns all. */
+  /** Returns true if this node is responsible for initiating cluster-wide decisions. */
   boolean areMine();
 
-  /** Has the cluster decide; this node knows of it when the stage completes. */
+  /** Proposes a command to the cluster. This node knows the result when the stage completes. */
   CompletionStage<?> propose(MetadataCommand command);
 }

@@ -10,12 +10,12 @@ import io.capstan.v1.Node;
 import java.util.List;
 import java.util.ServiceLoader;
 
-/** The port of the etcd API. */
+/** The server for the etcd API. */
 record EtcdListener(RunningServer server, EtcdProvider.Services services) implements AutoCloseable {
   /**
-   * Listens.
+   * Starts listening on the etcd port.
    *
-   * @throws ConfigException when the port cannot be had, or the program lacks the API
+   * @throws ConfigException if the port cannot be bound or kv-etcd is not on the class path
    */
   static EtcdListener start(ServerConfig config, Node self) {
     int port = config.etcd().port();

@@ -4,22 +4,23 @@ import io.grpc.BindableService;
 import java.util.List;
 
 /**
- * Makes the services of the etcd API. They are a client of the cluster, which the server does not
- * depend on: the module kv-etcd has them, and {@link java.util.ServiceLoader} finds it.
+ * Service provider interface for the etcd API. The etcd services are a client of the cluster, and
+ * the server must not depend on the client. The kv-etcd module therefore implements them, and
+ * {@link java.util.ServiceLoader} finds the implementation.
  */
 public interface EtcdProvider {
   /**
-   * What the services need to know.
+   * Configuration of the etcd services.
    *
-   * @param address where clients reach this node
-   * @param port where the services listen
+   * @param address the address at which clients reach this node
+   * @param port the port on which the services listen
    */
   record Settings(String nodeId, String address, int port, String keyspace) {}
 
   /**
-   * Services that must not block their callers.
+   * The gRPC services, which must not block their callers.
    *
-   * @param close gives back what they hold
+   * @param close releases the services' resources
    */
   record Services(List<BindableService> all, Runnable close) {}
 

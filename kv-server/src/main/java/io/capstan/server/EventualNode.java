@@ -30,10 +30,10 @@ import java.util.function.Function;
 import java.util.function.LongFunction;
 
 /**
- * The part of a node that serves EVENTUAL keyspaces, wired as {@link Node} wires it, on a machine
- * that somebody else makes up: for simulations.
+ * The part of a node that serves EVENTUAL keyspaces, for use in simulations. It is wired as in
+ * {@link Node}, but runs on a machine that the caller supplies.
  *
- * <p>Thread safety: as the machine's threads allow.
+ * <p>Thread safety: determined by the machine's threads.
  */
 public final class EventualNode {
   private final MembershipView view = new MembershipView();
@@ -43,16 +43,17 @@ public final class EventualNode {
   private final SliceTransfers transfers;
 
   /**
-   * What the node runs on.
+   * The simulated environment of a node.
    *
-   * @param rows on its disk
-   * @param clockOf asks another node for its clock
-   * @param closed up to when old rows are not taken any more
-   * @param decisions what the cluster decides
-   * @param epochs asks the other nodes how much they know of the cluster
-   * @param fetch asks for an epoch that somebody knows, which {@link #know} then brings
-   * @param threads runs everything that the node does by itself
-   * @param waiting how one of these threads waits for another node
+   * @param rows the node's row store
+   * @param clockOf reads another node's clock
+   * @param closed the stamps up to which old rows are rejected
+   * @param decisions proposes cluster-wide decisions
+   * @param epochs asks the other nodes for their metadata epochs
+   * @param fetch requests the metadata of a newer epoch, which is then delivered through {@link
+   *     #know}
+   * @param threads runs all background work of the node
+   * @param waiting how a background thread waits for another node
    */
   public record Machine(
       RowStore rows,
@@ -67,7 +68,7 @@ public final class EventualNode {
       ScheduledExecutorService threads,
       Patience.Waiting waiting) {}
 
-  /** Starts a node that knows its cluster already. */
+  /** Starts a node with the given cluster metadata. */
   public EventualNode(
       ServerConfig config, Machine machine, ClusterMetadata cluster, Substitutes substitutes) {
     view.advance(cluster);
@@ -107,7 +108,7 @@ public final class EventualNode {
             substitutes);
     requests = shards.requests();
     Ticker ticker = machine.runtime().ticker();
-    Strain strain = new Strain(threads, ticker); // no request ever waits for a thread
+    Strain strain = new Strain(threads, ticker); // Requests never queue for a thread here.
     moves = new SliceMoves(view, machine.decisions(), machine.epochs(), strain, ticker);
     transfers =
         shards.transfers(
@@ -120,20 +121,20 @@ public final class EventualNode {
   }
 
   /**
-   * Has slices take the steps of their moves that are due. The node does so by itself when it hears
-   * of a state; for what fails, or has to wait, this is called at intervals.
+   * Advances slice moves. The node does so on every metadata change; call this method periodically
+   * to retry steps that failed or had to wait.
    */
   public void moveSlices() {
     moves.run();
     transfers.run();
   }
 
-  /** The node hears of a state of its cluster. */
+  /** Delivers cluster metadata to the node. */
   public void know(ClusterMetadata state) {
     view.advance(state);
   }
 
-  /** Carries out a client's request. The stage never fails: a refusal is an outcome. */
+  /** Executes a client request. The stage never fails: errors are returned in the response. */
   public CompletionStage<Response> execute(Request request) {
     CompletionStage<Response> response;
     try {
@@ -148,17 +149,17 @@ public final class EventualNode {
         failure -> Response.refused(CapstanException.from(failure).error()));
   }
 
-  /** Answers another node. */
+  /** Handles a replica request from another node. */
   public CompletionStage<ReplicaAnswer> answer(ReplicaRequest request) {
     return requests.answer(request);
   }
 
-  /** Rows kept for other nodes, by node. */
+  /** Returns the number of pending hints for each target node. */
   public Map<String, Long> hints() {
     return shards.hints();
   }
 
-  /** Why the node should get no requests now; empty: it should. */
+  /** Returns the reason why the node is not ready for requests, or empty if it is ready. */
   public Optional<String> notReady() {
     return shards.failure().or(shards::incomplete).or(shards::notReady);
   }

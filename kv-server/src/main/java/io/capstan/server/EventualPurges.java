@@ -25,10 +25,10 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Sees to it that what was deleted in EVENTUAL keyspaces, and what has expired, does not stay for
- * ever: this node's part in {@link PurgeRounds}, at intervals.
+ * The periodic task that runs this node's part of tombstone GC ({@link PurgeRounds}). It removes
+ * deleted and expired rows of EVENTUAL keyspaces.
  *
- * <p>Thread safety: safe for use by several threads.
+ * <p>Thread safety: safe for concurrent use.
  */
 final class EventualPurges implements AutoCloseable {
   private static final Logger LOG = LoggerFactory.getLogger(EventualPurges.class);
@@ -44,17 +44,18 @@ final class EventualPurges implements AutoCloseable {
   private final ScheduledFuture<?> runs;
   private final boolean isOn;
   private volatile double delaySeconds;
-  // Confined to whoever runs this.
+  // Confined to the thread that runs the task.
   private double warnAtSeconds = WARNING_SECONDS;
 
   /**
-   * Begins to look for something to remove.
+   * Schedules the task.
    *
-   * @param youngestMillis up to when rows are due by now; fails when this node's clock is off
-   * @param after how long rows are kept at least; 0: for ever, unless another node that leads the
-   *     metadata group has them removed
-   * @param held what this node holds; empty: it does not know yet
-   * @param blocking has a thread for this alone
+   * @param youngestMillis supplies the time up to which rows are eligible for GC; throws if this
+   *     node's clock is skewed
+   * @param after minimum retention of tombstones; zero retains them indefinitely, unless another
+   *     node leads the metadata group and initiates GC
+   * @param held supplies the slices that this node holds, or empty if they are not known yet
+   * @param blocking an executor with a dedicated thread
    */
   EventualPurges(
       ClosedStamps closed,
@@ -88,22 +89,22 @@ final class EventualPurges implements AutoCloseable {
   private void run() {
     try {
       rounds.giveUpOverdue();
-      // What was decided goes whatever this node is set to, or its rows would differ from then on.
+      // Apply GC decisions regardless of the local configuration, or this replica would diverge.
       purge.run(held.get().orElse(List.of()).stream().map(Held::slice).toList());
-      double delay = readDelaySeconds(); // reads the clock, for SteadyClock
+      double delay = readDelaySeconds(); // Also reads the clock, which SteadyClock relies on.
       if (isOn) {
         delaySeconds = delay;
         rounds.run();
         warnOfDelay(delay);
       }
     } catch (InterruptedException e) {
-      Thread.currentThread().interrupt(); // the node stops
+      Thread.currentThread().interrupt(); // The node is shutting down.
     } finally {
       busy.set(false);
     }
   }
 
-  /** Once an hour, at the node that would have the rows removed. */
+  /** Warns of delayed GC at most once an hour, on the node that initiates the rounds. */
   private void warnOfDelay(double seconds) {
     if (seconds < WARNING_SECONDS) {
       warnAtSeconds = WARNING_SECONDS;
@@ -117,7 +118,7 @@ final class EventualPurges implements AutoCloseable {
     }
   }
 
-  /** Notes what the cluster has decided; writes a small file when that is news. */
+  /** Records the cluster's GC decisions. Writes a small file if they have changed. */
   void follow(ClusterState state) {
     try {
       note(state);
@@ -142,8 +143,8 @@ final class EventualPurges implements AutoCloseable {
   }
 
   /**
-   * This node has got slices. Before it counts for them, it refuses what was purged where it has
-   * them from.
+   * Records the cluster's GC decisions after this node has received slices. Before it counts as
+   * their replica, the node must reject rows that the source replicas have already purged.
    */
   void bind(ClusterState state) {
     try {
@@ -160,14 +161,15 @@ final class EventualPurges implements AutoCloseable {
     metrics.count(Metric.EVENTUAL_OLD_ROWS_REFUSED, closed::refused);
   }
 
-  /** For how long the oldest row that can be removed has been due. */
+  /** Returns how long the oldest removable row has been eligible for GC, in seconds. */
   private double readDelaySeconds() {
     long from =
         purge.removableFromMillis().values().stream().min(Long::compare).orElse(Long.MAX_VALUE);
     try {
       return Math.max(0, youngestMillis.getAsLong() - from) / 1000.0;
     } catch (CapstanException e) {
-      return delaySeconds; // the clock is off, which has a metric of its own, or was set lately
+      // The clock is skewed, which a separate metric reports, or was recently adjusted.
+      return delaySeconds;
     }
   }
 

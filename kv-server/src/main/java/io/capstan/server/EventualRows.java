@@ -17,10 +17,10 @@ import java.util.random.RandomGenerator;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
-/** Opens a node's rows of EVENTUAL keyspaces, and notes when some are missing. */
+/** Startup logic that opens a node's row store for EVENTUAL keyspaces and records any data loss. */
 final class EventualRows {
   private static final Logger LOG = LoggerFactory.getLogger(EventualRows.class);
-  // RocksDB's: it names the files that belong to the store.
+  // Every RocksDB store has this file, which identifies the store's other files.
   private static final String ANY_STORE_HAS = "CURRENT";
 
   private final FileOps files;
@@ -43,15 +43,15 @@ final class EventualRows {
   }
 
   /**
-   * Opens what there is.
+   * Opens the store, salvaging the readable rows if it is corrupt.
    *
-   * @param accepted ids of losses that the operator accepts
-   * @throws StoreException when the files cannot be opened, with what to do
+   * @param accepted IDs of the losses that the operator has accepted
+   * @throws StoreException if the files cannot be opened; the message says how to recover
    */
   RowStore open(
       BiFunction<Path, RocksOptions, RowStore> opener, RocksOptions options, List<String> accepted)
       throws IOException {
-    // A node that has Raft groups had a store before them.
+    // The store is created before any Raft group, so a node that has groups must have had a store.
     if (!files.list(directory.eventual()).contains(ANY_STORE_HAS)
         && !files.list(directory.raft()).isEmpty()) {
       completeness.lost(directory.eventual() + " was missing or empty", random);
@@ -60,7 +60,7 @@ final class EventualRows {
     if (completeness.loss().filter(loss -> accepted.contains(loss.id())).isPresent()) {
       LOG.warn(
           "Rows of EVENTUAL keyspaces that this node has lost are given up, as it was told to");
-      closed.unbind(); // it takes old rows from whoever has them
+      closed.unbind(); // Accept old rows again from any replica that has them.
       completeness.regained();
     }
     return rows;

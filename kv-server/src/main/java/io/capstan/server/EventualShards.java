@@ -59,9 +59,9 @@ import java.util.function.LongSupplier;
 import java.util.function.Supplier;
 
 /**
- * This node's part in EVENTUAL keyspaces: wires its parts, and gives them back.
+ * The components with which a node serves EVENTUAL keyspaces. This class wires and closes them.
  *
- * <p>Thread safety: safe for use by several threads.
+ * <p>Thread safety: safe for concurrent use.
  */
 final class EventualShards implements AutoCloseable {
   private static final long QUEUED_BYTES_MAX = 64L << 20;
@@ -98,18 +98,19 @@ final class EventualShards implements AutoCloseable {
   private final EventualPurges purges;
 
   /**
-   * Begins to connect to the other members.
+   * Wires the components and starts connecting to the other members.
    *
-   * @param rows closed by whoever opened it, after this
-   * @param completeness of the rows
-   * @param closed up to when old rows are not taken any more
-   * @param decisions what the cluster decides
-   * @param newRefused why nothing may happen that the first release does not know; empty: it may
-   * @param full why this node's disk has no room for more rows; empty: it has
-   * @param spareBytes what the disk has free beyond its reserve
-   * @param links to the other members' replicas; closed with this
-   * @param clocks the other members' clocks; closed with this
-   * @param threads closed with this
+   * @param rows the row store, which the caller closes after this object
+   * @param completeness tracks whether the store has lost rows
+   * @param closed the stamps up to which old rows are rejected
+   * @param decisions proposes cluster-wide decisions
+   * @param newRefused supplies the error for features that release 1 does not support, or empty if
+   *     they are allowed
+   * @param full supplies the reason why the disk cannot take more rows, or empty if it can
+   * @param spareBytes supplies the free disk space beyond the reserve
+   * @param links connections to the other members' replicas; closed with this object
+   * @param clocks the other members' clocks; closed with this object
+   * @param threads background threads; closed with this object
    */
   EventualShards(
       ServerConfig config,
@@ -166,7 +167,7 @@ final class EventualShards implements AutoCloseable {
             this::others,
             closed,
             slice -> slices.part(slice, completeness.loss().isPresent()));
-    // What has left is merged with others before it goes.
+    // A slice that has moved away is merged with the other replicas before it is deleted.
     Replica copying =
         new MendingReplica(own.takingOldRows(), this::others, closed, slice -> Part.SOME);
     IntPredicate holds = slice -> view.get().holdersOfSlice(slice).include(self);
@@ -304,7 +305,7 @@ final class EventualShards implements AutoCloseable {
         });
   }
 
-  /** The placement that clients' operations are carried out by. */
+  /** Returns the placement that routes client operations. */
   Placements placements() {
     return placements;
   }
@@ -317,12 +318,15 @@ final class EventualShards implements AutoCloseable {
     return quorum.times();
   }
 
-  /** What answers other coordinators. */
+  /** Returns a handler for requests from other coordinators. */
   ReplicaRequests requests() {
     return new ReplicaRequests(counted, fence, tracing, purge);
   }
 
-  /** What brings slices here and takes them away; its transfers end with this. */
+  /**
+   * Creates the component that transfers slices to and from this node. Its transfers stop when this
+   * object is closed.
+   */
   SliceTransfers transfers(
       Decisions decisions,
       KnownEpochs epochs,
@@ -347,12 +351,12 @@ final class EventualShards implements AutoCloseable {
         threads.merging());
   }
 
-  /** Bytes copied of slices that came to this node, since it started. */
+  /** Returns the bytes received in slice transfers since the node started. */
   long copiedBytes() {
     return arriving.bytes();
   }
 
-  /** About what the rows take on the disk; 0 while their files are not open. */
+  /** Returns the approximate size of the rows on disk, or 0 while the store is not open. */
   long diskBytes() {
     try {
       return rows.diskBytes();
@@ -365,24 +369,27 @@ final class EventualShards implements AutoCloseable {
     return writer.feeds();
   }
 
-  /** This node's journal of conflicts. */
+  /** Returns this node's conflict journal. */
   ConflictPages conflicts() {
     return conflicts;
   }
 
-  /** Rows kept for other nodes, by node. */
+  /** Returns the number of pending hints for each target node. */
   Map<String, Long> hints() {
     return hints.pending();
   }
 
-  /** Why this node's rows cannot be written any more; empty: they can. */
+  /** Returns the reason why rows cannot be written, or empty if they can. */
   Optional<String> failure() {
     return writer
         .failure()
         .map(cause -> "rows of EVENTUAL keyspaces cannot be written now: " + cause);
   }
 
-  /** Why this node counts in no quorum, and what can be done; empty: it counts. */
+  /**
+   * Returns why this node is excluded from quorums and how to recover, or empty if it is not
+   * excluded.
+   */
   Optional<String> incomplete() {
     return completeness
         .loss()
@@ -396,8 +403,8 @@ final class EventualShards implements AutoCloseable {
   }
 
   /**
-   * Why the node is better left alone for a moment: it has yet to try to reach the others, or to
-   * ask for their clocks. One that cannot be reached keeps nobody waiting for long.
+   * Returns a reason if the node has not yet tried to reach all peers or to read their clocks. An
+   * unreachable peer delays readiness only briefly.
    */
   Optional<String> notReady() {
     if (!clocks.hasTried() && reachable() < others().size()) {
@@ -408,7 +415,7 @@ final class EventualShards implements AutoCloseable {
         : Optional.of("the node has not compared its clock with all others' yet");
   }
 
-  /** The sums of the slices that this node holds, over all EVENTUAL keyspaces. */
+  /** Computes a digest of each slice that this node holds, over all EVENTUAL keyspaces. */
   CompletionStage<List<SliceDigest>> digest() {
     return digests.take();
   }
@@ -445,7 +452,8 @@ final class EventualShards implements AutoCloseable {
   }
 
   /**
-   * Whom this node compares its rows with: nobody while it lacks some, which would seem deleted.
+   * Returns the peers with which this node initiates anti-entropy. The list is empty while the node
+   * has lost rows, because the missing rows would appear deleted.
    */
   List<String> comparedMembers() {
     if (completeness.loss().isPresent()) {
@@ -463,13 +471,14 @@ final class EventualShards implements AutoCloseable {
     SliceHolders holders = view.get().holdersOfSlice(key.slice());
     List<Replica> replicas =
         held.others().stream()
-            .filter(node -> !holders.awaitRowsAt(node)) // it lacks what it has yet to get
+            // A node that still awaits the slice lacks rows.
+            .filter(node -> !holders.awaitRowsAt(node))
             .flatMap(node -> replica(node).stream())
             .toList();
     return new MendingReplica.Others(replicas, held.needed());
   }
 
-  /** As the answer of another node comes: a refusal is a failure. */
+  /** Returns the response, or throws its error, so that a local call behaves like a remote one. */
   private static ReplicaAnswer accepted(ReplicaAnswer answer) {
     if (answer.hasError()) {
       throw CapstanException.from(answer.getError());

@@ -19,16 +19,16 @@ import java.util.Optional;
 import java.util.stream.Collectors;
 
 /**
- * Which slices of EVENTUAL keyspaces this node holds, and who else does, as it knows the cluster
- * now.
+ * The slices of EVENTUAL keyspaces that this node holds, and their other replicas, according to the
+ * current membership view.
  *
- * <p>Thread safety: safe for use by several threads.
+ * <p>Thread safety: safe for concurrent use.
  */
 record EventualSlices(String self, MembershipView view) {
-  /** Odd, so that the ends of similar names are far apart. */
+  /** Odd multiplier that spreads the hash codes of node names that differ only in their suffix. */
   private static final int SPREAD = 0x9e3779b9;
 
-  /** What this node and another one hold. */
+  /** Returns the slices that both this node and the given node hold. */
   List<Shared> shared(String node) {
     ClusterState state = view.get();
     return slices(state).stream()
@@ -37,9 +37,9 @@ record EventualSlices(String self, MembershipView view) {
   }
 
   /**
-   * The same without slices that one of the two has yet to get: a transfer brings them. Each pair
-   * of nodes begins somewhere else: a node that is back would get the same rows from all others
-   * otherwise, at the same time.
+   * Returns the shared slices for anti-entropy, excluding any that either node still awaits from a
+   * transfer. Each pair of nodes starts at a different offset, so that a returning node does not
+   * receive the same rows from all peers at once.
    */
   List<Shared> compared(String node) {
     List<Shared> compared =
@@ -55,9 +55,9 @@ record EventualSlices(String self, MembershipView view) {
   }
 
   /**
-   * How much of a slice this node has.
+   * Returns how much of a slice this node has.
    *
-   * @param lacksRows whether it has lost some
+   * @param lacksRows whether this node has lost rows
    */
   Part part(int slice, boolean lacksRows) {
     SliceHolders holders = view.get().holdersOfSlice(slice);
@@ -68,9 +68,9 @@ record EventualSlices(String self, MembershipView view) {
   }
 
   /**
-   * The other nodes that hold a slice, as far as this node knows the keyspace.
+   * Returns the other replicas of a slice.
    *
-   * @throws io.capstan.error.CapstanException when it does not
+   * @throws io.capstan.error.CapstanException if this node does not know the keyspace
    */
   Held held(int keyspaceIncarnation, int slice) {
     ClusterState state = view.get();
@@ -78,8 +78,8 @@ record EventualSlices(String self, MembershipView view) {
   }
 
   /**
-   * All that this node holds, and with whom it has to merge that when it has lost rows; empty: it
-   * does not know its cluster yet.
+   * Returns every slice that this node holds, with the replicas to rebuild it from after data loss.
+   * Returns empty if the node does not know its cluster yet.
    */
   Optional<List<Held>> held() {
     ClusterState state = view.get();
@@ -109,11 +109,11 @@ record EventualSlices(String self, MembershipView view) {
   }
 
   /**
-   * Refuses what this node's replicas must not carry out.
+   * Rejects a request that this node's replicas must not execute.
    *
-   * @param callersEpoch by which this node is asked
-   * @throws CapstanException KEYSPACE_GONE, EPOCH_STALE, or NOT_A_REPLICA for a slice that this
-   *     node has given away: rows that still came would stay for ever
+   * @param callersEpoch the metadata epoch by which the caller routed the request
+   * @throws CapstanException KEYSPACE_GONE, EPOCH_STALE, or NOT_A_REPLICA if the slice has moved
+   *     away, in which case late rows would never be deleted
    */
   void check(int keyspaceIncarnation, int slice, long callersEpoch) {
     ClusterState state = view.get();
@@ -127,9 +127,9 @@ record EventualSlices(String self, MembershipView view) {
   }
 
   /**
-   * The replicas of which every quorum has what this node answered for. While a slice moves they
-   * are not all who hold some of it: one that has yet to get the slice lacks rows (protocols.md
-   * Q6).
+   * Returns the replica set in which every quorum has the writes that this node acknowledged.
+   * During a move this is not the set of all holders, because a node that still awaits the slice
+   * lacks rows (protocols.md Q6).
    */
   private List<String> whole(SliceHolders holders) {
     List<String> read = holders.read();
@@ -146,8 +146,9 @@ record EventualSlices(String self, MembershipView view) {
   }
 
   /**
-   * So many others that one of them has each write that a majority, or as few as the keyspace
-   * usually asks for, has stored (protocols.md Q5). What only this node had is lost.
+   * Returns how many other replicas must be read to see every write that was stored by a majority,
+   * or by the keyspace's default write quorum if that is smaller (protocols.md Q5). Writes that
+   * only this node had are lost.
    */
   static int needed(Keyspace keyspace, int replicas) {
     Quorum usual = keyspace.getOptions().getWriteQuorum();

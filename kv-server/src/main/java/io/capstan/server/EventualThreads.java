@@ -9,19 +9,19 @@ import java.util.concurrent.ExecutorService;
 import java.util.concurrent.ScheduledExecutorService;
 
 /**
- * The threads that look after a node's EVENTUAL rows, by what they do. They are apart, so that none
- * holds up another: comparing waits for other nodes, pages are short, sums are long.
+ * The thread pools that maintain a node's EVENTUAL rows. They are separate so that no kind of work
+ * delays another: anti-entropy waits for peers, page reads are short, and digests take long.
  *
- * @param writing writes rows; ends with the writer
- * @param fetching reads rows that are about to be replaced
- * @param comparing compares slices with other nodes
- * @param reading reads pages
- * @param summing reads whole slices
- * @param rebuilding brings lost rows back
- * @param transferring brings slices here, and takes them away
- * @param merging has a thread for each slice that comes at the same time
- * @param purging removes what was deleted
- * @param waiting how those wait that wait for other nodes
+ * @param writing writes rows; shut down by the writer
+ * @param fetching reads rows that are about to be overwritten
+ * @param comparing runs anti-entropy
+ * @param reading reads pages of rows
+ * @param summing computes digests of whole slices
+ * @param rebuilding rebuilds lost rows
+ * @param transferring transfers slices to and from this node
+ * @param merging has one thread for each concurrent incoming slice
+ * @param purging runs tombstone GC
+ * @param waiting how these threads wait for other nodes
  */
 record EventualThreads(
     ScheduledExecutorService writing,

@@ -4,15 +4,15 @@ import io.capstan.server.config.Fault;
 import java.util.Optional;
 
 /**
- * Makes faults for tests of Capstan itself. Implementations are in jars that no release has, and
- * are found by {@link java.util.ServiceLoader}.
+ * Service provider interface for fault injection in Capstan's own tests. Implementations are found
+ * by {@link java.util.ServiceLoader} in JARs that are not part of any release.
  */
 public interface FaultProvider {
   /**
-   * Puts a fault into a machine.
+   * Injects a fault into a node's environment.
    *
-   * @return the machine with the fault in it; empty: this provider does not know the fault
-   * @throws io.capstan.server.config.ConfigException when the fault's argument is wrong
+   * @return the environment with the fault, or empty if this provider does not know the fault
+   * @throws io.capstan.server.config.ConfigException if the fault's argument is invalid
    */
   Optional<Seams> inject(Fault fault, Seams machine);
 }

@@ -5,14 +5,14 @@ import io.capstan.server.config.Fault;
 import java.util.List;
 import java.util.Optional;
 
-/** Puts the faults that are configured into the machine that a node sees. */
+/** Injection of the configured faults into a node's environment. */
 final class Faults {
   private Faults() {}
 
   /**
-   * The machine with every fault in it.
+   * Returns the environment with all faults injected.
    *
-   * @throws ConfigException when no provider knows one of them, as in every release
+   * @throws ConfigException if no provider knows a fault, which is always the case in a release
    */
   static Seams inject(List<Fault> faults, Seams machine, Iterable<FaultProvider> providers) {
     Seams faulty = machine;

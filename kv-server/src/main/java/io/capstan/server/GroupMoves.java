@@ -32,23 +32,25 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Moves the replicas of Raft groups that this node leads, as the metadata plan it (protocols.md
- * R16): reports who votes, and makes those vote whom the answer names.
+ * The driver of membership changes for the Raft groups that this node leads (protocols.md R16). It
+ * reports the current voters to the metadata group and reconfigures the group toward the voters
+ * named in the response.
  *
- * <p>Whoever leads next goes on, so that a move survives every crash. No node receives two replicas
- * at a time.
+ * <p>The next leader resumes an unfinished move, so moves survive crashes. A node receives at most
+ * one replica at a time.
  *
- * <p>Thread safety: safe for use by several threads.
+ * <p>Thread safety: safe for concurrent use.
  */
 final class GroupMoves {
   private static final Logger LOG = LoggerFactory.getLogger(GroupMoves.class);
 
-  /** How long a group holds up the next one that leaves the same node. */
+  /** Maximum time that a group waits for earlier groups that leave the same node. */
   private static final Duration GIVER_TURN_MAX = Duration.ofSeconds(30);
 
   /**
-   * How long a group that does not begin to move holds up the next one for the same node. Longer,
-   * so that those which have waited for a giver still begin in their order.
+   * Maximum time that a group waits for earlier groups that have the same destination but have not
+   * started moving. It exceeds the wait for a source node, so that groups delayed by a source still
+   * start in order.
    */
   private static final Duration RECEIVER_TURN_MAX = GIVER_TURN_MAX.multipliedBy(2);
 
@@ -63,22 +65,22 @@ final class GroupMoves {
   private final Executor blocking;
   private final AtomicLong reports = new AtomicLong();
 
-  /** The groups whose report or change is under way here. */
+  /** The groups with a report or configuration change in flight on this node. */
   private final Set<Long> busy = ConcurrentHashMap.newKeySet();
 
-  /** The groups whose voters have just changed, and whose next step is due at once. */
+  /** The groups whose voters have just changed, and whose next step is due immediately. */
   private final Set<Long> stepped = ConcurrentHashMap.newKeySet();
 
-  /** Since when groups have waited for the moves of others, by group. */
+  /** The time at which each group started waiting for other groups' moves, by lineage. */
   private final Map<Long, Long> waitingSince = new ConcurrentHashMap<>();
 
-  /** Why moves did not get on when they were tried last, by group. */
+  /** The reason why each group's last move attempt failed, by lineage. */
   private final Map<Long, String> obstacles = new ConcurrentHashMap<>();
 
   /**
-   * Moves nothing yet.
+   * Creates the driver.
    *
-   * @param blocking may be blocked for seconds
+   * @param blocking an executor that may be blocked for seconds
    */
   GroupMoves(
       String self,
@@ -95,7 +97,7 @@ final class GroupMoves {
     this.blocking = blocking;
   }
 
-  /** Does what is due. Called at intervals; nothing here waits. */
+  /** Starts the steps that are due. Called periodically; never blocks. */
   void run() {
     ClusterState state = view.get();
     if (!state.formed()) {
@@ -114,9 +116,9 @@ final class GroupMoves {
   }
 
   /**
-   * Whether the move of a group may begin. Of the groups that come to the same node or leave it,
-   * the first in the metadata moves first, so that their leaders agree. One that does not get on
-   * holds up the others for a while only.
+   * Returns true if the group's move may start. Groups with the same source or destination node
+   * move in metadata order, so that their leaders agree on the order. A stalled group delays the
+   * others only for a bounded time.
    */
   private boolean isItsTurn(ClusterState state, Shard group) {
     Set<String> newcomers = newcomers(group);
@@ -129,7 +131,7 @@ final class GroupMoves {
     return hasWaitedEnough(state.groups(), group, Duration.ofNanos(now - since));
   }
 
-  /** Whether the groups before this one hold it up no longer. */
+  /** Returns true if the group no longer has to wait for the groups before it. */
   static boolean hasWaitedEnough(List<Shard> groups, Shard group, Duration waited) {
     return (isFirst(groups, group, GroupMoves::givers) || waited.compareTo(GIVER_TURN_MAX) > 0)
         && (isFirst(groups, group, GroupMoves::newcomers)
@@ -143,14 +145,14 @@ final class GroupMoves {
         .allMatch(other -> Collections.disjoint(nodes.apply(other), nodes.apply(group)));
   }
 
-  /** The nodes that are to give their replica away. */
+  /** Returns the nodes that lose their replica under the plan. */
   private static Set<String> givers(Shard group) {
     Set<String> givers = new HashSet<>(group.getReplicasList());
     givers.removeAll(group.getPlannedReplicasList());
     return group.getPlannedReplicasCount() == 0 ? Set.of() : givers;
   }
 
-  /** Whether a replica of some group is on its way to one of the nodes. */
+  /** Returns true if any of the nodes is currently receiving a replica of any group. */
   private static boolean isReceiving(ClusterState state, Set<String> nodes) {
     return state.groups().stream()
         .anyMatch(
@@ -160,7 +162,7 @@ final class GroupMoves {
                         node -> nodes.contains(node) && !group.getReplicasList().contains(node)));
   }
 
-  /** The nodes that are to have a replica and have none. */
+  /** Returns the nodes that gain a replica under the plan. */
   private static Set<String> newcomers(Shard group) {
     Set<String> newcomers = new HashSet<>(group.getPlannedReplicasList());
     newcomers.removeAll(group.getReplicasList());
@@ -196,7 +198,8 @@ final class GroupMoves {
     RaftGroup replica = host.group(group.getLineage()).orElseThrow();
     Leadership leadership = replica.leadership();
     if (!leadership.previous().isEmpty()) {
-      return CompletableFuture.completedFuture(null); // Ratis is about to finish a change
+      // Ratis is still completing a configuration change.
+      return CompletableFuture.completedFuture(null);
     }
     List<String> voters = leadership.current().stream().sorted().toList();
     List<String> planned = peerIds(view.get(), target(group));
@@ -206,7 +209,7 @@ final class GroupMoves {
             .until(COMMIT_NEWS_MAX, () -> lagging(replica, voters, planned).isEmpty());
     requireStayingVoters(replica, voters, planned);
     if (!target(group).contains(self) && voters.stream().anyMatch(planned::contains)) {
-      replica.handOver(target(group)::contains); // the next leader continues the move
+      replica.handOver(target(group)::contains); // The next leader continues the move.
       return CompletableFuture.completedFuture(null);
     }
     ReportVoters report =
@@ -230,8 +233,9 @@ final class GroupMoves {
   }
 
   /**
-   * Refuses to remove or replace a voter until each voter that stays answers and has committed the
-   * current configuration. The group could not lose another node otherwise.
+   * Throws if a voter is to be removed or replaced while a remaining voter is unresponsive or has
+   * not committed the current configuration. Otherwise the group could not tolerate another node
+   * failure.
    */
   private static void requireStayingVoters(
       RaftGroup replica, List<String> voters, List<String> planned) {
@@ -256,7 +260,7 @@ final class GroupMoves {
         .findFirst();
   }
 
-  /** Takes one step toward the voters that the state names in answer to the report. */
+  /** Takes one step toward the voters that the metadata group returned for the report. */
   private CompletionStage<Void> change(
       RaftGroup replica, Leadership leadership, ClusterState state) {
     Shard group = state.group(replica.lineage());
@@ -265,7 +269,8 @@ final class GroupMoves {
       return CompletableFuture.completedFuture(null);
     }
     if (!replica.leads(leadership.term())) {
-      return CompletableFuture.completedFuture(null); // a later leader may have reported since
+      // A later leader may have reported in the meantime.
+      return CompletableFuture.completedFuture(null);
     }
     Set<String> voters = leadership.current();
     List<String> planned = peerIds(state, group.getNextReplicasList());

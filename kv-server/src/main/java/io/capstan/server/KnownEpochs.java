@@ -6,11 +6,11 @@ import java.util.Map;
 import java.util.concurrent.CompletionStage;
 
 /**
- * How a node finds out which state of the cluster the others act by.
+ * A query for the metadata epochs that other nodes are using.
  *
- * <p>Thread safety: implementations are safe for use by several threads.
+ * <p>Thread safety: implementations are safe for concurrent use.
  */
 public interface KnownEpochs {
-  /** The epochs that members know, by node id, of those that answer in time. Never fails. */
+  /** Returns the epoch of each member that responds in time, by node ID. The stage never fails. */
   CompletionStage<Map<String, Long>> of(Collection<Node> members);
 }

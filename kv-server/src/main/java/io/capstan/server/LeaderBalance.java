@@ -25,11 +25,11 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Spreads the leaders of the STRONG shards over the nodes: one that leads more than its share hands
- * a shard to a replica on a node that leads less, one at a time.
+ * The balancer of STRONG shard leaders. A node that leads more than its share transfers leadership
+ * to a replica on a less loaded node, one shard at a time.
  *
- * <p>It does so only when the other node still leads no more than this one afterwards, so that no
- * shard goes back and forth, and never while replicas move.
+ * <p>To prevent oscillation, a transfer happens only if the target is still no more loaded than
+ * this node afterward. No transfers happen while replicas are moving.
  *
  * <p>Thread safety: {@link #run} is called by one thread at a time.
  */
@@ -46,13 +46,13 @@ final class LeaderBalance {
   private final AtomicBoolean busy = new AtomicBoolean();
   private long ranNanos;
 
-  /** A shard that another node is to lead. */
+  /** A planned transfer of a shard's leadership to another node. */
   record Gift(long lineage, String node) {}
 
   /**
-   * Hands over nothing yet.
+   * Creates the balancer.
    *
-   * @param blocking may be blocked for seconds
+   * @param blocking an executor that may be blocked for seconds
    */
   LeaderBalance(
       String self,
@@ -70,12 +70,12 @@ final class LeaderBalance {
     this.ranNanos = ticker.nanos();
   }
 
-  /** The groups that this node leads now. */
+  /** Returns the groups that this node currently leads. */
   static List<RaftGroup> led(Collection<StrongShard> shards) {
     return shards.stream().map(StrongShard::group).filter(RaftGroup::leads).toList();
   }
 
-  /** Does what is due. Called at intervals; nothing here waits. */
+  /** Starts a balancing round if one is due. Called periodically; never blocks. */
   void run() {
     ClusterState state = view.get();
     if (ticker.nanos() - ranNanos < INTERVAL.toNanos()) {
@@ -109,9 +109,9 @@ final class LeaderBalance {
   }
 
   /**
-   * The shard that is to be led elsewhere, if there is one.
+   * Returns the leadership transfer that improves the balance, if there is one.
    *
-   * @param current whether a node has almost all that a group has committed
+   * @param current tests whether a node has nearly all committed entries of a group
    */
   static Optional<Gift> gift(
       String self,
@@ -135,7 +135,7 @@ final class LeaderBalance {
         .map(node -> new Gift(shard.getLineage(), node));
   }
 
-  /** What a node would lead with one shard more. */
+  /** Returns the node's weighted leader count if it led one more shard. */
   private static double load(ClusterState state, String node, Map<String, HelloResponse> hellos) {
     HelloResponse hello = hellos.getOrDefault(node, HelloResponse.getDefaultInstance());
     return (hello.getLeads() + 1) / weight(state, node);

@@ -46,24 +46,23 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * This node's replicas of STRONG shards: opened as the placement says, for as long as the node
- * runs.
+ * This node's replicas of STRONG shards, opened according to the placement.
  *
- * <p>Thread safety: {@link #open} is called by one thread at a time; the rest is safe for use by
- * several threads.
+ * <p>Thread safety: {@link #open} is called by one thread at a time; the other methods are safe for
+ * concurrent use.
  */
 final class LocalShards implements AutoCloseable {
   private static final Logger LOG = LoggerFactory.getLogger(LocalShards.class);
   private static final Duration HOUSEKEEPING_DEADLINE = Duration.ofSeconds(10);
 
-  /** Drops of keyspaces that may be on their way to one shard's log at the same time. */
+  /** Maximum number of keyspace drops in flight for one shard. */
   private static final int DROPS_MAX = 16;
 
   /**
-   * A replica with the state that its log drives.
+   * A local replica and its state machine.
    *
-   * @param dropping the keyspaces whose drop is on its way to the log
-   * @param ticking whether a tick is
+   * @param dropping the keyspaces whose drop command is in flight
+   * @param ticking whether a tick is in flight
    */
   private record Local(
       ShardReplica replica,
@@ -90,10 +89,10 @@ final class LocalShards implements AutoCloseable {
   private final Map<Long, StrongShard> byLineage = new ConcurrentHashMap<>();
 
   /**
-   * Opens nothing yet.
+   * Creates an empty set of shards.
    *
-   * @param states of the groups that the host opens
-   * @param served what clients' operations use in the place of a replica
+   * @param states the state machines of the groups that the host opens
+   * @param served wraps a replica before client operations use it
    */
   LocalShards(
       String self,
@@ -114,9 +113,8 @@ final class LocalShards implements AutoCloseable {
   }
 
   /**
-   * Opens the shards that the placement gives this node and that are not open yet, and takes up
-   * those whose replica the host has opened again. Called at intervals: what cannot be opened is
-   * tried again.
+   * Opens the shards that are placed on this node and not open yet, and reattaches shards whose
+   * Raft group the host has reopened. Called periodically, so failures are retried.
    */
   void open(ClusterState state) {
     List<Shard> founded = new ArrayList<>();
@@ -124,7 +122,7 @@ final class LocalShards implements AutoCloseable {
       if (!ClusterState.takesPart(shard, self) || isOpen(shard)) {
         continue;
       }
-      // The first replicas know each other from the start; a later one learns from the leader.
+      // Initial replicas know the voters from the start; later replicas learn them from the leader.
       if (state.hasMoved(shard.getLineage()) || host.hasLeft(shard.getLineage())) {
         join(state, shard);
       } else {
@@ -136,7 +134,9 @@ final class LocalShards implements AutoCloseable {
     }
   }
 
-  /** Lets go of a shard, if this is one's group, before the group closes for good. */
+  /**
+   * Stops serving the shard with the given lineage, if any, before its group closes permanently.
+   */
   void leave(long lineage) {
     byLineage.remove(lineage);
     shards.values().stream()
@@ -171,7 +171,7 @@ final class LocalShards implements AutoCloseable {
           (spec, shard) ->
               Optional.ofNullable(failures.get(spec))
                   .ifPresentOrElse(e -> notOpened(shard, e), () -> serve(state, shard)));
-    } catch (RuntimeException e) { // for instance, the Raft server is restarting
+    } catch (RuntimeException e) { // For example, the Raft server is restarting.
       missing.forEach(shard -> notOpened(shard, e));
     }
   }
@@ -227,7 +227,7 @@ final class LocalShards implements AutoCloseable {
     return new RaftPeerSpec(node.getId(), node.getIncarnation(), node.getRaftAddress());
   }
 
-  /** Where a voter is reached now; empty: it is no member. */
+  /** Returns a voter's current Raft address, or empty if the voter is not a member. */
   static Optional<String> raftAddress(MembershipView view, String peerId) {
     return view.members().stream()
         .filter(node -> (node.getId() + "." + node.getIncarnation()).equals(peerId))
@@ -235,13 +235,13 @@ final class LocalShards implements AutoCloseable {
         .findFirst();
   }
 
-  /** The replica of a shard; null when there is none here, or not yet. */
+  /** Returns the local replica of a shard, or null if none is open. */
   @Nullable ShardReplica replica(int shard) {
     Local local = shards.get(shard);
     return local == null ? null : local.replica();
   }
 
-  /** The replica's log; empty when there is none here, or not yet. */
+  /** Returns the log of a shard's local replica, or empty if none is open. */
   Optional<StrongShard> log(int shard) {
     return Optional.ofNullable(shards.get(shard)).map(Local::log);
   }
@@ -254,7 +254,10 @@ final class LocalShards implements AutoCloseable {
     return List.copyOf(byLineage.values());
   }
 
-  /** The leader of a shard as its replica here knows it. Empty: not known, or no replica here. */
+  /**
+   * Returns the shard's leader as known to the local replica, or an empty string if the leader is
+   * unknown or there is no local replica.
+   */
   String leader(int shard) {
     Local local = shards.get(shard);
     return local == null ? "" : local.log().group().leaderNodeId();
@@ -266,17 +269,17 @@ final class LocalShards implements AutoCloseable {
     return statuses;
   }
 
-  /** Writes that wait for a log entry, over all shards. */
+  /** Returns the number of writes waiting for a log entry, over all shards. */
   int queued() {
     return logs().stream().mapToInt(log -> log.batcher().queued()).sum();
   }
 
-  /** How many shards this node leads. */
+  /** Returns the number of shards that this node leads. */
   int led() {
     return count(status -> status.leader());
   }
 
-  /** How many replicas have stopped, or cannot be opened. */
+  /** Returns the number of replicas that have failed or cannot be opened. */
   int failed() {
     return count(status -> status.failure() != null) + unopened.size();
   }
@@ -285,12 +288,12 @@ final class LocalShards implements AutoCloseable {
     return (int) statuses().values().stream().filter(wanted).count();
   }
 
-  /** What the logs of all shards occupy on disk. */
+  /** Returns the total size of all shard logs on disk. */
   long logBytes() {
     return statuses().values().stream().mapToLong(GroupStatus::logBytes).sum();
   }
 
-  /** Entries committed and not yet applied here, in the shard that has most. */
+  /** Returns the largest number of committed but unapplied entries in any local shard. */
   long appliedLag() {
     return statuses().values().stream()
         .mapToLong(status -> Math.max(0, status.committed() - status.applied().index()))
@@ -298,7 +301,7 @@ final class LocalShards implements AutoCloseable {
         .orElse(0);
   }
 
-  /** Why some shard that the placement gives this node cannot serve here. Empty: all can. */
+  /** Returns why a shard placed on this node cannot serve requests, or empty if all can. */
   Optional<String> notReady(ClusterState state) {
     for (Shard shard : state.shards()) {
       if (!shard.getReplicasList().contains(self)) {
@@ -324,8 +327,9 @@ final class LocalShards implements AutoCloseable {
   }
 
   /**
-   * Waits for the mark in every replica here: one future a shard, in the order of the shards.
-   * Cancel those that are no longer wanted: a shard has few places for them.
+   * Returns one future per local shard, in shard order, for the digest taken at the mark with the
+   * given nonce. Cancel futures that are no longer needed: each shard allows only a few pending
+   * digests.
    */
   List<CompletableFuture<ShardDigest>> digest(long nonce) {
     List<CompletableFuture<ShardDigest>> digests = new ArrayList<>();
@@ -333,7 +337,10 @@ final class LocalShards implements AutoCloseable {
     return digests;
   }
 
-  /** The answer's form of a digest. Whoever gives it up gives up the digest, and its place. */
+  /**
+   * Converts a pending digest to its response form. Canceling the result also cancels the digest
+   * and frees its slot.
+   */
   private static CompletableFuture<ShardDigest> told(int shard, CompletableFuture<Digest> armed) {
     CompletableFuture<ShardDigest> told =
         armed.thenApply(
@@ -348,13 +355,16 @@ final class LocalShards implements AutoCloseable {
     return told;
   }
 
-  /** The digest of a replica here after the last mark that all replicas hash themselves at. */
+  /** Returns the local replica's digest at the latest consistency check mark. */
   Optional<DigestMarks.Compared> compared(int shard) {
     Local local = shards.get(shard);
     return local == null ? Optional.empty() : local.marks().compared();
   }
 
-  /** Has all replicas of a shard hash themselves; does nothing where it is not led here. */
+  /**
+   * Writes a mark at which all replicas of the shard compute a digest. Does nothing unless this
+   * node leads the shard.
+   */
   void compare(int shard, long nonce) {
     Local local = shards.get(shard);
     if (local != null && local.log().group().leads()) {
@@ -363,7 +373,7 @@ final class LocalShards implements AutoCloseable {
     }
   }
 
-  /** Writes the mark in every shard that this node leads, and names them. */
+  /** Writes a mark in every shard that this node leads, and returns the IDs of those shards. */
   CompletionStage<List<Integer>> mark(long nonce) {
     Command mark = Command.newBuilder().setMark(Mark.newBuilder().setNonce(nonce)).build();
     List<Integer> led = new ArrayList<>();
@@ -380,8 +390,8 @@ final class LocalShards implements AutoCloseable {
   }
 
   /**
-   * Writes a command that makes the current time permanent in each of the shards that this node
-   * leads, and returns those where it did.
+   * Writes a command that makes the current time permanent to each of the given shards that this
+   * node leads, and returns the shards in which the write succeeded.
    *
    * @throws CapstanException UNAVAILABLE while the clocks disagree
    */
@@ -408,14 +418,14 @@ final class LocalShards implements AutoCloseable {
         .thenApply(ended -> done);
   }
 
-  /** Returns the time that shards go by, in milliseconds since 1970. */
+  /** Returns the time of the shard clock, in milliseconds since the epoch. */
   long clockMillis() {
     return runtime.shardClock().millis();
   }
 
   /**
-   * Returns how far the time of a shard is ahead of the clock; 0 if it is not, or has no replica
-   * here.
+   * Returns how far a shard's time is ahead of the clock, or 0 if it is not ahead or has no local
+   * replica.
    */
   long timeAheadMillis(int shard) {
     Local local = shards.get(shard);
@@ -428,8 +438,8 @@ final class LocalShards implements AutoCloseable {
   }
 
   /**
-   * Sees to it that the log of every shard led here has every drop of a keyspace (protocols.md R8).
-   * Called at intervals by one thread: what is not brought this time is brought a next time.
+   * Writes any missing keyspace drops to the log of every shard that this node leads (protocols.md
+   * R8). Called periodically by one thread; skipped or failed drops are retried on a later call.
    */
   void bringDrops(ClusterState state) {
     shards.forEach(
@@ -472,9 +482,9 @@ final class LocalShards implements AutoCloseable {
   }
 
   /**
-   * Lets the log of every shard led here say what time it is, where a row may have expired and no
-   * other entry has said so (protocols.md R9). Called at intervals by one thread; a shard has one
-   * tick on its way at a time.
+   * Writes a tick to each shard that this node leads if a row may have expired and no other entry
+   * has advanced shard time (protocols.md R9). Called periodically by one thread. Each shard has at
+   * most one tick in flight.
    */
   void tick() {
     long now = clockMillis();
@@ -496,7 +506,7 @@ final class LocalShards implements AutoCloseable {
     return ticker.nanos() + HOUSEKEEPING_DEADLINE.toNanos();
   }
 
-  /** Refuses what waits to be written; the groups close with their host. */
+  /** Rejects all queued writes. The Raft groups are closed by their host. */
   @Override
   public void close() {
     shards.values().forEach(local -> local.log().close());

@@ -15,10 +15,10 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Keeps the Raft logs short: what this node's rows and other nodes have to say to that
- * (protocols.md R14).
+ * The task that truncates the Raft logs, within the limits set by the local row store and by other
+ * nodes (protocols.md R14).
  *
- * <p>Thread safety: for one thread.
+ * <p>Thread safety: confined to one thread.
  */
 final class LogPurges implements PurgeLimits, LogHolds.Progress {
   private static final Logger LOG = LoggerFactory.getLogger(LogPurges.class);
@@ -33,11 +33,11 @@ final class LogPurges implements PurgeLimits, LogHolds.Progress {
   private final BooleanSupplier diskHasRoom;
 
   /**
-   * Purges nothing yet.
+   * Creates the task.
    *
-   * @param flush brings the rows to the disk
-   * @param wayBack while it is open, nothing is purged
-   * @param diskHasRoom if not, the log is no longer held for the receivers of snapshots
+   * @param flush flushes the rows to disk
+   * @param wayBack prevents truncation while a downgrade is still possible
+   * @param diskHasRoom whether there is enough disk space to retain logs for snapshot receivers
    */
   LogPurges(
       RaftHost host,
@@ -58,7 +58,7 @@ final class LogPurges implements PurgeLimits, LogHolds.Progress {
     this.diskHasRoom = diskHasRoom;
   }
 
-  /** Does what is due. Called at intervals. */
+  /** Expires idle snapshots and truncates the logs. Called periodically. */
   void run() {
     try {
       snapshots.endIdle();
@@ -87,7 +87,7 @@ final class LogPurges implements PurgeLimits, LogHolds.Progress {
     return states
         .shard(lineage)
         .map(shard -> restore.isCopying(shard) ? -1 : heldForSnapshots(shard))
-        .orElse(Long.MAX_VALUE); // the metadata are copied in one answer
+        .orElse(Long.MAX_VALUE); // The metadata snapshot fits in a single response.
   }
 
   private long heldForSnapshots(int shard) {

@@ -18,11 +18,12 @@ import java.util.concurrent.ExecutionException;
 import org.slf4j.LoggerFactory;
 
 /**
- * The server process: reads the configuration, runs one {@link Node} until it is told to stop or
- * cannot go on.
+ * The entry point of the server. It reads the configuration and runs one {@link Node} until the
+ * node is stopped or fails.
  *
- * <p>Exit codes: 1 could not start or go on, 2 the configuration is wrong; a node that a signal
- * stopped in good order ends as the JVM does, with 128 and the signal's number (143 for SIGTERM).
+ * <p>The exit code is 1 if the node fails to start or fails later, and 2 if the configuration is
+ * invalid. After a graceful shutdown on a signal it is the JVM's usual 128 plus the signal number
+ * (143 for SIGTERM).
  */
 public final class Main {
   private Main() {}
@@ -38,7 +39,7 @@ public final class Main {
     System.exit(run(words));
   }
 
-  /** Netty's flight recorder events load the recorder even if nothing records, which is slow. */
+  /** Disables Netty's JFR events, which slow startup by loading the recorder even when unused. */
   private static void disableNettyEvents() {
     for (String shaded : List.of("io.grpc.netty.shaded", "org.apache.ratis.thirdparty")) {
       System.getProperties().putIfAbsent(shaded + ".io.netty.jfr.enabled", "false");
@@ -70,7 +71,7 @@ public final class Main {
     }
   }
 
-  /** What a task has thrown, which nobody waits for. */
+  /** Logs an uncaught exception. */
   private static void log(Thread thread, Throwable failure) {
     LoggerFactory.getLogger(Main.class).error("a task of {} failed", thread.getName(), failure);
   }

@@ -10,11 +10,11 @@ import java.util.concurrent.CompletionStage;
 import java.util.function.LongPredicate;
 
 /**
- * Decisions about EVENTUAL keyspaces, which go through the log of the metadata.
+ * Decisions about EVENTUAL keyspaces that are made through the metadata log.
  *
- * <p>Thread safety: safe for use by several threads.
+ * <p>Thread safety: safe for concurrent use.
  *
- * @param leads whether this node leads the Raft group of a lineage
+ * @param leads tests whether this node leads the Raft group with a given lineage
  */
 record MetadataDecisions(LongPredicate leads, MembershipView view, MetadataGroup metadata)
     implements Decisions {
@@ -28,11 +28,12 @@ record MetadataDecisions(LongPredicate leads, MembershipView view, MetadataGroup
     return state.formed() && leads.test(state.metadataGroup().getLineage());
   }
 
-  /** Every node that holds anything has to know how deleted rows go. */
+  /** Proposes the command. A GC decision requires that every node holding data supports it. */
   @Override
   public CompletionStage<?> propose(MetadataCommand command) {
     if (!command.hasPurgeDeleted() || command.getPurgeDeleted().getAbandon()) {
-      return metadata.propose(command); // all holders knew purges when the round began
+      // An abandon needs no check: all holders supported GC when the round began.
+      return metadata.propose(command);
     }
     ClusterState state = view.get();
     return metadata.proposeTo(

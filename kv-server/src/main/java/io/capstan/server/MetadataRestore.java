@@ -20,8 +20,9 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Brings this node's replica of the metadata group back when it cannot go on by its log: copies the
- * state from another node, and has the replica go on from there (protocols.md R14).
+ * Snapshot installation for the local metadata replica. When the replica cannot catch up from the
+ * log, this class fetches the state from another node and restarts the replica from it
+ * (protocols.md R14).
  *
  * <p>Thread safety: {@link #begin} is called by one thread at a time.
  */
@@ -39,9 +40,9 @@ final class MetadataRestore {
   private volatile long pausedUntilNanos;
 
   /**
-   * Copies nothing yet.
+   * Creates an idle instance.
    *
-   * @param background may be blocked for a second
+   * @param background an executor that may be blocked for a second
    */
   MetadataRestore(
       String clusterId,
@@ -59,7 +60,10 @@ final class MetadataRestore {
     this.pausedUntilNanos = ticker.nanos();
   }
 
-  /** Begins to replace the replica by a copy of another node's, unless that is under way. */
+  /**
+   * Starts replacing the replica with another node's snapshot, unless a transfer is in progress or
+   * has just failed.
+   */
   void begin(RaftGroup group, String from) {
     if (ticker.nanos() - pausedUntilNanos < 0 || !busy.compareAndSet(false, true)) {
       return;
@@ -80,7 +84,7 @@ final class MetadataRestore {
 
   private CompletionStage<LogPosition> ready(String from) {
     try {
-      // One that could not be installed may be all that is left of the metadata here.
+      // Reuse a snapshot that failed to install: it may be the only metadata left on this node.
       Optional<LogPosition> kept = copy.position();
       if (kept.isPresent()) {
         return CompletableFuture.completedFuture(kept.get());

@@ -67,11 +67,11 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * One node: the composition root, and the only place that wires.
+ * A server node, and the composition root that wires its components.
  *
- * <p>Its life: the constructor opens the directory and the rows; {@link #start} listens, opens the
- * Raft groups and, in the background, forms or joins the cluster; {@link #close} drains and stops.
- * What cannot go on ends {@link #stopped} with the reason.
+ * <p>The constructor opens the data directory and the row stores. {@link #start} binds the ports,
+ * opens the Raft groups, and forms or joins the cluster in the background. {@link #close} drains
+ * requests and shuts down. A fatal error completes {@link #stopped} exceptionally.
  *
  * <p>Thread safety: {@link #start} is called once; {@link #close} may be called from any thread.
  */
@@ -118,7 +118,7 @@ public final class Node implements AutoCloseable {
   private final Pulse pulse;
   private final Access access;
   private final CompletableFuture<Void> stopped = new CompletableFuture<>();
-  // Whether the log of this node may have yet to say who belongs to the cluster.
+  // True while the local metadata log may still contain unapplied membership commands.
   private volatile BooleanSupplier recovering = () -> true;
   private volatile boolean member;
   private final AtomicBoolean closing = new AtomicBoolean();
@@ -129,11 +129,11 @@ public final class Node implements AutoCloseable {
   private volatile @Nullable EtcdListener etcd;
 
   /**
-   * Opens the directory and the rows; nothing listens yet.
+   * Opens the data directory and the row stores, without binding any port.
    *
-   * @throws IOException when the disk fails
-   * @throws io.capstan.server.files.IdentityException when the directory is not this node's
-   * @throws io.capstan.server.storage.StoreException when the rows cannot be opened
+   * @throws IOException if a disk operation fails
+   * @throws io.capstan.server.files.IdentityException if the directory does not belong to this node
+   * @throws io.capstan.server.storage.StoreException if a row store cannot be opened
    */
   public Node(ServerConfig config, Seams seams) throws IOException {
     this.config = config;
@@ -311,10 +311,10 @@ public final class Node implements AutoCloseable {
   }
 
   /**
-   * Listens and begins to serve what it can.
+   * Binds the ports and starts serving.
    *
-   * @throws IOException when the Raft groups cannot be opened
-   * @throws io.capstan.server.config.ConfigException when a port cannot be had
+   * @throws IOException if the Raft groups cannot be opened
+   * @throws io.capstan.server.config.ConfigException if a port cannot be bound
    */
   public void start() throws IOException {
     String host = config.listen().host();
@@ -346,7 +346,8 @@ public final class Node implements AutoCloseable {
     var unused = new MetadataApplier(rows.get(), view::advance).restore();
     strong
         .raft()
-        .requireLatest(OwnPast.ask(view.get(), self, peers)); // such a disk must serve nothing
+        // A node with a stale disk must not serve anything.
+        .requireLatest(OwnPast.ask(view.get(), self, peers));
     RunningServer listening =
         connections
             .servers(EVENT_LOOPS, access)
@@ -356,7 +357,7 @@ public final class Node implements AutoCloseable {
     view.listen(this::follow);
     strong.freshness().start(config.timeouts().freshnessInterval());
     repeat(this::keepHouse);
-    pulse.beat(); // from now on they must run
+    pulse.beat(); // From here on, liveness requires the periodic tasks to run.
     repeat(pulse::beat);
     repeat(requests::keep);
     repeat(connections::refresh);
@@ -500,7 +501,7 @@ public final class Node implements AutoCloseable {
   }
 
   private void keepHouse() {
-    // Again: what stopped a replica, or kept it from opening, may have gone.
+    // Retry failed replicas: the cause of the failure may have cleared.
     strong.raft().reopen(rows::reopen);
     upgrade.follow();
     placement.run();
@@ -513,7 +514,7 @@ public final class Node implements AutoCloseable {
     shards.tick();
   }
 
-  /** Ends when the node was closed; fails when it cannot go on, with the reason. */
+  /** Returns a stage that completes when the node is closed, or fails with a fatal error. */
   public CompletionStage<Void> stopped() {
     return stopped;
   }
@@ -523,8 +524,8 @@ public final class Node implements AutoCloseable {
   }
 
   /**
-   * Has others lead, takes no more requests, answers those it has, and gives everything back.
-   * Called once.
+   * Transfers leadership, stops accepting requests, drains requests in flight, and releases all
+   * resources. Only the first call has an effect.
    */
   @Override
   public void close() {

@@ -33,14 +33,14 @@ import java.util.TreeMap;
 import java.util.random.RandomGenerator;
 
 /**
- * Makes a cluster of one node of the directory of a node that does not run, when so many others are
- * lost for good that nobody can lead any more. Whatever this node's Raft logs have counts as
- * committed from then on; what only the others had is lost.
+ * Offline disaster recovery that turns a stopped node's directory into a single-node cluster, for
+ * use when a quorum is permanently lost. Every entry in this node's Raft logs is treated as
+ * committed; data that only other nodes had is lost.
  *
- * <p>Crash safety: once it has begun, the directory can be used for nothing else until {@link #run}
- * has ended. Run again, it goes on.
+ * <p>Crash safety: once recovery has started, the directory is unusable for anything else until
+ * {@link #run} completes. Running it again resumes the recovery.
  *
- * <p>Not for use by several threads.
+ * <p>Not thread-safe.
  */
 public final class NodeRecovery implements AutoCloseable {
   private final FileOps files;
@@ -52,10 +52,10 @@ public final class NodeRecovery implements AutoCloseable {
   private final LoneVoter groups;
 
   /**
-   * Opens the directory of a node.
+   * Opens a node's data directory.
    *
-   * @throws IdentityException when it is none, or is in use
-   * @throws io.capstan.server.storage.StoreException when the rows cannot be opened
+   * @throws IdentityException if the path is not a data directory or is in use
+   * @throws io.capstan.server.storage.StoreException if the row store cannot be opened
    */
   public NodeRecovery(FileOps files, Path root, long pid) throws IOException {
     this.files = files;
@@ -88,27 +88,30 @@ public final class NodeRecovery implements AutoCloseable {
     }
   }
 
-  /** The node. */
+  /** Returns the identity of the node. */
   public Identity identity() {
     return identity;
   }
 
-  /** The cluster as the node knew it; one that was never formed has no id. */
+  /**
+   * Returns the node's last known cluster state. The cluster ID is empty if the cluster never
+   * formed.
+   */
   public ClusterState cluster() {
     return view.get();
   }
 
-  /** Whether an earlier run has begun, and was interrupted. */
+  /** Returns true if an earlier recovery was interrupted. */
   public boolean hasBegun() throws IOException {
     return files.read(directory.recovery()).isPresent();
   }
 
-  /** What the node has no replica of. */
+  /** Returns the data that recovery would lose because this node has no replica of it. */
   public Recovery losses(InstantSource clock) {
     return LoneSurvivor.losses(view.get(), identity.nodeId(), clock.millis());
   }
 
-  /** Where the log of each STRONG shard ends here. */
+  /** Returns the end of the local log of each STRONG shard. */
   public Map<Integer, LogEnd> logEnds() throws IOException {
     Map<Integer, LogEnd> ends = new TreeMap<>();
     List<Long> here = groups.lineages();
@@ -121,15 +124,16 @@ public final class NodeRecovery implements AutoCloseable {
   }
 
   /**
-   * Makes the cluster.
+   * Performs the recovery.
    *
-   * @return the state that it begins with
+   * @return the initial metadata of the recovered cluster
    */
   public ClusterMetadata run(InstantSource clock, RandomGenerator random) throws IOException {
     byte[] written = files.read(directory.recovery()).orElse(new byte[0]);
     RecoveryPlan plan = RecoveryPlan.parseFrom(written);
     if (plan.getIncarnation().isEmpty()) {
-      files.writeAtomically(directory.recovery(), new byte[0]); // from now on it has to end
+      // Point of no return: recovery must now run to completion.
+      files.writeAtomically(directory.recovery(), new byte[0]);
       plan = plan(clock, random);
       files.writeAtomically(directory.recovery(), plan.toByteArray());
     }
@@ -138,7 +142,7 @@ public final class NodeRecovery implements AutoCloseable {
     return plan.getMetadata();
   }
 
-  /** Applies what the logs have, and writes down where each of them is to go on. */
+  /** Applies all log entries and returns a plan with the position at which each group restarts. */
   private RecoveryPlan plan(InstantSource clock, RandomGenerator random) throws IOException {
     RecoveryPlan.Builder plan = RecoveryPlan.newBuilder();
     LogPosition metadata = LogPosition.NOTHING;
@@ -154,10 +158,12 @@ public final class NodeRecovery implements AutoCloseable {
     for (Shard shard : view.get().shards()) {
       if (plan.getGroupsList().stream()
           .noneMatch(each -> each.getLineage() == shard.getLineage())) {
-        plan.addGroups(group(shard.getLineage(), LogPosition.NOTHING)); // its rows are lost
+        // The shard's rows are lost.
+        plan.addGroups(group(shard.getLineage(), LogPosition.NOTHING));
       }
     }
-    rows.flush(); // before the plan counts: the logs go by it
+    // Flush before the plan is persisted, because the logs restart from the planned positions.
+    rows.flush();
     Identity next = Identity.create(identity.clusterId(), identity.nodeId(), random);
     return plan.setIncarnation(next.incarnation())
         .setMetadata(LoneSurvivor.state(view.get(), losses(clock), next.incarnation()))

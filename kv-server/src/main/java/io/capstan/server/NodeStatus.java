@@ -38,9 +38,9 @@ import java.util.function.LongSupplier;
 import org.jspecify.annotations.Nullable;
 
 /**
- * What the node tells of itself to operators.
+ * The status and administrative operations that a node exposes to operators.
  *
- * <p>Thread safety: safe for use by several threads.
+ * <p>Thread safety: safe for concurrent use.
  */
 final class NodeStatus implements AdminService.LocalNode {
   private static final long NANOS_PER_MILLI = 1_000_000;
@@ -100,7 +100,7 @@ final class NodeStatus implements AdminService.LocalNode {
     this.startedNanos = ticker.nanos();
   }
 
-  /** Why the node should get no requests now. Empty: it should. */
+  /** Returns the reason why the node is not ready for requests, or empty if it is ready. */
   Optional<String> notReady() {
     if (!view.get().formed()) {
       return Optional.of("the node has not formed or joined its cluster yet");
@@ -138,12 +138,12 @@ final class NodeStatus implements AdminService.LocalNode {
         .map(status -> "the metadata group has failed: " + status.failure());
   }
 
-  /** How many Raft groups of this node have stopped, or cannot be opened. */
+  /** Returns the number of local Raft groups that have failed or cannot be opened. */
   int failedGroups() {
     return shards.failed() + (metadataFailure().isPresent() ? 1 : 0);
   }
 
-  /** How many Raft groups of this node's replicas have no leader that it knows. */
+  /** Returns the number of local Raft groups without a known leader. */
   int leaderlessGroups() {
     return (int)
         host.groups().stream()
@@ -152,7 +152,7 @@ final class NodeStatus implements AdminService.LocalNode {
             .count();
   }
 
-  /** Keys and values that this node has copied from others. */
+  /** Returns the bytes received from other nodes in snapshot and slice transfers. */
   long copiedBytes() {
     return restore.copiedBytes() + eventual.copiedBytes();
   }

@@ -18,12 +18,12 @@ import java.nio.file.Path;
 import java.util.concurrent.ScheduledExecutorService;
 
 /**
- * What a node has on its disk: its directory, and the stores of its rows.
+ * A node's on-disk state: its data directory and row stores.
  *
- * @param completeness whether {@code eventual} has all rows that it should
- * @param closed up to when old rows of {@code eventual} are not taken any more
- * @param disk watches how much room is left
- * @param wayBack to the release that has made it
+ * @param completeness tracks whether {@code eventual} has lost rows
+ * @param closed the stamps up to which {@code eventual} rejects old rows
+ * @param disk monitors free disk space
+ * @param wayBack keeps the directory readable by the release that created it
  */
 record NodeStorage(
     NodeDirectory directory,
@@ -34,11 +34,12 @@ record NodeStorage(
     DiskGuard disk,
     WayBack wayBack) {
   /**
-   * Opens everything, or nothing when a part of it cannot be opened.
+   * Opens the directory and the stores. If any part fails to open, the parts already opened are
+   * closed.
    *
-   * @throws IOException when the disk fails
-   * @throws io.capstan.server.files.IdentityException when the directory is not this node's
-   * @throws io.capstan.server.storage.StoreException when the rows cannot be opened
+   * @throws IOException if a disk operation fails
+   * @throws io.capstan.server.files.IdentityException if the directory does not belong to this node
+   * @throws io.capstan.server.storage.StoreException if a row store cannot be opened
    */
   static NodeStorage open(ServerConfig config, Seams seams, ScheduledExecutorService scheduler)
       throws IOException {
@@ -54,7 +55,8 @@ record NodeStorage(
             seams.pid());
     try {
       directory.requireNoRecovery();
-      RocksLibrary.load(); // only now, with the lock, because it may write into the directory
+      // Requires the directory lock, because loading may write into the directory.
+      RocksLibrary.load();
       return open(config, seams, scheduler, directory);
     } catch (IOException | RuntimeException e) {
       directory.close();
@@ -80,7 +82,7 @@ record NodeStorage(
                   eventualOptions,
                   config.eventual().acceptedLosses());
       if (wayBack.isOpen()) {
-        HintStore.countAnew(eventual); // the first release does not keep count
+        HintStore.countAnew(eventual); // Release 1 does not maintain the hint counts.
       }
       DiskGuard disk =
           new DiskGuard(
@@ -96,7 +98,7 @@ record NodeStorage(
     }
   }
 
-  /** 0: some file systems do not tell. */
+  /** Returns the capacity of the file system, or 0 if it does not report one. */
   private static long diskBytes(FileOps files, Path root) {
     try {
       return files.totalBytes(root);

@@ -11,17 +11,17 @@ import java.util.concurrent.ThreadPoolExecutor;
 import java.util.concurrent.TimeUnit;
 
 /**
- * The threads of a node, by what they do. All but the timer's may be blocked.
+ * The thread pools of a node. Tasks may block on all of them except the timer.
  *
- * <p>Tasks that come after {@link #close} are dropped: answers of other nodes arrive until the
- * process ends.
+ * <p>Tasks submitted after {@link #close} are discarded, because responses from other nodes keep
+ * arriving until the process exits.
  *
- * @param timer for short tasks only
- * @param membership follows the metadata, and keeps house; runs one task at a time
- * @param purging removes what the logs of shards no longer need
- * @param moving changes who holds a shard
- * @param copying fetches shards from other nodes
- * @param hashing compares replicas
+ * @param timer runs short tasks only
+ * @param membership applies metadata changes and runs housekeeping, one task at a time
+ * @param purging truncates Raft logs
+ * @param moving moves shard replicas and leaders
+ * @param copying fetches shard snapshots from other nodes
+ * @param hashing computes replica digests
  * @param backup reads checkpoints for backups
  * @param workerThreads serve requests; see {@link #workers}
  */
@@ -59,12 +59,15 @@ record NodeThreads(
         new ThreadPoolExecutor.DiscardPolicy());
   }
 
-  /** Serves requests. What one task queues for streams and for other threads leaves together. */
+  /**
+   * Returns the executor for requests. Output that a task queues for streams and other threads is
+   * flushed once, when the task ends.
+   */
   Executor workers() {
     return Flushes.afterEach(workerThreads);
   }
 
-  /** The timer hands the task to the executor, again and again. */
+  /** Submits the task to the executor periodically. */
   void repeat(Executor executor, Runnable task, long everyMillis) {
     var unused =
         timer.scheduleWithFixedDelay(

@@ -18,17 +18,17 @@ import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.atomic.AtomicLong;
 
 /**
- * What other nodes know of this one's Raft logs, so that a node does not go on from an older copy
- * of its disk (protocols.md R4).
+ * The startup check for a stale disk. It asks peers what they know about this node's Raft logs, so
+ * that the node does not resume from an older copy of its data directory (protocols.md R4).
  */
 final class OwnPast {
   private OwnPast() {}
 
   /**
-   * Asks all members. Those that do not answer within the time limit of a call do not count: the
-   * whole cluster may be starting.
+   * Queries all members. Members that do not respond within the call timeout are ignored, because
+   * the whole cluster may be starting.
    *
-   * @return the last entries, by lineage, that this node has had
+   * @return the highest log index that this node is known to have had, by lineage
    * @throws IdentityException if the node has rejoined with another disk since this one was in use
    */
   static Map<Long, Long> ask(ClusterState state, Node self, PeerClient peers) {
@@ -69,7 +69,7 @@ final class OwnPast {
         .forEach(known -> had.merge(known.getGroup(), known.getIndex(), Math::max));
   }
 
-  /** Answers a node that asks. */
+  /** Handles the query of another node. */
   static KnownEntriesResponse answer(
       KnownEntriesRequest request, RaftHost host, ClusterState state) {
     KnownEntriesResponse.Builder answer = KnownEntriesResponse.newBuilder();

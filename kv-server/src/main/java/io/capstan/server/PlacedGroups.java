@@ -17,16 +17,15 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Keeps the Raft groups of this node to what the metadata give it (protocols.md R16): opens a
- * replica of the metadata group that is to come here, and removes those of any group that have
- * moved to other nodes. {@link LocalShards} opens the shards. Connects the groups' voters, too.
+ * The reconciler of this node's Raft groups with the placement in the metadata (protocols.md R16).
+ * It opens a metadata replica that is moving to this node, removes replicas of any group that have
+ * moved away, and connects to the groups' voters. {@link LocalShards} opens the shards.
  *
- * <p>What this node knows of the cluster may be old, and a replica that votes must not go. So the
- * log of the metadata is asked twice: before the replica is closed, as a majority may need it, and
- * after that. Whoever wants it back later begins with an empty one.
+ * <p>The local membership view may be stale, and a voting replica must never be removed. The latest
+ * metadata is therefore read through the log twice: before closing the replica, because a majority
+ * may need it, and again before deleting it. A replica that is later moved back starts empty.
  *
- * <p>Thread safety: {@link #run} is called by one thread at a time, which is that of {@code
- * background}.
+ * <p>Thread safety: {@link #run} is called only on the single thread of {@code background}.
  */
 final class PlacedGroups {
   private static final Logger LOG = LoggerFactory.getLogger(PlacedGroups.class);
@@ -39,9 +38,9 @@ final class PlacedGroups {
   private final Set<Long> asked = ConcurrentHashMap.newKeySet();
 
   /**
-   * Does nothing yet.
+   * Creates the reconciler.
    *
-   * @param closing told of a group right before it closes
+   * @param closing called with a group's lineage just before the group closes
    */
   PlacedGroups(
       String self,
@@ -56,7 +55,7 @@ final class PlacedGroups {
     this.background = background;
   }
 
-  /** Does what is due. Called at intervals; what fails is tried again. */
+  /** Opens and removes replicas as needed. Called periodically, so failures are retried. */
   void run(ClusterState state) {
     if (!state.formed()) {
       return;
@@ -135,7 +134,7 @@ final class PlacedGroups {
       return;
     }
     try {
-      closing.accept(lineage); // again: it may have been taken up meanwhile
+      closing.accept(lineage); // Notify again: the shard may have been reattached in the meantime.
       host.leave(lineage);
     } catch (IOException e) {
       throw new UncheckedIOException(e);

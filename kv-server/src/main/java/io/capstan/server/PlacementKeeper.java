@@ -3,7 +3,7 @@ package io.capstan.server;
 import io.capstan.server.membership.MembershipView;
 
 /**
- * Keeps the replicas and leaders of this node where the metadata have them.
+ * The tasks that reconcile this node's replicas and leaders with the metadata.
  *
  * <p>Thread safety: both methods are called by one thread at a time.
  */
@@ -16,7 +16,7 @@ record PlacementKeeper(
     SliceTransfers transfers,
     Replacements replacements,
     LeaderBalance leaders) {
-  /** Opens, moves and removes replicas as the metadata have it now. */
+  /** Opens, moves and removes replicas according to the current metadata. */
   void follow() {
     shards.open(view.get());
     placed.run(view.get());
@@ -25,7 +25,7 @@ record PlacementKeeper(
     transfers.run();
   }
 
-  /** Does all that is due. Called at intervals; nothing here waits. */
+  /** Runs all placement tasks. Called periodically; does not wait for other nodes. */
   void run() {
     follow();
     replacements.run();

@@ -35,32 +35,35 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Has what was deleted in EVENTUAL keyspaces removed for good, on all replicas (protocols.md Q4). A
- * round begins with every node taking no more rows from before a time. Where all replicas then have
- * the same old rows, the cluster decides that nobody needs to know any more of what was deleted by
- * then; otherwise the round comes to nothing.
+ * The coordinator of tombstone GC for EVENTUAL keyspaces (protocols.md Q4). A round first closes
+ * stamps: every node stops accepting rows older than a cutoff. If all replicas then have the same
+ * rows up to the cutoff, the cluster decides that those tombstones can be removed everywhere.
+ * Otherwise the round has no effect.
  *
- * <p>Thread safety: confine it to one thread, which it blocks.
+ * <p>Thread safety: confined to one thread, which it blocks.
  */
 final class PurgeRounds {
   private static final Logger LOG = LoggerFactory.getLogger(PurgeRounds.class);
 
   /**
-   * Nodes whose round has no outcome by then have it given up. No slice with old rows comes to them
-   * before that.
+   * Time after which a node asks to abandon an undecided round. Until then the node cannot receive
+   * a slice that contains old rows.
    */
   private static final Duration DECIDED_WITHIN = Duration.ofMinutes(2);
 
-  /** Closings are renewed this often while rows are compared, which may take long. */
+  /** Interval at which closed stamps are renewed during the comparison, which can take long. */
   private static final long RENEWED_NANOS = Duration.ofSeconds(20).toNanos();
 
-  /** Each decision is news to all nodes and clients: rows that are due wait for more, so long. */
+  /**
+   * Maximum time that eligible tombstones wait to be batched with later ones. Every decision is a
+   * metadata change that reaches all nodes and clients.
+   */
   private static final Duration WAIT_MAX = Duration.ofMinutes(1);
 
-  /** Of the time for which rows are kept anyway, so small a part. */
+  /** A round is delayed by at most the retention time divided by this value. */
   private static final int WAIT_PART = 2;
 
-  /** Keyspaces are decided on together, but none waits for longer. */
+  /** Time limit for collecting keyspaces into one decision. */
   private static final long TOGETHER_NANOS = Duration.ofSeconds(30).toNanos();
 
   private final MembershipView view;
@@ -77,12 +80,13 @@ final class PurgeRounds {
   private String obstacle = "";
 
   /**
-   * Begins no round yet.
+   * Creates the coordinator.
    *
-   * @param youngestMillis up to when rows are due by now; fails when this node's clock is off
-   * @param after how long rows are kept at least
-   * @param nodes asks a node, this one too
-   * @param replicas of a node, this one too, as coordinators see them
+   * @param youngestMillis supplies the time up to which rows are eligible for GC; throws if this
+   *     node's clock is skewed
+   * @param after minimum retention of tombstones
+   * @param nodes sends a request to any node, including this one
+   * @param replicas returns the replica on any node, including this one, as coordinators see it
    */
   PurgeRounds(
       MembershipView view,
@@ -108,7 +112,10 @@ final class PurgeRounds {
     this.restsUntilNanos = ticker.nanos();
   }
 
-  /** Has rounds given up that nobody has decided. What fails is tried again at the next call. */
+  /**
+   * Proposes to abandon rounds that were not decided in time. Failures are retried on the next
+   * call.
+   */
   void giveUpOverdue() throws InterruptedException {
     ClusterState state = view.get();
     if (!state.formed()) {
@@ -131,7 +138,7 @@ final class PurgeRounds {
     }
   }
 
-  /** Runs a round if one is due. What fails is tried again at the next call. */
+  /** Runs a round if one is due. Failures are retried on the next call. */
   void run() throws InterruptedException {
     ClusterState state = view.get();
     if (!state.formed()) {
@@ -161,12 +168,18 @@ final class PurgeRounds {
     obstacle = "" + why;
   }
 
-  /** Why the latest round of this node removed not all that it could; empty: it did. */
+  /**
+   * Returns why this node's latest round left eligible tombstones behind, or an empty string if it
+   * did not.
+   */
   String obstacle() {
     return obstacle;
   }
 
-  /** Keyspaces in which some node has something to remove. Fails when one does not answer. */
+  /**
+   * Returns the keyspaces in which any node has eligible tombstones. Throws if a node does not
+   * respond.
+   */
   private Set<Integer> removable(ClusterState state, long throughMillis)
       throws ReplicaLostException, InterruptedException {
     Set<Integer> keyspaces = new TreeSet<>();
@@ -211,7 +224,7 @@ final class PurgeRounds {
         .build();
   }
 
-  /** One try, for some keyspaces. */
+  /** One GC attempt for a batch of keyspaces. */
   private final class Round {
     private final ClusterState state;
     private final long throughMillis;
@@ -229,7 +242,7 @@ final class PurgeRounds {
               .build();
     }
 
-    /** Decides on some of the keyspaces, and takes them out. */
+    /** Takes a batch of keyspaces from the queue and proposes GC for those whose replicas match. */
     void decide(Deque<Integer> keyspaces) throws ReplicaLostException, InterruptedException {
       long begun = ticker.nanos();
       try {
@@ -247,7 +260,7 @@ final class PurgeRounds {
         CloseStamps release = close.toBuilder().setRelease(true).build();
         for (int keyspace : closed) {
           for (String node : holders(state)) {
-            // Who does not hear of it gives the round up after a while.
+            // A node that misses the release abandons the round after a timeout.
             var unused = nodes.apply(node, request(keyspace, release).toBuilder());
           }
         }
@@ -256,8 +269,8 @@ final class PurgeRounds {
 
     private boolean mayBePurged(int keyspace) throws InterruptedException {
       try {
-        // First without closing anything: hints may be on their way, and slices have yet to be
-        // read.
+        // Compare before closing stamps: hints may be in flight, and slices may not have been read
+        // yet.
         if (areSame(keyspace)) {
           closed.add(keyspace);
           close(keyspace);
@@ -296,7 +309,7 @@ final class PurgeRounds {
     }
 
     private void decideOn(List<Integer> same) throws ReplicaLostException, InterruptedException {
-      closed.removeAll(same); // unless it certainly is not decided
+      closed.removeAll(same); // Keep the stamps closed unless the proposal definitely failed.
       if (!isDecided(command(state, same, throughMillis, false))) {
         closed.addAll(same);
       } else if (same.stream()
@@ -306,7 +319,10 @@ final class PurgeRounds {
     }
   }
 
-  /** False: it certainly is not, and will not be. */
+  /**
+   * Proposes the command. Returns false if it definitely failed, and throws if the outcome is
+   * unknown.
+   */
   private boolean isDecided(MetadataCommand command)
       throws ReplicaLostException, InterruptedException {
     try {

@@ -20,9 +20,9 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * The other nodes' replicas of EVENTUAL keyspaces. Each request carries this node's epoch, and a
- * refusal of that epoch is reported to {@link Placements}.
+ * rejection of that epoch is reported to {@link Placements}.
  *
- * <p>Thread safety: safe for use by several threads.
+ * <p>Thread safety: safe for concurrent use.
  */
 final class RemoteReplicas {
   private final ReplicaPeers links;
@@ -44,14 +44,14 @@ final class RemoteReplicas {
     return plain.computeIfAbsent(node, each -> remote(each, request -> ask(each, request)));
   }
 
-  /** The same for comparisons, whose bytes are counted. Never empty. */
+  /** Returns a node's replica for anti-entropy, which counts the bytes transferred. Never empty. */
   Optional<Replica> forComparison(String node) {
     return Optional.of(
         compared.computeIfAbsent(
             node, each -> remote(each, comparedBytes.counting(request -> ask(each, request)))));
   }
 
-  /** What comparisons have sent and received since the node started. */
+  /** Returns the bytes that anti-entropy has sent and received since the node started. */
   long comparedBytes() {
     return comparedBytes.total();
   }

@@ -23,10 +23,10 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Has a spare take the place of a member that has been silent for long, where the operator wants
- * that. The node that leads the metadata group decides, so that no two do.
+ * Automatic replacement of an unresponsive member by a spare, if the operator has enabled it. Only
+ * the leader of the metadata group decides, which prevents conflicting replacements.
  *
- * <p>The silent one stays a member that holds nothing: it can come back, and be added again.
+ * <p>The replaced node remains a member without data, so it can return and be added again.
  *
  * <p>Thread safety: {@link #run} is called by one thread at a time.
  */
@@ -34,7 +34,7 @@ final class Replacements {
   private static final Logger LOG = LoggerFactory.getLogger(Replacements.class);
   private static final Duration INTERVAL = Duration.ofSeconds(2);
 
-  /** When nobody was asked for so long, this node itself may have been what stood still. */
+  /** A longer gap between probes means that this node itself may have been paused. */
   private static final Duration GAP_MAX = Duration.ofSeconds(8);
 
   private final Duration after;
@@ -48,9 +48,9 @@ final class Replacements {
   private volatile long askedNanos;
 
   /**
-   * Replaces nobody yet.
+   * Creates the task.
    *
-   * @param after how long a member must have been silent; 0: nobody is ever replaced
+   * @param after how long a member must be unresponsive to be replaced; zero disables replacement
    */
   Replacements(
       Duration after,
@@ -69,7 +69,9 @@ final class Replacements {
     this.askedNanos = ticker.nanos();
   }
 
-  /** Does what is due. Called at intervals; nothing here waits. */
+  /**
+   * Probes the members and starts a replacement if one is due. Called periodically; never blocks.
+   */
   void run() {
     ClusterState state = view.get();
     long since = ticker.nanos() - askedNanos;
@@ -131,7 +133,10 @@ final class Replacements {
                     to));
   }
 
-  /** One that was drained is none: an operator wants it empty. */
+  /**
+   * Returns a responsive spare, preferably in the given zone. Drained nodes are excluded, because
+   * an operator wants them empty.
+   */
   private static Optional<Node> spare(ClusterState state, Set<String> answered, String zone) {
     return state.nodes().stream()
         .filter(node -> answered.contains(node.getId()))

@@ -19,14 +19,15 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Compares the replicas of STRONG shards with each other, each as it is right after the same entry
- * of the log (protocols.md R15). A replica that differs from what a majority has is replaced by a
- * copy.
+ * The periodic consistency check of STRONG shards, which compares replica digests taken at the same
+ * log entry (protocols.md R15). A replica that differs from the majority is replaced with a
+ * snapshot.
  *
- * <p>A leader marks an entry at intervals. Every node that has a replica hashes it there, asks the
- * others for their hashes, and judges itself alone.
+ * <p>The leader periodically writes a mark. Each replica computes its digest at the mark, fetches
+ * the other replicas' digests, and judges only itself.
  *
- * <p>Thread safety: {@link #run} is called by one thread; the rest is safe for use by several.
+ * <p>Thread safety: {@link #run} is called by one thread; the other methods are safe for concurrent
+ * use.
  */
 final class ReplicaCheck {
   private static final Logger LOG = LoggerFactory.getLogger(ReplicaCheck.class);
@@ -40,12 +41,12 @@ final class ReplicaCheck {
   private final ReplicaRuntime runtime;
   private final LongAdder differences = new LongAdder();
 
-  /** When a shard was last marked, or first seen here, in nanoseconds. */
+  /** The time at which each shard was last marked or first seen on this node, in nanoseconds. */
   private final Map<Integer, Long> marked = new HashMap<>();
 
   private final Map<Integer, Comparison> comparisons = new HashMap<>();
 
-  /** The hashes that the other replicas of a shard have told for one mark. */
+  /** The digests that a shard's other replicas have reported for one mark. */
   private record Comparison(long nonce, Map<String, ByteString> others) {}
 
   ReplicaCheck(
@@ -65,7 +66,10 @@ final class ReplicaCheck {
     this.runtime = runtime;
   }
 
-  /** What this node's replica of a shard was like after a mark. */
+  /**
+   * Returns the local replica's digest at the requested mark, or an empty response if there is
+   * none.
+   */
   HashOfShardResponse answer(HashOfShardRequest request) {
     return shards
         .compared(request.getShard())
@@ -75,12 +79,12 @@ final class ReplicaCheck {
         .build();
   }
 
-  /** How often a replica here differed from the others. */
+  /** Returns how many times a local replica has differed from the others. */
   long differences() {
     return differences.sum();
   }
 
-  /** Does what is due. Called at intervals. */
+  /** Writes the marks that are due and compares digests. Called periodically. */
   void run(ClusterState state) {
     long now = runtime.ticker().nanos();
     for (Shard shard : state.shards()) {
@@ -104,7 +108,7 @@ final class ReplicaCheck {
     List<String> others = shard.getReplicasList().stream().filter(id -> !id.equals(self)).toList();
     Map<String, ByteString> heard = comparison.others();
     if (heard.size() == others.size()) {
-      return; // judged before
+      return; // This mark has already been checked.
     }
     HashOfShardRequest request =
         HashOfShardRequest.newBuilder()
@@ -155,7 +159,7 @@ final class ReplicaCheck {
     }
   }
 
-  /** A node with the hash that most replicas have, when that is another than this one's. */
+  /** Returns a node that has the majority digest, if that digest differs from the local one. */
   static Optional<String> majority(ByteString own, Map<String, ByteString> others, int replicas) {
     return others.entrySet().stream()
         .filter(each -> !each.getValue().equals(own))

@@ -25,20 +25,20 @@ import java.util.function.IntConsumer;
 import java.util.function.Supplier;
 
 /**
- * The states that this node's Raft groups drive, all in one row store: which group is which shard,
- * and which is the metadata.
+ * The state machines of this node's Raft groups, which share one row store, and the mapping from
+ * each group to its shard or the metadata.
  *
- * <p>A group found on disk has only its lineage. Lineages follow from the cluster id and the
- * shard's number, so the table is computed, and does not depend on metadata that is itself in such
- * a group.
+ * <p>A group found on disk is identified only by its lineage. Lineages derive from the cluster ID
+ * and the shard number, so the mapping is computed and does not depend on the metadata, which is
+ * itself stored in such a group.
  *
- * <p>Thread safety: safe for use by several threads.
+ * <p>Thread safety: safe for concurrent use.
  */
 final class ReplicaStates implements LogAppliers {
-  /** The most STRONG shards that a cluster can have; the configuration holds to it. */
+  /** Maximum number of STRONG shards in a cluster, enforced by the configuration. */
   private static final int SHARDS_MAX = 64;
 
-  /** A shard's state, its rows to read, and its marks to wait for. */
+  /** A shard's state machine, its readable rows, and its pending digest marks. */
   record Parts(ShardApplier applier, ShardRows rows, DigestMarks marks) {}
 
   private final String clusterId;
@@ -55,13 +55,14 @@ final class ReplicaStates implements LogAppliers {
   private final LongAdder entriesOfClosed = new LongAdder();
 
   /**
-   * Makes the table.
+   * Computes the mapping from lineages to shards.
    *
-   * @param rows the store as it was opened last; a state keeps the one it began with
-   * @param copies shards of other nodes, to take the place of rows
-   * @param metadataCopy the same of the metadata
-   * @param replaced told of a shard right before its rows go
-   * @param keepLogs whether nothing may be removed from logs
+   * @param rows supplies the most recently opened store; a state machine keeps the store that it
+   *     was created with
+   * @param copies shard snapshots received from other nodes
+   * @param metadataCopy the metadata snapshot received from another node
+   * @param replaced called with a shard's ID just before its rows are replaced or removed
+   * @param keepLogs whether log truncation is disabled
    */
   ReplicaStates(
       String clusterId,
@@ -91,12 +92,11 @@ final class ReplicaStates implements LogAppliers {
     return keepLogs.getAsBoolean();
   }
 
-  /** The lineage of the metadata group. */
   long metadataLineage() {
     return metadata;
   }
 
-  /** A fresh state for a group that is being opened. */
+  /** Creates a new state machine for a group that is being opened. */
   @Override
   public LogApplier open(long lineage) {
     RowStore store = rows.get();
@@ -142,7 +142,8 @@ final class ReplicaStates implements LogAppliers {
     int shard = shard(lineage).orElseThrow();
     Parts before = parts.get(shard);
     if (before != null) {
-      before.rows().close(); // first: nobody may take a row for absent that is being replaced
+      // Close first, so that no read sees a row as absent while it is being replaced.
+      before.rows().close();
     }
     replaced.accept(shard);
     copies.install(shard, rows.get());
@@ -180,28 +181,28 @@ final class ReplicaStates implements LogAppliers {
     return MetadataTransition.shardLineage(clusterId, shard);
   }
 
-  /** The shard that has a lineage; empty for the metadata. */
+  /** Returns the shard with the given lineage, or empty for the metadata group. */
   Optional<Integer> shard(long lineage) {
     return Optional.ofNullable(shards.get(lineage));
   }
 
-  /** Client sessions remembered, over all shards. */
+  /** Returns the number of client sessions, over all shards. */
   int sessions() {
     return parts.values().stream().mapToInt(part -> part.applier().sessions()).sum();
   }
 
-  /** Requests of watches that wait for a change, over all shards. */
+  /** Returns the number of watch requests waiting for a change, over all shards. */
   int waitingWatches() {
     return parts.values().stream().mapToInt(part -> part.applier().waiters().count()).sum();
   }
 
-  /** Log entries applied since the node started, over all shards. */
+  /** Returns the number of log entries applied since the node started, over all shards. */
   long entriesApplied() {
     return entriesOfClosed.sum()
         + parts.values().stream().mapToLong(part -> part.applier().entryCount()).sum();
   }
 
-  /** What belongs to a shard whose group is open. */
+  /** Returns the components of a shard, whose group must be open. */
   Parts parts(int shard) {
     Parts found = parts.get(shard);
     if (found == null) {

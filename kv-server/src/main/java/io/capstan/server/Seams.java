@@ -8,14 +8,15 @@ import java.time.InstantSource;
 import java.util.random.RandomGenerator;
 
 /**
- * The machine as a node sees it, and what stands in for parts of the node; tests give others.
+ * The environment of a node, which tests can replace: clocks, randomness, files and component
+ * overrides.
  *
- * @param ticker elapsed time
- * @param clock wall time
- * @param random for identities and nonces; safe for use by several threads
- * @param files everything on disk but RocksDB's and Raft's own files
- * @param pid of this process
- * @param substitutes for parts that the node's guarantees rest on
+ * @param ticker the monotonic clock
+ * @param clock the wall clock
+ * @param random the source of identities and nonces; safe for concurrent use
+ * @param files all disk access except that of RocksDB and Raft
+ * @param pid the ID of this process
+ * @param substitutes overrides for components on which the node's guarantees depend
  */
 public record Seams(
     Ticker ticker,
@@ -24,7 +25,7 @@ public record Seams(
     FileOps files,
     long pid,
     Substitutes substitutes) {
-  /** The machine itself, and no substitutes. */
+  /** Returns the real environment, without substitutes. */
   public static Seams system() {
     return new Seams(
         Ticker.system(),
@@ -35,22 +36,22 @@ public record Seams(
         Substitutes.NONE);
   }
 
-  /** The same with other elapsed time. */
+  /** Returns a copy with the given monotonic clock. */
   public Seams withTicker(Ticker other) {
     return new Seams(other, clock, random, files, pid, substitutes);
   }
 
-  /** The same with another wall clock. */
+  /** Returns a copy with the given wall clock. */
   public Seams withClock(InstantSource other) {
     return new Seams(ticker, other, random, files, pid, substitutes);
   }
 
-  /** The same with other files. */
+  /** Returns a copy with the given file operations. */
   public Seams withFiles(FileOps other) {
     return new Seams(ticker, clock, random, other, pid, substitutes);
   }
 
-  /** The same with more substitutes, which stand in for what the present ones put. */
+  /** Returns a copy that applies the given substitutes on top of the existing ones. */
   public Seams with(Substitutes more) {
     return new Seams(ticker, clock, random, files, pid, substitutes.andThen(more));
   }

@@ -16,14 +16,14 @@ import java.util.Arrays;
 import java.util.Optional;
 
 /**
- * Copies of STRONG shards from other nodes, each in a directory of its own until it takes the place
- * of this node's rows (protocols.md R14).
+ * The staging area for STRONG shard snapshots received from other nodes. Each snapshot has its own
+ * directory until it replaces the local rows (protocols.md R14).
  *
- * <p>A copy counts once its file {@code COMPLETE} is there, which says what its last log entry is.
- * It stays until the shard's log goes on from it, so that a crash at any moment either leaves the
- * old rows, or has the copy installed again.
+ * <p>A snapshot is valid once its {@code COMPLETE} file exists, which records the last included log
+ * entry. The snapshot is kept until the shard's log resumes from it, so a crash at any point either
+ * leaves the old rows or causes the snapshot to be installed again.
  *
- * <p>Not for use by several threads on the same shard.
+ * <p>Not safe for concurrent use on the same shard.
  */
 final class ShardCopies {
   private static final String COMPLETE = "COMPLETE";
@@ -36,7 +36,7 @@ final class ShardCopies {
     this.directory = directory;
   }
 
-  /** Removes what a process that was killed has left of copies that were not complete. */
+  /** Removes incomplete snapshots left by a crash. */
   void removeIncomplete() throws IOException {
     files.createDirectories(directory);
     for (String name : files.list(directory)) {
@@ -46,7 +46,7 @@ final class ShardCopies {
     }
   }
 
-  /** A copy that is being written. */
+  /** A snapshot that is being received. */
   final class Incoming implements AutoCloseable {
     private final Path own;
     private final StagedRows rows;
@@ -62,7 +62,7 @@ final class ShardCopies {
       appliedKey = new ShardKeys(shard).applied().toBytes();
     }
 
-    /** Adds an entry of the other node's store; in key order. */
+    /** Adds an entry of the source's store. Entries must be added in key order. */
     void add(byte[] key, byte[] value) {
       if (!Arrays.equals(key, appliedKey)) {
         rows.add(key, value);
@@ -70,11 +70,11 @@ final class ShardCopies {
       }
       AppliedRecord applied = RecordCodec.decode(key, value, AppliedRecord.parser());
       last = new LogPosition(applied.getTerm(), applied.getIndex());
-      // What that node knows of itself: that it was stopped in order.
+      // Clear the clean-shutdown flag, which applies only to the source node.
       rows.add(key, RecordCodec.encode(key, applied.toBuilder().clearComplete().build()));
     }
 
-    /** From now on the copy counts, also after a crash. */
+    /** Durably marks the snapshot complete and returns its last log position. */
     LogPosition complete() throws IOException {
       if (last.equals(LogPosition.NOTHING)) {
         throw new IOException("the other node has nothing of the shard");
@@ -86,7 +86,7 @@ final class ShardCopies {
       return last;
     }
 
-    /** Removes what was written, unless the copy is complete. */
+    /** Deletes the staged data unless the snapshot is complete. */
     @Override
     public void close() {
       rows.close();
@@ -96,12 +96,14 @@ final class ShardCopies {
     }
   }
 
-  /** Begins a copy; one that was there is removed. */
+  /** Starts receiving a snapshot, removing any existing one for the shard. */
   Incoming begin(int shard) throws IOException {
     return new Incoming(shard);
   }
 
-  /** The last log entry in the copy of a shard; empty when there is no complete one. */
+  /**
+   * Returns the last log position in the shard's snapshot, or empty if there is no complete one.
+   */
   Optional<LogPosition> complete(int shard) throws IOException {
     return files.read(of(shard).resolve(COMPLETE)).map(ShardCopies::position);
   }
@@ -111,16 +113,17 @@ final class ShardCopies {
     return new LogPosition(Long.parseLong(parts[0]), Long.parseLong(parts[1]));
   }
 
-  /** Puts a complete copy in the place of what a store has of the shard. */
+  /** Replaces the shard's contents in the store with the complete snapshot. */
   void install(int shard, RowStore store) {
     try (RowStore.View before = store.snapshot()) {
       store.replace(ShardContents.prefixes(before, new ShardKeys(shard)), of(shard));
     }
   }
 
-  /** Removes a copy, whole or not; does nothing when there is none. */
+  /** Removes the shard's snapshot, complete or not. Does nothing if there is none. */
   void remove(int shard) throws IOException {
-    files.delete(of(shard).resolve(COMPLETE)); // first: without it the rest is nothing
+    // Delete the marker first, which invalidates the remaining files.
+    files.delete(of(shard).resolve(COMPLETE));
     StagedRows.delete(of(shard));
   }
 

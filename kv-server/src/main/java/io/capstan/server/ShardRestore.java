@@ -27,18 +27,19 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Brings replicas of STRONG shards back that cannot go on by their log: copies the shard from
- * another node, and has the replica go on from there (protocols.md R14).
+ * The receiving side of snapshot transfers for STRONG shards. When a replica cannot catch up from
+ * the log, this class fetches a snapshot from another node and restarts the replica from it
+ * (protocols.md R14).
  *
- * <p>The replica votes while the copy is on its way, and stops for a moment when it takes its
- * place.
+ * <p>The replica keeps voting during the transfer, and stops briefly while the snapshot is
+ * installed.
  *
- * <p>Thread safety: safe for use by several threads.
+ * <p>Thread safety: safe for concurrent use.
  */
 final class ShardRestore {
   private static final Logger LOG = LoggerFactory.getLogger(ShardRestore.class);
 
-  /** Leaves disks and networks to the requests of clients. */
+  /** Rate limit that leaves disk and network bandwidth for client requests. */
   private static final long BYTES_PER_SECOND = 64 << 20;
 
   private static final int ATTEMPTS = 20;
@@ -46,10 +47,13 @@ final class ShardRestore {
   private static final Duration PAUSE_AFTER_FAILURE = Duration.ofSeconds(30);
   private static final Duration PAUSE = Duration.ofMillis(500);
 
-  /** How long requests of clients may hold up one part of a copy. */
+  /** Maximum time that one snapshot chunk yields to client requests. */
   private static final Duration MAKES_WAY_MAX = Duration.ofMillis(250);
 
-  /** After that the copy goes first: the source keeps its log for it, which grows. */
+  /**
+   * Time after which a transfer stops yielding to client requests, because the source retains a
+   * growing log for it.
+   */
   private static final long PATIENT_NANOS = Duration.ofMinutes(5).toNanos();
 
   private final String self;
@@ -64,14 +68,17 @@ final class ShardRestore {
   private final Ticker ticker;
   private final Executor copying;
 
-  /** Bytes copied so far, by shard; also of those that wait for their turn. */
+  /** Bytes received so far, by shard. Includes queued transfers. */
   private final Map<Integer, Long> copied = new ConcurrentHashMap<>();
 
   private final LongAdder copiedBytes = new LongAdder();
 
-  /** Why the last copy of a shard failed, when, and after how many others. */
+  /**
+   * The source, reason and time of a shard's last failed transfer, and the number of consecutive
+   * failures before it.
+   */
   private record Failed(String source, String reason, long nanos, int before) {
-    /** How long nothing is tried: twice as long each time, for four minutes at most. */
+    /** Returns the backoff, which doubles with each failure up to four minutes. */
     long pauseNanos() {
       return PAUSE_AFTER_FAILURE.toNanos() << Math.min(before, DOUBLINGS_MAX);
     }
@@ -80,10 +87,10 @@ final class ShardRestore {
   private final Map<Integer, Failed> failures = new ConcurrentHashMap<>();
 
   /**
-   * Copies nothing yet.
+   * Creates an idle instance.
    *
-   * @param metadata does the same for the metadata group
-   * @param copying runs one copy at a time, and may be blocked
+   * @param metadata restores the metadata group
+   * @param copying runs one transfer at a time, and may be blocked
    */
   ShardRestore(
       String self,
@@ -110,7 +117,7 @@ final class ShardRestore {
     this.copying = copying;
   }
 
-  /** Begins to copy what replicas have asked for. Called at intervals. */
+  /** Starts the snapshot transfers that replicas have requested. Called periodically. */
   void begin() {
     for (RaftGroup group : host.groups()) {
       Optional<Integer> shard = states.shard(group.lineage());
@@ -133,7 +140,7 @@ final class ShardRestore {
     }
   }
 
-  /** Backs off from the source that failed. A new leader is tried at once. */
+  /** Returns true during the backoff for a failed source. A new leader is tried immediately. */
   private boolean hasJustFailed(int shard, String source) {
     Failed last = failures.get(shard);
     return last != null
@@ -141,15 +148,18 @@ final class ShardRestore {
         && ticker.nanos() - last.nanos() < last.pauseNanos();
   }
 
-  /** Whether a shard is being copied to this node: its log must stay as it is. */
+  /**
+   * Returns true while a snapshot of the shard is being fetched. Its log must not be truncated
+   * then.
+   */
   boolean isCopying(int shard) {
     return copied.containsKey(shard);
   }
 
   /**
-   * Begins to copy one shard.
+   * Starts a snapshot transfer for one shard.
    *
-   * @return false when it is being copied already
+   * @return false if a transfer is already in progress
    */
   boolean begin(RaftGroup group, int shard, String from) {
     if (copied.putIfAbsent(shard, 0L) != null) {
@@ -160,10 +170,10 @@ final class ShardRestore {
   }
 
   /**
-   * Replaces a replica by a copy of another one, whatever its log has.
+   * Starts replacing the local replica with a snapshot of another, regardless of the local log.
    *
-   * @return the node that it is copied from
-   * @throws CapstanException when that cannot begin
+   * @return the ID of the source node
+   * @throws CapstanException if the transfer cannot start
    */
   String rebuild(int shard, ClusterState state) {
     Shard placed =
@@ -198,28 +208,28 @@ final class ShardRestore {
     return from;
   }
 
-  /** Replaces the replica of a shard, unless that is under way. */
+  /** Starts replacing the shard's local replica, unless a transfer is already in progress. */
   void replace(Shard shard, String from) {
     host.group(shard.getLineage()).ifPresent(group -> begin(group, shard.getId(), from));
   }
 
-  /** Bytes copied so far of the shards that are being restored, by shard. */
+  /** Returns the bytes received so far for each shard that is being restored. */
   Map<Integer, Long> progress() {
     return Map.copyOf(copied);
   }
 
-  /** Bytes copied since the node started. */
+  /** Returns the snapshot bytes received since the node started. */
   long copiedBytes() {
     return copiedBytes.sum();
   }
 
-  /** Why the last copy of a shard failed. Empty: it did not. */
+  /** Returns why the shard's last transfer failed, or an empty string if it did not fail. */
   String failure(int shard) {
     Failed last = failures.get(shard);
     return last == null ? "" : last.reason();
   }
 
-  /** Why some shard cannot serve here that should, if it is being copied. Empty: all can. */
+  /** Returns a reason if a shard placed on this node is being restored, and empty otherwise. */
   Optional<String> notReady(ClusterState state) {
     return copied.entrySet().stream()
         .filter(each -> state.shard(each.getKey()).getReplicasList().contains(self))
@@ -233,7 +243,7 @@ final class ShardRestore {
   private void restore(RaftGroup group, int shard, String from) {
     LOG.info("Shard {} is copied from node {}", shard, from);
     try {
-      // One that could not be installed may be all that is left of the shard here.
+      // Reuse a snapshot that failed to install: it may be the shard's only data left on this node.
       Optional<LogPosition> ready = copies.complete(shard);
       LogPosition last =
           ready.isPresent() ? ready.get() : copy(shard, from, group.copyWantedFrom().isPresent());
@@ -254,8 +264,8 @@ final class ShardRestore {
   /**
    * Fetches a snapshot.
    *
-   * @param behind whether this replica is stuck until it has the snapshot. Otherwise its commit
-   *     index keeps rising meanwhile, and tells the source nothing about the transfer
+   * @param behind whether this replica is stuck until it has the snapshot. If not, its commit index
+   *     keeps rising during the transfer and tells the source nothing about progress
    */
   private LogPosition copy(int shard, String from, boolean behind) throws IOException {
     long start = ticker.nanos();
@@ -291,7 +301,7 @@ final class ShardRestore {
     }
   }
 
-  /** Asks again while the connection is broken: the snapshot stays for a while. */
+  /** Requests a chunk, retrying on failure. The source keeps an idle snapshot for a while. */
   private CopyShardResponse ask(String from, CopyShardRequest request) throws IOException {
     for (int attempt = 1; ; attempt++) {
       try {
@@ -313,7 +323,7 @@ final class ShardRestore {
     }
   }
 
-  /** Lets requests of clients go first, here and at the other node. */
+  /** Yields to client requests on this node and on the source. */
   private void makeWay(boolean otherIsBusy, long askedNanos) throws IOException {
     boolean goesOn = !otherIsBusy || new Poll(ticker, MAKES_WAY_MAX).pause();
     if (!goesOn || !strain.makeWay(askedNanos, MAKES_WAY_MAX)) {

@@ -9,12 +9,12 @@ import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
 
 /**
- * Which members have not answered for so long that they are taken for lost.
+ * A failure detector that considers a member lost once it has been unresponsive for a given time.
  *
- * <p>Thread safety: safe for use by several threads.
+ * <p>Thread safety: safe for concurrent use.
  */
 final class SilentNodes {
-  /** For moves: somebody has asked for them. */
+  /** The timeout used during moves, which have already been requested. */
   static final Duration LOST_AFTER = Duration.ofSeconds(30);
 
   private final Duration lostAfter;
@@ -26,7 +26,7 @@ final class SilentNodes {
     this.ticker = ticker;
   }
 
-  /** Notes who has answered just now. */
+  /** Records which members responded to the latest probe. */
   void note(Collection<Node> members, Set<String> answered) {
     for (Node member : members) {
       if (answered.contains(member.getId())) {
@@ -37,7 +37,7 @@ final class SilentNodes {
     }
   }
 
-  /** Whether a node is taken for lost. */
+  /** Returns true if the node has been unresponsive for at least the timeout. */
   boolean isLost(String node) {
     Long silent = since.get(node);
     return silent != null && ticker.nanos() - silent >= lostAfter.toNanos();

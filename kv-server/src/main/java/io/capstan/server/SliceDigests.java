@@ -16,23 +16,23 @@ import java.util.concurrent.Executor;
 import java.util.function.Supplier;
 
 /**
- * Sums over the slices that this node holds, for {@code kv admin digest}. There is one run at a
- * time: all who ask meanwhile share the next, since some of the sums of this one may be older than
- * their question. Between two slices the executor is free for others.
+ * The computation of local slice digests for {@code kv admin digest}. Only one run is active at a
+ * time. Callers that arrive during a run share the next one, because digests from the current run
+ * may predate their request. The executor is released between slices.
  *
- * <p>Thread safety: safe for use by several threads.
+ * <p>Thread safety: safe for concurrent use.
  */
 final class SliceDigests {
   private final String self;
   private final Supplier<ClusterState> view;
   private final SliceRows rows;
   private final Executor executor;
-  // The last run that was asked for, and whether it has begun. Guarded by this.
+  // The most recently requested run, and whether it has started. Guarded by this.
   private CompletableFuture<List<SliceDigest>> run = CompletableFuture.completedFuture(List.of());
   private boolean begun = true;
 
   /**
-   * Sums nothing yet.
+   * Creates an idle instance.
    *
    * @param executor reads the rows; may be blocked
    */
@@ -43,7 +43,7 @@ final class SliceDigests {
     this.executor = executor;
   }
 
-  /** The sums over all EVENTUAL keyspaces, by slice, each as it is at some time after this call. */
+  /** Returns a digest of each slice over all EVENTUAL keyspaces, computed after this call. */
   synchronized CompletionStage<List<SliceDigest>> take() {
     if (begun) {
       begun = false;

@@ -24,26 +24,26 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Has slices of EVENTUAL keyspaces begin and end their moves, at the node that leads the metadata
- * group (protocols.md Q6). What is between is up to the node that receives the slice: {@link
+ * The task that starts and finishes slice moves of EVENTUAL keyspaces, on the leader of the
+ * metadata group (protocols.md Q6). The receiving node performs the steps in between; see {@link
  * SliceTransfers}.
  *
- * <p>Slices move in batches, because every change of the metadata costs all nodes a flush of their
- * STRONG rows, and all clients a new view. If each slice that has arrived were followed by the next
- * at once, there would be several changes for each slice.
+ * <p>Slices move in batches, because every metadata change makes all nodes flush their STRONG rows
+ * and all clients refresh their view. Starting a new move as soon as each slice arrived would cost
+ * several changes per slice.
  *
- * <p>While requests have to wait, less is done side by side: Raft groups move first, and a node
- * gives the slices of a batch to one other node only.
+ * <p>While client requests are queuing, concurrency is reduced: Raft groups move first, and each
+ * node sends the slices of a batch to only one other node.
  *
- * <p>Thread safety: safe for use by several threads.
+ * <p>Thread safety: safe for concurrent use.
  */
 final class SliceMoves {
   private static final Logger LOG = LoggerFactory.getLogger(SliceMoves.class);
 
-  /** How many slices move at a time. */
+  /** Maximum number of slices that move at a time. */
   private static final int AT_ONCE = 64;
 
-  /** How long moves that do not get on hold up slices. */
+  /** Maximum time that stalled moves delay the next batch. */
   private static final long BATCH_NANOS_MAX = Duration.ofSeconds(30).toNanos();
 
   private final MembershipView view;
@@ -54,7 +54,7 @@ final class SliceMoves {
   private final SilentNodes silent;
   private final AtomicBoolean busy = new AtomicBoolean();
 
-  /** When slices last began to move, or none had to, as far as this node knows. */
+  /** The last time at which this node saw a batch start or had no slices to move. */
   private volatile long begunNanos;
 
   SliceMoves(
@@ -68,7 +68,7 @@ final class SliceMoves {
     this.silent = new SilentNodes(SilentNodes.LOST_AFTER, ticker);
   }
 
-  /** Does what is due. Called at intervals; nothing here waits. */
+  /** Proposes the move steps that are due. Called periodically; never blocks. */
   void run() {
     ClusterState state = view.get();
     if (state.metadata().getSlicesList().stream().noneMatch(SliceMoves::isConcerned)) {
@@ -88,7 +88,7 @@ final class SliceMoves {
                   if (failure != null) {
                     LOG.info("Slices move on a little later: {}", failure.getMessage());
                   } else if (advanced) {
-                    run(); // more may be due
+                    run(); // More steps may be due.
                   }
                 });
   }
@@ -97,7 +97,7 @@ final class SliceMoves {
     return slice.getPlannedReplicasCount() + slice.getNextReplicasCount() > 0;
   }
 
-  /** Whether any slice was due. */
+  /** Advances the given slices. The result is true if there were any. */
   private CompletionStage<Boolean> advance(ClusterState state, List<Integer> due) {
     return due.isEmpty()
         ? CompletableFuture.completedFuture(false)
@@ -105,9 +105,10 @@ final class SliceMoves {
   }
 
   /**
-   * Has slices take their next step, unless they have since.
+   * Builds a command that advances each slice by one step, unless the slice has changed since
+   * {@code state}.
    *
-   * @param needNoRows only if no node has yet to get them
+   * @param needNoRows whether to advance only slices for which no node still awaits rows
    */
   static MetadataCommand command(ClusterState state, List<Integer> slices, boolean needNoRows) {
     AdvanceSlices.Builder advance = AdvanceSlices.newBuilder();
@@ -147,10 +148,10 @@ final class SliceMoves {
   }
 
   /**
-   * The slices that begin to move next.
+   * Selects the next batch of slices to move.
    *
-   * @param spared nodes that are to give to one other at a time. None that is lost: each receiver
-   *     waits for such a one for a while, and slices lack a replica meanwhile
+   * @param spared nodes that should send to only one other node at a time. Must exclude lost nodes:
+   *     each receiver waits a while for a lost node, and the slices are one replica short meanwhile
    */
   private List<Integer> batch(List<Slice> slices, int max, Set<String> spared) {
     List<Integer> batch = new ArrayList<>();
@@ -175,8 +176,9 @@ final class SliceMoves {
   }
 
   /**
-   * Whether so many of the present replicas refuse who would read them alone that the rest are no
-   * quorum: from now on writes need not reach them.
+   * Returns true if the move can finish, so that writes no longer need to reach the old replicas.
+   * This requires that the old replicas that still accept reads by the old placement are too few to
+   * form a read quorum.
    */
   private boolean mayEnd(ClusterState state, Slice slice, Map<String, Long> known) {
     int replicas = slice.getReplicasCount();
@@ -193,7 +195,7 @@ final class SliceMoves {
         .allMatch(keyspace -> behind < leastRead(keyspace, replicas));
   }
 
-  /** The least replicas that a read asks which promises to find every write. */
+  /** Returns the smallest read quorum that is guaranteed to see every write. */
   private static int leastRead(Keyspace keyspace, int replicas) {
     int written = Math.max(1, Math.min(replicas, keyspace.getOptions().getMinWrite()));
     return Math.min(Quorums.majority(replicas), Quorums.overlapping(replicas, written));

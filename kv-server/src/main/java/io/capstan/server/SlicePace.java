@@ -5,15 +5,19 @@ import io.capstan.server.replication.quorum.SliceComparison;
 import java.time.Duration;
 
 /**
- * The pauses in the merge of one slice with one node, while requests of clients have to wait.
+ * The throttle for merging one slice with one node. It pauses the merge while client requests are
+ * queuing.
  *
- * <p>Thread safety: confined to the thread that merges, which it blocks.
+ * <p>Thread safety: confined to the merging thread, which it blocks.
  */
 final class SlicePace implements SliceComparison.Pace {
   private static final Duration AFTER_PAGE_MAX = Duration.ofSeconds(2);
   private static final Duration AFTER_SLICE_MAX = Duration.ofMillis(500);
 
-  /** After that the copy goes first, so that a large slice arrives on a node that is never calm. */
+  /**
+   * Time after which the merge stops pausing between pages, so that a large slice arrives even on a
+   * node that is always busy.
+   */
   private static final long PATIENT_NANOS = Duration.ofSeconds(30).toNanos();
 
   private final Strain strain;
@@ -21,7 +25,7 @@ final class SlicePace implements SliceComparison.Pace {
   private final long begunNanos;
   private long resumedNanos;
 
-  /** For a merge that begins now. */
+  /** Creates the throttle for a merge that starts now. */
   SlicePace(Strain strain, Ticker ticker) {
     this.strain = strain;
     this.ticker = ticker;
@@ -38,7 +42,7 @@ final class SlicePace implements SliceComparison.Pace {
     resumedNanos = ticker.nanos();
   }
 
-  /** Pauses for the work since the last pause; false when the thread was interrupted. */
+  /** Pauses in proportion to the work since the last pause. Returns false if interrupted. */
   boolean afterSlice() {
     return strain.makeWay(resumedNanos, AFTER_SLICE_MAX);
   }

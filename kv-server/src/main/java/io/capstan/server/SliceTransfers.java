@@ -32,18 +32,18 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Brings the rows of slices to this node that it is about to hold, and removes those of slices that
- * have gone to other nodes (protocols.md Q5, Q6).
+ * The task that fetches the rows of slices moving to this node, and deletes the rows of slices that
+ * have moved away (protocols.md Q5, Q6).
  *
- * <p>Rows go away before others come, on one thread: whoever gets a slice back that it has just
- * left begins with what the others have.
+ * <p>Deletion runs before fetching, on the same thread, so a node that gets back a slice it has
+ * just given up starts from the other replicas' rows.
  *
- * <p>Thread safety: safe for use by several threads.
+ * <p>Thread safety: safe for concurrent use.
  */
 final class SliceTransfers {
   private static final Logger LOG = LoggerFactory.getLogger(SliceTransfers.class);
 
-  /** How many slices are merged side by side. */
+  /** Number of slices merged concurrently. */
   static final int AT_ONCE = 2;
 
   private final String self;
@@ -64,25 +64,26 @@ final class SliceTransfers {
   private final AtomicBoolean busy = new AtomicBoolean();
   private final SilentNodes silent;
 
-  /** Nodes with a row that cannot be read. */
+  /** Nodes that have reported a corrupt row. */
   private final Set<String> damaged = ConcurrentHashMap.newKeySet();
 
   /**
-   * Up to which epoch nothing is left here that is not this node's. Confined to {@link #blocking}.
+   * The epoch up to which all rows of slices that this node does not hold have been deleted.
+   * Confined to {@link #blocking}.
    */
   private long cleanedEpoch;
 
-  /** The epoch after which it looks for such rows, and since when. Confined as well. */
+  /** The epoch being cleaned up, and when its cleanup started. Confined to {@link #blocking}. */
   private long leftEpoch;
 
   private long leftNanos;
 
   /**
-   * Transfers nothing yet.
+   * Creates the task.
    *
-   * @param here this node's own replicas
-   * @param gotSlices called before this node counts for slices that it has got
-   * @param patience for each question to another node
+   * @param here the local replica
+   * @param gotSlices called before this node counts as a replica of the received slices
+   * @param patience the timeout for each request to another node
    * @param blocking runs one round of transfers at a time, and may be blocked
    * @param merging has {@link #AT_ONCE} threads for the slices of a round, and may be blocked
    */
@@ -120,7 +121,10 @@ final class SliceTransfers {
     this.merging = merging;
   }
 
-  /** Does what is due. Called at intervals; what fails is tried again. */
+  /**
+   * Starts a round of transfers unless one is running. Called periodically, so failures are
+   * retried.
+   */
   void run() {
     ClusterState state = view.get();
     if (state.slicesChanged() > 0 && busy.compareAndSet(false, true)) {
@@ -129,7 +133,7 @@ final class SliceTransfers {
             transfer(state);
             busy.set(false);
             if (view.get().slicesChanged() != state.slicesChanged()) {
-              run(); // more have moved meanwhile
+              run(); // More slices have moved in the meantime.
             }
           });
     }
@@ -140,15 +144,16 @@ final class SliceTransfers {
       leave(state);
       take(state);
     } catch (InterruptedException e) {
-      Thread.currentThread().interrupt(); // the node stops
+      Thread.currentThread().interrupt(); // The node is shutting down.
     } catch (ExecutionException | RuntimeException e) {
       LOG.warn("Slices cannot be transferred now; again soon", e);
     }
   }
 
   /**
-   * Removes rows of slices that other nodes hold. It looks once after every epoch, also one that
-   * moves no slice: until this node knew it, it took rows of any slice from those who did.
+   * Deletes the rows of slices that this node does not hold. The check runs after every epoch, even
+   * one that moves no slice: until this node learned of the epoch, it accepted rows of any slice
+   * from callers that already knew it.
    */
   private void leave(ClusterState state) throws InterruptedException, ExecutionException {
     if (cleanedEpoch >= state.epoch()) {
@@ -158,7 +163,7 @@ final class SliceTransfers {
       leftEpoch = state.epoch();
       leftNanos = ticker.nanos();
     }
-    // What was on its way here when a slice went may come after its rows are gone.
+    // Writes that were in flight when a slice moved away can arrive after its rows are deleted.
     boolean clean = ticker.nanos() - leftNanos > 2 * patience.limit().toNanos();
     if (!clean && cleanedEpoch >= state.slicesChanged()) {
       return;
@@ -172,14 +177,18 @@ final class SliceTransfers {
       }
     }
     if (removed) {
-      patience.awaitEnd(writer.flush()); // a disk that fails would bring the rows back
+      // Without a flush, a disk failure could resurrect the rows.
+      patience.awaitEnd(writer.flush());
     }
     if (clean) {
       cleanedEpoch = leftEpoch;
     }
   }
 
-  /** Removes the rows of a slice once those who hold it have them; false: again later. */
+  /**
+   * Deletes a slice's rows after merging them with a majority of its replicas. Returns false if the
+   * deletion must be retried.
+   */
   private boolean remove(ClusterState state, int slice)
       throws InterruptedException, ExecutionException {
     List<String> holders = state.holdersOfSlice(slice).read();
@@ -228,10 +237,10 @@ final class SliceTransfers {
   }
 
   /**
-   * Merges a slice with the present replicas; only with those that refuse who does not write here
-   * too, because what they take later from such a one would be missing.
+   * Merges a slice with its current replicas. Only replicas that know of the move are used: the
+   * others may still accept writes that bypass this node, and those writes would be missed.
    *
-   * @return whether this node has all that it must have
+   * @return true if this node now has all the rows that it needs
    */
   private boolean take(ClusterState state, int slice, Map<String, Long> known) {
     SliceHolders holders = state.holdersOfSlice(slice);
@@ -253,7 +262,7 @@ final class SliceTransfers {
     return merged.size() >= needed && !leaverMissing;
   }
 
-  /** Merges a slice with other nodes, and names those with which that went well. */
+  /** Merges a slice with the given nodes, and returns those with which the merge succeeded. */
   private List<String> merge(ClusterState state, int slice, List<String> nodes) {
     List<String> merged = new ArrayList<>();
     for (String node : nodes) {
@@ -275,7 +284,7 @@ final class SliceTransfers {
       try {
         var unused = comparison.compare(keyspace.getIncarnation(), slice);
       } catch (InterruptedException e) {
-        Thread.currentThread().interrupt(); // the node stops
+        Thread.currentThread().interrupt(); // The node is shutting down.
         return false;
       } catch (ReplicaLostException e) {
         Optional<Failure> refusal = e.refusal().map(CapstanException::failure);

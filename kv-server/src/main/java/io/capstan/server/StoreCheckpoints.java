@@ -39,13 +39,14 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Checkpoints of this node's stores, which stay as they are while backups read them.
+ * Immutable checkpoints of this node's stores, which backups read.
  *
- * <p>Their files are second names of the store's own, so they take no room at first; what the store
- * deletes meanwhile stays on the disk until they end. They end when nobody has read them for {@link
- * #IDLE_MAX}, when the disk gets full, and when the node stops.
+ * <p>Checkpoint files are hard links to the store's files, so they initially use no space, but
+ * files that the store deletes stay on disk until the checkpoint is released. A checkpoint is
+ * released when it has been idle for {@link #IDLE_MAX}, when disk space runs low, and when the node
+ * stops.
  *
- * <p>Thread safety: safe for use by several threads.
+ * <p>Thread safety: safe for concurrent use.
  */
 final class StoreCheckpoints implements BackupService.Checkpoints, AutoCloseable {
   private static final Logger LOG = LoggerFactory.getLogger(StoreCheckpoints.class);
@@ -66,7 +67,7 @@ final class StoreCheckpoints implements BackupService.Checkpoints, AutoCloseable
   private final RandomGenerator random;
   private final Map<Long, Open> open = new ConcurrentHashMap<>();
 
-  /** A checkpoint, and when it was last read. */
+  /** An open checkpoint and the time at which it was last read. */
   private static final class Open {
     private final Path directory;
     private final List<CheckpointFile> files;
@@ -80,10 +81,10 @@ final class StoreCheckpoints implements BackupService.Checkpoints, AutoCloseable
   }
 
   /**
-   * Makes no checkpoint yet; removes those of a process that was killed.
+   * Creates an instance and deletes any checkpoints left by a crash.
    *
-   * @param directory for the checkpoints alone; on the same disk as the stores
-   * @param shards this node's replicas of STRONG shards
+   * @param directory a directory used only for checkpoints, on the same file system as the stores
+   * @param shards looks up this node's replica of a STRONG shard
    */
   StoreCheckpoints(
       Path directory,
@@ -126,8 +127,9 @@ final class StoreCheckpoints implements BackupService.Checkpoints, AutoCloseable
   }
 
   /**
-   * Waits until the replicas have every write that was acknowledged before the call, and makes the
-   * checkpoint. One that has left, or was opened anew meanwhile, does not count.
+   * Waits until the replicas have every write acknowledged before the call, then creates the
+   * checkpoint. The response omits replicas that did not catch up in time, or were removed or
+   * reopened meanwhile.
    */
   private BeginCheckpointResponse strongShards(List<Integer> wanted) {
     long start = ticker.nanos();
@@ -144,7 +146,7 @@ final class StoreCheckpoints implements BackupService.Checkpoints, AutoCloseable
     BeginCheckpointResponse.Builder made = make(strong.get());
     replicas.forEach(
         (shard, replica) -> {
-          // Whoever replaces rows closes the group first, and a closed one never runs again.
+          // Rows are replaced only after the group is closed, and a closed group never runs again.
           if (replica.group().running()
               && shards.apply(shard).filter(replica::equals).isPresent()) {
             made.addShards(shard);
@@ -154,12 +156,16 @@ final class StoreCheckpoints implements BackupService.Checkpoints, AutoCloseable
   }
 
   private boolean isAsFreshAs(StrongShard replica, long startNanos) {
-    long elapsedMillis = (ticker.nanos() - startNanos) / NANOS_PER_MILLI; // before: it grows
+    // Read the elapsed time first: it only grows, so the comparison is conservative.
+    long elapsedMillis = (ticker.nanos() - startNanos) / NANOS_PER_MILLI;
     OptionalLong staleness = replica.stalenessBoundMillis();
     return staleness.isPresent() && staleness.getAsLong() <= elapsedMillis;
   }
 
-  /** A node removes the rows of a slice only after it has heard that others have them. */
+  /**
+   * Returns the slices whose placement has not changed since the caller's epoch. A node deletes a
+   * slice's rows only after it has learned that the slice has moved.
+   */
   private List<Integer> unmoved(List<Integer> slices, long callersEpoch) {
     ClusterState state = view.get();
     return slices.stream()
@@ -212,7 +218,7 @@ final class StoreCheckpoints implements BackupService.Checkpoints, AutoCloseable
     try (FileChannel channel = FileChannel.open(checkpoint.directory.resolve(file.getName()))) {
       channel.position(request.getOffset());
       while (part.hasRemaining() && channel.read(part) >= 0) {
-        // until it is whole
+        // Read until the buffer is full.
       }
     } catch (IOException e) {
       throw CapstanException.of(Failure.UNAVAILABLE, "the checkpoint cannot be read: " + e);
@@ -228,7 +234,7 @@ final class StoreCheckpoints implements BackupService.Checkpoints, AutoCloseable
     }
   }
 
-  /** Ends what nobody has read for long, or all when the disk gets full. Called at intervals. */
+  /** Releases idle checkpoints, or all of them if disk space is low. Called periodically. */
   void endIdle() {
     boolean full = !diskHasRoom.getAsBoolean();
     long now = ticker.nanos();

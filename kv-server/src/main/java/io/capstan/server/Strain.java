@@ -7,22 +7,24 @@ import java.util.concurrent.Executor;
 import java.util.concurrent.atomic.AtomicLong;
 
 /**
- * Whether requests of clients have to wait for a thread, found out by a task that does nothing.
- * What is not urgent then makes way for them.
+ * A probe of the worker pool's queuing delay, measured with a no-op task. Background work uses it
+ * to yield to client requests.
  *
- * <p>Thread safety: safe for use by several threads; {@link #run} is called by one at a time.
+ * <p>Thread safety: safe for concurrent use; {@link #run} is called by one thread at a time.
  */
 final class Strain {
-  /** A request takes a millisecond or two when nothing holds it up. */
+  /** The queuing delay above which load is high. An undelayed request takes 1 to 2 ms. */
   private static final long HIGH_NANOS = Duration.ofMillis(10).toNanos();
 
-  /** For how long requests must have been quick before work goes on without a rest. */
+  /** How long the delay must stay low before background work stops pausing. */
   private static final long CALM_NANOS = Duration.ofSeconds(5).toNanos();
 
-  /** How much longer than the work the rest after it is. */
+  /** Ratio of a pause to the work before it. */
   private static final int REST = 3;
 
-  /** The same while requests have to wait all the time: little work then takes a little time. */
+  /**
+   * Maximum ratio of pause to work under sustained load, so that small jobs still finish quickly.
+   */
   private static final int REST_MAX = 20;
 
   private static final Duration STEP = Duration.ofMillis(5);
@@ -34,18 +36,14 @@ final class Strain {
   private volatile long waitedNanos;
   private volatile long highAt;
 
-  /**
-   * Knows nothing yet.
-   *
-   * @param workers who carry out the requests of clients
-   */
+  /** Creates a probe for {@code workers}, the executor of client requests. */
   Strain(Executor workers, Ticker ticker) {
     this.workers = workers;
     this.ticker = ticker;
     this.highAt = ticker.nanos() - CALM_NANOS;
   }
 
-  /** Sends a task. Called at intervals. */
+  /** Submits a probe task unless one is pending. Called periodically. */
   void run() {
     long now = ticker.nanos();
     if (isHigh()) {
@@ -60,7 +58,7 @@ final class Strain {
     }
   }
 
-  /** Whether the last task waited for long, or the present one does. */
+  /** Returns true if the last or the pending probe task has waited longer than the threshold. */
   boolean isHigh() {
     long since = waitingSince.get();
     return waitedNanos > HIGH_NANOS
@@ -68,12 +66,12 @@ final class Strain {
   }
 
   /**
-   * Rests after a piece of work, as long as requests have had to wait lately: they get most of the
-   * time then, and the work is still done in the end.
+   * Pauses after a unit of background work if requests have recently been delayed. Requests then
+   * get most of the time, while the background work still makes progress.
    *
-   * @param startedNanos when the piece was begun, by this object's ticker
-   * @param limit no rest is longer
-   * @return false when the thread was interrupted
+   * @param startedNanos when the unit of work started, by this object's ticker
+   * @param limit the maximum pause
+   * @return false if the thread was interrupted
    */
   boolean makeWay(long startedNanos, Duration limit) {
 
@@ -87,7 +85,7 @@ final class Strain {
     return !Thread.currentThread().isInterrupted();
   }
 
-  /** Whether no request has had to wait lately. */
+  /** Returns true if the queuing delay has not been high recently. */
   boolean isCalm() {
     return !isHigh() && ticker.nanos() - highAt >= CALM_NANOS;
   }

@@ -7,12 +7,12 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * The store of this node's STRONG rows, which can be closed and opened again while the node runs.
+ * The holder of this node's STRONG row store, which can be reopened while the node runs.
  *
- * <p>What was not flushed is gone then, and the Raft logs repeat it: whoever holds the store that
- * was closed must not go on with the new one, whose rows may be older.
+ * <p>Reopening discards unflushed writes, which are then replayed from the Raft logs. A user of the
+ * closed store must therefore not switch to the new one, whose rows may be older.
  *
- * <p>Thread safety: safe for use by several threads.
+ * <p>Thread safety: safe for concurrent use.
  */
 final class StrongRows implements Supplier<RowStore>, AutoCloseable {
   private static final Logger LOG = LoggerFactory.getLogger(StrongRows.class);
@@ -26,16 +26,16 @@ final class StrongRows implements Supplier<RowStore>, AutoCloseable {
     this.store = open.get();
   }
 
-  /** The store as it was opened last. */
+  /** Returns the most recently opened store. */
   @Override
   public RowStore get() {
     return store;
   }
 
   /**
-   * Opens the store again.
+   * Closes and reopens the store.
    *
-   * @throws StoreException when it cannot be opened; the one before is closed all the same
+   * @throws StoreException if the store cannot be opened; the previous one is closed regardless
    */
   synchronized void reopen() {
     close();

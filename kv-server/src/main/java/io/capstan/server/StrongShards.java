@@ -18,16 +18,16 @@ import io.capstan.session.SessionToken;
 import java.io.IOException;
 
 /**
- * A node's replicas of STRONG shards, and what keeps them whole.
+ * A node's replicas of STRONG shards and the components that maintain them.
  *
- * @param raft their Raft groups, and that of the metadata
- * @param states what the groups' logs are applied to
- * @param local the shards by number
- * @param restore replaces a replica that lacks entries by a copy of another node's
- * @param snapshots what other nodes copy
- * @param purges removes entries that no replica needs
- * @param check compares replicas of one shard
- * @param freshness tells followers how old their rows may be
+ * @param raft hosts the Raft groups of the shards and the metadata
+ * @param states the groups' state machines
+ * @param local the shards by ID
+ * @param restore restores a lagging replica from another node's snapshot
+ * @param snapshots serves snapshots to other nodes
+ * @param purges truncates the Raft logs
+ * @param check compares the replicas of each shard
+ * @param freshness obtains staleness bounds for followers
  */
 record StrongShards(
     RaftHost raft,
@@ -40,9 +40,9 @@ record StrongShards(
     FreshnessProbe freshness) {
 
   /**
-   * Reads what the disk has; no group runs yet.
+   * Wires the components and reads their on-disk state, without starting any Raft group.
    *
-   * @throws IOException when the disk fails
+   * @throws IOException if a disk operation fails
    */
   static StrongShards open(
       ServerConfig config,

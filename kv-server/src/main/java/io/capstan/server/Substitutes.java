@@ -20,31 +20,31 @@ import java.util.function.IntPredicate;
 import java.util.function.LongPredicate;
 
 /**
- * Stand-ins for the parts that a node's guarantees rest on. The node asks for each as it is wired;
- * here every part stays as it is. Others are for tests of Capstan itself: see {@link
- * FaultProvider}.
+ * Hooks for overriding the components on which a node's guarantees depend. The node calls each hook
+ * while it is wired, and the defaults return the component unchanged. Overrides exist only for
+ * Capstan's own tests; see {@link FaultProvider}.
  */
 public interface Substitutes {
-  /** Every part stays as it is. */
+  /** The instance that overrides nothing. */
   Substitutes NONE = new Substitutes() {};
 
-  /** For a STRONG shard's replica as clients' operations use it: its log and its rows. */
+  /** Overrides the STRONG shard replica (log and rows) that client operations use. */
   default ShardReplica strongReplica(ShardReplica own) {
     return own;
   }
 
-  /** For what tells from its number whether a frame is new in a client's pipeline. */
+  /** Overrides the duplicate check on frame numbers in a client's pipeline. */
   default LongPredicate newFrames(LongPredicate own) {
     return own;
   }
 
-  /** For the coordinator of reads and writes in EVENTUAL keyspaces. */
+  /** Overrides the coordinator of reads and writes in EVENTUAL keyspaces. */
   default SliceQuorums sliceQuorums(SliceQuorums own) {
     return own;
   }
 
   /**
-   * For what stamps writes in EVENTUAL keyspaces.
+   * Overrides the source of write stamps in EVENTUAL keyspaces.
    *
    * @param clock the node's wall clock
    */
@@ -52,61 +52,63 @@ public interface Substitutes {
     return own;
   }
 
-  /** For what opens the rows of EVENTUAL keyspaces in their directory. */
+  /** Overrides the function that opens the row store of EVENTUAL keyspaces. */
   default BiFunction<Path, RocksOptions, RowStore> eventualRows(
       BiFunction<Path, RocksOptions, RowStore> own) {
     return own;
   }
 
-  /** For what the Raft logs pass on their way to the disk. */
+  /** Overrides the disk layer under the Raft logs. */
   default LogDisk logDisk(LogDisk own) {
     return own;
   }
 
-  /** For the prefixes of what other nodes copy of a STRONG shard. */
+  /** Overrides the key prefixes included in a snapshot of a STRONG shard. */
   default List<RowKey> copiedPrefixes(List<RowKey> own) {
     return own;
   }
 
-  /** For what brings STRONG rows to the disk before the logs that they came from are purged. */
+  /** Overrides the flush of STRONG rows that precedes log truncation. */
   default Runnable flushBeforePurge(Runnable own) {
     return own;
   }
 
-  /** For how long the process may stand still before Ratis closes the node's Raft server. */
+  /** Overrides the longest process pause that Ratis tolerates before closing the Raft server. */
   default Duration pauseMax(Duration own) {
     return own;
   }
 
-  /** For what keeps hints. */
+  /** Overrides the store for hinted handoff. */
   default HintKeeper hintKeeper(HintKeeper own) {
     return own;
   }
 
-  /** For the slices that are compared with another node's, whenever they are. */
+  /** Overrides the slices to compare with a peer. Called for every anti-entropy run. */
   default List<Convergence.Shared> comparedSlices(List<Convergence.Shared> own) {
     return own;
   }
 
-  /** For the slices that a node merges after it has lost rows, each with so many others. */
+  /** Overrides the slices to rebuild after data loss, and the replicas that each one requires. */
   default List<Rebuild.Held> rebuiltSlices(List<Rebuild.Held> own) {
     return own;
   }
 
   /**
-   * For what merges a slice with others that this node is about to get, and says whether it has
-   * enough of it to count.
+   * Overrides the function that merges an incoming slice and reports whether this node has enough
+   * of it to count as a replica.
    */
   default IntPredicate arrivingSlices(IntPredicate own) {
     return own;
   }
 
-  /** For what refuses the requests of nodes that act by an earlier placement. */
+  /** Overrides the fence that rejects requests routed by a stale placement. */
   default ReplicaRequests.Fence fence(ReplicaRequests.Fence own) {
     return own;
   }
 
-  /** These, and others in the place of what these have put. */
+  /**
+   * Returns substitutes that apply these overrides first, and then {@code others} to the result.
+   */
   default Substitutes andThen(Substitutes others) {
     Substitutes these = this;
     return new Substitutes() {

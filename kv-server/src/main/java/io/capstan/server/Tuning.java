@@ -15,9 +15,9 @@ import java.time.Duration;
 import java.util.List;
 import java.util.stream.Stream;
 
-/** What the configuration means for each part of the node. Pure. */
+/** Pure functions that derive each component's settings from the server configuration. */
 final class Tuning {
-  /** What a client is told to wait when a queue is full. */
+  /** The retry delay suggested to a client when a queue is full. */
   private static final int RETRY_AFTER_MILLIS = 50;
 
   private static final int MEMTABLE_DISK_PART = 32;
@@ -34,9 +34,10 @@ final class Tuning {
   }
 
   /**
-   * A small disk must have room for what is in memory, several times.
+   * Returns the store options, with the memtable capped so that it fits on a small disk several
+   * times over.
    *
-   * @param diskBytes 0: not known
+   * @param diskBytes the disk's capacity, or 0 if unknown
    */
   private static RocksOptions rows(RocksOptions usual, StorageConfig config, long diskBytes) {
     long fitting =
@@ -51,8 +52,8 @@ final class Tuning {
   }
 
   /**
-   * What clients' writes must leave free: room for the rows in memory, which are written out sooner
-   * or later, and for the requests that were accepted before the disk was found too full.
+   * Returns the disk space that client writes must leave free. It covers the memtables, which are
+   * eventually flushed, and requests accepted before the disk was found to be full.
    */
   static DiskReserve diskReserve(ServerConfig config, RocksOptions... stores) {
     long memtables =
@@ -92,14 +93,14 @@ final class Tuning {
         config.timeouts().sessionWaitMax());
   }
 
-  /** How long deleted rows are kept at least; 0: for ever. */
+  /** Returns the minimum retention of tombstones, or zero to retain them indefinitely. */
   static Duration purgeAfter(ServerConfig config) {
     Duration wanted = config.eventual().purgeAfter();
     Duration least = writesUnderWay(config);
     return wanted.isZero() || wanted.compareTo(least) > 0 ? wanted : least;
   }
 
-  /** How far the stamp of a write that is under way may be behind the clocks of all nodes. */
+  /** Returns how far the stamp of an in-flight write can lag behind any node's clock. */
   static Duration writesUnderWay(ServerConfig config) {
     return config
         .timeouts()
@@ -107,7 +108,7 @@ final class Tuning {
         .plus(config.eventual().clockSkewMax().multipliedBy(2));
   }
 
-  /** Where the configuration has other nodes. */
+  /** Returns the node addresses in the configuration: initial nodes and seeds. */
   static List<String> configuredNodes(ServerConfig config) {
     return Stream.concat(
             config.cluster().initialNodes().stream().map(node -> node.address()),
@@ -117,7 +118,7 @@ final class Tuning {
         .toList();
   }
 
-  /** How this node introduces itself. */
+  /** Returns the member record with which this node introduces itself to peers. */
   static Node introduction(ServerConfig config, String incarnation) {
     ListenConfig listen = config.listen();
     String host = listen.advertisedHost();

@@ -32,7 +32,7 @@ import org.slf4j.LoggerFactory;
  * The upgrade from release 1 or 2. Until an operator finishes it, the node writes nothing that the
  * earlier release cannot read.
  *
- * <p>Thread safety: safe for use by several threads.
+ * <p>Thread safety: safe for concurrent use.
  */
 final class Upgrade {
   private static final Logger LOG = LoggerFactory.getLogger(Upgrade.class);
@@ -46,9 +46,9 @@ final class Upgrade {
   private volatile boolean finishedOnDisk;
 
   /**
-   * Changes nothing yet.
+   * Creates an instance.
    *
-   * @param blocking may write to the disk
+   * @param blocking an executor whose tasks may write to disk
    */
   Upgrade(
       WayBack wayBack,
@@ -83,9 +83,9 @@ final class Upgrade {
   /**
    * Raises the cluster's format, which rules out a downgrade.
    *
-   * @param without members that are not asked
-   * @return fails with VERSION_UNSUPPORTED when a member does not answer, or runs an earlier
-   *     release
+   * @param without members whose release is not checked
+   * @return a stage that fails with VERSION_UNSUPPORTED if a member does not respond or runs an
+   *     earlier release
    */
   CompletionStage<Void> finish(Collection<String> without) {
     List<Node> members =
@@ -114,7 +114,9 @@ final class Upgrade {
     }
   }
 
-  /** The same replica, which refuses what the first release cannot apply while it may have to. */
+  /**
+   * Wraps a replica to reject commands that release 1 cannot apply while a downgrade is possible.
+   */
   ShardReplica guard(ShardReplica own) {
     return !wayBack.isOpen()
         ? own

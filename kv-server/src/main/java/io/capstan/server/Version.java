@@ -1,6 +1,6 @@
 package io.capstan.server;
 
-/** The release that this code belongs to, as the build wrote it into the jar. */
+/** The release version, read from the JAR manifest. */
 final class Version {
   static final String NAME = name(Version.class.getPackage().getImplementationVersion());
 

@@ -1,5 +1,6 @@
 /**
- * One node: {@link io.capstan.server.Main} runs it, {@link io.capstan.server.Node} wires it.
+ * The server node. {@link io.capstan.server.Main} is the entry point, and {@link
+ * io.capstan.server.Node} wires the components.
  *
  * <p>A put goes through {@code api.KeyValueService} or {@code api.PipelineStream}, {@code
  * coordinator.Coordinator}, {@code replication.log.StrongShard} and its {@code WriteBatcher}, the

@@ -8,16 +8,17 @@ import java.util.stream.Collectors;
 import java.util.stream.Stream;
 
 /**
- * Which cluster this node belongs to, and how it gets into it. Exactly one of the two lists has
- * elements.
+ * The cluster that this node belongs to, and how the node enters it. Exactly one of the two lists
+ * is non-empty.
  *
- * @param clusterId names the cluster; nodes of another never talk to this one
- * @param initialNodes the nodes that form the cluster together, this one among them
- * @param joinSeeds nodes of a running cluster to be joined
- * @param strongShards Raft groups that the token space is divided into
- * @param replication replicas of each shard
- * @param replaceAfter a member that is silent for so long is replaced by a spare; 0: never
- * @param rejoin whether the node replaces its former self after losing its disk
+ * @param clusterId the cluster's name; nodes of different clusters reject each other
+ * @param initialNodes the nodes that bootstrap the cluster, including this one
+ * @param joinSeeds nodes of a running cluster to join
+ * @param strongShards the number of Raft groups into which the token space is divided
+ * @param replication the number of replicas of each shard
+ * @param replaceAfter how long a member must be unresponsive before a spare replaces it; zero
+ *     disables replacement
+ * @param rejoin whether the node rejoins automatically after losing its disk
  */
 public record ClusterConfig(
     String clusterId,
@@ -93,9 +94,10 @@ public record ClusterConfig(
           List.of());
 
   /**
-   * Checks the lists against each other.
+   * Validates the settings.
    *
-   * @throws ConfigException when both or neither are given, or a node or address stands twice
+   * @throws ConfigException if both lists or neither are given, an ID or address is duplicated, or
+   *     {@code replaceAfter} is too short
    */
   public ClusterConfig {
     initialNodes = List.copyOf(initialNodes);
@@ -122,9 +124,9 @@ public record ClusterConfig(
   }
 
   /**
-   * Checks that a node which is to form the cluster is one of those that form it.
+   * Checks that a node without seeds is one of the initial nodes.
    *
-   * @throws ConfigException when it is not
+   * @throws ConfigException if it is not
    */
   void requirePlanFor(String nodeId) {
     boolean planned = initialNodes.stream().anyMatch(node -> node.id().equals(nodeId));
@@ -142,12 +144,12 @@ public record ClusterConfig(
   }
 
   /**
-   * Checks that the nodes which form the cluster can call each other's Raft groups: the library
-   * under those looks up no host that is none in a URI. Clients and the replicas of EVENTUAL
-   * keyspaces do, so that a node may join, or be alone, under such a name.
+   * Checks that Raft can reach the initial nodes. The Raft library cannot resolve host names that
+   * are invalid in a URI. Clients and EVENTUAL replicas can, so such a name is allowed for a
+   * joining node or a single-node cluster.
    *
-   * @param advertised where this node is called
-   * @throws ConfigException when one cannot be called
+   * @param advertised this node's advertised host
+   * @throws ConfigException if a host name contains an underscore
    */
   void requireRaftHosts(String advertised) {
     if (initialNodes.size() > 1) {

@@ -1,8 +1,8 @@
 package io.capstan.server.config;
 
 /**
- * A configuration that the server does not start with. The message is for the operator: what was
- * wrong, the value seen, what is allowed, and what to do.
+ * Thrown if the configuration prevents the server from starting. The message tells the operator
+ * what is wrong, the value found, what is allowed, and what to do.
  */
 public final class ConfigException extends RuntimeException {
   public ConfigException(String message) {

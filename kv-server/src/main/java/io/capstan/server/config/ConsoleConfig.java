@@ -7,11 +7,12 @@ import java.util.Optional;
 import java.util.TreeMap;
 
 /**
- * What the console's page may do besides showing the cluster.
+ * Settings for the interactive features of the web console.
  *
- * @param playground whether it may put, get and delete rows
- * @param nodes by their ids, the admin addresses of nodes that it can ask, too
- * @param links where the program is that cuts this cluster's links; empty: nobody can
+ * @param playground whether the console may put, get and delete rows
+ * @param nodes the admin addresses of other nodes that the playground can query, by node ID
+ * @param links the address of the process that can partition this cluster's network, or empty if
+ *     there is none
  */
 public record ConsoleConfig(
     boolean playground, Map<String, HostPort> nodes, Optional<HostPort> links) {

@@ -3,9 +3,9 @@ package io.capstan.server.config;
 import java.util.List;
 
 /**
- * Whether and where the node serves the etcd v3 API.
+ * Settings for the etcd v3 API.
  *
- * @param port 0: it does not
+ * @param port the port to listen on, or 0 to disable the API
  */
 public record EtcdConfig(int port, String keyspace) {
   static final Setting<Integer> PORT =

@@ -4,21 +4,20 @@ import java.time.Duration;
 import java.util.List;
 
 /**
- * How this node takes part in EVENTUAL keyspaces.
+ * Settings for EVENTUAL keyspaces on this node.
  *
- * @param clockSkewMax how far a client's clock may differ from this node's, and this from most
- *     nodes'
- * @param hintRowsMax rows kept for each node that cannot be reached
- * @param hintBytesMax bytes of these rows, for each node
- * @param hedgeAfter a read that takes longer asks one more replica
- * @param compareInterval replicas are compared with each other this often, beside after each
- *     reconnection
- * @param repairBytesPerSecond the budget of this node's comparisons and its rebuild
- * @param purgeAfter for so long it is remembered at least what was deleted; zero: for ever
- * @param purgeStartDelay for so long after its start, or a jump of its clock, this node purges
- *     nothing
- * @param stalenessChecks gets a second that are compared with all replicas; 0: none
- * @param acceptedLosses ids of losses of rows that the operator accepts
+ * @param clockSkewMax maximum skew between a client's clock and this node's, and between this
+ *     node's clock and the majority's
+ * @param hintRowsMax maximum number of hints per unreachable node
+ * @param hintBytesMax maximum size of the hints per unreachable node
+ * @param hedgeAfter delay after which a read is hedged to another replica
+ * @param compareInterval interval between anti-entropy runs, which also follow each reconnection
+ * @param repairBytesPerSecond rate limit for anti-entropy and rebuilds
+ * @param purgeAfter minimum retention of tombstones; zero retains them indefinitely
+ * @param purgeStartDelay how long tombstone GC is suspended after startup or a clock jump
+ * @param stalenessChecks gets per second that are checked against all replicas; 0 disables the
+ *     checks
+ * @param acceptedLosses IDs of the data losses that the operator accepts
  */
 public record EventualConfig(
     Duration clockSkewMax,

@@ -1,11 +1,10 @@
 package io.capstan.server.config;
 
 /**
- * A fault that a node is to serve with, for tests of Capstan itself; written {@code name} or {@code
- * name=argument}.
+ * A fault to inject in Capstan's own tests, written as {@code name} or {@code name=argument}.
  *
- * @param name which one, not empty
- * @param argument what the fault needs to know; may be empty
+ * @param name the fault's name, not empty
+ * @param argument the fault's parameter; may be empty
  */
 public record Fault(String name, String argument) {
   public Fault {

@@ -6,8 +6,8 @@ import java.util.List;
 import java.util.Map;
 
 /**
- * The command line: {@code --key=value}, {@code --key value}, or {@code --key} alone, which sets a
- * boolean to true. Thread safety: stateless.
+ * The command-line parser. It accepts {@code --key=value}, {@code --key value}, and {@code --key}
+ * alone, which sets a boolean to true. Stateless.
  */
 final class Flags {
   private static final String DASHES = "--";
@@ -15,10 +15,10 @@ final class Flags {
   private Flags() {}
 
   /**
-   * Reads a command line.
+   * Parses a command line.
    *
-   * @return what it gives, by key
-   * @throws ConfigException for anything but known flags, and for a flag given twice
+   * @return the given values, by key
+   * @throws ConfigException if an argument is not a known flag, or a flag is given twice
    */
   static Map<String, Given> parse(List<String> arguments) {
     Map<String, Given> given = new HashMap<>();
@@ -29,7 +29,7 @@ final class Flags {
     return given;
   }
 
-  /** Reads the flag at a place; returns how many arguments it took. */
+  /** Parses the flag at the given index and returns the number of arguments consumed. */
   private static int read(List<String> arguments, int at, Map<String, Given> given) {
     String argument = arguments.get(at);
     int equals = argument.indexOf('=');

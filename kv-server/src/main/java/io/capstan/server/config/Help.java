@@ -2,7 +2,7 @@ package io.capstan.server.config;
 
 import java.util.List;
 
-/** What {@code --help} prints: every setting, from the registry. Thread safety: stateless. */
+/** The {@code --help} text, generated from the settings registry. Stateless. */
 public final class Help {
   private static final String INTRODUCTION =
       """
@@ -17,12 +17,12 @@ public final class Help {
 
   private Help() {}
 
-  /** Whether a command line asks for help. */
+  /** Returns true if the command line asks for help. */
   public static boolean isWanted(List<String> arguments) {
     return arguments.contains("--help") || arguments.contains("-h");
   }
 
-  /** The text, with a line feed at the end of each line. */
+  /** Returns the help text. Every line ends with a line feed. */
   public static String text() {
     StringBuilder text = new StringBuilder(INTRODUCTION);
     for (Section section : Settings.SECTIONS) {

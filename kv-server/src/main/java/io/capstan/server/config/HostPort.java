@@ -1,10 +1,10 @@
 package io.capstan.server.config;
 
 /**
- * Where something listens.
+ * A network address.
  *
- * @param host a name or an IP address, IPv6 without brackets
- * @param port 0 (any free port, when listening) to 65535
+ * @param host a host name or an IP address; IPv6 addresses have no brackets
+ * @param port 0 to 65535; when listening, 0 selects any free port
  */
 public record HostPort(String host, int port) {
   private static final int PORT_MAX = 65_535;
@@ -19,9 +19,9 @@ public record HostPort(String host, int port) {
   }
 
   /**
-   * Reads {@code host:port} or {@code [ipv6]:port}; the port is 1 or more.
+   * Parses {@code host:port} or {@code [ipv6]:port}. The port must not be 0.
    *
-   * @throws IllegalArgumentException for any other text
+   * @throws IllegalArgumentException if the text is malformed
    */
   public static HostPort parse(String text) {
     int colon = text.lastIndexOf(':');
@@ -45,7 +45,7 @@ public record HostPort(String host, int port) {
     return host;
   }
 
-  /** {@code host:port}, with brackets round an IPv6 address. */
+  /** Returns {@code host:port}, with brackets around an IPv6 address. */
   @Override
   public String toString() {
     return (host.indexOf(':') >= 0 ? "[" + host + "]" : host) + ":" + port;

@@ -1,16 +1,16 @@
 package io.capstan.server.config;
 
 /**
- * One of the nodes that form a new cluster together.
+ * One of the nodes that bootstrap a new cluster.
  *
- * @param id its node id
- * @param address where its peers call it
+ * @param id the node ID
+ * @param address the address at which peers reach the node
  */
 public record InitialNode(String id, HostPort address) {
   /**
-   * Reads {@code id=host:port}.
+   * Parses {@code id=host:port}.
    *
-   * @throws IllegalArgumentException for any other text
+   * @throws IllegalArgumentException if the text is malformed
    */
   static InitialNode parse(String text) {
     int equals = text.indexOf('=');

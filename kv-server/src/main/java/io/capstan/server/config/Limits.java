@@ -6,20 +6,21 @@ import java.util.Map;
 import java.util.stream.Collectors;
 
 /**
- * The bounds of this node's queues. What does not fit is refused with OVERLOADED before anything
- * was done. The bounds that clients must know, on keys, values and frames, are not settable: {@link
- * io.capstan.limits.Limits}.
+ * This node's queue and rate limits. A request that exceeds a queue limit is rejected with
+ * OVERLOADED before it has any effect. The limits on keys, values and frames, which clients must
+ * know, are fixed in {@link io.capstan.limits.Limits}.
  *
- * @param streamOperations unanswered operations of one client stream
- * @param inFlightBytes request bytes of all unanswered operations of the node
- * @param latency the node takes fewer operations while they take longer than this; zero: never
- * @param shardQueueOperations writes of one shard that wait for a log entry
- * @param shardQueueBytes request bytes of those writes
- * @param shardReads STRONG reads of one shard that wait for a round
- * @param shardWaiters SESSION and BOUNDED reads of one shard that wait for the log
- * @param adminRequests HTTP requests answered at once
- * @param keyRate requests a second for one hot key; 0: any number
- * @param keyspaceRates requests a second in the keyspaces that have a limit, by name
+ * @param streamOperations maximum operations in flight per client stream
+ * @param inFlightBytes maximum total request size of the node's operations in flight
+ * @param latency the latency above which the node lowers its concurrency limit; zero disables this
+ * @param shardQueueOperations maximum writes per shard waiting for a log entry
+ * @param shardQueueBytes maximum total request size of those writes
+ * @param shardReads maximum STRONG reads per shard waiting for leadership confirmation
+ * @param shardWaiters maximum SESSION and BOUNDED reads per shard waiting for the replica to catch
+ *     up
+ * @param adminRequests maximum concurrent HTTP requests
+ * @param keyRate maximum requests per second for one hot key; 0 means unlimited
+ * @param keyspaceRates maximum requests per second for each rate-limited keyspace, by name
  */
 public record Limits(
     int streamOperations,

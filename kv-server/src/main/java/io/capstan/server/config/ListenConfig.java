@@ -6,14 +6,15 @@ import java.util.Set;
 import java.util.regex.Pattern;
 
 /**
- * Where this node listens, and where others find it.
+ * The addresses on which this node listens and which it advertises.
  *
- * @param host the name or address of the interface
- * @param advertisedHost what others call; may differ from {@code host} behind a wildcard or NAT
- * @param port of the data, admin and peer services
- * @param raftPort of the Raft groups
- * @param adminPort of health and metrics over HTTP
- * @param insecure whether the operator has agreed to unprotected connections
+ * @param host the name or address of the interface to bind
+ * @param advertisedHost the host that others connect to; differs from {@code host} with a wildcard
+ *     address or NAT
+ * @param port the port of the data, admin and peer services
+ * @param raftPort the port for Raft traffic
+ * @param adminPort the HTTP port for health checks and metrics
+ * @param insecure whether the operator has accepted unprotected connections
  */
 public record ListenConfig(
     String host, String advertisedHost, int port, int raftPort, int adminPort, boolean insecure) {
@@ -79,9 +80,9 @@ public record ListenConfig(
           List.of());
 
   /**
-   * Checks that the address is possible to call, and the ports distinct.
+   * Validates the addresses.
    *
-   * @throws ConfigException when not
+   * @throws ConfigException if the advertised host is a wildcard or the ports are not distinct
    */
   public ListenConfig {
     requireCallable(advertisedHost);

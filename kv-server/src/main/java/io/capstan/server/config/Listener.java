@@ -2,7 +2,10 @@ package io.capstan.server.config;
 
 import java.io.IOException;
 
-/** What listens on a port of its own; the Raft library does so too, but finds out by itself. */
+/**
+ * The servers that bind their own port. The Raft library also binds one, but reports its own
+ * errors.
+ */
 public enum Listener {
   DATA("the data, admin and peer services", ListenConfig.PORT.key()),
   ADMIN("health and metrics", ListenConfig.ADMIN_PORT.key()),
@@ -17,9 +20,9 @@ public enum Listener {
   }
 
   /**
-   * The refusal to start when a port cannot be had.
+   * Returns the startup error for a port that cannot be bound.
    *
-   * @param address that was tried
+   * @param address the address that could not be bound
    */
   public ConfigException cannotListen(HostPort address, IOException cause) {
     return new ConfigException(

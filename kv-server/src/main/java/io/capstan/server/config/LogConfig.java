@@ -4,13 +4,14 @@ import java.time.Duration;
 import java.util.List;
 
 /**
- * What the node writes to its log files.
+ * Settings for the node's log files.
  *
- * @param level the least severe events of Capstan's own that are written
- * @param format how an event is written to a file
- * @param fileBytesMax size at which a file is closed and the next begun
- * @param filesKept closed files kept; older ones are deleted
- * @param slowRequests requests that take at least as long are logged; zero: none is
+ * @param level the lowest severity of Capstan's own events that is logged
+ * @param format the format of the log files
+ * @param fileBytesMax the size at which a file is rotated
+ * @param filesKept the number of rotated files to keep
+ * @param slowRequests the latency from which requests are logged; zero disables the slow request
+ *     log
  */
 public record LogConfig(
     Level level, Format format, long fileBytesMax, int filesKept, Duration slowRequests) {
@@ -23,11 +24,11 @@ public record LogConfig(
     TRACE
   }
 
-  /** How an event is written to a file. */
+  /** The format of the log files. */
   public enum Format {
-    /** One JSON object a line. */
+    /** One JSON object per line. */
     JSON,
-    /** One line for people, stack traces below it. */
+    /** One human-readable line per event, followed by any stack trace. */
     TEXT
   }
 

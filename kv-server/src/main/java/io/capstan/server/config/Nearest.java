@@ -5,18 +5,17 @@ import java.util.Comparator;
 import java.util.Optional;
 
 /**
- * The known word that a mistyped one most likely meant: the one with the smallest edit distance
- * (Levenshtein, a swap of neighbours counting as one). Thread safety: stateless.
+ * Spelling suggestions by edit distance (Levenshtein, counting a transposition of adjacent
+ * characters as one edit). Stateless.
  */
 public final class Nearest {
   private Nearest() {}
 
   /**
-   * Finds the known word nearest to a given one; of equally near ones, the first in alphabetical
-   * order.
+   * Returns the known word closest to the given one. Ties are broken alphabetically.
    *
-   * @return empty when no known word is near enough to be meant: more than a third of the longer
-   *     word's letters differ, and more than two
+   * @return the word, or empty if every distance exceeds both two and a third of the longer word's
+   *     length
    */
   public static Optional<String> to(String word, Collection<String> known) {
     return known.stream()
@@ -30,7 +29,7 @@ public final class Nearest {
     return Math.max(2, Math.max(a.length(), b.length()) / 3);
   }
 
-  /** Counts the insertions, deletions, replacements and swaps of neighbours from a to b. */
+  /** Returns the number of insertions, deletions, substitutions and transpositions from a to b. */
   static int distance(String a, String b) {
     int[][] d = new int[a.length() + 1][b.length() + 1];
     for (int i = 0; i <= a.length(); i++) {

@@ -5,13 +5,13 @@ import java.nio.file.Path;
 import java.util.List;
 
 /**
- * Who this node is.
+ * The identity and placement attributes of this node.
  *
- * @param id unique in the cluster, for ever
- * @param directory where everything that the node keeps is
- * @param zone nodes of one zone may fail together
+ * @param id the node's permanent ID, unique in the cluster
+ * @param directory the data directory
+ * @param zone the failure domain; nodes in one zone may fail together
  * @param weight the node's share of the replicas, relative to the other nodes' weights
- * @param faults to serve with, for tests of Capstan itself
+ * @param faults the faults to inject, for Capstan's own tests
  */
 public record NodeConfig(String id, Path directory, String zone, int weight, List<Fault> faults) {
   static final Setting<String> ID =

@@ -5,7 +5,7 @@ import java.util.Map;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 
-/** Numbers with units, as operators write them. Thread safety: stateless. */
+/** Parsers for numbers with units. Stateless. */
 final class Quantities {
   private static final Pattern NUMBER_UNIT = Pattern.compile("([0-9]{1,18}) ?([A-Za-z]*)");
 
@@ -18,18 +18,18 @@ final class Quantities {
   private Quantities() {}
 
   /**
-   * Reads a size such as {@code 64MiB}; a unit is needed, except for 0.
+   * Parses a size such as {@code 64MiB}. The unit is required, except for 0.
    *
-   * @throws IllegalArgumentException for any other text
+   * @throws IllegalArgumentException if the text is malformed
    */
   static long parseBytes(String text) {
     return parse(text, BYTES);
   }
 
   /**
-   * Reads a length of time such as {@code 500ms}; a unit is needed, except for 0.
+   * Parses a duration such as {@code 500ms}. The unit is required, except for 0.
    *
-   * @throws IllegalArgumentException for any other text
+   * @throws IllegalArgumentException if the text is malformed
    */
   static Duration parseDuration(String text) {
     return Duration.ofMillis(parse(text, MILLIS));

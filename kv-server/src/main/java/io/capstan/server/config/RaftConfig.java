@@ -4,19 +4,18 @@ import java.time.Duration;
 import java.util.List;
 
 /**
- * How the Raft groups of STRONG shards behave on this node. All nodes of a cluster should have the
- * same.
+ * Settings for the Raft groups of STRONG shards. They should be the same on all nodes of a cluster.
  *
- * @param electionTimeoutMin a follower that hears nothing from the leader for this long may stand
- * @param electionTimeoutMax and for this long, will
- * @param firstElectionTimeoutMin the same, when a group has just started and had no leader yet
- * @param firstElectionTimeoutMax the same, when a group has just started and had no leader yet
- * @param batchOperations most operations in one log entry
- * @param batchBytes most bytes in one log entry, unless a single operation is larger
+ * @param electionTimeoutMin lower bound of the randomized election timeout
+ * @param electionTimeoutMax upper bound of the randomized election timeout
+ * @param firstElectionTimeoutMin the lower bound until a newly started group has a leader
+ * @param firstElectionTimeoutMax the upper bound until a newly started group has a leader
+ * @param batchOperations maximum operations in one log entry
+ * @param batchBytes maximum size of a log entry, unless a single operation is larger
  * @param readMode how STRONG reads are made linearizable
- * @param logFlushBytes rows are written to the disk after so many bytes of log entries
- * @param logBytesMax how much of a log is kept for replicas that are away
- * @param checkInterval how often the replicas of a shard are compared
+ * @param logFlushBytes the volume of log entries after which rows are flushed to disk
+ * @param logBytesMax maximum log size retained for lagging replicas
+ * @param checkInterval interval between consistency checks of a shard's replicas
  */
 public record RaftConfig(
     Duration electionTimeoutMin,
@@ -30,11 +29,13 @@ public record RaftConfig(
     long logBytesMax,
     Duration checkInterval) {
 
-  /** How a STRONG read learns that no newer write can have been acknowledged. */
+  /** How a STRONG read confirms that no newer write has been acknowledged. */
   public enum ReadMode {
-    /** A majority confirms the leader's term (protocols.md R1): no entry, no flush, no clock. */
+    /**
+     * A majority confirms the leader's term (protocols.md R1). Needs no log entry, flush or clock.
+     */
     TERM_CHECK,
-    /** The read rides in the next log entry (protocols.md R2). */
+    /** The read waits for the next log entry to be applied (protocols.md R2). */
     BARRIER
   }
 
@@ -154,7 +155,9 @@ public record RaftConfig(
         values.get(CHECK_INTERVAL));
   }
 
-  /** How often a leader that has nothing to send is heard: half of the least election timeout. */
+  /**
+   * Returns the interval between an idle leader's heartbeats: half the minimum election timeout.
+   */
   public Duration heartbeatInterval() {
     return electionTimeoutMin.dividedBy(2);
   }

@@ -3,14 +3,14 @@ package io.capstan.server.config;
 import java.util.Optional;
 
 /**
- * What must hold between two settings for the server to start: the first is less than the second.
+ * A constraint, checked at startup, that one setting is less than another.
  *
- * @param reason what goes wrong otherwise
+ * @param reason the consequence of violating the constraint
  */
 public record Relation<T extends Comparable<T>>(
     Setting<T> smaller, Setting<T> larger, String reason) {
 
-  /** Says what is wrong with the values, for the operator; empty when the relation holds. */
+  /** Returns an error message for the operator, or empty if the constraint holds. */
   Optional<String> violation(Values values) {
     if (values.get(smaller).compareTo(values.get(larger)) < 0) {
       return Optional.empty();

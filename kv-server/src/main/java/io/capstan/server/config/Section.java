@@ -3,11 +3,11 @@ package io.capstan.server.config;
 import java.util.List;
 
 /**
- * The settings of one concern.
+ * A group of related settings.
  *
- * @param title its heading in help and docs
- * @param settings in the order in which help and docs list them
- * @param relations what must hold between them, or between them and others
+ * @param title the heading in the help text and the documentation
+ * @param settings the settings, in the order in which they are listed
+ * @param relations constraints on these settings, which may also involve other sections
  */
 public record Section(String title, List<Setting<?>> settings, List<Relation<?>> relations) {
   public Section {

@@ -7,10 +7,10 @@ import java.util.Optional;
 import java.util.stream.Stream;
 
 /**
- * How connections are protected, and whether callers have to prove who they are.
+ * Settings for TLS and authentication.
  *
- * @param tls empty: connections are not protected
- * @param users whether only known users may read and write
+ * @param tls the certificate files, or empty for plaintext connections
+ * @param users whether only authenticated users may read and write
  */
 public record SecurityConfig(Optional<TlsFiles> tls, boolean users) {
   static final Setting<Optional<Path>> TLS_CA =
@@ -48,7 +48,7 @@ public record SecurityConfig(Optional<TlsFiles> tls, boolean users) {
   static final Section SECTION =
       new Section("Security", List.of(TLS_CA, TLS_CERT, TLS_KEY, USERS), List.of());
 
-  /** Neither encrypted nor authenticated. */
+  /** No encryption and no authentication. */
   public static final SecurityConfig OFF = new SecurityConfig(Optional.empty(), false);
 
   static SecurityConfig of(Values values) {

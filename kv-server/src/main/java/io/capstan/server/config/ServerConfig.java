@@ -5,8 +5,8 @@ import java.util.List;
 import java.util.Map;
 
 /**
- * All that an operator has set for one node, checked. A node reads it once, at start; nothing in it
- * changes while the node runs.
+ * The validated configuration of one node. It is read once at startup and does not change
+ * afterward.
  */
 public record ServerConfig(
     NodeConfig node,
@@ -23,7 +23,7 @@ public record ServerConfig(
     TraceConfig trace,
     EtcdConfig etcd) {
 
-  /** Of a node that does not serve the etcd API. */
+  /** Creates a configuration with the etcd API disabled. */
   public ServerConfig(
       NodeConfig node,
       ClusterConfig cluster,
@@ -54,12 +54,13 @@ public record ServerConfig(
   }
 
   /**
-   * Reads the flags, the environment and the file, in this order of precedence.
+   * Loads the configuration from the flags, the environment and the file, in this order of
+   * precedence.
    *
    * @param arguments the command line
-   * @param environment all variables of the process; those that begin with CAPSTAN_ count
-   * @param workingDirectory where relative paths start
-   * @throws ConfigException when the server must not start with it
+   * @param environment the process environment; only variables that start with CAPSTAN_ are used
+   * @param workingDirectory the base for relative paths
+   * @throws ConfigException if the configuration is invalid
    */
   public static ServerConfig load(
       List<String> arguments, Map<String, String> environment, Path workingDirectory) {
@@ -67,9 +68,9 @@ public record ServerConfig(
   }
 
   /**
-   * Reads a command line alone, as if there were no environment and no file.
+   * Loads the configuration from a command line only, ignoring the environment and the file.
    *
-   * @throws ConfigException when the server must not start with it
+   * @throws ConfigException if the configuration is invalid
    */
   public static ServerConfig ofFlags(List<String> arguments) {
     return of(Values.of(Flags.parse(arguments)));

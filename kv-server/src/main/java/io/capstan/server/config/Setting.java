@@ -5,44 +5,43 @@ import java.util.Optional;
 import org.jspecify.annotations.Nullable;
 
 /**
- * One thing an operator may set.
+ * The declaration of a configuration setting.
  *
- * @param key lower-case words joined by dashes, unique in {@link Settings}
- * @param type what its text may be
- * @param defaultText the value when no source gives one, written as an operator would; null when
- *     the operator must give one
- * @param doc one line: what it is
- * @param reason why the default is what it is
+ * @param key lowercase words joined by dashes, unique in {@link Settings}
+ * @param type parses and validates the value
+ * @param defaultText the default as an operator would write it, or null if the setting is required
+ * @param doc a one-line description
+ * @param reason the rationale for the default
  */
 public record Setting<T>(
     String key, ValueType<T> type, @Nullable String defaultText, String doc, String reason) {
   private static final String ENVIRONMENT_PREFIX = "CAPSTAN_";
 
-  /** A setting that every node must be given. */
+  /** Declares a setting without a default. */
   static <T> Setting<T> required(String key, ValueType<T> type, String doc, String reason) {
     return new Setting<>(key, type, null, doc, reason);
   }
 
-  /** A setting that most nodes leave alone. */
+  /** Declares a setting with a default. */
   static <T> Setting<T> of(
       String key, ValueType<T> type, String defaultText, String doc, String reason) {
     return new Setting<>(key, type, defaultText, doc, reason);
   }
 
-  /** How it is written on the command line. */
+  /** Returns the setting's command-line flag. */
   public String flag() {
     return "--" + key;
   }
 
-  /** How it is written in the environment. */
+  /** Returns the name of the setting's environment variable. */
   public String variable() {
     return ENVIRONMENT_PREFIX + key.toUpperCase(Locale.ROOT).replace('-', '_');
   }
 
   /**
-   * Says which key an environment variable sets.
+   * Returns the key that an environment variable sets.
    *
-   * @return the key, known or not; empty when the variable is none of ours
+   * @return the key, which may be unknown, or empty if the variable lacks the CAPSTAN_ prefix
    */
   static Optional<String> keyOfVariable(String variable) {
     if (!variable.startsWith(ENVIRONMENT_PREFIX)) {

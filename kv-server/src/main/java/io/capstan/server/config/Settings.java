@@ -7,9 +7,9 @@ import java.util.Map;
 import java.util.function.Function;
 import java.util.stream.Stream;
 
-/** The registry: every setting there is. Thread safety: immutable. */
+/** The registry of all settings. Immutable. */
 public final class Settings {
-  /** In the order in which help and docs list them. */
+  /** All sections, in the order of the help text and the documentation. */
   public static final List<Section> SECTIONS =
       List.of(
           NodeConfig.SECTION,
@@ -31,12 +31,12 @@ public final class Settings {
 
   private Settings() {}
 
-  /** Every setting, section by section. */
+  /** Returns all settings, in section order. */
   public static Stream<Setting<?>> all() {
     return SECTIONS.stream().flatMap(section -> section.settings().stream());
   }
 
-  /** Every relation, section by section. */
+  /** Returns all constraints between settings, in section order. */
   public static Stream<Relation<?>> relations() {
     return SECTIONS.stream().flatMap(section -> section.relations().stream());
   }

@@ -13,26 +13,25 @@ import java.util.TreeSet;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The three places where an operator sets things, merged: a flag wins over the environment, which
- * wins over the file. A key that no setting has is refused wherever it stands. Thread safety:
- * stateless.
+ * The merger of the three configuration sources. Flags override the environment, which overrides
+ * the file. An unknown key is rejected in every source. Stateless.
  */
 final class Sources {
-  /** Read from the working directory when no other file is named; it need not exist. */
+  /** The optional file that is read from the working directory if no other file is named. */
   static final String DEFAULT_FILE = "capstan.properties";
 
-  /** The key that names the file; not a setting, since the file cannot set it. */
+  /** The key that names the file. It is not a setting, because the file cannot set it. */
   static final String FILE_KEY = "config";
 
   private Sources() {}
 
   /**
-   * Merges what was given.
+   * Merges the values from all sources.
    *
-   * @param flags by key, from {@link Flags}
-   * @param environment all variables of the process
-   * @param workingDirectory where a relative file name starts
-   * @throws ConfigException for an unknown key, or a named file that cannot be read
+   * @param flags the values from {@link Flags}, by key
+   * @param environment the process environment
+   * @param workingDirectory the base for a relative file name
+   * @throws ConfigException if a key is unknown or the file cannot be read
    */
   static Map<String, Given> merge(
       Map<String, Given> flags, Map<String, String> environment, Path workingDirectory) {
@@ -93,7 +92,7 @@ final class Sources {
     given.put(key, value);
   }
 
-  /** Refuses a key that no setting has. */
+  /** Rejects an unknown key, suggesting the closest known one. */
   static void refuseUnknown(String key, String origin) {
     if (key.equals(FILE_KEY) || Settings.byKey().containsKey(key)) {
       return;

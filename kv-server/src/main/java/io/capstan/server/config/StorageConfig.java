@@ -3,12 +3,12 @@ package io.capstan.server.config;
 import java.util.List;
 
 /**
- * How much memory and disk the rows may take.
+ * Memory and disk limits of the row stores.
  *
- * @param memtableBytes rows held in memory before they are written out
- * @param blockCacheBytes blocks of row files held in memory
- * @param diskReservePercent writes are refused when less of the disk than this is free, or less
- *     than the node may write without being asked
+ * @param memtableBytes the size of a memtable
+ * @param blockCacheBytes the size of the block cache
+ * @param diskReservePercent the percentage of free disk space below which writes are rejected; the
+ *     reserve is larger if memtables and requests in flight need more
  */
 public record StorageConfig(long memtableBytes, long blockCacheBytes, int diskReservePercent) {
   static final Setting<Long> MEMTABLE =

@@ -4,17 +4,17 @@ import java.time.Duration;
 import java.util.List;
 
 /**
- * How long this node waits for what.
+ * The node's timeouts and intervals.
  *
- * @param requestDeadlineMax a request that names a longer deadline, or none, gets this one
- * @param sessionWaitMax a SESSION or BOUNDED read waits this long for the replica to catch up
- * @param termCheck one round of a STRONG read
- * @param freshnessInterval a follower asks this often how fresh it is
- * @param peerHello first call on a connection between nodes
- * @param peerCall any other call between nodes
- * @param join adding this node to a cluster, one attempt
- * @param diskCheckInterval the free disk space is looked at this often
- * @param drain a node that stops waits this long for what it has accepted
+ * @param requestDeadlineMax maximum request deadline, also used for requests that set none
+ * @param sessionWaitMax how long a SESSION or BOUNDED read waits for the replica to catch up
+ * @param termCheck timeout of one leadership confirmation for STRONG reads
+ * @param freshnessInterval how often a follower asks the leader for its staleness bound
+ * @param peerHello timeout of the handshake between nodes
+ * @param peerCall timeout of other calls between nodes
+ * @param join timeout of one attempt to join a cluster
+ * @param diskCheckInterval how often free disk space is checked
+ * @param drain how long a stopping node waits for requests in flight
  */
 public record Timeouts(
     Duration requestDeadlineMax,

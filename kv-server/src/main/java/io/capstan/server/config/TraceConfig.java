@@ -5,9 +5,9 @@ import java.util.List;
 import java.util.Optional;
 
 /**
- * What the node shows of requests that their senders trace.
+ * Settings for exporting the spans of traced requests.
  *
- * @param endpoint where spans are sent; empty: none are made
+ * @param endpoint the collector's URL, or empty to disable tracing
  */
 public record TraceConfig(Optional<URI> endpoint) {
   static final Setting<Optional<URI>> ENDPOINT =

@@ -3,18 +3,18 @@ package io.capstan.server.config;
 import java.util.function.Function;
 
 /**
- * What the text of a setting may be.
+ * The type of a setting, which parses and validates its text.
  *
- * @param name the type's name in messages and docs, such as {@code duration}
- * @param allowed the accepted texts, such as {@code 50ms to 1min}
- * @param parser turns a text into a value; throws IllegalArgumentException for any other text
+ * @param name the type's name in messages and documentation, such as {@code duration}
+ * @param allowed a description of the accepted values, such as {@code 50ms to 1min}
+ * @param parser converts text to a value; throws IllegalArgumentException for invalid text
  */
 public record ValueType<T>(String name, String allowed, Function<String, T> parser) {
   /**
-   * Reads a text.
+   * Parses a value.
    *
-   * @throws IllegalArgumentException when the text is not allowed; the message names the text, the
-   *     type and what is allowed
+   * @throws IllegalArgumentException if the text is invalid; the message names the text, the type
+   *     and the allowed values
    */
   public T parse(String text) {
     try {

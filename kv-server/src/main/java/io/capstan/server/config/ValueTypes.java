@@ -11,13 +11,13 @@ import java.util.Optional;
 import java.util.regex.Pattern;
 import java.util.stream.Collectors;
 
-/** The types that settings have. Thread safety: all of them are immutable. */
+/** Factories for the types of settings. All types are immutable. */
 final class ValueTypes {
   private static final Pattern NAME = Pattern.compile("[a-z0-9-]{1,32}");
 
   private ValueTypes() {}
 
-  /** A whole number, bounds included. */
+  /** Returns an integer type with inclusive bounds. */
   static ValueType<Integer> integer(int min, int max) {
     return new ValueType<>(
         "whole number",
@@ -25,7 +25,7 @@ final class ValueTypes {
         text -> inRange(Integer.parseInt(text), min, max).intValue());
   }
 
-  /** Per cent of a whole, the sign optional, bounds included. */
+  /** Returns a percentage type with inclusive bounds. The percent sign is optional. */
   static ValueType<Integer> percent(int min, int max) {
     return new ValueType<>(
         "percentage",
@@ -33,7 +33,7 @@ final class ValueTypes {
         text -> inRange(Integer.parseInt(withoutSuffix(text, "%")), min, max).intValue());
   }
 
-  /** A number of bytes with a binary unit, bounds included. */
+  /** Returns a size type with binary units and inclusive bounds. */
   static ValueType<Long> bytes(String min, String max) {
     long least = Quantities.parseBytes(min);
     long most = Quantities.parseBytes(max);
@@ -43,7 +43,7 @@ final class ValueTypes {
         text -> inRange(Quantities.parseBytes(text), least, most));
   }
 
-  /** A length of time with its unit, bounds included. */
+  /** Returns a duration type with inclusive bounds. */
   static ValueType<Duration> duration(String min, String max) {
     Duration least = Quantities.parseDuration(min);
     Duration most = Quantities.parseDuration(max);
@@ -57,7 +57,7 @@ final class ValueTypes {
     return new ValueType<>("boolean", "true or false", ValueTypes::parseBoolean);
   }
 
-  /** One of an enum's constants, written in lower case with dashes. */
+  /** Returns a type for an enum's constants, written in lowercase with dashes. */
   static <E extends Enum<E>> ValueType<E> oneOf(Class<E> constants) {
     List<E> all = List.of(constants.getEnumConstants());
     String allowed = all.stream().map(ValueTypes::spelled).collect(Collectors.joining(", "));
@@ -71,17 +71,16 @@ final class ValueTypes {
                 .orElseThrow(IllegalArgumentException::new));
   }
 
-  /** A name of a node, zone or cluster. */
+  /** Returns the type for names of nodes, zones and clusters. */
   static ValueType<String> name() {
     return new ValueType<>("name", "1 to 32 characters from a-z, 0-9 and -", ValueTypes::parseName);
   }
 
-  /** A host name or address to listen on. */
+  /** Returns the type for a host name or IP address. */
   static ValueType<String> host() {
     return new ValueType<>("host", "a host name or an IP address", ValueTypes::parseHost);
   }
 
-  /** A host, or nothing. */
   static ValueType<Optional<String>> optionalHost() {
     return new ValueType<>(
         "host",
@@ -93,7 +92,6 @@ final class ValueTypes {
     return new ValueType<>("path", "a path in the file system", ValueTypes::parsePath);
   }
 
-  /** A path, or nothing. */
   static ValueType<Optional<Path>> optionalPath() {
     return new ValueType<>(
         "path",
@@ -101,7 +99,7 @@ final class ValueTypes {
         text -> text.isEmpty() ? Optional.empty() : Optional.of(parsePath(text)));
   }
 
-  /** Of a web server, or nothing. */
+  /** Returns the type for an optional HTTP or HTTPS URL. */
   static ValueType<Optional<URI>> optionalUrl() {
     return new ValueType<>(
         "URL",
@@ -113,7 +111,6 @@ final class ValueTypes {
     return new ValueType<>("address", "host:port with a port of 1 to 65535", HostPort::parse);
   }
 
-  /** An address, or nothing. */
   static ValueType<Optional<HostPort>> optionalHostPort() {
     return new ValueType<>(
         "address",
@@ -125,7 +122,7 @@ final class ValueTypes {
     return new ValueType<>("node", "id=host:port", InitialNode::parse);
   }
 
-  /** A keyspace and its number. */
+  /** Returns the type for a {@code keyspace=number} pair. */
   static ValueType<Map.Entry<String, Integer>> quota(int max) {
     return new ValueType<>(
         "quota",
@@ -141,7 +138,7 @@ final class ValueTypes {
     return new ValueType<>("fault", "name or name=argument", Fault::parse);
   }
 
-  /** Elements separated by commas; an empty text is an empty list. */
+  /** Returns a comma-separated list type. Empty text is an empty list. */
   static <T> ValueType<List<T>> listOf(ValueType<T> element) {
     return new ValueType<>(
         "list of " + element.name() + "s",

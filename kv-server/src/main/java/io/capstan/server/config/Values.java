@@ -7,17 +7,17 @@ import java.util.Map;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The value of every setting on this node, and where it came from. Thread safety: immutable.
+ * The parsed values of all settings on this node. Immutable.
  *
- * <p>Construction checks each text against its type and each relation; the messages name the
- * source, since an operator has three places to look.
+ * <p>Construction validates each value and each relation. The error for an invalid value names its
+ * source, because an operator has three places to look.
  */
 public final class Values {
   /**
-   * A text given by an operator.
+   * A value supplied by an operator.
    *
    * @param text the value as written
-   * @param origin where it was written: a flag, a variable, or a file and key
+   * @param origin the flag, the environment variable, or the file and key that supplied the value
    */
   public record Given(String text, String origin) {}
 
@@ -31,10 +31,11 @@ public final class Values {
   }
 
   /**
-   * Checks and reads what was given; settings not given have their defaults.
+   * Parses and validates the given values, using defaults for the other settings.
    *
-   * @param given by key; the keys are known
-   * @throws ConfigException when a text or a relation is not allowed, or a required one is missing
+   * @param given the values by key; all keys must be known
+   * @throws ConfigException if a value is invalid, a relation is violated, or a required setting is
+   *     missing
    */
   static Values of(Map<String, Given> given) {
     Values values = new Values(given);
@@ -48,14 +49,14 @@ public final class Values {
     return values;
   }
 
-  /** The value of a setting. */
-  // Sound: a setting's parsed value was made by that same setting's type.
+  /** Returns the value of a setting. */
+  // The cast is safe: each value was parsed by its own setting's type.
   @SuppressWarnings("unchecked")
   public <T> T get(Setting<T> setting) {
     return (T) found(setting).value();
   }
 
-  /** The value as it was written. */
+  /** Returns a setting's value as it was written. */
   String text(Setting<?> setting) {
     return found(setting).text();
   }

@@ -1,8 +1,8 @@
 /**
- * What an operator may set, as data: each setting is declared once, with its type, default and
- * reason, and the command line, the environment, the file, {@code --help} and docs/configuration.md
- * all follow from that declaration. The rest of the server sees one immutable record per concern
- * and never a key or a text.
+ * Server configuration. Each setting is declared once, with its type, default and rationale. The
+ * flags, environment variables, file keys, {@code --help} and docs/configuration.md are all derived
+ * from that declaration. The rest of the server sees only immutable records, never keys or raw
+ * text.
  */
 @NullMarked
 package io.capstan.server.config;

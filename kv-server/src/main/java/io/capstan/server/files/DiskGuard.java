@@ -10,13 +10,13 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Whether the disk has room for more writes.
+ * A monitor of free disk space that decides whether writes are allowed.
  *
- * <p>Writes are refused when less than the reserve is free, and allowed again when a hundredth of
- * the disk more than the reserve is: without the gap, a node at the edge would change its mind with
- * every compaction. A disk that cannot be measured changes nothing; its writes fail soon enough.
+ * <p>Writes are rejected when free space falls below the reserve, and allowed again when it exceeds
+ * the reserve by 1% of the disk. This hysteresis keeps a nearly full node from flapping with every
+ * compaction. A failed measurement leaves the state unchanged; writes to a broken disk fail anyway.
  *
- * <p>Thread safety: safe for use by several threads; {@link #writesAllowed} is one volatile read.
+ * <p>Thread safety: safe for concurrent use; {@link #writesAllowed} is a single volatile read.
  */
 public final class DiskGuard implements AutoCloseable {
   private static final Logger LOG = LoggerFactory.getLogger(DiskGuard.class);
@@ -32,10 +32,10 @@ public final class DiskGuard implements AutoCloseable {
   private volatile long totalBytes;
 
   /**
-   * Measures once, then at every interval.
+   * Measures the disk immediately, and then periodically.
    *
-   * @param path on the disk to be watched
-   * @param scheduler runs the checks; they take one system call each
+   * @param path any path on the disk to monitor
+   * @param scheduler runs the checks, which are cheap
    */
   public DiskGuard(
       FileOps files,
@@ -51,32 +51,37 @@ public final class DiskGuard implements AutoCloseable {
     checks = scheduler.scheduleWithFixedDelay(this::check, nanos, nanos, TimeUnit.NANOSECONDS);
   }
 
-  /** False while the disk is too full for more rows. */
+  /** Returns false while the disk is too full for writes. */
   public boolean writesAllowed() {
     return writesAllowed;
   }
 
-  /** Whether work that can wait may use more of the disk: it leaves twice the reserve. */
+  /**
+   * Returns true if at least twice the reserve is free, so that deferrable work may use more space.
+   */
   public boolean hasPlenty() {
     return writesAllowed && usableBytes >= 2 * reserve.of(totalBytes);
   }
 
-  /** Bytes free beyond the reserve at the last check; below 0 when less is free. */
+  /**
+   * Returns the free bytes beyond the reserve at the last check; negative if less than the reserve
+   * is free.
+   */
   public long spareBytes() {
     return usableBytes - reserve.of(totalBytes);
   }
 
-  /** Bytes free at the last check. */
+  /** Returns the free bytes at the last check. */
   public long usableBytes() {
     return usableBytes;
   }
 
-  /** Size of the disk at the last check, in bytes; 0 when it could not be measured. */
+  /** Returns the disk's capacity in bytes at the last check, or 0 if it could not be measured. */
   public long totalBytes() {
     return totalBytes;
   }
 
-  /** For the client whose write is refused. */
+  /** Returns the error message for a rejected write. */
   public String refusal() {
     return "the disk of this node has %d of %d bytes free, below the reserve of %d; free some space"
         .formatted(usableBytes, totalBytes, reserve.of(totalBytes));

@@ -6,12 +6,12 @@ import java.util.List;
 import java.util.Optional;
 
 /**
- * What the node does with files outside its stores.
+ * The file operations that a node performs outside its stores.
  *
- * <p>Thread safety: implementations are safe for use by several threads.
+ * <p>Thread safety: implementations are safe for concurrent use.
  */
 public interface FileOps {
-  /** The machine's own files. */
+  /** Returns the implementation backed by the real file system. */
   static FileOps system() {
     return new SystemFileOps();
   }
@@ -21,37 +21,36 @@ public interface FileOps {
    */
   void createDirectories(Path directory) throws IOException;
 
-  /** The names of what is in a directory, in no order. */
+  /** Returns the names of a directory's entries, in no particular order. */
   List<String> list(Path directory) throws IOException;
 
-  /** The whole content; empty when there is no such file. */
+  /** Returns a file's entire content, or empty if the file does not exist. */
   Optional<byte[]> read(Path file) throws IOException;
 
   /**
-   * Replaces the whole content, or makes the file. When it returns, the new content survives a loss
-   * of power; when it fails or the power goes, the file has its old content or the new, never a
-   * mix.
+   * Atomically creates or replaces a file. On return, the new content is durable. After a failure
+   * or power loss, the file has either its old or its new content, never a mix.
    */
   void writeAtomically(Path file, byte[] content) throws IOException;
 
-  /** Removes a file; one that is not there is no error. */
+  /** Deletes a file if it exists. */
   void delete(Path file) throws IOException;
 
-  /** Bytes that this process may still write to the disk that holds a path. */
+  /** Returns the bytes available to this process on the disk that holds the path. */
   long usableBytes(Path path) throws IOException;
 
-  /** The size, in bytes, of the disk that holds a path. */
+  /** Returns the capacity in bytes of the disk that holds the path. */
   long totalBytes(Path path) throws IOException;
 
   /**
-   * Locks a file against all other users on this machine, making it if needed. The lock ends with
-   * {@link Lock#close}, and with the process, however it ends.
+   * Acquires an exclusive lock on a file, creating the file if needed. The lock is released by
+   * {@link Lock#close} or when the process exits for any reason.
    *
-   * @return empty when another process, or this one, has the lock
+   * @return the lock, or empty if this or another process already holds it
    */
   Optional<Lock> lock(Path file) throws IOException;
 
-  /** A lock that is held. */
+  /** An acquired file lock. */
   interface Lock extends AutoCloseable {
     @Override
     void close() throws IOException;

@@ -10,20 +10,20 @@ import java.util.regex.Pattern;
 import java.util.zip.CRC32C;
 
 /**
- * Whose directory it is. Written when the directory is new; only an upgrade or a recovery changes
- * it.
+ * The owner of a data directory. It is written when the directory is created, and changed only by
+ * an upgrade or a recovery.
  *
- * <p>The disk incarnation tells one life of a node's disk from the next: a node that lost its disk
- * comes back under a new one, and what the old one voted for or acknowledged is not expected of it
- * (protocols.md R4).
+ * <p>The disk incarnation distinguishes successive disks of a node. A node that has lost its disk
+ * returns with a new incarnation, and is not expected to remember the old one's votes or
+ * acknowledgments (protocols.md R4).
  *
- * <p>As a file: one {@code name=value} per line in UTF-8, the last of them the CRC-32C of the bytes
- * above it, in 8 hexadecimal digits.
+ * <p>The file is UTF-8 text with one {@code name=value} pair per line. The last line holds the
+ * CRC-32C of the preceding bytes as 8 hexadecimal digits.
  *
- * @param clusterId the cluster it belongs to
- * @param nodeId the node it belongs to
- * @param incarnation of the disk, 16 hexadecimal digits
- * @param format of everything in the directory
+ * @param clusterId the cluster that owns the directory
+ * @param nodeId the node that owns the directory
+ * @param incarnation the disk incarnation, 16 hexadecimal digits
+ * @param format the on-disk format of the directory
  */
 public record Identity(String clusterId, String nodeId, String incarnation, int format) {
   /** The format of a new directory, which releases 1 and 2 read too. */
@@ -42,17 +42,17 @@ public record Identity(String clusterId, String nodeId, String incarnation, int 
     }
   }
 
-  /** The identity of a new directory, with an incarnation of its own. */
+  /** Creates the identity of a new directory, with a random incarnation. */
   public static Identity create(String clusterId, String nodeId, RandomGenerator random) {
     return new Identity(clusterId, nodeId, "%016x".formatted(random.nextLong()), FORMAT);
   }
 
-  /** The name of this node's replicas in Raft groups (protocols.md R4). */
+  /** Returns the ID of this node's replicas in Raft groups (protocols.md R4). */
   public String peerId() {
     return nodeId + "." + incarnation;
   }
 
-  /** As a file. */
+  /** Returns the content of the identity file. */
   public byte[] toBytes() {
     String body =
         "format=%d\ncluster=%s\nnode=%s\nincarnation=%s\n"
@@ -61,9 +61,9 @@ public record Identity(String clusterId, String nodeId, String incarnation, int 
   }
 
   /**
-   * Reads a file.
+   * Parses an identity file of any format.
    *
-   * @return empty when the bytes are not those of an undamaged identity, of whatever format
+   * @return the identity, or empty if the bytes are malformed or corrupt
    */
   public static Optional<Identity> parse(byte[] bytes) {
     String text = new String(bytes, UTF_8);

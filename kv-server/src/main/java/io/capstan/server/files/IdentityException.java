@@ -1,8 +1,8 @@
 package io.capstan.server.files;
 
 /**
- * A directory that this node must not use: it is another node's, another process has it, or its
- * identity cannot be trusted. The message is for the operator and says what to do.
+ * Thrown if a node must not use a data directory because it belongs to another node, is locked by
+ * another process, or has an untrustworthy identity. The message tells the operator what to do.
  */
 public final class IdentityException extends RuntimeException {
   public IdentityException(String message) {

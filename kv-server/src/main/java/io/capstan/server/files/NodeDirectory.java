@@ -10,22 +10,22 @@ import java.util.Set;
 import java.util.function.Supplier;
 
 /**
- * The directory of one node, open and locked. Everything that the node keeps is in it:
+ * A node's open and locked data directory, which holds all of its persistent state.
  *
  * <pre>
- *   IDENTITY   whose it is
+ *   IDENTITY   the owning cluster and node
  *   LOCK       locked while a process uses the directory
- *   pid        that process
+ *   pid        the ID of that process
  *   strong/    rows of STRONG keyspaces
  *   eventual/  rows of EVENTUAL keyspaces
  *   raft/      logs of the Raft groups
- *   copies/    shards that are being copied from other nodes
- *   way-back   whether the node can go back to the first release
+ *   copies/    shard snapshots being received from other nodes
+ *   way-back   whether the node can be downgraded to release 1
  *   native/    RocksDB's native library, a cache that may be deleted
- *   logs/      log files for people
+ *   logs/      diagnostic log files
  * </pre>
  *
- * <p>Thread safety: immutable, but for {@link #close}, which is called once.
+ * <p>Thread safety: immutable except for {@link #close}, which is called once.
  */
 public final class NodeDirectory implements AutoCloseable {
   private static final String IDENTITY = "IDENTITY";
@@ -34,7 +34,7 @@ public final class NodeDirectory implements AutoCloseable {
   private static final String NATIVE = "native";
   private static final List<String> STORES = List.of("strong", "eventual", "raft");
 
-  /** Not data: a new directory may have them. */
+  /** Entries that are not data, and may exist in a new directory. */
   private static final Set<String> HARMLESS =
       Set.of(LOCK, PID, "logs", NATIVE, "lost+found", IDENTITY + ".tmp", PID + ".tmp");
 
@@ -51,14 +51,14 @@ public final class NodeDirectory implements AutoCloseable {
   }
 
   /**
-   * Opens a node's directory, making it when it is new.
+   * Opens and locks a data directory, initializing it if it is new.
    *
-   * @param clusterId the cluster that the node is configured for
-   * @param nodeId the node's configured id
+   * @param clusterId the configured cluster ID
+   * @param nodeId the configured node ID
    * @param newIdentity called only for a new directory
-   * @param pid of this process
-   * @throws IdentityException when the node must not use the directory
-   * @throws IOException when the disk fails
+   * @param pid the ID of this process
+   * @throws IdentityException if the node must not use the directory
+   * @throws IOException if a disk operation fails
    */
   public static NodeDirectory open(
       FileOps files,
@@ -87,9 +87,9 @@ public final class NodeDirectory implements AutoCloseable {
   }
 
   /**
-   * Whose directory it is, without opening it.
+   * Reads a directory's identity without locking the directory.
    *
-   * @throws IdentityException when it is not a node's, or its identity is damaged
+   * @throws IdentityException if the path is not a data directory or its identity is corrupt
    */
   public static Identity identity(FileOps files, Path root) throws IOException {
     Path file = root.resolve(IDENTITY);
@@ -101,7 +101,7 @@ public final class NodeDirectory implements AutoCloseable {
     return Identity.parse(bytes).orElseThrow(() -> damaged(file));
   }
 
-  /** Gives the disk another identity, from the next start on, and no way back. */
+  /** Replaces the identity, effective from the next start, and rules out a downgrade. */
   public void replaceIdentity(Identity next) throws IOException {
     WayBack.close(files, this);
     files.writeAtomically(root.resolve(IDENTITY), next.toBytes());
@@ -120,9 +120,9 @@ public final class NodeDirectory implements AutoCloseable {
   }
 
   /**
-   * Refuses to serve from a directory that is about to become another cluster's.
+   * Checks that no disaster recovery is in progress in this directory.
    *
-   * @throws IdentityException when a recovery has begun and has not ended
+   * @throws IdentityException if a recovery was started and has not finished
    */
   public void requireNoRecovery() throws IOException {
     if (files.read(recovery()).isPresent()) {
@@ -132,7 +132,7 @@ public final class NodeDirectory implements AutoCloseable {
     }
   }
 
-  /** The directory itself, absolute or relative as it was given. */
+  /** Returns the directory's path as it was given, absolute or relative. */
   public Path root() {
     return root;
   }
@@ -149,27 +149,29 @@ public final class NodeDirectory implements AutoCloseable {
     return root.resolve("raft");
   }
 
-  /** For copies of other nodes' shards, while they are made. It need not exist. */
+  /** Returns the staging directory for incoming shard snapshots. It need not exist. */
   public Path copies() {
     return root.resolve("copies");
   }
 
-  /** For a copy of another node's metadata, until it is installed. It need not exist. */
+  /** Returns the staging file for an incoming metadata snapshot. It need not exist. */
   public Path metadataCopy() {
     return root.resolve("metadata-copy");
   }
 
-  /** For what backups read, while they do. It need not exist. */
+  /** Returns the directory for backup checkpoints. It need not exist. */
   public Path checkpoints() {
     return root.resolve("checkpoints");
   }
 
-  /** Exists while a recovery without the other nodes is under way. */
+  /** Returns the file that exists while a disaster recovery is in progress. */
   public Path recovery() {
     return root.resolve("recovery");
   }
 
-  /** Says whether the node can go back to the first release. It need not exist. */
+  /**
+   * Returns the file that records whether a downgrade to release 1 is possible. It need not exist.
+   */
   public Path wayBack() {
     return root.resolve("way-back");
   }
@@ -183,7 +185,7 @@ public final class NodeDirectory implements AutoCloseable {
     return root.resolve(NATIVE);
   }
 
-  /** Gives the directory free for another process. */
+  /** Deletes the PID file and releases the lock. */
   @Override
   public void close() throws IOException {
     try {

@@ -17,7 +17,10 @@ public final class PrivateFiles {
     return attributes(path, "rwx------");
   }
 
-  /** Opens a file. One that exists keeps its permissions. */
+  /**
+   * Opens a file, creating it with owner-only permissions if requested. An existing file keeps its
+   * permissions.
+   */
   public static FileChannel open(Path file, Set<? extends OpenOption> options) throws IOException {
     return FileChannel.open(file, options, attributes(file, "rw-------"));
   }

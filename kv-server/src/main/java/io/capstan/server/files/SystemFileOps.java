@@ -21,7 +21,7 @@ import java.util.Set;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
-/** The machine's own files. Thread safety: safe for use by several threads. */
+/** File operations on the real file system. Safe for concurrent use. */
 final class SystemFileOps implements FileOps {
   private record Disk(Path path, FileStore store) {}
 
@@ -75,7 +75,7 @@ final class SystemFileOps implements FileOps {
       while (remaining.hasRemaining()) {
         channel.write(remaining);
       }
-      // Before the rename: otherwise the name may survive a loss of power, and the content not.
+      // Sync before the rename, or the name could survive a power loss without the content.
       channel.force(true);
     }
     Files.move(temporary, file, StandardCopyOption.ATOMIC_MOVE);
@@ -97,7 +97,10 @@ final class SystemFileOps implements FileOps {
     return store(path).getTotalSpace();
   }
 
-  /** To find it, Java reads the table of all mounts. The sizes are read anew each time. */
+  /**
+   * Returns the path's file store, cached because the lookup reads the whole mount table. Sizes are
+   * not cached.
+   */
   private FileStore store(Path path) throws IOException {
     Disk known = lastDisk;
     if (known == null || !known.path().equals(path)) {
@@ -129,7 +132,7 @@ final class SystemFileOps implements FileOps {
     }
   }
 
-  /** Makes the names in a directory durable. */
+  /** Syncs a directory to make its entries durable. */
   private static void forceDirectory(@Nullable Path directory) throws IOException {
     if (directory != null) {
       try (FileChannel channel = FileChannel.open(directory, READ)) {

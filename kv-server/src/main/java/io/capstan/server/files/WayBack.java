@@ -11,23 +11,24 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Whether a node can go back to the first release, commit 53c4fc9, that its directory comes from.
+ * The guard that keeps a directory created by release 1 (commit 53c4fc9) eligible for a downgrade.
  *
- * <p>That release stops at what it does not know, and opens a Raft log only with its first entry.
- * So while the way back is open, the node writes nothing that is new since then, and keeps its logs
- * whole. An operator closes it, for good.
+ * <p>Release 1 halts on data that it does not understand, and can open a Raft log only if the log
+ * still has its first entry. While the guard is open, the node therefore writes nothing introduced
+ * since release 1 and does not truncate its logs. An operator closes the guard permanently by
+ * finishing the upgrade.
  *
- * <p>Thread safety: safe for use by several threads.
+ * <p>Thread safety: safe for concurrent use.
  */
 public final class WayBack {
   private static final Logger LOG = LoggerFactory.getLogger(WayBack.class);
   private static final byte[] OPEN = "open\n".getBytes(UTF_8);
   private static final byte[] CLOSED = "closed\n".getBytes(UTF_8);
 
-  /** Every release since the first one makes this file before it writes anything. */
+  /** Every release after release 1 creates this file before it writes anything else. */
   private static final String MADE_SINCE = "eventual.synced";
 
-  // RocksDB's: it names the files that belong to the store.
+  // Every RocksDB store has this file, which identifies the store's other files.
   private static final String ANY_STORE_HAS = "CURRENT";
 
   private final FileOps files;
@@ -40,10 +41,14 @@ public final class WayBack {
     this.open = open;
   }
 
-  /** Finds out whose directory it was. Called before the stores in it are opened. */
+  /**
+   * Determines whether the directory can be downgraded. Must be called before the stores are
+   * opened.
+   */
   public static WayBack of(FileOps files, NodeDirectory directory) throws IOException {
     Optional<byte[]> noted = files.read(directory.wayBack());
-    if (noted.isEmpty()) { // once and for all: later nobody could tell
+    // Record the result now, because it cannot be determined once the stores have been opened.
+    if (noted.isEmpty()) {
       noted = Optional.of(isOfFirstRelease(files, directory) ? OPEN : CLOSED);
       files.writeAtomically(directory.wayBack(), noted.get());
     }
@@ -68,7 +73,7 @@ public final class WayBack {
     return open;
   }
 
-  /** Why this node does nothing that is new; empty: it does. */
+  /** Returns the error for features newer than release 1, or empty if they are allowed. */
   public Optional<CapstanException> refusal() {
     return open
         ? Optional.of(
@@ -79,7 +84,7 @@ public final class WayBack {
         : Optional.empty();
   }
 
-  /** From now on the node may write what the first release cannot read. */
+  /** Permanently allows the node to write data that release 1 cannot read. */
   public synchronized void close() throws IOException {
     if (open) {
       files.writeAtomically(directory.wayBack(), CLOSED);
@@ -88,7 +93,7 @@ public final class WayBack {
     }
   }
 
-  /** The same for the directory of a node that does not run. */
+  /** Permanently rules out a downgrade for the directory of a stopped node. */
   static void close(FileOps files, NodeDirectory directory) throws IOException {
     files.writeAtomically(directory.wayBack(), CLOSED);
   }

@@ -1,6 +1,6 @@
 /**
- * The node's directory: whose it is, that only one process uses it, and how full its disk is. All
- * of it goes through {@link FileOps}, so that tests can fill, break and cut the disk.
+ * The node's data directory: its identity, its lock, and free disk space. File access goes through
+ * {@link FileOps}, so that tests can simulate a full disk, I/O errors and power loss.
  */
 @NullMarked
 package io.capstan.server.files;

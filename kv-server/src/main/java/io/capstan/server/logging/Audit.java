@@ -4,12 +4,9 @@ import io.capstan.runtime.Ticker;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
-/**
- * What administrators did, and what was refused to whom. It has log files of its own, besides the
- * others.
- */
+/** The audit log of administrative actions and denied requests. It is written to separate files. */
 public final class Audit {
-  /** Writes the audit log. */
+  /** The name of the audit logger. */
   static final String LOGGER = "io.capstan.audit";
 
   private static final Logger LOG = LoggerFactory.getLogger(LOGGER);
@@ -20,18 +17,18 @@ public final class Audit {
   private Audit() {}
 
   /**
-   * Notes what was done.
+   * Records an action that was authorized.
    *
-   * @param who for a person
-   * @param address where the connection comes from; empty: not known
+   * @param who a human-readable description of the caller
+   * @param address the caller's remote address, or empty if unknown
    */
   public static void allowed(String who, String address, String action) {
     LOG.info("{}", plain("allowed: %s from %s: %s".formatted(who, place(address), action)));
   }
 
   /**
-   * Notes what was not done, and why. What is refused again and again is noted once a minute, with
-   * how often it was: nobody can push out the lines of others.
+   * Records a denied action and the reason. Identical denials are logged once per minute with a
+   * count, so that a caller cannot flood the log and rotate out other entries.
    */
   public static void refused(String who, String address, String action, String because) {
     String line =
@@ -39,7 +36,7 @@ public final class Audit {
     REFUSALS.note(line).ifPresent(noted -> LOG.warn("{}", noted));
   }
 
-  /** One line, not too long, without characters that a terminal heeds. */
+  /** Replaces control characters and truncates the text, so that it is one bounded line. */
   private static String plain(String text) {
     String line = text.replaceAll("\\p{Cntrl}", " ");
     return line.length() > LINE_MAX ? line.substring(0, LINE_MAX) + "…" : line;

@@ -7,7 +7,7 @@ import ch.qos.logback.classic.spi.ILoggingEvent;
 import ch.qos.logback.core.encoder.Encoder;
 import io.capstan.server.config.LogConfig;
 
-/** How one log event becomes bytes. */
+/** Factories for the Logback encoders of the log files and the console. */
 final class Encoders {
   private static final String CONSOLE_PATTERN = "%d{HH:mm:ss.SSS} %-5level %msg%n";
   private static final String FILE_PATTERN =
@@ -22,7 +22,7 @@ final class Encoders {
     };
   }
 
-  /** Short lines, for whoever watches the node start. */
+  /** Returns the compact text encoder for the console. */
   static Encoder<ILoggingEvent> consoleText(LoggerContext context) {
     return text(context, CONSOLE_PATTERN);
   }

@@ -11,8 +11,8 @@ import java.nio.file.Path;
 import java.time.Duration;
 
 /**
- * The files of one log: {@code NAME.log} is being written, {@code NAME.1.log} is the one before it,
- * and so on up to the number kept.
+ * The rotating files of one log. {@code NAME.log} is the active file, {@code NAME.1.log} is the
+ * previous one, and so on up to the configured number.
  */
 final class LogFiles {
   private final LoggerContext context;
@@ -35,9 +35,9 @@ final class LogFiles {
   }
 
   /**
-   * Writes events to the files, and rotates them.
+   * Creates and starts an appender that writes and rotates the files.
    *
-   * @throws ConfigException when the first file cannot be opened
+   * @throws ConfigException if the active file cannot be opened
    */
   RollingFileAppender<ILoggingEvent> appender() {
     RollingFileAppender<ILoggingEvent> appender = new RollingFileAppender<>();

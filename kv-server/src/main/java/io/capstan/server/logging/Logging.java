@@ -12,14 +12,14 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Sets up logging for the process, from the configuration.
+ * The logging setup of the server process.
  *
- * <p>Capstan's own events are written from the configured level on, those of libraries from WARN
- * on, to rotating files and to the console (standard error, so that standard output stays free).
- * What uses java.util.logging (gRPC) writes WARNING and above to standard error itself.
+ * <p>Capstan's events at or above the configured level, and library events at or above WARN, go to
+ * rotating files and to standard error; standard output is not used. Libraries that use
+ * java.util.logging (gRPC) write WARNING and above directly to standard error.
  */
 public final class Logging {
-  /** How often the size of the current file is looked at. */
+  /** How often the size of the active file is checked. */
   private static final Duration SIZE_CHECK_INTERVAL = Duration.ofSeconds(1);
 
   private static final String OWN_LOGGERS = "io.capstan";
@@ -28,8 +28,8 @@ public final class Logging {
   private static final String HANDOVER = "org.apache.ratis.server.impl.TransferLeadership";
 
   /**
-   * OpenTelemetry's own complaints of a collector that is down, which come again and again; the
-   * server says it once. Held, because java.util.logging forgets what it is told about others.
+   * OpenTelemetry's logger, silenced because it repeatedly reports an unreachable collector, which
+   * the server logs once. The strong reference keeps java.util.logging from discarding the level.
    */
   private static final java.util.logging.Logger TELEMETRY =
       java.util.logging.Logger.getLogger("io.opentelemetry");
@@ -37,10 +37,10 @@ public final class Logging {
   private Logging() {}
 
   /**
-   * Replaces whatever logging was set up before.
+   * Configures logging, replacing any previous configuration.
    *
-   * @param directory of the log files; it exists
-   * @throws io.capstan.server.config.ConfigException when the log files cannot be written
+   * @param directory an existing directory for the log files
+   * @throws io.capstan.server.config.ConfigException if the log files cannot be written
    */
   public static void configure(LogConfig config, Path directory) {
     SkipDefaultConfiguration.enable();
@@ -51,21 +51,23 @@ public final class Logging {
     TELEMETRY.setLevel(java.util.logging.Level.OFF);
   }
 
-  /** The files and the levels, without the console. */
+  /** Configures the files and levels, but not the console. */
   static void configure(
       LoggerContext context, LogConfig config, Path directory, Duration sizeCheckInterval) {
     context.reset();
     var root = context.getLogger(Logger.ROOT_LOGGER_NAME);
     root.setLevel(Level.WARN);
-    // It says four times a second that a follower does not answer; here that is said once.
+    // Ratis warns of an unresponsive follower four times per second; the server logs it once.
     context.getLogger(LOG_APPENDER).setLevel(Level.ERROR);
-    // That a node which stops too does not take over; our own code says it without a stack trace.
+    // Ratis warns if the target of a leadership transfer is also stopping; the server logs that
+    // without a stack trace.
     context.getLogger(HANDOVER).setLevel(Level.ERROR);
     context.getLogger(OWN_LOGGERS).setLevel(Level.toLevel(config.level().name()));
     root.addAppender(files(context, config, directory, sizeCheckInterval, "capstan"));
     var audit = context.getLogger(Audit.LOGGER);
     audit.setLevel(Level.INFO);
-    audit.setAdditive(false); // strangers can write there
+    // Keep entries that unauthenticated callers can trigger out of the main log.
+    audit.setAdditive(false);
     audit.addAppender(files(context, config, directory, sizeCheckInterval, "audit"));
     var slow = context.getLogger(SLOW_REQUESTS);
     slow.setAdditive(false);

@@ -7,10 +7,10 @@ import java.util.Map;
 import java.util.Optional;
 
 /**
- * Lets a line through once a minute, and counts it meanwhile. Of different lines, only so many come
- * through in a minute.
+ * A rate limiter for log lines. Each distinct line passes once per minute and its repetitions are
+ * counted. The number of distinct lines per minute is also limited.
  *
- * <p>Thread safety: safe for use by several threads.
+ * <p>Thread safety: safe for concurrent use.
  */
 final class RepeatedLines {
   static final int LINES_MAX = 1_000;
@@ -19,7 +19,7 @@ final class RepeatedLines {
   private final Ticker ticker;
   private final Map<String, Integer> repeated = new LinkedHashMap<>();
 
-  /** How often each line came in the minute before this one. */
+  /** The number of occurrences of each line in the previous window. */
   private Map<String, Integer> before = Map.of();
 
   private long begun;
@@ -29,7 +29,10 @@ final class RepeatedLines {
     this.begun = ticker.nanos();
   }
 
-  /** The line, if it is to be written now, with how often it came in the minute before. */
+  /**
+   * Records a line. Returns the text to log, with the previous window's count if the line was
+   * repeated, or empty if the line is suppressed.
+   */
   synchronized Optional<String> note(String line) {
     long now = ticker.nanos();
     if (now - begun > MINUTE) {

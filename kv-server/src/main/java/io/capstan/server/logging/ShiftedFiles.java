@@ -8,16 +8,19 @@ import java.nio.file.Path;
 import java.nio.file.StandardCopyOption;
 
 /**
- * Gives each closed log file the next higher number, and drops the last. Logback's own policy takes
- * a directory's name for a part of its pattern, and fails when there is a percent sign in it.
+ * A rolling policy that increments the number of each rotated file and drops the oldest. Logback's
+ * own policy treats the directory name as part of its pattern, and fails if the name contains a
+ * percent sign.
  */
 final class ShiftedFiles extends RollingPolicyBase {
   private final Path current;
   private final int kept;
 
   /**
-   * @param current the file that is being written
-   * @param kept how many closed ones stay
+   * Creates the policy.
+   *
+   * @param current the active file
+   * @param kept the number of rotated files to keep
    */
   ShiftedFiles(Path current, int kept) {
     this.current = current;

@@ -11,7 +11,7 @@ import ch.qos.logback.core.spi.ContextAwareBase;
 public final class SkipDefaultConfiguration extends ContextAwareBase implements Configurator {
   private static volatile boolean enabled;
 
-  /** Takes effect only if Logback has not started yet. */
+  /** Enables the skip. Takes effect only if Logback has not started yet. */
   static void enable() {
     enabled = true;
   }

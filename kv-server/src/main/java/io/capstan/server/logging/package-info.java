@@ -1,4 +1,7 @@
-/** Where log events go: files of JSON lines for tools, plain lines on the console for people. */
+/**
+ * Logging setup: rotating files of JSON lines or text, plain text on the console, and the audit
+ * log.
+ */
 @NullMarked
 package io.capstan.server.logging;
 

@@ -25,7 +25,7 @@ import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
- * What a node knows of its cluster at one epoch: members, keyspaces, placement.
+ * A node's view of the cluster metadata at one epoch: members, keyspaces and placement.
  *
  * <p>Thread safety: immutable.
  */
@@ -40,7 +40,7 @@ public final class ClusterState {
   private final Map<String, UserRecord> users = new HashMap<>();
   private final Map<Integer, Purge> purges = new HashMap<>();
 
-  // A cache: all answers to one log entry have the same token.
+  // Caches the last session token, which all responses for one log entry share.
   private volatile @Nullable Seen lastSeen;
 
   public ClusterState(ClusterMetadata metadata) {
@@ -61,7 +61,7 @@ public final class ClusterState {
     }
   }
 
-  /** Is there a cluster yet? */
+  /** Returns true if the cluster has been bootstrapped. */
   public boolean formed() {
     return !metadata.getClusterId().isEmpty();
   }
@@ -74,12 +74,12 @@ public final class ClusterState {
     return metadata.getClusterId();
   }
 
-  /** What tells this cluster from others that were formed under the same name. */
+  /** Returns the value that distinguishes this cluster from others formed under the same name. */
   public long incarnation() {
     return incarnation;
   }
 
-  /** The same, of metadata that may not have it yet. */
+  /** Returns the cluster incarnation, derived from the first member if the metadata lacks it. */
   static long incarnation(ClusterMetadata metadata) {
     if (metadata.getIncarnation() != ClusterIncarnation.UNKNOWN || metadata.getNodesCount() == 0) {
       return metadata.getIncarnation();
@@ -87,12 +87,12 @@ public final class ClusterState {
     return ClusterIncarnation.of(metadata.getNodes(0).getIncarnation());
   }
 
-  /** The token of a session that has seen nothing of this cluster. */
+  /** Returns the token of a new session with this cluster. */
   public SessionToken newSession() {
     return newSession;
   }
 
-  /** The token of a session that has seen one log up to an index, as it travels. */
+  /** Returns the serialized token of a session that has seen one log up to the given index. */
   public ByteString sessionAt(long lineage, long index) {
     Seen last = lastSeen;
     if (last == null || last.lineage() != lineage || last.index() != index) {
@@ -107,9 +107,9 @@ public final class ClusterState {
   private record Seen(long lineage, long index, ByteString token) {}
 
   /**
-   * The session that a request goes on with; without a token a new one.
+   * Parses a request's session token. An empty token starts a new session.
    *
-   * @throws CapstanException TOKEN_MALFORMED, or TOKEN_FOREIGN for a session with another cluster
+   * @throws CapstanException TOKEN_MALFORMED, or TOKEN_FOREIGN if the token is from another cluster
    */
   public SessionToken session(ByteString token) {
     if (token.isEmpty()) {
@@ -137,7 +137,7 @@ public final class ClusterState {
   }
 
   /**
-   * Refuses a feature that release 2 lacks, unless {@link #hasFormat9}.
+   * Rejects a feature that release 2 lacks, unless {@link #hasFormat9}.
    *
    * @throws CapstanException VERSION_UNSUPPORTED
    */
@@ -163,7 +163,7 @@ public final class ClusterState {
     return Optional.ofNullable(users.get(name));
   }
 
-  /** Why this node may not act under its name; empty when it may, or is no member. */
+  /** Returns an error if a member has the node's ID but a different disk, and empty otherwise. */
   public Optional<CapstanException> refusal(Node node) {
     try {
       Newcomers.checkDisk(nodes(), node);
@@ -181,16 +181,16 @@ public final class ClusterState {
     return metadata.getShardsList();
   }
 
-  /** The shard that holds a key of a STRONG keyspace. */
+  /** Returns the shard that holds a key of a STRONG keyspace. */
   public Shard shardOf(Keyspace keyspace, byte[] key) {
     byte[] hashed = keyspace.getHashTags() ? HashTag.of(key) : key;
     return metadata.getShards(Shards.shardOf(hashed, metadata.getShardsCount()));
   }
 
   /**
-   * Finds a shard by its number.
+   * Returns the shard with the given ID.
    *
-   * @throws CapstanException INVALID_ARGUMENT when there is none
+   * @throws CapstanException INVALID_ARGUMENT if there is no such shard
    */
   public Shard shard(int id) {
     if (id < 0 || id >= metadata.getShardsCount()) {
@@ -202,12 +202,12 @@ public final class ClusterState {
     return metadata.getShards(id);
   }
 
-  /** The metadata's own Raft group, as a shard without slices. */
+  /** Returns the metadata's Raft group, represented as a shard without slices. */
   public Shard metadataGroup() {
     if (metadata.hasMetadataGroup()) {
       return metadata.getMetadataGroup();
     }
-    // Nothing has moved yet: the first nodes hold it, and who came later holds nothing at all.
+    // Nothing has moved yet, so the initial nodes hold the group and later nodes hold nothing.
     List<String> first = nodes().stream().map(Node::getId).filter(this::holdsAnything).toList();
     return Shard.newBuilder()
         .setLineage(MetadataTransition.metadataLineage(clusterId()))
@@ -215,12 +215,12 @@ public final class ClusterState {
         .build();
   }
 
-  /** All Raft groups: the shards, and the metadata's own. */
+  /** Returns all Raft groups: the shards and the metadata group. */
   public List<Shard> groups() {
     return Stream.concat(shards().stream(), Stream.of(metadataGroup())).toList();
   }
 
-  /** One of these. */
+  /** Returns the Raft group with the given lineage, which must exist. */
   public Shard group(long lineage) {
     return groups().stream()
         .filter(group -> group.getLineage() == lineage)
@@ -228,12 +228,15 @@ public final class ClusterState {
         .orElseThrow();
   }
 
-  /** Whether a Raft group has ever been about to move; before, its first replicas hold it. */
+  /**
+   * Returns true if a move of the Raft group has ever started. Until then, the group has its
+   * initial replicas.
+   */
   public boolean hasMoved(long lineage) {
     return metadata.getReportsList().stream().anyMatch(report -> report.getLineage() == lineage);
   }
 
-  /** Whether a node has a replica of anything, or is about to get one. */
+  /** Returns true if the node has a replica of any group or slice, or is planned to get one. */
   public boolean holdsAnything(String node) {
     Stream<Shard> groups =
         metadata.hasMetadataGroup() ? groups().stream() : metadata.getShardsList().stream();
@@ -246,12 +249,12 @@ public final class ClusterState {
                         || slice.getPlannedReplicasList().contains(node));
   }
 
-  /** Whether a node has a replica of a Raft group, or is about to get one. */
+  /** Returns true if the node has a replica of the Raft group or is receiving one. */
   public static boolean takesPart(Shard group, String node) {
     return group.getReplicasList().contains(node) || group.getNextReplicasList().contains(node);
   }
 
-  /** How many Raft groups and slices have yet to come to where they are planned. */
+  /** Returns the number of Raft groups and slices that have not reached their planned placement. */
   public long movesLeft() {
     if (!formed()) {
       return 0;
@@ -264,7 +267,7 @@ public final class ClusterState {
             .count();
   }
 
-  /** Whether a node is to hold its share of the replicas. */
+  /** Returns true if placement should assign the node its share of the replicas. */
   public boolean holdsShare(Node node) {
     return switch (node.getDuty()) {
       case DUTY_HOLDS -> true;
@@ -273,12 +276,14 @@ public final class ClusterState {
     };
   }
 
-  /** The ids of the nodes that hold a slice in EVENTUAL keyspaces, in the order of preference. */
+  /**
+   * Returns the IDs of the nodes that hold a slice of the EVENTUAL keyspaces, in preference order.
+   */
   public List<String> replicasOfSlice(int slice) {
     return holdersOfSlice(slice).placed().getReplicasList();
   }
 
-  /** Who holds a slice in EVENTUAL keyspaces, also while it moves. */
+  /** Returns the holders of a slice of the EVENTUAL keyspaces, including both sides of a move. */
   public SliceHolders holdersOfSlice(int slice) {
     if (slice < 0 || slice >= metadata.getSlicesCount()) {
       throw CapstanException.of(
@@ -289,18 +294,18 @@ public final class ClusterState {
     return new SliceHolders(metadata.getSlices(slice));
   }
 
-  /** The epoch in which a slice has last changed its holders. 0: none ever has. */
+  /** Returns the latest epoch in which any slice changed its holders, or 0 if none ever has. */
   public long slicesChanged() {
     return slicesChanged;
   }
 
-  /** Whether slices are on their way to other nodes. */
+  /** Returns true if any slice has an unfinished move. */
   public boolean slicesAreMoving() {
     return metadata.getSlicesList().stream().anyMatch(slice -> slice.getPlannedReplicasCount() > 0);
   }
 
   /**
-   * Refuses whoever acts by an earlier placement than that of a slice.
+   * Rejects a caller whose epoch predates the slice's last placement change.
    *
    * @throws CapstanException EPOCH_STALE
    */
@@ -315,9 +320,10 @@ public final class ClusterState {
   }
 
   /**
-   * The EVENTUAL keyspace of an incarnation.
+   * Returns the EVENTUAL keyspace with the given incarnation.
    *
-   * @throws CapstanException KEYSPACE_GONE, or EPOCH_STALE when this node has not heard of it yet
+   * @throws CapstanException KEYSPACE_GONE, or EPOCH_STALE if this node does not know the
+   *     incarnation yet
    */
   public Keyspace eventual(int incarnation) {
     if (Integer.compareUnsigned(incarnation, metadata.getNextIncarnation()) >= 0) {
@@ -333,27 +339,27 @@ public final class ClusterState {
     return keyspace;
   }
 
-  /** What was decided about deleted rows of an EVENTUAL keyspace (protocols.md Q4). */
+  /** Returns the tombstone GC decision for an EVENTUAL keyspace (protocols.md Q4). */
   public Purge purge(int keyspaceIncarnation) {
     return purges.getOrDefault(keyspaceIncarnation, Purge.getDefaultInstance());
   }
 
   /**
-   * How many conflicts the journal of an EVENTUAL keyspace keeps; below 0: there is no keyspace of
-   * this incarnation, or not yet.
+   * Returns the capacity of an EVENTUAL keyspace's conflict journal, or a negative value if no such
+   * keyspace is known.
    */
   public int conflictJournal(int incarnation) {
     Keyspace keyspace = eventual.get(incarnation);
     return keyspace == null ? -1 : keyspace.getOptions().getConflictJournal();
   }
 
-  /** Whether there is an EVENTUAL keyspace of this name. */
+  /** Returns true if an EVENTUAL keyspace has this name. */
   public boolean isEventual(String name) {
     Keyspace present = keyspaces.get(name);
     return present != null && present.getMode() == Mode.MODE_EVENTUAL;
   }
 
-  /** Whether an incarnation was a keyspace's, and is no more. */
+  /** Returns true if the keyspace with this incarnation has been dropped. */
   public boolean isDropped(int incarnation) {
     return Integer.compareUnsigned(incarnation, metadata.getNextIncarnation()) < 0
         && metadata.getKeyspacesList().stream()
@@ -361,11 +367,11 @@ public final class ClusterState {
   }
 
   /**
-   * Finds the keyspace that a request means.
+   * Resolves the keyspace of a request.
    *
-   * @param incarnation the life of the name that the sender knows, 0 for the present one
-   * @throws CapstanException KEYSPACE_UNKNOWN, KEYSPACE_GONE, or EPOCH_STALE when the sender knows
-   *     of a keyspace that this node has not heard of yet
+   * @param incarnation the keyspace incarnation that the sender knows, or 0 for the current one
+   * @throws CapstanException KEYSPACE_UNKNOWN, KEYSPACE_GONE, or EPOCH_STALE if the sender knows a
+   *     keyspace that this node does not know yet
    */
   public Keyspace keyspace(String name, int incarnation) {
     Keyspace present = keyspaces.get(name);
@@ -386,7 +392,7 @@ public final class ClusterState {
     return present;
   }
 
-  /** Whether there is a keyspace of this name now. */
+  /** Returns true if a keyspace currently has this name. */
   public boolean hasKeyspace(String name) {
     return keyspaces.containsKey(name);
   }

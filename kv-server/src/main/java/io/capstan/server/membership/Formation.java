@@ -19,12 +19,13 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * The first start of a cluster: each first member calls all the others until every one has said
- * which disk it is.
+ * The discovery step of cluster bootstrap. Each initial member calls all the others until every one
+ * has reported its disk incarnation.
  *
- * <p>Raft peers are named by node and disk (protocols.md R4), so nobody can open a group before it
- * knows every disk. A member whose cluster has formed already names the members it knows; a first
- * member that starts again then learns whether it is still the one they mean.
+ * <p>Raft peers are identified by node and disk incarnation (protocols.md R4), so no group can be
+ * opened until all incarnations are known. A member whose cluster has already formed responds with
+ * the member list, from which a restarting initial member learns whether the cluster still knows it
+ * by the same disk.
  *
  * <p>Thread safety: {@link #run} is called once; the calls complete on any thread.
  */
@@ -43,9 +44,9 @@ public final class Formation {
   private final CompletableFuture<List<Node>> formed = new CompletableFuture<>();
 
   /**
-   * Makes the formation of one node.
+   * Creates the discovery step for one node.
    *
-   * @param first the configured first members (id and address), this node among them
+   * @param first the configured initial members (ID and address), including this node
    */
   public Formation(
       Node self, List<Node> first, PeerClient peers, ScheduledExecutorService scheduler) {
@@ -57,10 +58,10 @@ public final class Formation {
   }
 
   /**
-   * Calls the others until all have answered, for as long as it takes.
+   * Calls the other initial members until all have responded, without a time limit.
    *
-   * @return the first members in configured order, each with its disk and all its addresses; fails
-   *     when one of them refuses this node
+   * @return the initial members in configured order, each with its disk incarnation and addresses;
+   *     fails if one of them rejects this node
    */
   public CompletionStage<List<Node>> run() {
     attempt();
@@ -68,7 +69,7 @@ public final class Formation {
   }
 
   /**
-   * Returns the new cluster's format, or 0 if a first member runs release 2. Valid after {@link
+   * Returns the new cluster's format, or 0 if an initial member runs release 2. Valid after {@link
    * #run}.
    */
   public int format() {
@@ -136,7 +137,10 @@ public final class Formation {
     answered.put(answer.getId(), answer);
   }
 
-  /** A member's present cluster would be taken over, and lose what it has. */
+  /**
+   * Throws if the peer already belongs to a cluster without this node. Bootstrapping would take
+   * over that cluster and lose its data.
+   */
   private void checkNotWithoutThisNode(Node node, List<Node> members) {
     if (members.isEmpty()
         || members.stream().anyMatch(member -> member.getId().equals(self.getId()))) {

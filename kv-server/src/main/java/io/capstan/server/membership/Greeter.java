@@ -13,10 +13,10 @@ import java.util.function.IntSupplier;
 import java.util.function.Supplier;
 
 /**
- * Answers nodes that introduce themselves: whether they are peers, and whether they are who they
- * say.
+ * The server side of the peer handshake. It verifies that a caller belongs to this cluster and is
+ * the node that it claims to be.
  *
- * <p>Thread safety: safe for use by several threads.
+ * <p>Thread safety: safe for concurrent use.
  */
 public final class Greeter {
   private final Greeting greeting;
@@ -27,13 +27,15 @@ public final class Greeter {
   private final IntSupplier leads;
 
   /**
-   * Makes the greeter of one node.
+   * Creates the handshake handler of one node.
    *
-   * @param expected the configured first members (id and address), until there is a cluster
-   * @param recovering whether this node's log may have yet to say who belongs to the cluster: until
-   *     then it can judge nobody
-   * @param arrivals told of each member that calls; refuses one that is not where it was
-   * @param leads how many STRONG shards this node leads
+   * @param expected the configured initial members (ID and address), used until the cluster has
+   *     formed
+   * @param recovering whether the local log may still contain unapplied membership commands, in
+   *     which case no caller can be verified
+   * @param arrivals called for each member that connects; throws to reject one whose address has
+   *     changed
+   * @param leads supplies the number of STRONG shards that this node leads
    */
   public Greeter(
       Greeting greeting,
@@ -50,16 +52,16 @@ public final class Greeter {
     this.leads = leads;
   }
 
-  /** The cluster that this node is configured for. */
+  /** Returns the configured cluster ID. */
   public String clusterId() {
     return greeting.clusterId();
   }
 
   /**
-   * Answers an introduction.
+   * Handles a handshake request.
    *
    * @throws CapstanException WRONG_CLUSTER, VERSION_UNSUPPORTED, NODE_ID_TAKEN, DISK_REPLACED, or
-   *     UNAVAILABLE while this node cannot judge
+   *     UNAVAILABLE while this node cannot verify the caller
    */
   public HelloResponse answer(HelloRequest request) {
     greeting
@@ -74,7 +76,7 @@ public final class Greeter {
           "node '%s' is still reading who belongs to its cluster; try again"
               .formatted(greeting.self().getId()));
     }
-    // Read after the log was found to have no more to say.
+    // Read the state after the recovery check, so that it includes all replayed commands.
     ClusterState state = cluster.get();
     if (request.getMetadataFormat() < state.metadata().getFormat()) {
       throw CapstanException.of(

@@ -17,13 +17,14 @@ import java.util.Optional;
 import java.util.stream.Stream;
 
 /**
- * How replicas of Raft groups come to other nodes, as far as the metadata are concerned. Pure, as
- * {@link MetadataTransition}.
+ * The metadata transitions that move Raft group replicas between nodes. Pure, like {@link
+ * MetadataTransition}.
  *
- * <p>A plan says who is to hold each group. Its leader then reports who votes, and the state names
- * the next voters, whom the leader makes vote; the next report ends the move. Because a leader
- * reports only while it changes nothing, and a report of an earlier leader counts for nothing, a
- * node that is neither a replica nor a next one does not vote and never will (protocols.md R16).
+ * <p>A plan assigns the target replicas of each group. The group's leader reports its current
+ * voters, and the resulting state names the next voters. The leader reconfigures the group toward
+ * them, and a later report completes the move. A leader reports only while no configuration change
+ * is in flight, and reports from earlier leaders are rejected. A node that is neither a current nor
+ * a next replica is therefore not a voter and cannot become one (protocols.md R16).
  */
 final class GroupTransition {
   private GroupTransition() {}
@@ -58,7 +59,7 @@ final class GroupTransition {
         }
       }
     }
-    // Those that the plan does not name stay where they are, or where they are on their way to.
+    // Slices that the plan omits keep their current replicas, or finish the step in progress.
     after
         .getSlicesBuilderList()
         .forEach(
@@ -103,7 +104,7 @@ final class GroupTransition {
     return MetadataTransition.done(after.clearReports().addAllReports(reports).build());
   }
 
-  /** Returns the reported nodes, without those that vote under a disk that they have lost. */
+  /** Returns the reported voters, excluding those whose peer ID refers to a lost disk. */
   private static List<String> voters(ClusterState state, ReportVoters report) {
     return report.getPeersCount() == 0 || !state.hasFormat9()
         ? report.getVotersList()
@@ -123,9 +124,9 @@ final class GroupTransition {
         || (terms == 0 && Long.compareUnsigned(report.getNumber(), last.getNumber()) > 0);
   }
 
-  /** Takes over who votes, and who is to vote next. */
+  /** Records the reported voters as the replicas, and sets the next voters from the plan. */
   private static void settle(Shard.Builder group, List<String> voters) {
-    // The order of preference is the plan's; Raft has none.
+    // Take the preference order from the plan, because Raft's voters are unordered.
     List<String> replicas =
         Stream.of(
                 group.getPlannedReplicasList(),
@@ -148,7 +149,7 @@ final class GroupTransition {
     return nodes.size() == others.size() && new HashSet<>(nodes).equals(new HashSet<>(others));
   }
 
-  /** The shards, and the metadata group where it is known. */
+  /** Returns the shards, and the metadata group if the state records it. */
   static Stream<Shard.Builder> groups(ClusterMetadata.Builder state) {
     Stream<Shard.Builder> shards = state.getShardsBuilderList().stream();
     return state.hasMetadataGroup()

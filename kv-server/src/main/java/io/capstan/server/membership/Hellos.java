@@ -13,11 +13,15 @@ import java.util.concurrent.ConcurrentHashMap;
 import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
 
-/** Asks members who they are: which of them answer, and what they know. */
+/**
+ * Utilities that probe members with the peer handshake, to learn their liveness, epoch and format.
+ */
 public final class Hellos {
   private Hellos() {}
 
-  /** The answers by node id, of those that gave one in time. Never fails. */
+  /**
+   * Returns the response of each member that responds in time, by node ID. The stage never fails.
+   */
   public static CompletionStage<Map<String, HelloResponse>> of(
       PeerClient peers, Collection<Node> members) {
     Map<String, HelloResponse> answers = new ConcurrentHashMap<>();
@@ -33,7 +37,7 @@ public final class Hellos {
     return CompletableFuture.allOf(calls).thenApply(done -> answers);
   }
 
-  /** The epochs that members know, by node id, of those that answer in time. Never fails. */
+  /** Returns the epoch of each member that responds in time, by node ID. The stage never fails. */
   public static CompletionStage<Map<String, Long>> epochs(
       PeerClient peers, Collection<Node> members) {
     return of(peers, members)
@@ -45,8 +49,8 @@ public final class Hellos {
   }
 
   /**
-   * Checks that nodes can apply commands of a format: a replica of the metadata that runs an
-   * earlier release would stop at one.
+   * Checks that all given nodes have responded and support a metadata format. A metadata replica on
+   * an earlier release would halt on a command in a newer format.
    *
    * @throws CapstanException VERSION_UNSUPPORTED
    */

@@ -16,10 +16,10 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * The way of a later node into a running cluster: it asks one of the seeds to add it.
+ * The procedure by which a node joins a running cluster through one of the seeds.
  *
- * <p>Asking again is harmless: a member that asks is a member already, or has moved to another
- * address.
+ * <p>Joining is idempotent: a repeated request finds that the node is already a member, or has
+ * moved to another address.
  */
 public final class Joining {
   private static final Logger LOG = LoggerFactory.getLogger(Joining.class);
@@ -56,21 +56,21 @@ public final class Joining {
   }
 
   /**
-   * Asks each seed once, in order, until one has added this node.
+   * Tries each seed once, in order, until one adds this node.
    *
-   * @param seeds {@code host:port}
-   * @return the members; fails with the last seed's failure, or at once with a refusal that no
-   *     other seed would take back
+   * @param seeds addresses as {@code host:port}
+   * @return the members; fails with the last seed's error, or immediately with a rejection that
+   *     every seed would repeat
    */
   public CompletionStage<List<Node>> run(List<String> seeds) {
     return ask(seeds, 0);
   }
 
   /**
-   * Asks the seeds again and again while none can be reached, for as long as it takes: the whole
-   * cluster may be starting.
+   * Retries the seeds without a time limit while failures are transient, because the whole cluster
+   * may be starting.
    *
-   * @return the members; fails with a refusal that waiting would not change
+   * @return the members; fails on a permanent rejection
    */
   public CompletionStage<List<Node>> runUntilReached(
       List<String> seeds, ScheduledExecutorService scheduler) {
@@ -135,7 +135,10 @@ public final class Joining {
     return ask(seeds, at + 1);
   }
 
-  /** A join is idempotent, so it is also repeated after an unknown outcome. */
+  /**
+   * Returns true for transient failures. Joining is idempotent, so unknown outcomes are retried
+   * too.
+   */
   private static boolean mayPass(Failure failure) {
     return failure.retryable()
         || failure == Failure.OUTCOME_UNKNOWN

@@ -9,19 +9,22 @@ import io.capstan.v1.Shard;
 import io.capstan.v1.Slice;
 
 /**
- * The state of a cluster that goes on from one of its nodes alone. It is another cluster than
- * before: it refuses the sessions of that one, which may have seen what is lost.
+ * The metadata of a cluster that is recovered from a single node. The recovered cluster has a new
+ * incarnation and rejects earlier sessions, which may have seen data that is now lost.
  */
 public final class LoneSurvivor {
-  /** Lost nodes may have gone further in these, and old news must not pass for new. */
+  /**
+   * Added to the epoch and the next keyspace incarnation. Lost nodes may have reached higher values
+   * than the survivor, and their stale state must not appear newer.
+   */
   private static final int GAP = 1 << 20;
 
   private LoneSurvivor() {}
 
   /**
-   * What the node is missing.
+   * Returns the shards and slices of which the surviving node has no replica.
    *
-   * @param self its id
+   * @param self the ID of the surviving node
    */
   public static Recovery losses(ClusterState state, String self, long nowMillis) {
     Recovery.Builder losses = Recovery.newBuilder().setNode(self).setTimeMillis(nowMillis);
@@ -36,9 +39,9 @@ public final class LoneSurvivor {
   }
 
   /**
-   * The state afterwards.
+   * Returns the metadata after recovery.
    *
-   * @param incarnation that the node's disk will have
+   * @param incarnation the new incarnation of the node's disk
    */
   public static ClusterMetadata state(ClusterState before, Recovery recovery, String incarnation) {
     Node self =

@@ -18,10 +18,10 @@ import java.util.concurrent.CompletionStage;
 import java.util.function.Supplier;
 
 /**
- * Changes of members that an operator asks for: what moves is planned and checked here, and goes
- * into the metadata as one command.
+ * The handler of membership changes requested by an operator. It plans and validates the replica
+ * moves, and proposes them as one metadata command.
  *
- * <p>Thread safety: safe for use by several threads.
+ * <p>Thread safety: safe for concurrent use.
  */
 public final class MemberChanges {
   private final Supplier<ClusterState> cluster;
@@ -35,17 +35,17 @@ public final class MemberChanges {
   }
 
   /**
-   * Plans the moves, and begins them unless only the plan is wanted.
+   * Plans the moves and starts them, unless the request asks only for the plan.
    *
-   * @return fails with INVALID_ARGUMENT, with UNAVAILABLE when a group would lose its majority, or
-   *     with VERSION_UNSUPPORTED when a member runs an earlier release
+   * @return a stage that fails with INVALID_ARGUMENT, with UNAVAILABLE if a group would lose its
+   *     majority, or with VERSION_UNSUPPORTED if a member runs an earlier release
    */
   public CompletionStage<ChangeNodesResponse> change(ChangeNodesRequest request) {
     ClusterState known = formed();
     return reachable(known)
         .thenCompose(
             reachable ->
-                // What this node knows may be old: it may have been paused, or cut off.
+                // The local state may be stale: this node may have been paused or partitioned.
                 (request.getPlanOnly()
                         ? CompletableFuture.completedFuture(known)
                         : metadata.latest())
@@ -64,7 +64,7 @@ public final class MemberChanges {
             .thenApply(done -> moves.setEpoch(done.getMetadata().getEpoch()).build());
   }
 
-  /** Has the cluster forget a member that holds nothing. */
+  /** Removes a member that holds no replicas. */
   public CompletionStage<RemoveNodeResponse> remove(RemoveNodeRequest request) {
     MetadataCommand command = MetadataCommand.newBuilder().setRemoveNode(request).build();
     return reachable(formed())
@@ -72,7 +72,10 @@ public final class MemberChanges {
         .thenApply(done -> RemoveNodeResponse.getDefaultInstance());
   }
 
-  /** Lets a member come back once with an empty disk. Refuses a member that runs. */
+  /**
+   * Allows a member to rejoin once with an empty disk. Fails if the member is running with its
+   * known disk.
+   */
   public CompletionStage<AllowRejoinResponse> allowRejoin(AllowRejoinRequest request) {
     ClusterState state = formed();
     state.requireFormat9("rejoining with an empty disk");
@@ -101,7 +104,10 @@ public final class MemberChanges {
     return state;
   }
 
-  /** The members that answer; refuses when one of them runs a release that knows no moves. */
+  /**
+   * Returns the members that respond. Fails if any of them runs a release that does not support
+   * moves.
+   */
   private CompletionStage<Set<String>> reachable(ClusterState state) {
     return Hellos.of(peers, state.nodes())
         .thenApply(

@@ -13,10 +13,10 @@ import java.util.function.Supplier;
 import java.util.stream.Collectors;
 
 /**
- * The one reference to what this node knows of its cluster; it only ever moves to a later epoch.
+ * The holder of this node's current cluster state. The epoch only increases.
  *
- * <p>Thread safety: safe for use by several threads. Each state carries the future of the next one,
- * so that whoever follows sees them in order.
+ * <p>Thread safety: safe for concurrent use. Each state carries a future for its successor, so
+ * listeners see states in order.
  */
 public final class MembershipView implements Supplier<ClusterState> {
   private record Known(ClusterState state, CompletableFuture<Known> next) {
@@ -30,7 +30,7 @@ public final class MembershipView implements Supplier<ClusterState> {
 
   private volatile List<Node> introduced = List.of();
 
-  /** Members that are elsewhere than the state has them, by id. */
+  /** Members whose current addresses differ from those in the state, by ID. */
   private final Map<String, Node> moved = new ConcurrentHashMap<>();
 
   private volatile Runnable addressesChanged = () -> {};
@@ -38,12 +38,15 @@ public final class MembershipView implements Supplier<ClusterState> {
   private volatile LongFunction<CompletionStage<?>> fetch =
       epoch -> CompletableFuture.completedFuture(null);
 
-  /** Names members that are known before the first state is: first members, or a seed's answer. */
+  /**
+   * Sets the members to use until the first state is known: the initial members, or those in a
+   * seed's response.
+   */
   public void introduce(List<Node> members) {
     introduced = List.copyOf(members);
   }
 
-  /** The members of the present state; before there is one, those that were introduced. */
+  /** Returns the current members, or the introduced ones if the cluster state is not known yet. */
   public List<Node> members() {
     ClusterState state = get();
     List<Node> known = state.formed() ? state.nodes() : introduced;
@@ -55,7 +58,7 @@ public final class MembershipView implements Supplier<ClusterState> {
     return members().stream().map(Node::getId).filter(node -> !node.equals(self)).toList();
   }
 
-  /** The same member with its addresses as this node knows them now. */
+  /** Returns the member with its most recently learned addresses. */
   public Node whereItIs(Node member) {
     Node now = moved.get(member.getId());
     return now == null || !now.getIncarnation().equals(member.getIncarnation())
@@ -63,23 +66,23 @@ public final class MembershipView implements Supplier<ClusterState> {
         : Newcomers.withAddressesOf(member, now);
   }
 
-  /** Notes where a member is now, until a later state says where. */
+  /** Records a member's new addresses, until a later state changes them. */
   void moved(Node member) {
     moved.put(member.getId(), member);
     addressesChanged.run();
   }
 
-  /** Names who asks other members for an epoch. */
+  /** Sets the function that fetches the metadata of a given epoch from other members. */
   public void fetchBy(LongFunction<CompletionStage<?>> question) {
     fetch = question;
   }
 
-  /** Calls the listener whenever a member is elsewhere than before; one listener alone. */
+  /** Sets the single listener that is called when a member's addresses change. */
   public void listenToAddresses(Runnable listener) {
     addressesChanged = listener;
   }
 
-  /** Where the members are called, {@code host:port} by node id. */
+  /** Returns each member's address as {@code host:port}, by node ID. */
   public Map<String, String> addresses() {
     return members().stream().collect(Collectors.toMap(Node::getId, Node::getAddress));
   }
@@ -89,7 +92,7 @@ public final class MembershipView implements Supplier<ClusterState> {
     return current.state();
   }
 
-  /** Takes over a state, unless this node knows a later one already. */
+  /** Adopts the metadata if its epoch is later than the current one. */
   public void advance(ClusterMetadata metadata) {
     Known next = new Known(metadata);
     Known before;
@@ -120,8 +123,8 @@ public final class MembershipView implements Supplier<ClusterState> {
   }
 
   /**
-   * Calls the listener with the present state, if there is a cluster, and with every later one in
-   * order, on the threads that advance.
+   * Calls the listener with the current state, if the cluster has formed, and then with every later
+   * state in order, on the thread that advances the view.
    */
   public void listen(Consumer<ClusterState> listener) {
     follow(current, listener);
@@ -134,15 +137,15 @@ public final class MembershipView implements Supplier<ClusterState> {
     var unused = known.next().thenAccept(next -> follow(next, listener));
   }
 
-  /** Completes once this node knows {@code epoch} or a later one. */
+  /** Returns a stage that completes once this node knows {@code epoch} or a later one. */
   public CompletionStage<ClusterState> reached(long epoch) {
     return reached(current, epoch);
   }
 
   /**
-   * Asks other members for an epoch that somebody knows already.
+   * Fetches the metadata of a newer epoch from other members.
    *
-   * @return what this node knows then, which may still be an earlier state
+   * @return the state after the attempt, which may still be older than {@code epoch}
    */
   public CompletionStage<ClusterState> fetched(long epoch) {
     return get().epoch() >= epoch

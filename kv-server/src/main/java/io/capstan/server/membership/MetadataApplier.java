@@ -18,42 +18,43 @@ import java.nio.ByteBuffer;
 import java.util.function.Consumer;
 
 /**
- * The replicated metadata on one node: one row that holds the whole state and its log position.
+ * The state machine of the metadata group. One row holds the entire state and its log position.
  *
- * <p>The row is a sealed record; log entries begin with a format byte. Thread safety: as {@link
- * LogApplier} says.
+ * <p>The row is a sealed record, and each log entry starts with a format byte. Thread safety: see
+ * {@link LogApplier}.
  */
 public final class MetadataApplier implements LogApplier {
   static final byte FORMAT = 1;
 
   /**
-   * Of commands that a replica of the first release would apply otherwise; it stops at them. What
-   * only they may say counts for nothing in an entry of format 1: such a replica has logged it.
+   * The format that adds hash tags. A release 1 replica would apply such commands differently, so
+   * the format byte makes it halt instead. Newer fields are ignored in format 1 entries, which a
+   * release 1 replica may have logged.
    */
   static final byte FORMAT_OF_HASH_TAGS = 2;
 
-  /** Of members that change, and replicas that move. */
+  /** The format that adds membership changes and replica moves. */
   static final byte FORMAT_OF_MOVES = 3;
 
-  /** Of members whose addresses change. */
+  /** The format that adds address changes. */
   static final byte FORMAT_OF_ADDRESSES = 4;
 
-  /** Of users. */
+  /** The format that adds users. */
   public static final byte FORMAT_OF_USERS = 5;
 
-  /** Of deleted rows that are removed for good. */
+  /** The format that adds tombstone GC. */
   static final byte FORMAT_OF_PURGES = 6;
 
-  /** Of keyspaces with linearizable registers; an entry of a lower format makes none. */
+  /** The format that adds linearizable registers. The option is ignored in earlier formats. */
   static final byte FORMAT_OF_REGISTERS = 6;
 
-  /** Of keyspaces with a journal of conflicts. */
+  /** The format that adds conflict journals. */
   static final byte FORMAT_OF_CONFLICTS = 6;
 
-  /** Of keyspaces that keep siblings; an entry of a lower format makes none. */
+  /** The format that adds siblings. The option is ignored in earlier formats. */
   static final byte FORMAT_OF_SIBLINGS = 7;
 
-  /** Of keyspaces with history; an entry of a lower format makes none. */
+  /** The format that adds keyspaces with history. The option is ignored in earlier formats. */
   static final byte FORMAT_OF_HISTORY = 8;
 
   /**
@@ -62,14 +63,14 @@ public final class MetadataApplier implements LogApplier {
    */
   public static final byte FORMAT_OF_RECOVERY = 9;
 
-  /** The latest format of commands that this release applies. */
+  /** The latest command format that this release supports. */
   public static final byte FORMAT_MAX = FormatRanges.METADATA_MAX;
 
-  /** The state that the log of the metadata group has led to here. */
+  /** Key of the cluster state applied from the local metadata log. */
   private static final byte[] ROW =
       new RowKey(RowKey.Kind.METADATA, 0, 0, ByteString.EMPTY).toBytes();
 
-  /** A state that another node told, beside the log. */
+  /** Key of the cluster state last received from a peer rather than applied from the log. */
   private static final byte[] TOLD =
       new RowKey(RowKey.Kind.METADATA, 0, 0, ByteString.copyFromUtf8("told")).toBytes();
 
@@ -79,9 +80,9 @@ public final class MetadataApplier implements LogApplier {
   private volatile LogPosition recorded = LogPosition.NOTHING;
 
   /**
-   * Makes the applier over the node's STRONG rows.
+   * Creates a state machine over the node's STRONG row store.
    *
-   * @param published told of every state, the restored one too
+   * @param published called with every state, including the restored one
    */
   public MetadataApplier(RowStore store, Consumer<ClusterMetadata> published) {
     this.store = store;
@@ -97,7 +98,7 @@ public final class MetadataApplier implements LogApplier {
   public LogPosition restore() {
     publish(read(store, TOLD));
     MetadataRecord record = read(store, ROW);
-    // A node that had no replica yet kept here what it was told: not the log's.
+    // A record without a log index was received from a peer before this node had a replica.
     if (record.getIndex() >= 0) {
       state = record.getMetadata();
       recorded = new LogPosition(record.getTerm(), record.getIndex());
@@ -138,8 +139,7 @@ public final class MetadataApplier implements LogApplier {
 
   @Override
   public void advance(LogPosition position) {
-    // The row keeps the position of the last command: what lies between changes nothing when it is
-    // passed again.
+    // The row keeps the position of the last command. Replaying the entries after it has no effect.
   }
 
   @Override
@@ -147,18 +147,18 @@ public final class MetadataApplier implements LogApplier {
     return recorded;
   }
 
-  /** This node's replica, for another node to copy; empty when it has none. */
+  /** Returns a snapshot of the local replica, or empty bytes if this node has no replica. */
   public static ByteString replica(RowStore store) {
     byte[] row = store.get(ROW);
     return row == null || record(row).getIndex() < 0 ? ByteString.EMPTY : ByteString.copyFrom(row);
   }
 
-  /** What {@link #replica} has returned, with its log position. */
+  /** Decodes a snapshot returned by {@link #replica}, including its log position. */
   static MetadataRecord record(byte[] replica) {
     return RecordCodec.decode(ROW, replica, MetadataRecord.parser());
   }
 
-  /** Has a store keep the state as one that was told: this node has no replica of it any more. */
+  /** Removes the local replica's state, retaining it as if it had been received from a peer. */
   public static void leave(RowStore store) {
     MetadataRecord record = read(store, ROW);
     if (record.getMetadata().getEpoch() > read(store, TOLD).getMetadata().getEpoch()) {
@@ -168,12 +168,12 @@ public final class MetadataApplier implements LogApplier {
     store.flush();
   }
 
-  /** Has a store keep a state as what the log has led to. */
+  /** Durably stores a state as applied from the log at the given position. */
   public static void keep(RowStore store, LogPosition position, ClusterMetadata metadata) {
     keep(store, ROW, position, metadata);
   }
 
-  /** Keeps what another node told. */
+  /** Durably stores a state received from a peer. */
   static void keepTold(RowStore store, ClusterMetadata metadata) {
     keep(store, TOLD, LogPosition.NOTHING, metadata);
   }
@@ -187,7 +187,7 @@ public final class MetadataApplier implements LogApplier {
             .setMetadata(metadata)
             .build();
     store.write(new RowStore.Batch().put(key, RecordCodec.encode(key, record)));
-    // Rare, and what a node judges others by when it comes back from a crash.
+    // Changes are rare, and after a crash the node verifies its peers against this state.
     store.flush();
   }
 
@@ -232,7 +232,7 @@ public final class MetadataApplier implements LogApplier {
     return command.toBuilder().setCreateKeyspace(known).build();
   }
 
-  /** A command as the log holds it. */
+  /** Encodes a command as a log entry. */
   static byte[] entry(MetadataCommand command) {
     ByteBuffer entry = ByteBuffer.allocate(1 + command.getSerializedSize());
     return entry.put(formatOf(command)).put(command.toByteArray()).array();

@@ -10,11 +10,11 @@ import java.nio.file.Path;
 import java.util.Optional;
 
 /**
- * A copy of another node's replica of the metadata, in a file until it takes the place of this
- * node's (protocols.md R14). It stays until the log goes on from it, so that a crash at any moment
- * either leaves the old replica, or has the copy installed again.
+ * A metadata snapshot received from another node, staged in a file until it replaces the local
+ * replica (protocols.md R14). The file is kept until the log resumes from it, so a crash at any
+ * point either leaves the old replica or causes the snapshot to be installed again.
  *
- * <p>Thread safety: safe for use by several threads.
+ * <p>Thread safety: safe for concurrent use.
  */
 public final class MetadataCopy {
   private final FileOps files;
@@ -26,9 +26,9 @@ public final class MetadataCopy {
   }
 
   /**
-   * Keeps what another node has answered. From now on it counts, also after a crash.
+   * Durably stores a received snapshot and returns its log position.
    *
-   * @param replica as {@link MetadataApplier#replica} returns it
+   * @param replica the snapshot, as returned by {@link MetadataApplier#replica}
    */
   public LogPosition keep(ByteString replica) throws IOException {
     if (replica.isEmpty()) {
@@ -40,18 +40,18 @@ public final class MetadataCopy {
     return position;
   }
 
-  /** The last log entry in the copy; empty when there is none. */
+  /** Returns the snapshot's last log position, or empty if there is no snapshot. */
   public Optional<LogPosition> position() throws IOException {
     return files.read(file).map(MetadataApplier::record).map(MetadataCopy::position);
   }
 
-  /** Puts the copy in the place of what a store has of the metadata. */
+  /** Replaces the metadata in the store with the snapshot. */
   public void install(RowStore store) throws IOException {
     MetadataRecord record = files.read(file).map(MetadataApplier::record).orElseThrow();
     MetadataApplier.keep(store, position(record), record.getMetadata());
   }
 
-  /** Removes the copy; does nothing when there is none. */
+  /** Deletes the snapshot, if there is one. */
   public void remove() throws IOException {
     files.delete(file);
   }

@@ -22,14 +22,14 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Keeps a node up to date that no replica of the metadata group tells, or not soon enough: it asks
- * other members, and keeps the answer for its next start.
+ * The component that keeps the cluster state current on a node whose metadata replica is absent or
+ * lagging. It fetches the state from other members and persists it for the next start.
  *
- * <p>Thread safety: {@link #poll} is called by one thread at a time; the rest is safe for use by
- * several threads.
+ * <p>Thread safety: {@link #poll} is called by one thread at a time; the other methods are safe for
+ * concurrent use.
  */
 public final class MetadataFollower {
-  /** After so long, the same question is asked again. */
+  /** Minimum interval between fetches of the same epoch. */
   private static final long ASK_AGAIN_MILLIS = 100;
 
   private static final Logger LOG = LoggerFactory.getLogger(MetadataFollower.class);
@@ -44,17 +44,17 @@ public final class MetadataFollower {
   private final AtomicReference<@Nullable Question> question = new AtomicReference<>();
 
   /**
-   * What was asked last, for an epoch that may be a mistake of whoever named it.
+   * The most recent fetch. Its epoch comes from a caller and may not exist.
    *
-   * @param answered when it is known here, or nobody has it
+   * @param answered completes when the epoch is known locally or all replicas have been queried
    */
   private record Question(long epoch, CompletableFuture<Void> answered) {}
 
   /**
-   * Knows nothing yet.
+   * Creates a follower and registers it as the view's fetcher.
    *
-   * @param store where it is kept: the store as it was opened last
-   * @param background where answers are kept, which writes to disk; runs one task at a time
+   * @param store supplies the most recently opened row store
+   * @param background persists responses, one task at a time
    */
   public MetadataFollower(
       String clusterId,
@@ -74,20 +74,20 @@ public final class MetadataFollower {
     view.fetchBy(this::fetch);
   }
 
-  /** Takes over what this node knew when it stopped. */
+  /** Restores the state that this node knew when it stopped. */
   public void restore() {
-    // Either may be there: earlier releases kept both in one place.
+    // Either record may hold the state: earlier releases stored both under one key.
     var unused = new MetadataApplier(store.get(), view::advance).restore();
   }
 
-  /** Takes over a state that a member told, on a thread that may write to the disk. */
+  /** Adopts a state received from a member. The disk write happens on the background executor. */
   public void tell(ClusterMetadata metadata) {
     if (metadata.getEpoch() > view.get().epoch()) {
       background.execute(() -> accept(metadata));
     }
   }
 
-  /** Asks all who hold the metadata, once for all who want the same epoch. */
+  /** Queries all metadata replicas. Concurrent callers for the same epoch share one fetch. */
   private CompletionStage<?> fetch(long epoch) {
     Question last = question.get();
     if (last != null && last.epoch() >= epoch) {
@@ -117,7 +117,7 @@ public final class MetadataFollower {
     }
   }
 
-  /** Takes it over, and keeps it if the disk can. */
+  /** Adopts a newer state, and persists it on a best-effort basis. */
   private void accept(ClusterMetadata metadata) {
     if (metadata.getEpoch() > view.get().epoch()) {
       try {
@@ -129,7 +129,7 @@ public final class MetadataFollower {
     }
   }
 
-  /** Asks one other member, chosen at random, for what it knows. */
+  /** Fetches the state from one randomly chosen member. */
   public void poll() {
     List<Node> others =
         view.members().stream().filter(node -> !node.getId().equals(self.getId())).toList();
@@ -139,7 +139,7 @@ public final class MetadataFollower {
     var unused = ask(others.get(random.nextInt(others.size())).getId());
   }
 
-  /** Takes over what a member knows; never fails. */
+  /** Fetches and adopts a member's state. The stage never fails. */
   private CompletionStage<Void> ask(String member) {
     ProposeRequest nothing = ProposeRequest.newBuilder().setClusterId(clusterId).build();
     return peers

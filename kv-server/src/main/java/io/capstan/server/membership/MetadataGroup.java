@@ -22,20 +22,23 @@ import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Changes of the metadata, proposed from any node: at the metadata group's leader, here or there.
+ * The client through which any node proposes metadata changes. It submits a change to the local
+ * replica if that leads the metadata group, and forwards it to the leader otherwise.
  *
- * <p>A change whose leader went away while it was proposed has an unknown outcome and is not
- * proposed again; looking at the cluster tells.
+ * <p>A change whose leader fails during the proposal has an unknown outcome and is not retried. The
+ * caller must inspect the cluster state.
  *
- * <p>Thread safety: safe for use by several threads.
+ * <p>Thread safety: safe for concurrent use.
  */
 public final class MetadataGroup {
   /** The local replica of the metadata group. */
   public interface Log {
-    /** Submits an entry at the local replica; fails with NOT_LEADER when it does not lead. */
+    /** Submits an entry to the local replica. Fails with NOT_LEADER if it is not the leader. */
     CompletionStage<Object> submit(byte[] entry);
 
-    /** The id of the leading node as the local replica knows it. Empty: not known. */
+    /**
+     * Returns the leader's node ID as known to the local replica, or an empty string if unknown.
+     */
     String leader();
   }
 
@@ -49,9 +52,9 @@ public final class MetadataGroup {
   private volatile Supplier<Optional<CapstanException>> newRefused = Optional::empty;
 
   /**
-   * Makes the proposals of one node.
+   * Creates the client for one node.
    *
-   * @param patience how long this node may take to hear of a change that was made
+   * @param patience how long to wait for a committed change to reach this node
    */
   public MetadataGroup(MembershipView view, PeerClient peers, Duration patience) {
     this.view = view;
@@ -59,40 +62,43 @@ public final class MetadataGroup {
     this.patience = patience;
   }
 
-  /** Has this called with every state that the leader answers with. */
+  /** Sets the listener for the state in each response from the leader. */
   public void tellTo(Consumer<ClusterMetadata> listener) {
     told = listener;
   }
 
-  /** Names who says whether commands are refused that the first release cannot apply. */
+  /** Sets the supplier of the error, if any, for commands that release 1 cannot apply. */
   public void refuseNew(Supplier<Optional<CapstanException>> refusal) {
     newRefused = refusal;
   }
 
-  /** How many replicas it has: an odd number, so that one more means one more failure survived. */
+  /**
+   * Returns the size of the metadata group for a cluster of the given size. It is odd, because an
+   * even number of replicas would tolerate no additional failure.
+   */
   public static int replicas(int nodes) {
     int most = Math.min(nodes, REPLICAS_MAX);
     return most % 2 == 0 ? Math.max(0, most - 1) : most;
   }
 
-  /** Names this node's replica. Without a running one it refuses with NOT_A_REPLICA. */
+  /** Sets the local replica. The log must fail with NOT_A_REPLICA while no replica is running. */
   public void open(Log log) {
     local = log;
   }
 
   /**
-   * Proposes a change and waits until this node knows of it.
+   * Proposes a change. The stage completes once this node knows the resulting state.
    *
-   * @return the result; fails with the refusal, UNAVAILABLE when no leader is known, or
-   *     OUTCOME_UNKNOWN
+   * @return the result; fails with the command's rejection, with UNAVAILABLE if no leader is known,
+   *     or with OUTCOME_UNKNOWN
    */
   public CompletionStage<MetadataResult> propose(MetadataCommand command) {
     return submit(command).thenCompose(MetadataGroup::refuse).thenCompose(this::known);
   }
 
   /**
-   * The same for a change that some members have to act by. Fails with VERSION_UNSUPPORTED when one
-   * of them does not answer, or runs a release that does not know the change.
+   * Proposes a change that the given members must support. Fails with VERSION_UNSUPPORTED if any of
+   * them does not respond or runs a release that lacks the change.
    */
   public CompletionStage<MetadataResult> proposeTo(List<Node> members, MetadataCommand command) {
     return knownTo(members, command).thenCompose(known -> propose(command));
@@ -108,7 +114,7 @@ public final class MetadataGroup {
                     MetadataApplier.entry(command)[0]));
   }
 
-  /** Whether every member has to act by a change, from the moment that it is made. */
+  /** Returns true if every member must support the change as soon as it is committed. */
   private static boolean concernsAll(MetadataCommand command) {
     return command.getCreateKeyspace().getLinearizableRegister()
         || command.getCreateKeyspace().getSiblings()
@@ -116,9 +122,9 @@ public final class MetadataGroup {
         || command.getAlterKeyspace().hasConflictJournal();
   }
 
-  /** The state as the log has it after this call, whatever this node has heard of. */
+  /** Reads the latest state through the log, bypassing the local view. */
   public CompletionStage<ClusterState> latest() {
-    // A change of no keyspace is refused. Every release can apply it.
+    // Altering an unnamed keyspace is a no-op: every release can apply the command and rejects it.
     MetadataCommand nothing =
         MetadataCommand.newBuilder()
             .setAlterKeyspace(AlterKeyspaceRequest.getDefaultInstance())
@@ -146,12 +152,13 @@ public final class MetadataGroup {
   }
 
   /**
-   * Carries out a change here; fails with NOT_LEADER when this node does not lead the group, and
-   * with VERSION_UNSUPPORTED while it can go back to a release that does not know the change, or
-   * when every member has to act by the change and one does not know it.
+   * Proposes a change to the local replica only. Fails with NOT_LEADER if this node does not lead
+   * the group. Fails with VERSION_UNSUPPORTED if this node can still be downgraded to a release
+   * that lacks the change, or if all members must support the change and one does not.
    */
   public CompletionStage<MetadataResult> proposeHere(MetadataCommand command) {
-    // Each node that passes a change on asks: the one that the user asked may not know of this.
+    // Every node that handles the change checks, because the originating node may predate the
+    // check.
     return concernsAll(command)
         ? knownTo(view.members(), command).thenCompose(known -> append(command))
         : append(command);
@@ -189,7 +196,10 @@ public final class MetadataGroup {
             });
   }
 
-  /** Not the leader: one attempt at the node that is, or at one that may know. */
+  /**
+   * Forwards a change that was rejected locally to the leader, or to each member in turn if the
+   * leader is unknown.
+   */
   private CompletionStage<MetadataResult> elsewhere(MetadataCommand command, Throwable failure) {
     CapstanException refusal = CapstanException.from(failure);
     if (refusal.failure() != Failure.NOT_LEADER && refusal.failure() != Failure.NOT_A_REPLICA) {
@@ -197,7 +207,7 @@ public final class MetadataGroup {
     }
     Log log = local;
     String leader = log == null ? "" : log.leader();
-    // A replica that knows of no leader may have been replaced while it was away.
+    // A replica that knows no leader may have been replaced while this node was down.
     return leader.isEmpty() || refusal.failure() == Failure.NOT_A_REPLICA
         ? anyOf(command, 0)
         : remote(leader, command);
@@ -218,7 +228,7 @@ public final class MetadataGroup {
         .thenCompose(Function.identity());
   }
 
-  /** Tries elsewhere only what has certainly not happened yet. */
+  /** Tries another node only after a definite, retryable failure. */
   private static CompletionStage<MetadataResult> orElse(
       CapstanException refusal, Supplier<CompletionStage<MetadataResult>> elsewhere) {
     return refusal.failure().definite() && refusal.failure().retryable()

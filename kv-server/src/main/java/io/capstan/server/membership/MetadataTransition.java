@@ -31,17 +31,17 @@ import java.util.List;
 import java.util.Optional;
 
 /**
- * The transition function of the cluster's metadata: what a command does to the state.
+ * The transition function of the cluster metadata, which applies a command to a state.
  *
- * <p>Pure; every replica of the metadata group computes the same. A command that cannot be done
- * leaves the state as it is and says why. Commands are checked here and not where they were
- * proposed, because only here their order is known.
+ * <p>The function is pure, so every metadata replica computes the same result. An invalid command
+ * leaves the state unchanged and returns an error. Commands are validated here rather than when
+ * they are proposed, because their order is known only here.
  */
 public final class MetadataTransition {
-  /** The STRONG keyspace that exists from the start. */
+  /** The name of the STRONG keyspace that is created at bootstrap. */
   public static final String FIRST_KEYSPACE = "strong";
 
-  /** The EVENTUAL keyspace that exists from the start. */
+  /** The name of the EVENTUAL keyspace that is created at bootstrap. */
   public static final String FIRST_EVENTUAL_KEYSPACE = "eventual";
 
   private static final KeyspaceOptions NO_OPTIONS = KeyspaceOptions.getDefaultInstance();
@@ -51,7 +51,7 @@ public final class MetadataTransition {
   /**
    * Applies a command.
    *
-   * @return the result, whose {@code metadata} is the state afterwards
+   * @return the result, whose {@code metadata} is the new state
    */
   public static MetadataResult apply(ClusterMetadata state, MetadataCommand command) {
     if (state.getClusterId().isEmpty() != command.hasBootstrap()) {
@@ -85,12 +85,15 @@ public final class MetadataTransition {
     };
   }
 
-  /** Names the history of the metadata group. */
+  /** Returns the lineage of the metadata group. */
   public static long metadataLineage(String clusterId) {
     return lineage(clusterId, "metadata");
   }
 
-  /** Names the history of a STRONG shard: in session tokens, and as its Raft group's id. */
+  /**
+   * Returns the lineage of a STRONG shard, which identifies it in session tokens and as a Raft
+   * group.
+   */
   public static long shardLineage(String clusterId, int shard) {
     return lineage(clusterId, "shard/" + shard);
   }
@@ -262,7 +265,9 @@ public final class MetadataTransition {
     }
   }
 
-  /** What is wrong with the options of a keyspace of this mode; empty: nothing. */
+  /**
+   * Returns why the options are invalid for a keyspace of this mode, or empty if they are valid.
+   */
   private static Optional<String> contradiction(
       ClusterMetadata state, Mode mode, KeyspaceOptions options) {
     if (mode == Mode.MODE_STRONG) {
@@ -296,7 +301,7 @@ public final class MetadataTransition {
     }
     ClusterMetadata.Builder after = nextEpoch(state);
     remove(after, index);
-    // An earlier drop left the grants, and must have the same effect when it is replayed.
+    // Before this format a drop kept the grants, and replaying it must have the same effect.
     if (state.getFormat() >= MetadataApplier.FORMAT_OF_RECOVERY) {
       UserTransition.revoke(after, name);
     }
@@ -359,7 +364,7 @@ public final class MetadataTransition {
   }
 
   static ClusterMetadata.Builder nextEpoch(ClusterMetadata state) {
-    // Kept from now on, so that it stays when the first member does not.
+    // Store the incarnation explicitly, so that it survives the removal of the first member.
     return state.toBuilder()
         .setEpoch(state.getEpoch() + 1)
         .setIncarnation(ClusterState.incarnation(state));

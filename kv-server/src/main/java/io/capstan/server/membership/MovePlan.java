@@ -19,13 +19,13 @@ import java.util.TreeMap;
 import java.util.function.Predicate;
 
 /**
- * Which replicas move when members change, as the metadata have it.
+ * The target placement of all replicas after a membership change.
  *
- * @param state what it was made for
- * @param nodes the members that change, as they are from then on
- * @param shards who is to hold each shard
- * @param metadata who is to hold the metadata group
- * @param slices who is to hold each slice of the EVENTUAL keyspaces
+ * @param state the cluster state on which the plan is based
+ * @param nodes the changed members, with their new attributes
+ * @param shards the target replicas of each shard
+ * @param metadata the target replicas of the metadata group
+ * @param slices the target replicas of each slice of the EVENTUAL keyspaces
  */
 public record MovePlan(
     ClusterState state,
@@ -36,8 +36,8 @@ public record MovePlan(
   /**
    * Plans the moves.
    *
-   * @throws CapstanException INVALID_ARGUMENT for a node that is no member, or when fewer would be
-   *     left than each shard has replicas
+   * @throws CapstanException INVALID_ARGUMENT if a node is not a member, or if fewer nodes would
+   *     remain than each shard has replicas
    */
   public static MovePlan of(ClusterState state, List<Change> changes) {
     Map<String, Node> members = new TreeMap<>();
@@ -74,7 +74,7 @@ public record MovePlan(
 
   private static Node after(ClusterState state, Node before, Change change) {
     Node.Builder after = before.toBuilder();
-    // What it holds may go meanwhile; the duty stays.
+    // Set the duty explicitly, so that it persists even if the node loses all its replicas.
     after.setDuty(
         change.hasDuty()
             ? change.getDuty()
@@ -88,7 +88,7 @@ public record MovePlan(
     return after.build();
   }
 
-  /** Fewer replicas would survive fewer failures, which nobody has asked for. */
+  /** Rejects a plan that would reduce the number of replicas, and with it the fault tolerance. */
   private static void requireEnough(ClusterState state, int holders, int replication) {
     int present =
         state.shards().stream()
@@ -129,12 +129,12 @@ public record MovePlan(
         .toList();
   }
 
-  /** What moves already is planned from where it goes. */
+  /** Returns the starting point for planning: the destination of a move in progress, if any. */
   private static PreferenceList now(List<String> replicas, List<String> next) {
     return new PreferenceList(next.isEmpty() ? replicas : next);
   }
 
-  /** What the metadata's log gets. */
+  /** Returns the metadata command that starts the plan. */
   public MetadataCommand command() {
     PlanReplicas.Builder plan =
         PlanReplicas.newBuilder().setEpoch(state.epoch()).addAllNodes(nodes);
@@ -159,7 +159,7 @@ public record MovePlan(
         .build();
   }
 
-  /** What moves, from where it is now. */
+  /** Returns the moves from the current placement to the planned one. */
   List<ReplicaMove> moves() {
     List<ReplicaMove> moves = new ArrayList<>();
     for (int i = 0; i < shards.size(); i++) {
@@ -173,7 +173,7 @@ public record MovePlan(
     return moves;
   }
 
-  /** As there are many, how many go from one node to another. */
+  /** Returns the slice moves, aggregated by source and destination because there are many. */
   private List<ReplicaMove> movesOfSlices() {
     Map<List<String>, Integer> counts = new LinkedHashMap<>();
     for (int slice = 0; slice < slices.size(); slice++) {
@@ -214,11 +214,11 @@ public record MovePlan(
   }
 
   /**
-   * Makes sure that each group has a majority at every step: of those that hold it now, and of
-   * those that are to.
+   * Checks that each group has a reachable majority among both its current and its planned
+   * replicas.
    *
-   * @param reachable the members that answer
-   * @throws CapstanException UNAVAILABLE, which names the first one that would stop
+   * @param reachable tests whether a member responds
+   * @throws CapstanException UNAVAILABLE, naming the first group that would lose its majority
    */
   void requireMajorities(Predicate<String> reachable) {
     for (int i = 0; i < shards.size(); i++) {

@@ -6,20 +6,20 @@ import io.capstan.v1.Node;
 import java.util.Collection;
 
 /**
- * The rules by which a node that says its name is taken for the one that is known by it, or refused
- * (protocols.md R4). Pure.
+ * Pure checks of a node's claimed identity against the known members (protocols.md R4).
  *
- * <p>A name belongs to one disk: a node that returns with another one would vote without what it
- * promised before.
+ * <p>A node ID is bound to one disk, because a node that returned with another disk would vote
+ * without remembering its earlier promises.
  */
 final class Newcomers {
   private Newcomers() {}
 
   /**
-   * Checks a node that wants to be a member against those that are: whoever bears a member's name
-   * must be that member, with its disk and its addresses.
+   * Checks a joining node against the members. A node with a member's ID must have that member's
+   * disk and addresses.
    *
-   * @throws CapstanException NODE_ID_TAKEN or DISK_REPLACED; INVALID_ARGUMENT for another address
+   * @throws CapstanException NODE_ID_TAKEN or DISK_REPLACED, or INVALID_ARGUMENT if the addresses
+   *     differ
    */
   static void checkKnown(Collection<Node> members, Node caller) {
     checkDisk(members, caller);
@@ -31,7 +31,7 @@ final class Newcomers {
   }
 
   /**
-   * Checks a node against the members: whoever bears a member's name must bring its disk.
+   * Checks that a node with a member's ID has that member's disk.
    *
    * @throws CapstanException NODE_ID_TAKEN or DISK_REPLACED
    */
@@ -44,12 +44,12 @@ final class Newcomers {
     }
   }
 
-  /** Whether two accounts of a node have it in the same place. */
+  /** Returns true if two node records have the same addresses. */
   static boolean sameAddresses(Node a, Node b) {
     return withAddressesOf(a, b).equals(a);
   }
 
-  /** A member where another account of it has it. */
+  /** Returns {@code member} with the addresses of {@code moved}. */
   static Node withAddressesOf(Node member, Node moved) {
     return member.toBuilder()
         .setAddress(moved.getAddress())
@@ -59,8 +59,8 @@ final class Newcomers {
   }
 
   /**
-   * Checks a node against the configured first members, whose disks are not known yet: whoever
-   * bears one's name must be at its address.
+   * Checks a node against the configured initial members, whose disks are not known yet. A node
+   * with an initial member's ID must have that member's address.
    *
    * @throws CapstanException NODE_ID_TAKEN
    */
@@ -72,7 +72,7 @@ final class Newcomers {
     }
   }
 
-  /** The refusal of a node that bears another one's name. */
+  /** Returns the error for a node that claims another node's ID. */
   static CapstanException taken(Node known, Node caller) {
     if (known.getAddress().equals(caller.getAddress())) {
       return CapstanException.of(

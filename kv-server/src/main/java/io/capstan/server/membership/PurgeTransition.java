@@ -10,8 +10,8 @@ import io.capstan.v1.Mode;
 import io.capstan.v1.Slice;
 
 /**
- * Decides up to when what was deleted in an EVENTUAL keyspace is gone for good (protocols.md Q4).
- * Pure, as {@link MetadataTransition}.
+ * The metadata transition that advances the tombstone GC cutoff of EVENTUAL keyspaces (protocols.md
+ * Q4). Pure, like {@link MetadataTransition}.
  */
 final class PurgeTransition {
   private PurgeTransition() {}
@@ -37,7 +37,10 @@ final class PurgeTransition {
                 .build());
   }
 
-  /** A later decision holds, and a round that was given up stays so. */
+  /**
+   * Applies a decision to one keyspace. The cutoff never decreases, and an abandoned round stays
+   * abandoned.
+   */
   private static ClusterMetadata decide(ClusterMetadata state, int keyspace, PurgeDeleted command) {
     int index = indexOf(state, keyspace);
     Purge before = index < 0 ? Purge.getDefaultInstance() : state.getPurges(index);
@@ -80,7 +83,7 @@ final class PurgeTransition {
     return -1;
   }
 
-  /** A keyspace is dropped: nothing is to be known of it any more. */
+  /** Removes the GC state of a dropped keyspace. */
   static void forget(ClusterMetadata.Builder state, int keyspaceIncarnation) {
     int index = indexOf(state.buildPartial(), keyspaceIncarnation);
     if (index >= 0) {

@@ -7,15 +7,15 @@ import io.capstan.v1.Quorum;
 import java.util.Optional;
 import java.util.function.Function;
 
-/** What the options of a keyspace with linearizable registers may be (protocols.md Q8). Pure. */
+/** Pure validation of the options of a keyspace with linearizable registers (protocols.md Q8). */
 final class RegisterOptions {
   private RegisterOptions() {}
 
   /**
-   * What is wrong with the options of a keyspace; empty: nothing.
+   * Returns why a keyspace's options are invalid, or empty if they are valid.
    *
-   * @param registers whether the keyspace has them
-   * @param others says the same of a keyspace without them
+   * @param registers whether the keyspace has linearizable registers
+   * @param others validates the options of a keyspace without registers
    */
   static Optional<String> contradiction(
       boolean registers,
@@ -37,7 +37,7 @@ final class RegisterOptions {
       return Optional.of(
           "linearizable registers are on disk before a write is answered; leave the sync interval at 0");
     }
-    // Only they have STRONG reads.
+    // Among EVENTUAL keyspaces, only those with registers support STRONG reads.
     boolean strong = options.getDefaultLevel() == Level.LEVEL_STRONG;
     return others.apply(strong ? options.toBuilder().clearDefaultLevel().build() : options);
   }

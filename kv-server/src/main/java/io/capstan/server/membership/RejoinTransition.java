@@ -12,9 +12,9 @@ import java.util.List;
 /**
  * The metadata transitions that bring a member back with an empty disk (protocols.md R4). Pure.
  *
- * <p>The member gets a new incarnation, and so is a new Raft peer. It leaves each of its groups and
- * is planned back in, which makes the leaders replace the lost voter as in any move. It keeps its
- * slices, and counts in no quorum until it has merged their rows (protocols.md Q5).
+ * <p>The member gets a new incarnation, which makes it a new Raft peer. It is removed from each of
+ * its groups and planned back in, so the leaders replace the lost voter as in any move. It keeps
+ * its slices, but does not count toward quorums until it has rebuilt their rows (protocols.md Q5).
  */
 public final class RejoinTransition {
   private RejoinTransition() {}
@@ -52,7 +52,7 @@ public final class RejoinTransition {
     ClusterMetadata.Builder after =
         with(metadata, rejoined).setMetadataGroup(state.metadataGroup());
     GroupTransition.groups(after).forEach(group -> replan(group, node.getId()));
-    // Voids what the lost disk has promised in a move or in a round of tombstone GC.
+    // Invalidates any promises that the lost disk made in a move or a tombstone GC round.
     after.getSlicesBuilderList().stream()
         .filter(slice -> new SliceHolders(slice.build()).include(node.getId()))
         .forEach(slice -> slice.setChangedEpoch(after.getEpoch()));
@@ -60,7 +60,7 @@ public final class RejoinTransition {
   }
 
   /**
-   * Checks that a node may take the place of the member with its name.
+   * Checks that a node may replace the member with the same ID.
    *
    * @throws CapstanException DISK_REPLACED or NODE_ID_TAKEN without permission; VERSION_UNSUPPORTED
    *     or INVALID_ARGUMENT if the cluster cannot take the node back
@@ -71,7 +71,7 @@ public final class RejoinTransition {
     if (member.getIncarnation().equals(node.getIncarnation())) {
       return;
     }
-    // At another address, the member itself may still be running.
+    // If the address differs, the original member may still be running.
     boolean optedIn = command.getOptedIn() && member.getAddress().equals(node.getAddress());
     if (!optedIn && !member.getMayRejoin()) {
       throw Newcomers.taken(member, node);

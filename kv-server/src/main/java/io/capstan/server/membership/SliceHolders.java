@@ -4,24 +4,24 @@ import io.capstan.v1.Slice;
 import java.util.List;
 
 /**
- * Who holds a slice of the EVENTUAL keyspaces, also while it moves (protocols.md Q6): first writes
- * wait for a quorum of the present and of the next replicas, then reads ask the next ones, and then
- * these are the present ones.
+ * The holders of a slice of the EVENTUAL keyspaces, including during a move (protocols.md Q6). A
+ * move has three steps: writes start to require a quorum of both the current and the next replicas,
+ * reads switch to the next replicas, and the next replicas become the current ones.
  *
  * <p>Thread safety: immutable.
  */
 public record SliceHolders(Slice placed) {
-  /** Whether the replicas are about to change. */
+  /** Returns true if a move is in progress. */
   public boolean areChanging() {
     return placed.getNextReplicasCount() > 0;
   }
 
-  /** The replicas of which reads ask a quorum. */
+  /** Returns the replicas from which reads require a quorum. */
   public List<String> read() {
     return placed.getNextAreRead() ? placed.getNextReplicasList() : placed.getReplicasList();
   }
 
-  /** Sets of replicas: writes wait for a quorum of each. What is read comes first. */
+  /** Returns the replica sets from each of which writes require a quorum. The read set is first. */
   public List<List<String>> written() {
     if (!areChanging()) {
       return List.of(read());
@@ -30,22 +30,22 @@ public record SliceHolders(Slice placed) {
         read(), placed.getNextAreRead() ? placed.getReplicasList() : placed.getNextReplicasList());
   }
 
-  /** All who have the slice, or some of it. */
+  /** Returns all nodes that hold the slice in whole or in part. */
   public List<String> all() {
     return written().stream().flatMap(List::stream).distinct().toList();
   }
 
-  /** Whether a node has the slice, or some of it. */
+  /** Returns true if the node holds the slice in whole or in part. */
   public boolean include(String node) {
     return placed.getReplicasList().contains(node) || placed.getNextReplicasList().contains(node);
   }
 
-  /** Whether the move can go on as it is: nobody gets the slice, or not any more. */
+  /** Returns true if the move can advance without waiting for a node to receive rows. */
   public boolean needNoRows() {
     return !SliceTransition.awaitsRows(placed);
   }
 
-  /** Whether a node has yet to get the slice. */
+  /** Returns true if the node has not finished receiving the slice. */
   public boolean awaitRowsAt(String node) {
     return !placed.getNextAreRead()
         && placed.getNextReplicasList().contains(node)

@@ -9,8 +9,8 @@ import java.util.ArrayList;
 import java.util.List;
 
 /**
- * The steps by which slices of EVENTUAL keyspaces come to other nodes (protocols.md Q6). Pure, as
- * {@link MetadataTransition}.
+ * The metadata transitions that move slices of EVENTUAL keyspaces between nodes (protocols.md Q6).
+ * Pure, like {@link MetadataTransition}.
  */
 final class SliceTransition {
   private SliceTransition() {}
@@ -36,7 +36,7 @@ final class SliceTransition {
     return number >= 0 && number < state.getSlicesCount();
   }
 
-  /** Whether a node has yet to get the slice, for the move to go on. */
+  /** Returns true if the move cannot advance until a node has received the slice. */
   static boolean awaitsRows(SliceOrBuilder slice) {
     List<String> newcomers = newcomers(slice);
     return !slice.getNextAreRead()
@@ -44,7 +44,7 @@ final class SliceTransition {
         && slice.getPlannedReplicasList().containsAll(newcomers);
   }
 
-  /** Takes one step; false when there is nothing to do. */
+  /** Advances the move by one step. Returns false if there is nothing to do. */
   private static boolean advance(Slice.Builder slice) {
     List<String> planned = List.copyOf(slice.getPlannedReplicasList());
     if (slice.getNextReplicasCount() == 0) {
@@ -53,7 +53,8 @@ final class SliceTransition {
       return !next.isEmpty();
     }
     if (!slice.getNextAreRead() && !planned.containsAll(newcomers(slice))) {
-      slice.clearNextReplicas(); // the plan has changed, and nobody has read there
+      // The plan has changed, and reads have not switched yet, so cancel the step.
+      slice.clearNextReplicas();
       return clearIfThere(slice, planned);
     }
     if (!slice.getNextAreRead()) {
@@ -72,14 +73,17 @@ final class SliceTransition {
     return true;
   }
 
-  /** Who is to get the slice in the move that is under way. */
+  /** Returns the nodes that receive the slice in the current move. */
   private static List<String> newcomers(SliceOrBuilder slice) {
     return slice.getNextReplicasList().stream()
         .filter(node -> !slice.getReplicasList().contains(node))
         .toList();
   }
 
-  /** The replicas with one change towards the plan; none when there is no plan. */
+  /**
+   * Returns the replicas after one change toward the plan, or an empty list if no change is
+   * planned.
+   */
   private static List<String> next(List<String> replicas, List<String> planned) {
     if (planned.isEmpty() || GroupTransition.isSame(replicas, planned)) {
       return List.of();
@@ -97,7 +101,7 @@ final class SliceTransition {
     return next;
   }
 
-  /** Takes over who is to hold a slice in the end. */
+  /** Sets the target replicas of a slice. */
   static void plan(Slice.Builder slice, List<String> replicas) {
     slice.clearPlannedReplicas();
     if (slice.getNextReplicasCount() > 0

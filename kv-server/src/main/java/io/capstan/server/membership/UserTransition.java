@@ -9,18 +9,18 @@ import io.capstan.v1.Grant;
 import java.util.List;
 import java.util.Optional;
 
-/** The part of the transition function that is about users. Pure. */
+/** The metadata transitions for users. Pure. */
 final class UserTransition {
   private UserTransition() {}
 
-  /** Creates a user, or changes what the command names of one. */
+  /** Creates a user, or updates the fields that the command sets. */
   static MetadataResult change(ClusterMetadata state, UserChange change) {
     Optional<UserRecord> known =
         state.getUsersList().stream()
             .filter(user -> user.getUser().getName().equals(change.getName()))
             .findFirst();
     if (known.isEmpty() && !change.hasGrants()) {
-      return unknown(state, change.getName()); // it may have been removed a moment ago
+      return unknown(state, change.getName()); // The user may have just been removed.
     }
     UserRecord.Builder user = known.orElse(UserRecord.getDefaultInstance()).toBuilder();
     user.getUserBuilder().setName(change.getName());

@@ -19,9 +19,10 @@ public final class VoterSteps {
   public record Step(boolean adds, String voter) {}
 
   /**
-   * Returns the next step, or empty if the plan is reached or only the leader has yet to leave.
+   * Returns the next step, or empty if the plan is reached or only the leader remains to be
+   * removed.
    *
-   * @param silent voters that do not answer. They are removed first, which shrinks the quorum
+   * @param silent unresponsive voters, which are removed first to shrink the quorum
    */
   public static Optional<Step> next(
       Set<String> voters, List<String> planned, String leader, Set<String> silent) {

@@ -21,20 +21,23 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Members whose addresses change, as those of a container do: a member is who has its disk,
- * wherever that is.
+ * The handling of member address changes, which are common with containers. A member is identified
+ * by its disk, not by its address.
  *
- * <p>A node that comes back elsewhere tells the others as it greets them. They take it for the
- * member once nobody answers for that one at the old address: otherwise its disk was copied. Then
- * the metadata get the new address. When all have moved, they find each other at the addresses that
- * each of them was configured with.
+ * <p>A node that restarts at a new address announces it in the peer handshake. Peers accept the
+ * address once the member no longer responds at the old one; if it still does, the disk was cloned.
+ * The new address is then recorded in the metadata. If all members have moved, they find each other
+ * through their configured addresses.
  *
- * <p>Thread safety: safe for use by several threads; {@link #run} is called by one at a time.
+ * <p>Thread safety: safe for concurrent use; {@link #run} is called by one thread at a time.
  */
 public final class Whereabouts {
   private static final Logger LOG = LoggerFactory.getLogger(Whereabouts.class);
 
-  /** How long a copy is refused without asking again, and a configured address is left alone. */
+  /**
+   * How long a clone is rejected without a new probe, and the interval between probes of the
+   * configured addresses.
+   */
   private static final Duration PAUSE = Duration.ofSeconds(2);
 
   private final Node self;
@@ -45,20 +48,20 @@ public final class Whereabouts {
   private final Ticker ticker;
   private final Consumer<CapstanException> stop;
 
-  /** Members whose old addresses are being asked, by id. */
+  /** The IDs of members whose old address is being probed. */
   private final Set<String> asked = ConcurrentHashMap.newKeySet();
 
-  /** Nodes with a copy of a member's disk, by address, and when the member was found to run. */
+  /** The addresses of clones, with the time at which the original member was found running. */
   private final Map<String, Long> copies = new ConcurrentHashMap<>();
 
   private final AtomicBoolean claiming = new AtomicBoolean();
   private long triedNanos;
 
   /**
-   * Knows of no change yet.
+   * Creates an instance.
    *
-   * @param configured where this node was told to look for others, {@code host:port}
-   * @param stop ends this node, with the reason
+   * @param configured the peer addresses in this node's configuration, as {@code host:port}
+   * @param stop stops this node with the given error
    */
   public Whereabouts(
       Node self,
@@ -79,15 +82,16 @@ public final class Whereabouts {
   }
 
   /**
-   * Notes where a node is, which says so itself.
+   * Handles a node's announcement of its addresses.
    *
-   * @throws CapstanException UNAVAILABLE while its old address is being asked, NODE_ID_TAKEN when
-   *     it answers there too
+   * @throws CapstanException UNAVAILABLE while the node's old address is being probed, or
+   *     NODE_ID_TAKEN if the member still responds there
    */
   public void arrived(Node caller) {
     Optional<Node> known = elsewhere(caller);
     if (known.isEmpty() || caller.getId().equals(self.getId())) {
-      return; // one that has this node's own disk is to hear who answers here, and to stop
+      // A clone of this node must get a response, so that it detects the conflict and stops.
+      return;
     }
     Long refused = copies.get(caller.getAddress());
     if (refused != null && ticker.nanos() - refused < PAUSE.toNanos()) {
@@ -107,7 +111,7 @@ public final class Whereabouts {
     }
   }
 
-  /** The member that a node says it is, if that one is known at other addresses. */
+  /** Returns the member with the caller's ID if it is known at different addresses. */
   private Optional<Node> elsewhere(Node caller) {
     return view.members().stream()
         .filter(node -> node.getId().equals(caller.getId()))
@@ -132,8 +136,8 @@ public final class Whereabouts {
   }
 
   /**
-   * Whether another process answers for a member where it was known. The old address may lead to
-   * the very same process.
+   * Returns whether another process responds as the member at its old address. The old address may
+   * also route to the caller itself, which does not count.
    */
   private CompletionStage<Boolean> answers(Node known, Node caller) {
     return peers
@@ -146,7 +150,10 @@ public final class Whereabouts {
                     && !Newcomers.sameAddresses(answer.getNode(), caller));
   }
 
-  /** Does what is due. Called at intervals; nothing here waits. */
+  /**
+   * Publishes this node's new addresses, and probes configured addresses that match no member.
+   * Called periodically; never blocks.
+   */
   public void run() {
     ClusterState state = view.get();
     Optional<Node> known = state.node(self.getId());
@@ -175,7 +182,10 @@ public final class Whereabouts {
     }
   }
 
-  /** Has the metadata note this node's addresses, unless another process runs with its disk. */
+  /**
+   * Records this node's addresses in the metadata, or stops this node if it is a clone of a running
+   * member.
+   */
   private void claim(ClusterState state, Node known) {
     if (!claiming.compareAndSet(false, true)) {
       return;

@@ -1,7 +1,7 @@
 /**
- * Who belongs to the cluster, which keyspaces exist and which nodes hold which shard: one
- * replicated state on up to five nodes, an immutable {@link
- * io.capstan.server.membership.ClusterState} for everybody else.
+ * Cluster metadata: members, keyspaces and replica placement. The state is replicated by a Raft
+ * group on up to five nodes, and exposed to the rest of the server as an immutable {@link
+ * io.capstan.server.membership.ClusterState}.
  */
 @NullMarked
 package io.capstan.server.membership;

@@ -11,16 +11,19 @@ import java.lang.management.MemoryMXBean;
 import java.util.List;
 import java.util.function.Supplier;
 
-/** The few metrics of the JVM that tell whether it, and not the store, is what is slow. */
+/**
+ * A small set of JVM metrics that show whether the JVM, rather than the store, is the bottleneck.
+ */
 final class JvmMeters {
   private static final double MILLIS_PER_SECOND = 1_000;
 
   private JvmMeters() {}
 
   /**
-   * Registers them.
+   * Registers the JVM metrics.
    *
-   * @return what the registry counts from; it refers to it weakly, so the caller keeps it
+   * @return the objects behind the counters, which the caller must retain because the registry
+   *     references them weakly
    */
   static Object register(MeterRegistry registry) {
     MemoryMXBean memory = ManagementFactory.getMemoryMXBean();
@@ -33,7 +36,7 @@ final class JvmMeters {
         .description(Metric.JVM_GC.doc())
         .register(registry);
     CompilationMXBean compilers = ManagementFactory.getCompilationMXBean();
-    if (compilers == null) { // a JVM that only interprets
+    if (compilers == null) { // An interpreter-only JVM has no JIT compiler.
       return collectors;
     }
     FunctionCounter.builder(Metric.JVM_COMPILATION.fullName(), compilers, JvmMeters::seconds)

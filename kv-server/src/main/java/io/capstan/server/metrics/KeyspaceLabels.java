@@ -4,10 +4,10 @@ import java.util.Map;
 import java.util.concurrent.ConcurrentHashMap;
 
 /**
- * The labels of keyspaces. Each keyspace beyond the first {@value #KEYSPACES_MAX} shares the label
- * {@value #OTHER}, so that whoever makes many keyspaces does not make many time series.
+ * The metric label values for keyspaces. Keyspaces beyond the first {@value #KEYSPACES_MAX} share
+ * the label {@value #OTHER}, which bounds the number of time series.
  *
- * <p>Thread safety: safe for use by several threads.
+ * <p>Thread safety: safe for concurrent use.
  */
 final class KeyspaceLabels {
   static final int KEYSPACES_MAX = 64;
@@ -21,18 +21,18 @@ final class KeyspaceLabels {
   }
 
   /**
-   * The label of a keyspace.
+   * Returns the label of a keyspace.
    *
-   * @param keyspace its name; empty for what belongs to none
+   * @param keyspace the keyspace's name, or empty for a request without a keyspace
    */
   String of(String keyspace) {
     String label = labels.get(keyspace);
     return label == null ? admit(keyspace) : label;
   }
 
-  /** Gives a keyspace a label of its own, as long as there are any. */
+  /** Assigns the keyspace its own label if the limit has not been reached. */
   private synchronized String admit(String keyspace) {
-    // One more: what belongs to none.
+    // The extra entry is the label for requests without a keyspace.
     if (labels.size() < KEYSPACES_MAX + 1) {
       labels.put(keyspace, keyspace);
     }

@@ -1,8 +1,8 @@
 package io.capstan.server.metrics;
 
 /**
- * Every metric there is. Names are {@code capstan_<area>_<what>_<unit>}; the only labels are
- * operation, level and keyspace, and only what requests meet has them.
+ * The catalog of all metrics. Names follow {@code capstan_<area>_<what>_<unit>}. Most metrics have
+ * no labels; see {@link Labels}.
  */
 public enum Metric {
   REQUEST_DURATION(
@@ -302,25 +302,28 @@ public enum Metric {
       Labels.NONE,
       "time the JVM has spent compiling: requests are slower while it grows fast, after a start");
 
-  /** How it is measured. */
+  /** The metric type. */
   public enum Kind {
-    /** Only grows, from 0 at the node's start. */
+    /** A monotonic count that is 0 when the node starts. */
     COUNTER,
-    /** A value as it is when asked. */
+    /** A value sampled at scrape time. */
     GAUGE,
-    /** A distribution of durations: buckets, count, sum, and {@code …_max} of the last minutes. */
+    /**
+     * A distribution of durations: buckets, count, sum, and {@code …_max} over the last few
+     * minutes.
+     */
     TIMER,
-    /** A distribution of sizes: count, sum, and {@code …_max} of the last minutes. */
+    /** A distribution of sizes: count, sum, and {@code …_max} over the last few minutes. */
     SUMMARY
   }
 
-  /** Which labels it has. */
+  /** The set of labels on a metric. */
   public enum Labels {
     NONE,
-    /** operation, level and keyspace. */
+    /** The operation, level and keyspace labels. */
     REQUEST,
     KEYSPACE,
-    /** Another member of the cluster. */
+    /** The peer label, which names another member of the cluster. */
     PEER
   }
 
@@ -336,7 +339,7 @@ public enum Metric {
     this.doc = doc;
   }
 
-  /** Its name as scraped. */
+  /** Returns the name under which the metric is scraped. */
   public String fullName() {
     return fullName;
   }
@@ -349,12 +352,12 @@ public enum Metric {
     return labels;
   }
 
-  /** One line: what it is. */
+  /** Returns a one-line description. */
   public String doc() {
     return doc;
   }
 
-  /** Whether it belongs to the JVM, and needs nobody to give its value. */
+  /** Returns true for a JVM metric, whose value no server component has to supply. */
   boolean isOfTheJvm() {
     return name().startsWith("JVM_");
   }

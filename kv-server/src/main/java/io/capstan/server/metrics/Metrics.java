@@ -23,12 +23,12 @@ import java.util.function.LongSupplier;
 import java.util.function.Supplier;
 
 /**
- * The node's metrics: one typed method for each thing that happens.
+ * The node's metrics, with one typed method for each kind of event.
  *
- * <p>The methods are cheap enough for every request: they find their meters without making
- * anything, and add to a few counters.
+ * <p>The recording methods are cheap enough to call for every request: they look up existing meters
+ * and update a few counters.
  *
- * <p>Thread safety: safe for use by several threads.
+ * <p>Thread safety: safe for concurrent use.
  */
 public final class Metrics implements AutoCloseable {
   private final PrometheusMeterRegistry registry =
@@ -43,7 +43,7 @@ public final class Metrics implements AutoCloseable {
   private final DistributionSummary readRoundReads = summary(Metric.READ_ROUND_READS);
   private final Counter peerHelloFailures = counter(Metric.PEER_HELLO_FAILURES);
 
-  // The registry refers to them weakly only.
+  // Keeps the counters' sources reachable, because the registry references them weakly.
   private final Queue<Object> counted = new ConcurrentLinkedQueue<>();
 
   private final Map<MultiGauge, Supplier<Map<String, Long>>> byPeer = new ConcurrentHashMap<>();
@@ -53,53 +53,53 @@ public final class Metrics implements AutoCloseable {
   }
 
   /**
-   * An operation was answered with what it asked for.
+   * Records a successful operation.
    *
-   * @param level of a read; LEVEL_UNSPECIFIED for a write
-   * @param keyspace an existing one; empty for an operation that has none
+   * @param level the consistency level of a read, or LEVEL_UNSPECIFIED for a write
+   * @param keyspace an existing keyspace, or empty if the operation has none
    */
   public void requestDone(KindCase operation, Level level, String keyspace, long elapsedNanos) {
     requests.of(operation, level, keyspace).done(elapsedNanos);
   }
 
   /**
-   * An operation failed.
+   * Records a failed operation.
    *
-   * @param level of a read; LEVEL_UNSPECIFIED for a write
-   * @param keyspace an existing one; empty when there is none, such as one of an unknown name
+   * @param level the consistency level of a read, or LEVEL_UNSPECIFIED for a write
+   * @param keyspace an existing keyspace, or empty if there is none, as with an unknown name
    */
   public void requestFailed(
       KindCase operation, Level level, String keyspace, long elapsedNanos, Failure failure) {
     requests.of(operation, level, keyspace).failed(elapsedNanos, failure);
   }
 
-  /** A log entry was submitted. */
+  /** Records the submission of a log entry. */
   public void batchSubmitted(int operations, int bytes) {
     batchOperations.record(operations);
     batchBytes.record(bytes);
   }
 
-  /** A round of STRONG reads was confirmed by a majority. */
+  /** Records a successful leadership confirmation for a batch of STRONG reads. */
   public void readRoundDone(int reads) {
     readRounds.increment();
     readRoundReads.record(reads);
   }
 
-  /** A round of STRONG reads was not confirmed. */
+  /** Records a failed leadership confirmation for a batch of STRONG reads. */
   public void readRoundFailed(int reads) {
     readRoundDone(reads);
     readRoundsFailed.increment();
   }
 
-  /** Another node could not be greeted. */
+  /** Records a failed handshake with another node. */
   public void peerHelloFailed() {
     peerHelloFailures.increment();
   }
 
   /**
-   * Registers where a gauge's value comes from. Each is registered once, when the node starts.
+   * Registers the source of a gauge. Each gauge is registered once, at startup.
    *
-   * @param value cheap, and safe to ask from any thread
+   * @param value must be cheap and safe to call from any thread
    */
   public void watch(Metric gauge, DoubleSupplier value) {
     if (gauge.kind() != Kind.GAUGE || registry.find(gauge.fullName()).gauge() != null) {
@@ -108,17 +108,17 @@ public final class Metrics implements AutoCloseable {
     Gauge.builder(gauge.fullName(), value::getAsDouble).description(gauge.doc()).register(registry);
   }
 
-  /** The same for a gauge with a value for each of some other nodes, which may come and go. */
+  /** Registers the source of a gauge that has one value per peer. The set of peers may change. */
   public void watchByPeer(Metric gauge, Supplier<Map<String, Long>> values) {
     byPeer.put(
         MultiGauge.builder(gauge.fullName()).description(gauge.doc()).register(registry), values);
   }
 
   /**
-   * Registers where a counter's value comes from, when somebody else counts. Each is registered
-   * once, when the node starts.
+   * Registers the source of a counter that another component maintains. Each counter is registered
+   * once, at startup.
    *
-   * @param value only grows; cheap, and safe to ask from any thread
+   * @param value must be monotonic, cheap and safe to call from any thread
    */
   public void count(Metric counter, LongSupplier value) {
     if (counter.kind() != Kind.COUNTER || registry.find(counter.fullName()).meter() != null) {
@@ -130,17 +130,17 @@ public final class Metrics implements AutoCloseable {
         .register(registry);
   }
 
-  /** How many requests there have been since the node started, by keyspace and duration. */
+  /** Returns the request counts since the node started, by keyspace and latency bucket. */
   public List<RequestTotals> requests() {
     return requests.totals();
   }
 
-  /** How stale reads in EVENTUAL keyspaces were. */
+  /** Returns the meters for the staleness of reads in EVENTUAL keyspaces. */
   public StalenessMeters staleness() {
     return staleness;
   }
 
-  /** Everything, in Prometheus's text format. */
+  /** Returns all metrics in the Prometheus text format. */
   public synchronized String scrape() {
     byPeer.forEach((gauge, values) -> gauge.register(rows(values.get()), true));
     return registry.scrape();

@@ -11,10 +11,10 @@ import java.util.function.Supplier;
 import java.util.stream.Stream;
 
 /**
- * How many requests there had been at times in the last minutes, so that whoever begins to watch
- * sees what came before.
+ * Periodic samples of the request totals over the last few minutes, so that an observer who has
+ * just connected sees recent history.
  *
- * <p>Thread safety: safe for use by several threads.
+ * <p>Thread safety: safe for concurrent use.
  */
 public final class RecentRequests {
   private static final Duration STEP = Duration.ofSeconds(5);
@@ -26,9 +26,9 @@ public final class RecentRequests {
   private final Deque<RequestSample> kept = new ArrayDeque<>();
 
   /**
-   * Begins now, when the node starts.
+   * Creates an empty history. Call at node startup, because uptime is measured from here.
    *
-   * @param totals since then
+   * @param totals supplies the request totals since startup
    */
   public RecentRequests(Supplier<List<RequestTotals>> totals, Ticker ticker) {
     this.totals = totals;
@@ -36,7 +36,7 @@ public final class RecentRequests {
     this.startedNanos = ticker.nanos();
   }
 
-  /** Keeps what there is now, unless the last time was a moment ago; called every second or so. */
+  /** Stores a sample if the sampling interval has elapsed. Called about once per second. */
   public synchronized void keep() {
     RequestSample last = kept.peekLast();
     if (last == null || uptimeMillis() - last.getUptimeMillis() >= STEP.toMillis()) {
@@ -47,7 +47,7 @@ public final class RecentRequests {
     }
   }
 
-  /** What there is now. */
+  /** Returns a sample of the current totals. */
   public RequestSample now() {
     return RequestSample.newBuilder()
         .setUptimeMillis(uptimeMillis())
@@ -55,7 +55,7 @@ public final class RecentRequests {
         .build();
   }
 
-  /** What was kept, oldest first, and what there is now. */
+  /** Returns the stored samples, oldest first, followed by a current one. */
   public synchronized List<RequestSample> all() {
     return Stream.concat(kept.stream(), Stream.of(now())).toList();
   }

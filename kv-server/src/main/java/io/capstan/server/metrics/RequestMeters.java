@@ -20,10 +20,10 @@ import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.TimeUnit;
 
 /**
- * The meters of requests, by operation, level and keyspace; made when first needed, then found by
- * two hash look-ups.
+ * The request meters, by operation, level and keyspace. They are created on first use, and then
+ * found with two hash lookups.
  *
- * <p>Thread safety: safe for use by several threads.
+ * <p>Thread safety: safe for concurrent use.
  */
 final class RequestMeters {
   private static final String NONE = "none";
@@ -60,14 +60,14 @@ final class RequestMeters {
     this.labels = labels;
   }
 
-  /** The meters of one kind of request. */
+  /** Returns the meters for one combination of labels. */
   OfRequest of(KindCase operation, Level level, String keyspace) {
     Request request = new Request(operation, level, labels.of(keyspace));
     OfRequest known = meters.get(request);
     return known == null ? meters.computeIfAbsent(request, this::register) : known;
   }
 
-  /** What they have counted so far, by keyspace. */
+  /** Returns the totals so far, by keyspace. */
   List<RequestTotals> totals() {
     Map<String, RequestTotals.Builder> totals = new TreeMap<>();
     meters.forEach(
@@ -83,7 +83,7 @@ final class RequestMeters {
     return new OfRequest(registry, request.tags());
   }
 
-  /** The meters of one kind of request. */
+  /** The meters for one combination of labels. */
   static final class OfRequest {
     private final Timer duration;
     private final Counter refused;

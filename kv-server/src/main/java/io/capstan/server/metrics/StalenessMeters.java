@@ -12,12 +12,12 @@ import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.TimeUnit;
 
 /**
- * How stale reads in EVENTUAL keyspaces were, by keyspace.
+ * Histograms of the staleness of reads in EVENTUAL keyspaces, by keyspace.
  *
- * <p>Thread safety: safe for use by several threads.
+ * <p>Thread safety: safe for concurrent use.
  */
 public final class StalenessMeters {
-  /** Ages are in whole milliseconds: the gets in the first bucket missed nothing. */
+  /** Ages are whole milliseconds, so the first bucket counts the gets that missed no write. */
   private static final Duration[] BUCKETS = {
     Duration.ofNanos(500_000),
     Duration.ofMillis(10),
@@ -38,9 +38,9 @@ public final class StalenessMeters {
   }
 
   /**
-   * A read was compared with all replicas.
+   * Records a read that was checked against all replicas.
    *
-   * @param missedMillis how old the latest write was that it missed; 0: it missed none
+   * @param missedMillis the age of the latest write that the read missed, or 0 if it missed none
    */
   public void compared(String keyspace, long missedMillis) {
     byLabel
@@ -48,7 +48,7 @@ public final class StalenessMeters {
         .record(missedMillis, TimeUnit.MILLISECONDS);
   }
 
-  /** What was found so far, by keyspace. */
+  /** Returns the histograms so far, by keyspace. */
   public List<ReadStaleness> totals() {
     return byLabel.entrySet().stream()
         .sorted(Map.Entry.comparingByKey())

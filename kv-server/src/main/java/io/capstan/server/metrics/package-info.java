@@ -1,7 +1,7 @@
 /**
- * What the node counts and times, as data: {@link io.capstan.server.metrics.Metric} lists every
- * metric there is, docs/metrics.md is generated from it, and the rest of the server calls typed
- * methods and never writes a name or a label.
+ * The node's metrics. {@link io.capstan.server.metrics.Metric} declares them all, and
+ * docs/metrics.md is generated from it. The rest of the server calls typed methods and never spells
+ * out a metric name or label.
  */
 @NullMarked
 package io.capstan.server.metrics;

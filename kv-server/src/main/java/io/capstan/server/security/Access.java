@@ -14,12 +14,12 @@ import java.util.concurrent.atomic.LongAdder;
 import java.util.function.Supplier;
 
 /**
- * What callers may do, by the users that the cluster has.
+ * Authentication and authorization of callers against the cluster's users.
  *
- * <p>Thread safety: safe for use by several threads.
+ * <p>Thread safety: safe for concurrent use.
  */
 public final class Access {
-  /** Whose certificate may do everything: without it nobody could create the first user. */
+  /** The common name of the superuser certificate, which is needed to create the first user. */
   public static final String ADMIN = "admin";
 
   private final Supplier<ClusterState> cluster;
@@ -32,9 +32,9 @@ public final class Access {
   }
 
   /**
-   * Who has this token.
+   * Authenticates a token and returns its owner.
    *
-   * @throws CapstanException UNAUTHENTICATED when nobody has
+   * @throws CapstanException UNAUTHENTICATED if the token is unknown or has expired
    */
   Caller holder(String token, String address) {
     Optional<UserRecord> user = Tokens.name(token).flatMap(cluster.get()::user);
@@ -64,9 +64,9 @@ public final class Access {
   }
 
   /**
-   * Checks that a caller may do something now.
+   * Checks that the caller currently has the required permission.
    *
-   * @throws CapstanException UNAUTHENTICATED, PERMISSION_DENIED
+   * @throws CapstanException UNAUTHENTICATED or PERMISSION_DENIED
    */
   public void check(Caller caller, Need need) {
     try {
@@ -81,13 +81,13 @@ public final class Access {
     }
   }
 
-  /** Counts what was refused, and writes it to the audit log. */
+  /** Counts a denied call and writes it to the audit log. */
   void noteRefusal(Caller caller, String action, CapstanException why) {
     refusals.increment();
     Audit.refused(caller.describe(), caller.address(), action, String.valueOf(why.getMessage()));
   }
 
-  /** How many calls have been refused. */
+  /** Returns the number of denied calls. */
   public long refusals() {
     return refusals.sum();
   }

@@ -8,23 +8,19 @@ import javax.net.ssl.SSLEngine;
 import javax.net.ssl.X509ExtendedTrustManager;
 
 /**
- * Notes callers whose certificate is refused: there is no connection then, and nobody else would.
+ * A trust manager that writes rejected client certificates to the audit log. The TLS handshake
+ * fails in that case, so no other component sees the caller.
  *
- * <p>Thread safety: as the one that decides.
+ * <p>Thread safety: the same as the delegate's.
  */
 public final class AuditedTrust extends X509ExtendedTrustManager {
   private final X509ExtendedTrustManager trust;
 
-  /**
-   * Wraps one.
-   *
-   * @param trust decides
-   */
+  /** Wraps a trust manager, which makes all trust decisions. */
   public AuditedTrust(X509ExtendedTrustManager trust) {
     this.trust = trust;
   }
 
-  /** A check of a certificate. */
   private interface Check {
     void run() throws CertificateException;
   }

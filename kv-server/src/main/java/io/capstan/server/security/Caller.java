@@ -4,22 +4,22 @@ import com.google.protobuf.ByteString;
 import io.grpc.Context;
 
 /**
- * Who sent a request.
+ * The sender of a request.
  *
- * @param name of the user
- * @param tokenHash of the token that was sent; empty with another proof
- * @param address where the connection comes from
+ * @param name the user name
+ * @param tokenHash the hash of the presented token; empty for other kinds of proof
+ * @param address the remote address of the connection
  */
 public record Caller(String name, Proof proof, ByteString tokenHash, String address) {
-  /** How callers prove who they are. */
+  /** How a caller was authenticated. */
   public enum Proof {
-    /** Nobody needs to: everybody may do everything. */
+    /** Authentication is disabled, and every caller has full access. */
     NOT_NEEDED,
-    /** A certificate of a node. */
+    /** A node certificate. */
     NODE,
     CERTIFICATE,
     TOKEN,
-    /** Not at all. */
+    /** The caller is not authenticated. */
     NONE
   }
 
@@ -27,13 +27,16 @@ public record Caller(String name, Proof proof, ByteString tokenHash, String addr
 
   static final Caller ANYBODY = new Caller("", Proof.NOT_NEEDED, ByteString.EMPTY, "");
 
-  /** Who sent the call that this thread serves; anybody, where nobody asks. */
+  /**
+   * Returns the caller of the current gRPC call, or an unrestricted caller if authentication is
+   * disabled.
+   */
   public static Caller current() {
     Caller caller = KEY.get();
     return caller == null ? ANYBODY : caller;
   }
 
-  /** For a person. */
+  /** Returns a human-readable description. */
   String describe() {
     return switch (proof) {
       case NOT_NEEDED -> "anybody";

@@ -27,8 +27,8 @@ import javax.net.ssl.SSLPeerUnverifiedException;
 import javax.net.ssl.SSLSession;
 
 /**
- * Finds out who calls, and keeps strangers out. What nodes ask each other is answered to nodes
- * alone; whether the node is healthy, to everybody.
+ * The gRPC interceptor that authenticates callers and rejects unauthenticated ones. The peer
+ * service accepts only nodes, and the health service is open to everyone.
  *
  * <p>Thread safety: immutable.
  */
@@ -40,9 +40,9 @@ public final class CallerInterceptor implements ServerInterceptor {
   private final boolean users;
 
   /**
-   * Makes the interceptor of a server.
+   * Creates the interceptor for a server.
    *
-   * @param users whether only known users may call what is for users
+   * @param users whether client-facing services require authentication
    */
   public CallerInterceptor(Access access, boolean users) {
     this.access = access;
@@ -107,7 +107,7 @@ public final class CallerInterceptor implements ServerInterceptor {
           ? Optional.of(found)
           : Optional.empty();
     } catch (SSLPeerUnverifiedException e) {
-      return Optional.empty(); // it sent none
+      return Optional.empty(); // The caller presented no certificate.
     }
   }
 

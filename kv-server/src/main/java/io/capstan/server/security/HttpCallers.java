@@ -5,7 +5,7 @@ import io.capstan.error.CapstanException;
 import io.capstan.server.security.Caller.Proof;
 
 /**
- * Finds out who sends a request to the admin port, where only a token can prove it.
+ * Authentication of requests to the admin port, which accepts only tokens.
  *
  * <p>Thread safety: immutable.
  */
@@ -14,26 +14,27 @@ public final class HttpCallers {
   private final boolean users;
 
   /**
-   * Makes the callers of a server.
+   * Creates the authenticator for a server.
    *
-   * @param users whether only known users may do what is for users
+   * @param users whether authentication is required
    */
   public HttpCallers(Access access, boolean users) {
     this.access = access;
     this.users = users;
   }
 
-  /** Whether who sends no token may do nothing. */
+  /** Returns true if callers must present a token. */
   public boolean needTokens() {
     return users;
   }
 
   /**
-   * Who sends a request. Whoever sends no token is a stranger, whom {@link Access} refuses.
+   * Returns the sender of a request. If a required token is absent, the result is an
+   * unauthenticated caller, which {@link Access} rejects.
    *
-   * @param authorization the header of that name; empty: there is none
-   * @param action for the audit log
-   * @throws CapstanException UNAUTHENTICATED when nobody has the token
+   * @param authorization the Authorization header, or empty if it is absent
+   * @param action the action to record in the audit log
+   * @throws CapstanException UNAUTHENTICATED if the token is unknown or has expired
    */
   public Caller of(String authorization, String address, String action) {
     if (!users) {

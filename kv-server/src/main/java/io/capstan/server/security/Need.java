@@ -3,27 +3,27 @@ package io.capstan.server.security;
 import io.capstan.v1.Role;
 
 /**
- * What a request needs.
+ * The permission that a request requires.
  *
- * @param role the least; UNSPECIFIED: being known
- * @param keyspace where; empty: in all
- * @param action for the audit log; empty: not written there unless it is refused
+ * @param role the minimum role; UNSPECIFIED admits any known user
+ * @param keyspace the keyspace in which the role is required, or empty for all keyspaces
+ * @param action the description for the audit log; if empty, only denials are logged
  */
 public record Need(Role role, String keyspace, String action) {
-  /** That the node knows who asks. */
+  /** Admits any known user. */
   public static final Need KNOWN = new Need(Role.ROLE_UNSPECIFIED, "", "");
 
-  /** Of a request of an application. */
+  /** Returns the requirement for an application request, which is audited only if denied. */
   public static Need of(Role role, String keyspace) {
     return new Need(role, keyspace, "");
   }
 
-  /** Of an administrator's action on the whole cluster. */
+  /** Returns the requirement for a cluster-wide administrative action. */
   public static Need admin(String action) {
     return new Need(Role.ROLE_ADMIN, "", action);
   }
 
-  /** For a person. */
+  /** Returns a human-readable description. */
   String describe() {
     if (role == Role.ROLE_UNSPECIFIED) {
       return "to exist: an administrator makes users with kv user set";

@@ -10,10 +10,10 @@ import java.util.Optional;
 import java.util.random.RandomGenerator;
 
 /**
- * Tokens of users: {@code capstan.NAME.SECRET}. The first word lets tools find tokens where they
- * should not be.
+ * Users' bearer tokens, of the form {@code capstan.NAME.SECRET}. The fixed prefix lets secret
+ * scanners detect leaked tokens.
  *
- * <p>A secret is random and long, so one round of SHA-256 is enough to keep it.
+ * <p>Secrets are long and random, so a single round of SHA-256 is sufficient for storing them.
  */
 final class Tokens {
   private static final String PREFIX = "capstan.";
@@ -24,7 +24,7 @@ final class Tokens {
 
   private Tokens() {}
 
-  /** What an authorization header holds, with the scheme or without. */
+  /** Returns the token in an Authorization header, whose scheme is optional. */
   static String ofHeader(String authorization) {
     return authorization.startsWith(BEARER)
         ? authorization.substring(BEARER.length())
@@ -40,7 +40,7 @@ final class Tokens {
     return ByteString.copyFrom(random(SALT_BYTES));
   }
 
-  /** Whose token it says it is; empty when it is none. */
+  /** Returns the unverified user name in a token, or empty if the token is malformed. */
   static Optional<String> name(String token) {
     int end = token.lastIndexOf('.');
     return token.startsWith(PREFIX) && end > PREFIX.length()

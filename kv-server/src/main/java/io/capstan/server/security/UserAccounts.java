@@ -34,14 +34,14 @@ import java.util.function.Predicate;
 import java.util.regex.Pattern;
 
 /**
- * Creates, changes and removes users.
+ * The operations that create, update, list and remove users.
  *
- * <p>Thread safety: safe for use by several threads.
+ * <p>Thread safety: safe for concurrent use.
  */
 public final class UserAccounts {
   private static final Pattern NAME = Pattern.compile("[A-Za-z0-9][A-Za-z0-9._@-]{0,63}");
 
-  /** What certificates of these names may do does not depend on users. */
+  /** Certificate names with fixed permissions, which users cannot have. */
   private static final List<String> RESERVED = List.of(Access.ADMIN, Certificates.NODE);
 
   private final MembershipView view;
@@ -57,7 +57,7 @@ public final class UserAccounts {
     this.clock = clock;
   }
 
-  /** Creates a user, or changes one. */
+  /** Creates or updates a user. */
   public CompletionStage<SetUserResponse> set(SetUserRequest request) {
     checkName(request.getName());
     request.getGrants().getGrantsList().forEach(UserAccounts::checkGrant);
@@ -69,7 +69,8 @@ public final class UserAccounts {
     UserChange.Builder change = UserChange.newBuilder().setName(name);
     if (request.getGrants().getGrantsList().stream()
         .anyMatch(grant -> grant.getRole() == Role.ROLE_BACKUP)) {
-      state.requireFormat9("the backup role"); // release 2 would take it for more than ADMIN
+      // Release 2 would treat this role as higher than ADMIN.
+      state.requireFormat9("the backup role");
     }
     if (request.hasRestoredToken()) {
       TokenHash restored = request.getRestoredToken();
@@ -98,13 +99,13 @@ public final class UserAccounts {
                     .build());
   }
 
-  /** Removes a user: whatever the user sends from then on is refused. */
+  /** Removes a user, whose later requests are then rejected. */
   public CompletionStage<RemoveUserResponse> remove(RemoveUserRequest request) {
     return propose(view.get(), MetadataCommand.newBuilder().setRemoveUser(request).build())
         .thenApply(done -> RemoveUserResponse.getDefaultInstance());
   }
 
-  /** All users, as the metadata has them now. */
+  /** Returns all users, read from the latest metadata. */
   public CompletionStage<ListUsersResponse> list() {
     return metadata
         .latest()
@@ -146,7 +147,7 @@ public final class UserAccounts {
 
   /**
    * Revokes the grants on a keyspace that is about to be dropped, one user at a time, if the
-   * cluster still works with release 2. In any other cluster the drop itself revokes them,
+   * cluster can still be downgraded to release 2. Otherwise the drop itself revokes them
    * atomically.
    */
   public CompletionStage<Void> revokeBeforeDrop(String keyspace) {
@@ -179,7 +180,8 @@ public final class UserAccounts {
 
   private CompletionStage<MetadataResult> propose(ClusterState state, MetadataCommand command) {
     if (state.metadata().getUsersCount() > 0) {
-      return metadata.propose(command); // each replica of the metadata has applied such a command
+      // Users exist, so every metadata replica already supports this format.
+      return metadata.propose(command);
     }
     return Hellos.of(peers, view.members())
         .thenCompose(
@@ -191,9 +193,9 @@ public final class UserAccounts {
   }
 
   /**
-   * Checks the name of a user.
+   * Validates a user name.
    *
-   * @throws CapstanException INVALID_ARGUMENT
+   * @throws CapstanException INVALID_ARGUMENT if the name is malformed or reserved
    */
   public static void checkName(String name) {
     if (!NAME.matcher(name).matches() || RESERVED.contains(name)) {
@@ -210,7 +212,7 @@ public final class UserAccounts {
           Failure.INVALID_ARGUMENT, "a grant needs a role: READ, WRITE, ADMIN or BACKUP");
     }
     if (grant.getKeyspace().isEmpty()) {
-      return; // all keyspaces; that is how every client sends '*'
+      return; // An empty name means all keyspaces; every client encodes '*' this way.
     }
     Limits.checkKeyspaceName(grant.getKeyspace());
     if (grant.getRole() == Role.ROLE_BACKUP) {

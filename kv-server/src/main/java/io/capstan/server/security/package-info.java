@@ -1,4 +1,4 @@
-/** Who calls, and what they may do. */
+/** Authentication and authorization of callers. */
 @NullMarked
 package io.capstan.server.security;
 

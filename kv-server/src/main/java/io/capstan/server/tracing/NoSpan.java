@@ -2,7 +2,7 @@ package io.capstan.server.tracing;
 
 import java.util.concurrent.CompletionStage;
 
-/** {@link Span#none}. */
+/** The no-op span returned by {@link Span#none}. */
 final class NoSpan implements Span {
   static final NoSpan INSTANCE = new NoSpan();
 

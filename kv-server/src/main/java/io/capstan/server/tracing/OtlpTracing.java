@@ -13,8 +13,8 @@ import java.time.Duration;
 import java.util.concurrent.TimeUnit;
 
 /**
- * Sends spans to a collector, in batches and on a thread of its own. When the collector does not
- * keep up, spans are left out: requests never wait for it.
+ * Tracing that exports spans to an OTLP collector, in batches on a dedicated thread. If the
+ * collector falls behind, spans are dropped; requests never wait for it.
  */
 final class OtlpTracing implements Tracing {
   private static final int QUEUED_SPANS_MAX = 4096;

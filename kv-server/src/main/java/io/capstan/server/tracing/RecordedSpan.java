@@ -6,9 +6,9 @@ import io.opentelemetry.api.trace.Tracer;
 import io.opentelemetry.context.Context;
 
 /**
- * A span of a sampled trace, or that of whoever sent a request.
+ * A span of a sampled trace: either a local span or the remote span of a request's sender.
  *
- * @param node where its parts are begun
+ * @param node the ID of this node, which is recorded on child spans
  */
 record RecordedSpan(Tracer tracer, String node, io.opentelemetry.api.trace.Span span)
     implements Span {

@@ -4,57 +4,59 @@ import io.capstan.error.CapstanException;
 import java.util.concurrent.CompletionStage;
 
 /**
- * A piece of work for one request, as its trace shows it. Most requests are not traced: their work
- * is {@link #none}, which costs nothing.
+ * A unit of work within a request's trace. Untraced requests, which are the majority, use the no-op
+ * span {@link #none}.
  *
- * <p>Keys and values of rows never belong into a span.
+ * <p>Row keys and values must never be recorded in a span.
  *
- * <p>Thread safety: safe for use by several threads.
+ * <p>Thread safety: safe for concurrent use.
  */
 public interface Span {
-  /** How a piece of work stands to the one that it is a part of. */
+  /** The relationship of a span to its parent, as in OpenTelemetry. */
   enum Kind {
-    /** Was asked for by another node or a client. */
+    /** Handles a request from a client or another node. */
     SERVER,
-    /** Asks a node, and waits for its answer. */
+    /** Sends a request to a node and waits for the response. */
     CLIENT,
-    /** Neither. */
+    /** Performs local work. */
     INTERNAL
   }
 
-  /** That of requests that are not traced. */
+  /** Returns the no-op span for untraced requests. */
   static Span none() {
     return NoSpan.INSTANCE;
   }
 
-  /** Whether it is part of a trace. */
+  /** Returns true if this span is part of a sampled trace. */
   boolean isTraced();
 
   /**
-   * Begins a part of this work, which must be ended.
+   * Starts a child span, which the caller must end.
    *
-   * @param verb what is done
-   * @param object to what; empty: the verb says it all
+   * @param verb the action, which is the first part of the span's name
+   * @param object the target of the action, or empty if the verb suffices
    */
   Span begin(Kind kind, String verb, String object);
 
-  /** Notes something about the work. */
+  /** Sets a string attribute. */
   Span note(String attribute, String value);
 
-  /** Notes a number about the work. */
+  /** Sets a numeric attribute. */
   Span note(String attribute, long value);
 
-  /** The W3C trace context for a node that is asked to do a part of this work; empty: none. */
+  /** Returns the W3C trace context to propagate to another node, or an empty string if untraced. */
   String traceparent();
 
   /**
-   * The work is done.
+   * Ends this span.
    *
-   * @param failure what it failed with, by name; empty: it did not
+   * @param failure the name of the error, or empty on success
    */
   void end(String failure);
 
-  /** Ends this together with the stage; what depends on the returned one comes afterwards. */
+  /**
+   * Ends this span when the stage completes. The returned stage completes after the span has ended.
+   */
   default <T> CompletionStage<T> endWith(CompletionStage<T> work) {
     return work.whenComplete(
         (done, thrown) ->

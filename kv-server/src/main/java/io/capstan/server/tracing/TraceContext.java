@@ -6,21 +6,21 @@ import io.opentelemetry.api.trace.propagation.W3CTraceContextPropagator;
 import io.opentelemetry.context.Context;
 import io.opentelemetry.context.propagation.TextMapGetter;
 
-/** W3C trace contexts as they travel with requests: the value of the header traceparent. Pure. */
+/** Pure conversions between span contexts and the value of the W3C {@code traceparent} header. */
 final class TraceContext {
-  /** The text is all that there is to get. */
+  /** A getter whose carrier is the {@code traceparent} value itself. */
   private static final TextMapGetter<String> TEXT =
       (traceparent, key) -> key.equals("traceparent") ? traceparent : null;
 
   private TraceContext() {}
 
-  /** An invalid one for text that is none. */
+  /** Parses a header value. Returns an invalid context if the value is malformed. */
   static SpanContext parse(String traceparent) {
     try {
       Context found =
           W3CTraceContextPropagator.getInstance().extract(Context.root(), traceparent, TEXT);
       return Span.fromContext(found).getSpanContext();
-    } catch (RuntimeException e) { // characters that it has no room for
+    } catch (RuntimeException e) { // The propagator throws on some out-of-range characters.
       return SpanContext.getInvalid();
     }
   }

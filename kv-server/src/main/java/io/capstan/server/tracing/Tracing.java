@@ -4,33 +4,33 @@ import java.net.URI;
 import java.util.Optional;
 
 /**
- * Where the spans of a node go.
+ * A node's entry point for creating and exporting spans.
  *
- * <p>Thread safety: safe for use by several threads; nothing blocks but {@link #close}.
+ * <p>Thread safety: safe for concurrent use; only {@link #close} blocks.
  */
 public interface Tracing extends AutoCloseable {
-  /** Of a node that makes no spans. */
+  /** The instance for a node with tracing disabled. */
   Tracing OFF = traceparent -> Span.none();
 
   /**
-   * Begins to send spans to a collector.
+   * Starts exporting spans to a collector.
    *
-   * @param endpoint of OTLP over HTTP; empty: no spans are made
+   * @param endpoint the OTLP/HTTP endpoint, or empty to disable tracing
    */
   static Tracing start(Optional<URI> endpoint, String node) {
     return endpoint.<Tracing>map(url -> new OtlpTracing(url, node)).orElse(OFF);
   }
 
   /**
-   * The work of whoever sent a request, for the parts of it that are done here. It is the sender's
-   * own to end.
+   * Returns the remote span of a request's sender, to use as the parent of local spans. Only the
+   * sender may end it.
    *
-   * @param traceparent the W3C trace context that came with the request
-   * @return {@link Span#none} for one that is empty, malformed or not sampled
+   * @param traceparent the W3C trace context received with the request
+   * @return the span, or {@link Span#none} if the context is empty, malformed or not sampled
    */
   Span sender(String traceparent);
 
-  /** Sends what is left, for a moment. */
+  /** Flushes pending spans, waiting only briefly. */
   @Override
   default void close() {}
 }

@@ -9,7 +9,7 @@ import java.util.concurrent.atomic.AtomicBoolean;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
-/** Says once that the collector takes no spans, and once that it takes them again. */
+/** A span exporter that logs once when exports start failing, and once when they recover. */
 final class WatchedExporter implements SpanExporter {
   private static final Logger LOG = LoggerFactory.getLogger(WatchedExporter.class);
 

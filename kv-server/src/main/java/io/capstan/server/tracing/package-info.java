@@ -1,6 +1,6 @@
 /**
- * Traces of requests whose senders trace them: what this node does for a request is shown under the
- * sender's own span. The only package that imports OpenTelemetry.
+ * Distributed tracing. If a sender traces a request, this node's work appears as child spans of the
+ * sender's span. This is the only package that imports OpenTelemetry.
  */
 @NullMarked
 package io.capstan.server.tracing;

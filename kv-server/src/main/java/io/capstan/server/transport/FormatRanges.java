@@ -5,18 +5,18 @@ import io.capstan.peer.v1.Formats;
 import java.util.Optional;
 
 /**
- * The formats that a program reads and writes: those of frames between nodes, of log entries, and
- * of rows that travel. Two nodes work together when each kind has a format that both know.
+ * The format versions that a release supports for frames between nodes, log entries, and rows on
+ * the wire. Two nodes are compatible if their ranges overlap for each of the three.
  */
 public record FormatRanges(Range frame, Range log, Range row) {
-  /** This program's. */
+  /** The formats of this release. */
   public static final FormatRanges OURS =
       new FormatRanges(new Range(1, 1), new Range(1, 1), new Range(1, 1));
 
-  /** The latest format of metadata commands that this program applies. */
+  /** The latest metadata command format that this release supports. */
   public static final byte METADATA_MAX = 9;
 
-  /** Formats from..to, both included; formats count from 1. */
+  /** An inclusive range of format versions, which start at 1. */
   public record Range(int from, int to) {
     boolean overlaps(Range other) {
       return from <= other.to && other.from <= to;
@@ -28,13 +28,13 @@ public record FormatRanges(Range frame, Range log, Range row) {
     }
   }
 
-  /** As they arrived. What is missing is 0..0, which no program knows. */
+  /** Converts from the wire form. A missing range becomes 0..0, which no release supports. */
   public static FormatRanges of(Formats formats) {
     return new FormatRanges(
         range(formats.getFrame()), range(formats.getLog()), range(formats.getRow()));
   }
 
-  /** As they travel. */
+  /** Converts to the wire form. */
   public Formats toProto() {
     return Formats.newBuilder()
         .setFrame(range(frame))
@@ -44,9 +44,8 @@ public record FormatRanges(Range frame, Range log, Range row) {
   }
 
   /**
-   * Says which kind has no format in common with another program; empty when all have.
-   *
-   * @param theirs the other program's
+   * Describes the first range that does not overlap with {@code theirs}, or returns empty if all
+   * ranges overlap.
    */
   public Optional<String> conflict(FormatRanges theirs) {
     return conflict("frame", frame, theirs.frame)

@@ -9,15 +9,16 @@ import io.capstan.v1.Node;
 import java.util.Optional;
 
 /**
- * What two nodes must agree on before anything else is said between them. Both ends check: the
- * caller the answer, the called one the request. Thread safety: immutable.
+ * This node's side of the handshake that precedes other calls between two nodes. Both ends verify
+ * the cluster and the formats: the server checks the request, and the client checks the response.
+ * Immutable.
  *
- * @param clusterId of this node
- * @param self this node as its peers know it
- * @param formats of this program
+ * @param clusterId the ID of this node's cluster
+ * @param self this node's member record
+ * @param formats the formats that this release supports
  */
 public record Greeting(String clusterId, Node self, FormatRanges formats) {
-  /** What this node says first on a connection. */
+  /** Returns the handshake request that this node sends first on a connection. */
   public HelloRequest request() {
     return HelloRequest.newBuilder()
         .setClusterId(clusterId)
@@ -27,12 +28,12 @@ public record Greeting(String clusterId, Node self, FormatRanges formats) {
         .build();
   }
 
-  /** Why a caller is not a peer; empty when it is. */
+  /** Returns the reason for rejecting a caller, or empty if it is compatible. */
   public Optional<CapstanException> refusal(HelloRequest request) {
     return refusal(request.getNode(), request.getClusterId(), request.getFormats());
   }
 
-  /** Why the node that answered is not a peer; empty when it is. */
+  /** Returns the reason for rejecting a responder, or empty if it is compatible. */
   public Optional<CapstanException> refusal(HelloResponse response) {
     return refusal(response.getNode(), response.getClusterId(), response.getFormats());
   }

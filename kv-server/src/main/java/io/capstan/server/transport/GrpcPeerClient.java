@@ -41,13 +41,13 @@ import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Calls to other nodes over gRPC: one kept connection per member, a short-lived one for a call to
- * an address.
+ * The gRPC client for calls to other nodes. It keeps one connection per member, and uses a
+ * short-lived connection for a call to a bare address.
  *
- * <p>Members come and go, and move to other addresses, while this runs: each call looks the address
- * up, and connections to addresses that no member has any more are closed.
+ * <p>Members can join, leave and change addresses at any time, so each call looks up the current
+ * address, and connections to outdated addresses are closed.
  *
- * <p>Thread safety: safe for use by several threads.
+ * <p>Thread safety: safe for concurrent use.
  */
 public final class GrpcPeerClient implements PeerClient {
   private static final Duration STATUS_TIMEOUT = Duration.ofSeconds(1);
@@ -62,11 +62,11 @@ public final class GrpcPeerClient implements PeerClient {
   private volatile boolean closed;
 
   /**
-   * Connects to nobody yet.
+   * Creates a client that connects lazily.
    *
-   * @param channels not closed by this client
-   * @param addresses of the members now, {@code host:port} by node id
-   * @param helloFailed called for each greeting that fails, for a metric
+   * @param channels the channel factory, which this client does not close
+   * @param addresses supplies the members' current addresses as {@code host:port}, by node ID
+   * @param helloFailed called for each failed handshake, to update a metric
    */
   public GrpcPeerClient(
       ChannelFactory channels,
@@ -149,7 +149,7 @@ public final class GrpcPeerClient implements PeerClient {
 
   @Override
   public CompletionStage<JoinResponse> join(String address, JoinRequest request) {
-    if (request.hasRejoin()) { // the greeting of a node with a new disk would be refused
+    if (request.hasRejoin()) { // Skip the handshake, which would reject a node with a new disk.
       Deadline deadline = Deadline.after(timeouts.join().toNanos(), TimeUnit.NANOSECONDS);
       return once(
           address, connection -> connection.send(PeerGrpc.getJoinMethod(), request, deadline));
@@ -180,7 +180,7 @@ public final class GrpcPeerClient implements PeerClient {
     return call(connection, method, request, timeout);
   }
 
-  /** Greets if need be, then calls; both within the time limit. */
+  /** Performs the handshake if needed and then the call, both within the timeout. */
   private <Q, R> CompletionStage<R> call(
       PeerConnection connection, MethodDescriptor<Q, R> method, Q request, Duration timeout) {
     Deadline deadline = Deadline.after(timeout.toNanos(), TimeUnit.NANOSECONDS);
@@ -198,7 +198,10 @@ public final class GrpcPeerClient implements PeerClient {
     return result;
   }
 
-  /** The connection to a member, or null for none; closes what membership has left behind. */
+  /**
+   * Returns the connection to a member, or null if the node is not a member. On a cache miss, also
+   * closes connections to outdated addresses.
+   */
   private @Nullable PeerConnection connection(String nodeId) {
     Map<String, String> now = addresses.get();
     String address = now.get(nodeId);

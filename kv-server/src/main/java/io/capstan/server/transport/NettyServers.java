@@ -22,24 +22,28 @@ import java.util.List;
 import java.util.concurrent.TimeUnit;
 
 /**
- * Servers with event loops of their own.
+ * A factory for Netty-based gRPC servers, each with its own event loops.
  *
- * <p>Services run on the event loops and must not block: handing every call to another thread would
- * cost more than most calls.
+ * <p>Services run on the event loops and must not block. Handing every call to another thread would
+ * cost more than most calls do.
  *
  * <p>Thread safety: immutable.
  */
 public final class NettyServers implements ServerFactory {
-  /** Room for what surrounds the operations of a full frame. */
+  /** Allowance for the envelope around the operations of a full frame. */
   private static final int FRAME_SLACK_BYTES = 64 << 10;
 
   /**
-   * Clients of gRPC ping every 10 s at most. Whoever does so more often than this, three times
-   * without a word from the server between, is sent away (GOAWAY, too_many_pings).
+   * Minimum permitted interval between client pings; gRPC clients ping at most every 10 s. A client
+   * that pings too early three times without the server sending anything in between is disconnected
+   * (GOAWAY, too_many_pings).
    */
   private static final int PINGED_SECONDS_MIN = 2;
 
-  /** After which a silent client is pinged; gRPC's 2 hours would keep what waits for it as long. */
+  /**
+   * Idle time after which a client is pinged. With gRPC's default of 2 hours, resources held for a
+   * dead client would be retained that long.
+   */
   private static final int PING_SECONDS = 30;
 
   private static final int PING_TIMEOUT_SECONDS = 10;
@@ -49,11 +53,11 @@ public final class NettyServers implements ServerFactory {
   private final List<ServerInterceptor> interceptors;
 
   /**
-   * Starts nothing yet.
+   * Creates a factory.
    *
-   * @param credentials with which the servers prove themselves, or none
-   * @param threads event loops of each server
-   * @param interceptors around every service, the first outermost
+   * @param credentials the servers' TLS or insecure credentials
+   * @param threads the number of event loops per server
+   * @param interceptors applied to every service, with the first outermost
    */
   public NettyServers(
       ServerCredentials credentials, int threads, List<ServerInterceptor> interceptors) {
@@ -62,7 +66,7 @@ public final class NettyServers implements ServerFactory {
     this.interceptors = List.copyOf(interceptors);
   }
 
-  /** Servers without TLS: only for networks where everybody is trusted. */
+  /** Returns a factory for servers without TLS, for trusted networks only. */
   public static NettyServers plaintext(int threads, List<ServerInterceptor> interceptors) {
     return new NettyServers(InsecureServerCredentials.create(), threads, interceptors);
   }
@@ -72,7 +76,10 @@ public final class NettyServers implements ServerFactory {
     return start(address, services, Listener.DATA);
   }
 
-  /** The same for another port than that of the data. */
+  /**
+   * Starts a server for the given listener, which is named in the error if the port cannot be
+   * bound.
+   */
   public RunningServer start(HostPort address, List<BindableService> services, Listener listener) {
     EventLoopGroup eventLoops =
         new MultiThreadIoEventLoopGroup(
@@ -83,7 +90,7 @@ public final class NettyServers implements ServerFactory {
         service -> builder.addService(UnreadableRequests.refusedBy(service.bindService())));
     builder.addService(health.getHealthService());
     builder.addService(ProtoReflectionServiceV1.newInstance());
-    // gRPC calls the interceptor added last first.
+    // gRPC invokes interceptors in reverse order of registration.
     for (int i = interceptors.size() - 1; i >= 0; i--) {
       builder.intercept(interceptors.get(i));
     }

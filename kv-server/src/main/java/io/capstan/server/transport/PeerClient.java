@@ -22,53 +22,61 @@ import io.capstan.v1.GetNodeStatusResponse;
 import java.util.concurrent.CompletionStage;
 
 /**
- * Calls to other nodes.
+ * The client for calls to other nodes.
  *
- * <p>Every call has a deadline of its kind. A stage fails with {@link
- * io.capstan.error.CapstanException} itself, never wrapped: a definite failure when the request was
- * never sent, WRONG_CLUSTER or VERSION_UNSUPPORTED when the two nodes are no peers.
+ * <p>Each kind of call has its own timeout. Stages fail with an unwrapped {@link
+ * io.capstan.error.CapstanException}. The failure is definite if the request was never sent, and is
+ * WRONG_CLUSTER or VERSION_UNSUPPORTED if the two nodes are incompatible.
  *
- * <p>Thread safety: safe for use by several threads. Stages complete on event loops: what depends
- * on them must not block.
+ * <p>Thread safety: safe for concurrent use. Stages complete on event loops, so dependent actions
+ * must not block.
  */
 public interface PeerClient extends AutoCloseable {
-  /** Asks whoever listens at an address ({@code host:port}) who it is. */
+  /**
+   * Performs the handshake with the node at an address ({@code host:port}) and returns its
+   * identity.
+   */
   CompletionStage<HelloResponse> hello(String address);
 
   /** Asks a member for the terms of its replicas (protocols.md R1). */
   CompletionStage<TermCheckResponse> termCheck(String nodeId, TermCheckRequest request);
 
-  /** Asks a member how far a follower must apply to be fresh (protocols.md R10). */
+  /**
+   * Asks a member for the log index that a follower must apply to be up to date (protocols.md R10).
+   */
   CompletionStage<FreshnessResponse> freshness(String nodeId, FreshnessRequest request);
 
-  /** Asks a member for its wall clock (protocols.md Q1), in milliseconds since 1970. */
+  /** Reads a member's wall clock (protocols.md Q1), in milliseconds since the epoch. */
   CompletionStage<Long> clock(String nodeId);
 
-  /** Asks a member how it is; for people who watch, so it has no more than a second. */
+  /**
+   * Fetches a member's status. The timeout is one second, because the call serves interactive use.
+   */
   CompletionStage<GetNodeStatusResponse> nodeStatus(String nodeId, GetNodeStatusRequest request);
 
-  /** Asks a member for a part of its replica of a STRONG shard (protocols.md R14). */
+  /** Fetches a chunk of a member's snapshot of a STRONG shard (protocols.md R14). */
   CompletionStage<CopyShardResponse> copyShard(String nodeId, CopyShardRequest request);
 
-  /** Asks a member for its replica of the metadata (protocols.md R14). */
+  /** Fetches a snapshot of a member's metadata replica (protocols.md R14). */
   CompletionStage<CopyMetadataResponse> copyMetadata(String nodeId, CopyMetadataRequest request);
 
-  /** Asks a member what its replica of a STRONG shard was like after a mark. */
+  /** Fetches the digest of a member's STRONG shard replica at a mark. */
   CompletionStage<HashOfShardResponse> hashOfShard(String nodeId, HashOfShardRequest request);
 
   /**
-   * Asks a member up to where it knows this node's Raft logs (protocols.md R4). Without a greeting:
-   * it may have to find out first who this is.
+   * Asks a member for the highest indexes that it knows this node's Raft logs to have reached
+   * (protocols.md R4). Skips the handshake, which the member may reject until it has verified this
+   * node.
    */
   CompletionStage<KnownEntriesResponse> knownEntries(String nodeId, KnownEntriesRequest request);
 
-  /** Asks a member, the metadata leader, to change the metadata. */
+  /** Proposes a metadata change to a member, which should be the metadata leader. */
   CompletionStage<ProposeResponse> propose(String nodeId, ProposeRequest request);
 
-  /** Asks whoever listens at an address to add this node to its cluster. */
+  /** Asks the node at an address to add this node to its cluster. */
   CompletionStage<JoinResponse> join(String address, JoinRequest request);
 
-  /** Ends every call and connection. */
+  /** Cancels all calls and closes all connections. */
   @Override
   void close();
 }

@@ -27,28 +27,31 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * The connection to one address, greeted before anything else is said on it.
+ * A connection to one peer address, with a handshake before the first call.
  *
- * <p>A refused greeting (another cluster, other formats, a name that is not ours) is remembered,
- * and logged once, until the connection breaks: only another process can give another answer.
- * DISK_REPLACED is remembered for a second only, because the peer may learn that this node has
- * rejoined. Any other failure to greet is forgotten at once.
+ * <p>A rejected handshake (wrong cluster, incompatible formats, or a node ID conflict) is logged
+ * once and cached until the connection breaks, because only a new process could respond
+ * differently. DISK_REPLACED is cached for only one second, because the peer may learn that this
+ * node has rejoined. Other handshake failures are not cached.
  *
- * <p>A call that times out gives up the connection: after a cut, TCP would wait ever longer before
- * it tries again, and a new connection does not. For the same reason a failed connection is tried
- * anew with the next call, at most every {@value #RECONNECT_MILLIS} ms, instead of after gRPC's
- * growing pauses.
+ * <p>A call that times out drops the connection: after a partition, TCP's retransmission backoff
+ * would delay recovery, whereas a new connection starts immediately. For the same reason, the next
+ * call retries a failed connection, at most every {@value #RECONNECT_MILLIS} ms, instead of waiting
+ * for gRPC's exponential backoff.
  *
- * <p>Thread safety: safe for use by several threads.
+ * <p>Thread safety: safe for concurrent use.
  */
 final class PeerConnection implements AutoCloseable {
   private static final Logger LOG = LoggerFactory.getLogger(PeerConnection.class);
   private static final int RECONNECT_MILLIS = 200;
 
-  /** A part of a shard has at least one row, however large the memory of a session is. */
+  /**
+   * Generous because a snapshot chunk holds at least one row, and a session's deduplication record
+   * can be large.
+   */
   private static final int ANSWER_BYTES_MAX = 256 << 20;
 
-  /** What a peer says to a node that it will never take for a peer. */
+  /** The handshake errors with which a peer rejects this node, as opposed to transient failures. */
   private static final Set<Failure> REFUSALS =
       Set.of(
           Failure.WRONG_CLUSTER,
@@ -64,24 +67,25 @@ final class PeerConnection implements AutoCloseable {
   private final Runnable helloFailed;
   private final AtomicLong reconnectedAtNanos;
 
-  /** Pending, answered or refused; null before the first call and after a break. */
+  /**
+   * The pending, completed or rejected handshake; null before the first call and after a
+   * disconnect.
+   */
   private final AtomicReference<@Nullable CompletableFuture<HelloResponse>> greeted =
       new AtomicReference<>();
 
-  /**
-   * Whether it answered when it was last greeted: only then is it worth a line that it does not.
-   */
+  /** Whether the last handshake succeeded. A failure is logged only after a success. */
   private final AtomicBoolean answers = new AtomicBoolean();
 
   private final AtomicBoolean lost = new AtomicBoolean();
   private final AtomicBoolean diskRefused = new AtomicBoolean();
 
   /**
-   * Connects with the first call.
+   * Creates a connection that connects on the first call.
    *
-   * @param channel closed with this connection
-   * @param logged whether it is logged when the node is lost, and when it is back
-   * @param helloFailed called for each greeting that fails, for whatever reason
+   * @param channel the channel, which is closed with this connection
+   * @param logged whether to log when the peer becomes unreachable and when it recovers
+   * @param helloFailed called for each failed handshake, whatever the cause
    */
   PeerConnection(
       String address,
@@ -104,7 +108,7 @@ final class PeerConnection implements AutoCloseable {
     return address;
   }
 
-  /** Greets, unless that is done; fails with a definite {@link CapstanException}. */
+  /** Performs the handshake unless it is cached. Fails with a definite {@link CapstanException}. */
   CompletionStage<HelloResponse> greet(Duration timeout) {
     CompletableFuture<HelloResponse> mine = new CompletableFuture<>();
     CompletableFuture<HelloResponse> known = greeted.compareAndExchange(null, mine);
@@ -118,7 +122,7 @@ final class PeerConnection implements AutoCloseable {
     return mine;
   }
 
-  /** One call, without greeting first; fails with {@link CapstanException}. */
+  /** Sends a unary call without a handshake. Fails with {@link CapstanException}. */
   <Q, R> CompletionStage<R> send(MethodDescriptor<Q, R> method, Q request, Deadline deadline) {
     Reply<R> reply = new Reply<>();
     CallOptions options =
@@ -127,13 +131,13 @@ final class PeerConnection implements AutoCloseable {
     return reply.future;
   }
 
-  /** Opens a stream, on a connection that was greeted. */
+  /** Opens a bidirectional stream. The handshake must have succeeded. */
   <Q, R> void stream(MethodDescriptor<Q, R> method, StreamObserver<R> answers) {
     var unused =
         ClientCalls.asyncBidiStreamingCall(channel.newCall(method, CallOptions.DEFAULT), answers);
   }
 
-  /** Gives up a connection on which nothing is answered: the next call makes a new one. */
+  /** Drops an unresponsive connection, so that the next call reconnects. */
   void giveUp() {
     channel.enterIdle();
   }
@@ -189,13 +193,15 @@ final class PeerConnection implements AutoCloseable {
         : Optional.empty();
   }
 
-  /** Definite, unlike the greeting's own failure: what was to follow it was never sent. */
+  /**
+   * Returns a definite failure, because the call that was to follow the handshake was never sent.
+   */
   private CapstanException unreachable(@Nullable Throwable thrown) {
     return CapstanException.of(
         Failure.UNAVAILABLE, "the node at %s cannot be reached: %s".formatted(address, thrown));
   }
 
-  /** Forgets the greeting with the connection that it was made on. */
+  /** Clears the cached handshake whenever the underlying connection is lost. */
   private void watch(ConnectivityState seen) {
     if (seen == ConnectivityState.SHUTDOWN) {
       return;
@@ -222,7 +228,7 @@ final class PeerConnection implements AutoCloseable {
     }
   }
 
-  /** Turns gRPC's callbacks into a future. */
+  /** An adapter from gRPC's callbacks to a future. */
   private final class Reply<R> implements StreamObserver<R> {
     private final CompletableFuture<R> future = new CompletableFuture<>();
     private @Nullable R value;

@@ -15,16 +15,16 @@ import java.util.function.LongSupplier;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The stream of replica requests to one connection, opened again whenever it broke. Somebody calls
- * {@link #tend} every now and then.
+ * The stream of replica requests on one connection, reopened whenever it breaks. The owner must
+ * call {@link #tend} periodically.
  *
- * <p>Health is progress: a peer that answers nothing for a while, though something is asked, is
- * given up, whatever its TCP says.
+ * <p>Health is judged by progress: if requests are in flight and the peer sends no response within
+ * the timeout, the connection is dropped regardless of its TCP state.
  *
- * <p>Thread safety: safe for use by several threads.
+ * <p>Thread safety: safe for concurrent use.
  */
 final class ReplicaLink {
-  /** Of requests; about a second's worth of writes. */
+  /** Maximum size of the requests in flight; about one second of writes. */
   private static final long UNANSWERED_BYTES_MAX = 32L << 20;
 
   private final PeerConnection connection;
@@ -40,10 +40,10 @@ final class ReplicaLink {
   private long progressAtNanos;
 
   /**
-   * Opens nothing yet.
+   * Creates a link, which opens its stream on the first call to {@link #tend}.
    *
-   * @param introduction a frame without requests and epoch
-   * @param patience how long a peer may leave everything unanswered
+   * @param introduction the frame template, without requests or epoch
+   * @param patience how long the peer may send no response while requests are in flight
    */
   ReplicaLink(
       PeerConnection connection,
@@ -60,7 +60,6 @@ final class ReplicaLink {
     this.ticker = ticker;
   }
 
-  /** The connection that it is on. */
   PeerConnection connection() {
     return connection;
   }
@@ -80,7 +79,7 @@ final class ReplicaLink {
     return now.send(request);
   }
 
-  /** Opens the stream if there is none, and gives it up if it makes no progress. */
+  /** Opens the stream if it is not open, and aborts it if it makes no progress. */
   void tend() {
     ReplicaStream now = stream;
     if (now == null || now.isBroken()) {

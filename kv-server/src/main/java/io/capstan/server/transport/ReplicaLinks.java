@@ -22,10 +22,10 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * One kept stream to the replicas of each other member, on connections of their own, so that rows
- * do not stand in the way of term checks.
+ * One persistent stream to the replicas of each other member. The streams use dedicated
+ * connections, so that row traffic does not delay leadership confirmations.
  *
- * <p>Thread safety: safe for use by several threads.
+ * <p>Thread safety: safe for concurrent use.
  */
 public final class ReplicaLinks implements ReplicaPeers {
   private static final Logger LOG = LoggerFactory.getLogger(ReplicaLinks.class);
@@ -38,16 +38,17 @@ public final class ReplicaLinks implements ReplicaPeers {
   private final Timeouts timeouts;
   private final Ticker ticker;
   private final Map<String, ReplicaLink> links = new ConcurrentHashMap<>();
-  // Members whose link fails in a way that was logged.
+  // Members whose link failure has already been logged.
   private final Set<String> failing = ConcurrentHashMap.newKeySet();
   private final ScheduledFuture<?> tending;
 
   /**
-   * Begins to connect to every other member.
+   * Starts connecting to every other member.
    *
-   * @param channels not closed by this
-   * @param addresses of the members now, {@code host:port} by node id, this node's too
-   * @param epoch of the placement that this node acts by
+   * @param channels the channel factory, which this object does not close
+   * @param addresses supplies the current addresses of all members, including this node, as {@code
+   *     host:port} by node ID
+   * @param epoch supplies this node's metadata epoch
    */
   public ReplicaLinks(
       ChannelFactory channels,
@@ -66,14 +67,14 @@ public final class ReplicaLinks implements ReplicaPeers {
     this.tending = timers.scheduleWithFixedDelay(this::tend, 0, TEND_MILLIS, TimeUnit.MILLISECONDS);
   }
 
-  /** Whether there is a stream, and it makes progress. */
+  /** Returns true if the stream to the node is open and making progress. */
   @Override
   public boolean isReachable(String nodeId) {
     ReplicaLink link = links.get(nodeId);
     return link != null && link.isUp();
   }
 
-  /** Stages complete on event loops. */
+  /** Sends a request. The returned stage completes on an event loop. */
   @Override
   public CompletionStage<ReplicaAnswer> replicate(String nodeId, ReplicaRequest.Builder request) {
     ReplicaLink link = links.get(nodeId);
@@ -99,7 +100,7 @@ public final class ReplicaLinks implements ReplicaPeers {
         });
   }
 
-  /** One member that cannot be called must not keep the others out of reach. */
+  /** Maintains one link, catching failures so that they do not affect the other members' links. */
   private void tend(String id, String address) {
     try {
       links.computeIfAbsent(id, unused -> connect(address)).tend();

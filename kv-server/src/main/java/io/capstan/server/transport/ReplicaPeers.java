@@ -5,20 +5,21 @@ import io.capstan.peer.v1.ReplicaRequest;
 import java.util.concurrent.CompletionStage;
 
 /**
- * The replicas of EVENTUAL slices on other nodes: {@link ReplicaLinks}.
+ * The transport to other nodes' replicas of EVENTUAL slices, implemented by {@link ReplicaLinks}.
  *
- * <p>Thread safety: safe for use by several threads.
+ * <p>Thread safety: safe for concurrent use.
  */
 public interface ReplicaPeers extends AutoCloseable {
-  /** Whether a member's replicas seem to be there now. */
+  /** Returns true if the member's replicas currently appear reachable. */
   boolean isReachable(String nodeId);
 
   /**
-   * Asks a member's replicas. Fails with UNAVAILABLE at once when they cannot be reached, with the
-   * replica's own refusal, or, when the connection breaks, with a failure that says nothing of what
-   * happened there. What depends on the stage must not block.
+   * Sends a request to a member's replicas. The stage fails immediately with UNAVAILABLE if the
+   * member is unreachable, and with the replica's error if the request is rejected. If the
+   * connection breaks, the failure does not tell whether the request was executed. Dependent
+   * actions must not block.
    *
-   * @param request without an id
+   * @param request the request, without an ID
    */
   CompletionStage<ReplicaAnswer> replicate(String nodeId, ReplicaRequest.Builder request);
 

@@ -23,15 +23,14 @@ import java.util.concurrent.atomic.AtomicLong;
 import org.jspecify.annotations.Nullable;
 
 /**
- * One life of the stream of replica requests to another node: many requests per frame, answers
- * matched by id. Once broken it stays so, and everything unanswered fails.
+ * A single gRPC stream of replica requests to another node. Requests are batched into frames, and
+ * responses are matched by ID. A broken stream stays broken, and all its requests in flight fail.
  *
- * <p>What is unanswered is bounded in bytes: a slow peer costs hints, not memory. Many threads
- * queue requests; one at a time, whichever finds nobody at it, packs them into frames while the
+ * <p>The bytes in flight are bounded, so a slow peer causes hinted handoff rather than memory
+ * growth. Any thread may queue requests; one thread at a time packs them into frames while the
  * stream is ready.
  *
- * <p>Thread safety: safe for use by several threads; gRPC calls the observer's methods one at a
- * time.
+ * <p>Thread safety: safe for concurrent use; gRPC calls the observer's methods one at a time.
  */
 final class ReplicaStream implements ClientResponseObserver<ReplicaFrame, ReplicaAnswers> {
   static final int FORMAT = 1;
@@ -51,24 +50,26 @@ final class ReplicaStream implements ClientResponseObserver<ReplicaFrame, Replic
   private volatile @Nullable ClientCallStreamObserver<ReplicaFrame> requests;
   private volatile @Nullable CapstanException broken;
 
-  /** For the thread that drains. */
+  /** Accessed only by the draining thread. */
   private boolean cancelled;
 
   private record Pending(
       ReplicaRequest request, int bytes, CompletableFuture<ReplicaAnswer> promise) {}
 
   /**
-   * Begins when gRPC starts the call.
+   * Creates a stream, which starts sending when gRPC starts the call.
    *
-   * @param introduction a frame without requests, which says who asks
-   * @param unansweredBytesMax of requests, beyond which more are refused
+   * @param introduction the frame template, which identifies the sender and has no requests
+   * @param unansweredBytesMax maximum size of the requests in flight; further requests are rejected
    */
   ReplicaStream(ReplicaFrame introduction, long unansweredBytesMax) {
     this.introduction = introduction;
     this.unansweredBytesMax = unansweredBytesMax;
   }
 
-  /** Sends a request, soon; fails with UNAVAILABLE or OVERLOADED when it cannot be sent. */
+  /**
+   * Queues a request for the next flush. Fails with UNAVAILABLE or OVERLOADED if it cannot be sent.
+   */
   CompletionStage<ReplicaAnswer> send(ReplicaRequest.Builder builder) {
     ReplicaRequest request = builder.setId(lastId.incrementAndGet()).build();
     Pending pending = new Pending(request, request.getSerializedSize(), new CompletableFuture<>());
@@ -88,22 +89,21 @@ final class ReplicaStream implements ClientResponseObserver<ReplicaFrame, Replic
     return pending.promise();
   }
 
-  /** Whether it broke. */
   boolean isBroken() {
     return broken != null;
   }
 
-  /** How many answers came so far. */
+  /** Returns the number of responses received so far. An empty frame counts as one. */
   long answers() {
     return answers.get();
   }
 
-  /** Whether something is waited for. */
+  /** Returns true if any request is in flight. */
   boolean isWaiting() {
     return !unanswered.isEmpty();
   }
 
-  /** Ends it. */
+  /** Aborts the stream and fails all requests in flight. */
   void breakOff(CapstanException cause) {
     if (failed.compareAndSet(false, true)) {
       broken = cause;
@@ -162,7 +162,8 @@ final class ReplicaStream implements ClientResponseObserver<ReplicaFrame, Replic
   }
 
   /**
-   * Also cancels the call: gRPC's calls are not thread-safe, and sending on a cancelled one throws.
+   * Sends the queued requests, and cancels the call if the stream is broken. Both happen here
+   * because gRPC calls are not thread-safe, and sending on a canceled call throws.
    */
   private void drain() {
     if (work.getAndIncrement() != 0) {

@@ -7,7 +7,7 @@ import io.grpc.protobuf.services.HealthStatusManager;
 import java.time.Duration;
 import java.util.concurrent.TimeUnit;
 
-/** A gRPC server that listens. Thread safety: safe for use by several threads. */
+/** A started gRPC server. Safe for concurrent use. */
 public final class RunningServer implements AutoCloseable {
   private final Server server;
   private final HealthStatusManager health;
@@ -20,12 +20,12 @@ public final class RunningServer implements AutoCloseable {
     setServing(false);
   }
 
-  /** The port that it listens on, also when any free one was asked for. */
+  /** Returns the bound port, which is the actual port if 0 was requested. */
   public int port() {
     return server.getPort();
   }
 
-  /** What the gRPC health service answers for the server as a whole. */
+  /** Sets the status that the gRPC health service reports for the whole server. */
   public void setServing(boolean serving) {
     health.setStatus(
         HealthStatusManager.SERVICE_NAME_ALL_SERVICES,
@@ -33,9 +33,9 @@ public final class RunningServer implements AutoCloseable {
   }
 
   /**
-   * Takes no more calls and waits for those it has.
+   * Stops accepting calls and waits for the calls in flight.
    *
-   * @return whether all of them ended in time
+   * @return true if all calls finished within the timeout
    */
   public boolean drain(Duration timeout) throws InterruptedException {
     health.enterTerminalState();
@@ -43,7 +43,7 @@ public final class RunningServer implements AutoCloseable {
     return server.awaitTermination(timeout.toNanos(), TimeUnit.NANOSECONDS);
   }
 
-  /** Ends every call at once, without waiting. */
+  /** Cancels all calls immediately, without waiting. */
   @Override
   public void close() {
     if (!server.isShutdown()) {

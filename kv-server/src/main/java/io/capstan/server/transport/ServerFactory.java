@@ -5,17 +5,17 @@ import io.grpc.BindableService;
 import java.util.List;
 
 /**
- * Starts gRPC servers; which protection connections have is the factory's matter.
+ * A factory for gRPC servers, which determines their transport security.
  *
- * <p>Thread safety: safe for use by several threads.
+ * <p>Thread safety: safe for concurrent use.
  */
 public interface ServerFactory {
   /**
-   * Starts a server. Beside the services it offers gRPC health, not serving at first, and
-   * reflection.
+   * Starts a server with the given services, plus gRPC reflection and health (initially
+   * NOT_SERVING).
    *
-   * @param address to listen on; port 0 is any free one
-   * @throws io.capstan.server.config.ConfigException when the port cannot be had
+   * @param address the address to bind; port 0 selects any free port
+   * @throws io.capstan.server.config.ConfigException if the port cannot be bound
    */
   RunningServer start(HostPort address, List<BindableService> services);
 }

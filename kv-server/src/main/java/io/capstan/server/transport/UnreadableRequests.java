@@ -16,15 +16,15 @@ import io.grpc.StatusRuntimeException;
 import java.io.InputStream;
 
 /**
- * Refuses a request whose bytes are no message as MALFORMED_FRAME; gRPC alone would end the call as
- * UNKNOWN, without a word of why.
+ * An interceptor that rejects unparsable requests with MALFORMED_FRAME. Without it, gRPC would
+ * close the call with UNKNOWN and no explanation.
  *
  * <p>Thread safety: immutable.
  */
 public final class UnreadableRequests implements ServerInterceptor {
   private UnreadableRequests() {}
 
-  /** The same service with this round it. Messages pass as they are, without a copy. */
+  /** Wraps a service with this interceptor. Messages pass through without being copied. */
   public static ServerServiceDefinition refusedBy(ServerServiceDefinition service) {
     return ServerInterceptors.intercept(
         ServerInterceptors.useMarshalledMessages(service, new Bytes()), new UnreadableRequests());
@@ -36,7 +36,7 @@ public final class UnreadableRequests implements ServerInterceptor {
     return new Refusing<>(call, next.startCall(call, headers));
   }
 
-  /** Hands the bytes on; the service behind it makes messages of them. */
+  /** A pass-through marshaller; the wrapped service parses the bytes. */
   private static final class Bytes implements Marshaller<InputStream> {
     @Override
     public InputStream stream(InputStream bytes) {
@@ -49,7 +49,10 @@ public final class UnreadableRequests implements ServerInterceptor {
     }
   }
 
-  /** Hears nothing more once it has refused; the service hears that the call was cancelled. */
+  /**
+   * A listener that, after rejecting a request, reports a cancellation to the service and ignores
+   * further events.
+   */
   private static final class Refusing<Q> extends SimpleForwardingServerCallListener<Q> {
     private final ServerCall<Q, ?> call;
     private boolean refused;

@@ -1,6 +1,6 @@
 /**
- * gRPC at both ends between nodes: the server that carries all services, and the client for peers.
- * Callbacks run on event loops here and must not block.
+ * The gRPC transport between nodes: the server that hosts all services, and the clients for peers.
+ * Callbacks run on event loops and must not block.
  */
 @NullMarked
 package io.capstan.server.transport;
