@@ -47,24 +47,27 @@ import java.util.function.Function;
 import java.util.function.Predicate;
 
 /**
- * What operators ask of a cluster. Stages fail with {@link CapstanException}.
+ * Administrative operations on a cluster. Stages fail with {@link CapstanException}.
  *
- * <p>A change is sent to one node after the other, and round after round until the deadline, only
- * while it certainly was not carried out; when that is not known the stage fails as
- * OUTCOME_UNKNOWN, and a look at {@link CapstanClient#cluster} tells.
+ * <p>A change is retried on one node after another until the deadline, but only while it has
+ * definitely not been applied. If it may have been applied, the stage fails with OUTCOME_UNKNOWN;
+ * check {@link CapstanClient#cluster} to find out.
  *
- * <p>Thread safety: safe for use by several threads.
+ * <p>Thread safety: safe for concurrent use.
  */
 public final class Admin {
-  /** For each step of a digest: the nodes read all their rows. */
+  /** The default time limit for each step of a digest, during which nodes read all their rows. */
   public static final Duration DIGEST_DEADLINE = Duration.ofMinutes(1);
 
-  /** How often the view is asked for until it shows a new keyspace. */
+  /** Maximum number of view refreshes while waiting for a new keyspace to appear. */
   private static final int REFRESHES_MAX = 20;
 
   private static final Duration LEAST = Duration.ofMillis(100);
 
-  /** For checkpoints: the node writes out what it has in memory, and may be busy with another. */
+  /**
+   * Time limit for checkpoint calls. The node must flush its in-memory data and may be busy with
+   * another checkpoint.
+   */
   private static final Duration CHECKPOINT_DEADLINE = Duration.ofMinutes(1);
 
   private final AdminCalls calls;
@@ -76,7 +79,9 @@ public final class Admin {
   private final Ticker ticker;
 
   /**
-   * @param later runs a task after a pause
+   * Creates an instance.
+   *
+   * @param later runs a task after a short delay
    */
   Admin(
       AdminCalls calls,
@@ -95,7 +100,10 @@ public final class Admin {
     this.ticker = ticker;
   }
 
-  /** The client's view shows the new keyspace when the stage completes, unless it takes long. */
+  /**
+   * Creates a keyspace. Before completing, waits briefly for the keyspace to appear in this
+   * client's cluster view.
+   */
   public CompletionStage<Keyspace> createKeyspace(String name, Mode mode, KeyspaceOptions options) {
     return create(
         CreateKeyspaceRequest.newBuilder().setName(name).setMode(mode).setOptions(options).build());
@@ -106,10 +114,10 @@ public final class Admin {
   }
 
   /**
-   * The same with hash tags, for a STRONG keyspace: keys with the same {@code {tag}} lie in one
-   * shard.
+   * Creates a STRONG keyspace with hash tags, in which keys with the same {@code {tag}} are in the
+   * same shard.
    *
-   * @return without them when a node of an earlier release has decided
+   * @return the keyspace, which lacks hash tags if a node of an earlier release handled the request
    */
   public CompletionStage<Keyspace> createTaggedKeyspace(String name, KeyspaceOptions options) {
     return create(
@@ -122,11 +130,11 @@ public final class Admin {
   }
 
   /**
-   * The same for an EVENTUAL keyspace whose rows are linearizable registers: reads at level STRONG
-   * see every write that has ended, and no leader is needed. Fails with VERSION_UNSUPPORTED until
-   * all members answer and know of them.
+   * Creates an EVENTUAL keyspace whose rows are linearizable registers: STRONG reads see every
+   * completed write, without a leader. Fails with VERSION_UNSUPPORTED unless all members respond
+   * and support registers.
    *
-   * @return with plain rows when a node of an earlier release has decided
+   * @return the keyspace, which has plain rows if a node of an earlier release handled the request
    */
   public CompletionStage<Keyspace> createRegisterKeyspace(String name, KeyspaceOptions options) {
     return create(
@@ -139,11 +147,11 @@ public final class Admin {
   }
 
   /**
-   * The same for an EVENTUAL keyspace that keeps siblings, for {@link
-   * io.capstan.client.merge.AsyncSiblings} and the others of its package. Fails with
-   * VERSION_UNSUPPORTED until all members answer and know of them.
+   * Creates an EVENTUAL keyspace that keeps siblings, for {@link
+   * io.capstan.client.merge.AsyncSiblings} and the other CRDTs in its package. Fails with
+   * VERSION_UNSUPPORTED unless all members respond and support siblings.
    *
-   * @return without them when a node of an earlier release has decided
+   * @return the keyspace, which lacks siblings if a node of an earlier release handled the request
    */
   public CompletionStage<Keyspace> createSiblingsKeyspace(String name, KeyspaceOptions options) {
     return create(
@@ -156,10 +164,10 @@ public final class Admin {
   }
 
   /**
-   * The same for a STRONG keyspace with history, for {@link ShardHistory}. Fails with
-   * VERSION_UNSUPPORTED until all members answer and know of it.
+   * Creates a STRONG keyspace with history, for {@link ShardHistory}. Fails with
+   * VERSION_UNSUPPORTED unless all members respond and support history.
    *
-   * @return without history when a node of an earlier release has decided
+   * @return the keyspace, which lacks history if a node of an earlier release handled the request
    */
   public CompletionStage<Keyspace> createHistoryKeyspace(
       String name, Retention history, boolean hashTags, KeyspaceOptions options) {
@@ -173,7 +181,7 @@ public final class Admin {
             .build());
   }
 
-  /** Changes what the request has set. */
+  /** Changes the keyspace options that are set in {@code request}. */
   public CompletionStage<Keyspace> alterKeyspace(AlterKeyspaceRequest request) {
     return change(
         (address, limit) -> calls.alterKeyspace(address, request, limit), (view, changed) -> true);
@@ -200,9 +208,9 @@ public final class Admin {
   }
 
   /**
-   * Continues the row versions and revisions of a STRONG keyspace above any that another cluster
-   * can have issued until now, and compacts the keyspace's history. Meant for restoring a backup of
-   * that cluster. Fails with VERSION_UNSUPPORTED until an upgrade from release 2 is finished.
+   * Raises the row versions and revisions of a STRONG keyspace above any that another cluster can
+   * have issued so far, and compacts the keyspace's history. Used when restoring a backup of that
+   * cluster. Fails with VERSION_UNSUPPORTED until an upgrade from release 2 is finished.
    *
    * @param above the highest version index or revision that the other cluster is known to have
    *     issued
@@ -216,9 +224,9 @@ public final class Admin {
   }
 
   /**
-   * Lets TTLs and leases run again in shards whose time a wrong clock has moved into the future.
-   * Nothing that has expired comes back. Fails with VERSION_UNSUPPORTED until an upgrade from
-   * release 2 is finished.
+   * Makes TTLs and leases expire normally again in shards whose time a faulty clock moved into the
+   * future. Expired rows and leases are not restored. Fails with VERSION_UNSUPPORTED until an
+   * upgrade from release 2 is finished.
    */
   public CompletionStage<Void> resetShardTime() {
     return inAllShards(
@@ -227,13 +235,13 @@ public final class Admin {
                 address, ResetShardTimeRequest.newBuilder().addAllShards(shards).build(), limit));
   }
 
-  /** An idempotent request that a node carries out in those of the shards that it leads. */
+  /** An idempotent request that a node applies to those of the given shards that it leads. */
   private interface ShardCall {
     CompletableFuture<AdjustedShards> send(
         String address, Collection<Integer> shards, Duration limit);
   }
 
-  /** Asks one node after another, until each shard's leader has carried out the call. */
+  /** Sends the call to one node after another until the leader of every shard has applied it. */
   private CompletionStage<Void> inAllShards(ShardCall call) {
     return fresh
         .within(deadline)
@@ -256,12 +264,12 @@ public final class Admin {
             });
   }
 
-  /** The cluster with every change that was answered before this call. */
+  /** Returns a cluster view that includes every change acknowledged before this call. */
   public CompletionStage<ClusterView> latestCluster() {
     return look(calls::latestCluster).thenApply(ClusterView::new);
   }
 
-  /** How one node is; fails as INVALID_ARGUMENT when no member has this id. */
+  /** Returns the status of one node. Fails with INVALID_ARGUMENT if no member has this id. */
   public CompletionStage<GetNodeStatusResponse> nodeStatus(String nodeId) {
     return asRead(
         fresh
@@ -269,9 +277,7 @@ public final class Admin {
             .thenCompose(view -> calls.nodeStatus(address(view, nodeId), deadline)));
   }
 
-  /**
-   * The keys that one node has had the most requests for in the last seconds, the hottest first.
-   */
+  /** Returns the keys most requested on one node in the last few seconds, hottest first. */
   public CompletionStage<List<HotKey>> hotKeys(String nodeId) {
     return asRead(
             fresh
@@ -281,10 +287,10 @@ public final class Admin {
   }
 
   /**
-   * Has a node replace its replica of a STRONG shard by a copy of another one; {@link #nodeStatus}
-   * tells how far it is.
+   * Makes a node replace its replica of a STRONG shard with a snapshot from another replica. {@link
+   * #nodeStatus} reports the progress.
    *
-   * @return the node that it is copied from, once the copy has begun
+   * @return the source node, once the snapshot transfer has started
    */
   public CompletionStage<String> rebuild(String nodeId, int shard) {
     return fresh
@@ -293,10 +299,11 @@ public final class Admin {
   }
 
   /**
-   * Has a node use what the release cannot read that it was upgraded from: it cannot go back any
-   * more. Fails as VERSION_UNSUPPORTED until all members answer and run this release.
+   * Finalizes the upgrade of a node, enabling formats that its previous release cannot read. The
+   * node cannot be downgraded afterward. Fails with VERSION_UNSUPPORTED unless all members respond
+   * and run this release.
    *
-   * @param without members that need not answer
+   * @param without members that need not respond
    */
   public CompletionStage<Void> finishUpgrade(String nodeId, Collection<String> without) {
     return fresh
@@ -305,21 +312,21 @@ public final class Admin {
   }
 
   /**
-   * Changes members, and has the cluster move replicas as it follows from that: {@link
-   * CapstanClient#cluster} shows how far it is. With {@code plan_only} it only tells the moves.
+   * Changes the membership and starts the resulting replica moves, whose progress {@link
+   * CapstanClient#cluster} shows. With {@code plan_only}, only returns the moves.
    */
   public CompletionStage<ChangeNodesResponse> changeNodes(ChangeNodesRequest request) {
     return change(
         (address, limit) -> calls.changeNodes(address, request, limit), (view, moves) -> true);
   }
 
-  /** Has the cluster forget a member that holds nothing any more. */
+  /** Removes a member that no longer holds any replicas. */
   public CompletionStage<Void> removeNode(String nodeId) {
     return change(
         (address, limit) -> calls.removeNode(address, nodeId, limit), (view, removed) -> true);
   }
 
-  /** Lets a member that has lost its disk come back once with an empty one, under its own name. */
+  /** Allows a member that lost its disk to rejoin once, under the same id, with an empty disk. */
   public CompletionStage<Void> allowRejoin(String nodeId) {
     return look((address, limit) -> calls.allowRejoin(address, nodeId, limit));
   }
@@ -332,12 +339,15 @@ public final class Admin {
     return look(backupCalls::exportUsers).thenApply(ExportUsersResponse::getUsersList);
   }
 
-  /** Creates a user, or changes one. A new token is in the answer, and nowhere else. */
+  /**
+   * Creates or updates a user. A new token appears only in the response and cannot be retrieved
+   * later.
+   */
   public CompletionStage<SetUserResponse> setUser(SetUserRequest request) {
     return change((address, limit) -> calls.setUser(address, request, limit), (view, set) -> true);
   }
 
-  /** Removes a user: whatever the user sends from then on is refused. */
+  /** Removes a user, whose requests are rejected from then on. */
   public CompletionStage<Void> removeUser(String name) {
     return change(
         (address, limit) -> calls.removeUser(address, name, limit), (view, removed) -> true);
@@ -348,10 +358,10 @@ public final class Admin {
   }
 
   /**
-   * Has a node keep one of its stores as it is now, so that its files can be read.
+   * Creates a checkpoint of one of a node's stores, so that its files can be read.
    *
-   * @param view by which the node was chosen
-   * @param shards the STRONG shards, or slices of EVENTUAL keyspaces, that are wanted from it
+   * @param view the view from which the node was chosen
+   * @param shards the STRONG shards or EVENTUAL slices to read from the node
    */
   public CompletionStage<NodeCheckpoint> checkpoint(
       ClusterView view, String nodeId, Store store, List<Integer> shards) {
@@ -370,20 +380,20 @@ public final class Admin {
   }
 
   /**
-   * Hashes every replica of every shard at the same entry of the shard's log: equal hashes mean
-   * equal replicas. All members must be up. It may take {@link #DIGEST_DEADLINE}.
+   * Hashes all replicas of each shard at the same log entry, so that equal hashes mean identical
+   * replicas. All members must be up. Each step may take up to {@link #DIGEST_DEADLINE}.
    */
   public CompletionStage<List<NodeDigest>> digest() {
     return digest(DIGEST_DEADLINE);
   }
 
-  /** The same; each of its steps may take as long as the limit says. */
+  /** Like {@link #digest()}, but each step may take up to {@code limit}. */
   public CompletionStage<List<NodeDigest>> digest(Duration limit) {
     return asRead(
         fresh.within(deadline).thenCompose(view -> new DigestRun(calls, view, limit).run()));
   }
 
-  /** What changes nothing cannot have happened: not to know how it went is to be refused. */
+  /** Reports a timeout or unknown outcome as UNAVAILABLE, because the call is safe to repeat. */
   private static <T> CompletionStage<T> asRead(CompletionStage<T> answer) {
     return answer.exceptionallyCompose(
         failure -> {
@@ -396,7 +406,7 @@ public final class Admin {
         });
   }
 
-  /** What was sent and not answered in time may have happened. */
+  /** Reports a timeout as OUTCOME_UNKNOWN, because the change may have been applied. */
   private static <T> CompletableFuture<T> asChange(CompletableFuture<T> answer) {
     return answer.exceptionallyCompose(
         failure -> {
@@ -429,13 +439,13 @@ public final class Admin {
         .thenCompose(result -> seen(result, view -> shown.test(view, result), REFRESHES_MAX));
   }
 
-  /** A call that begins at the last moment gets a little time all the same. */
+  /** Returns the remaining time, but at least {@link #LEAST} so that a last attempt can succeed. */
   private Duration left(long deadlineNanos) {
     Duration left = Duration.ofNanos(deadlineNanos - ticker.nanos());
     return left.compareTo(LEAST) < 0 ? LEAST : left;
   }
 
-  /** Refreshes the view after a change; that it cannot be had changes nothing about the result. */
+  /** Refreshes the view until it shows a change. A failed refresh does not affect the result. */
   private <T> CompletableFuture<T> seen(T result, Predicate<ClusterView> shown, int refreshes) {
     return views
         .refresh()
@@ -453,7 +463,10 @@ public final class Admin {
         .anyMatch(keyspace -> keyspace.getIncarnation() >= made.getIncarnation());
   }
 
-  /** Nobody can make a change while the metadata group has no leader: one comes soon. */
+  /**
+   * Tries all nodes in rounds until the deadline, because every node rejects changes while the
+   * metadata group is electing a leader.
+   */
   private <T> CompletableFuture<T> inRounds(
       List<String> addresses, Function<String, CompletableFuture<T>> call, long deadlineNanos) {
     return tryEach(addresses, 0, call)
@@ -478,7 +491,7 @@ public final class Admin {
                 : CompletableFuture.failedFuture(failure));
   }
 
-  /** The node that answered comes first. */
+  /** Returns all node addresses, starting with the node that supplied the view. */
   private static List<String> addresses(ClusterView view) {
     return view.nodes().stream()
         .sorted(Comparator.comparing(node -> !node.getId().equals(view.answeredBy())))

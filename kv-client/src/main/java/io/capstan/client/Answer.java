@@ -4,18 +4,18 @@ import java.util.List;
 import java.util.Optional;
 
 /**
- * The result of one call and, when they were asked for, the receipts of what it took.
+ * The result of one call, with its receipts if they were requested.
  *
- * @param value what the verb promises
- * @param receipts one for each shard that took part, in shard order; empty unless {@link
- *     RequestOptions#receipt()} asked for them
+ * @param value the result of the operation
+ * @param receipts one receipt per shard involved, in shard order; empty unless {@link
+ *     RequestOptions#receipt()} is set
  */
 public record Answer<T>(T value, List<Receipt> receipts) {
   public Answer {
     receipts = List.copyOf(receipts);
   }
 
-  /** The receipt of a call that concerns one shard; the first one otherwise. */
+  /** Returns the first receipt, which is the only one for a single-shard call. */
   public Optional<Receipt> receipt() {
     return receipts.stream().findFirst();
   }

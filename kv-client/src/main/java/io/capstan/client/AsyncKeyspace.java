@@ -22,16 +22,16 @@ import java.util.concurrent.CompletionStage;
 import java.util.function.Function;
 
 /**
- * One keyspace, asynchronously.
+ * Non-blocking operations on one keyspace, with keys and values as bytes.
  *
- * <p>Every stage ends within the deadline. It fails with a {@link CapstanException}: a definite one
- * when the request did not and will not happen, otherwise one from which {@link UnknownWrite#of}
- * gets what {@link #retry} needs. Arguments that break a limit fail the stage too; nothing is
- * thrown.
+ * <p>Every stage completes by the deadline, and fails with a {@link CapstanException}. A definite
+ * failure means that the request had no effect and never will. Otherwise, {@link UnknownWrite#of}
+ * extracts the write to pass to {@link #retry}. Arguments that exceed a limit also fail the stage
+ * instead of throwing.
  *
- * <p>Stages complete on the thread that the answer arrived on. What is chained to them without an
- * executor must not block: while it runs, no answer of that connection is read, and waiting there
- * for another call of the same client waits for ever.
+ * <p>Stages complete on the network thread that received the response. Callbacks attached without
+ * an executor must not block: they stall all responses on that connection, and waiting in one for
+ * another call of the same client deadlocks.
  *
  * <p>Thread safety: immutable.
  */
@@ -68,13 +68,16 @@ public final class AsyncKeyspace {
     return options;
   }
 
-  /** The same keyspace with other options. */
+  /** Returns a view of this keyspace with the given request options. */
   public AsyncKeyspace with(RequestOptions options) {
     return new AsyncKeyspace(
         requests, watchCalls, name, options, Duration.ofNanos(deadlineNanos), session);
   }
 
-  /** The same keyspace for requests of another session than the client's own. */
+  /**
+   * Returns a view whose requests belong to {@code session} instead of the client's default
+   * session.
+   */
   public AsyncKeyspace in(Session session) {
     return new AsyncKeyspace(
         requests,
@@ -89,21 +92,21 @@ public final class AsyncKeyspace {
     return keyed(key, k -> Operations.get(k), outcome -> Results.value(outcome.getGet()));
   }
 
-  /** Whether there is a row; its value travels all the same. */
+  /** Returns whether the row exists. The value is still transferred. */
   public CompletionStage<Answer<Boolean>> exists(byte[] key) {
     return get(key)
         .thenApply(answer -> new Answer<>(answer.value().isPresent(), answer.receipts()));
   }
 
-  /** Answers with the version of the row as written, and whether a later write holds. */
+  /** Writes a value. The result has the new version and whether a later write superseded it. */
   public CompletionStage<Answer<WriteResult.Put>> put(byte[] key, byte[] value) {
     return put(key, value, Duration.ZERO);
   }
 
   /**
-   * Answers with the version of the row as written, and whether a later write holds.
+   * Writes a value. The result has the new version and whether a later write superseded it.
    *
-   * @param ttl how long the row lives; zero: for ever
+   * @param ttl the time to live, or zero for no expiration
    */
   public CompletionStage<Answer<WriteResult.Put>> put(byte[] key, byte[] value, Duration ttl) {
     return keyed(
@@ -112,35 +115,38 @@ public final class AsyncKeyspace {
         outcome -> Results.put(outcome.getPut()));
   }
 
-  /** Answers with whether there was a row, and whether a later write holds. */
+  /**
+   * Deletes a row. The result says whether the row existed and whether a later write superseded the
+   * delete.
+   */
   public CompletionStage<Answer<WriteResult.Delete>> delete(byte[] key) {
     return keyed(key, k -> Operations.delete(k), outcome -> Results.deleted(outcome.getDelete()));
   }
 
-  /** Writes only when there is no row. */
+  /** Writes a value only if the row does not exist. */
   public CompletionStage<Answer<CasOutcome>> putIfAbsent(byte[] key, byte[] value) {
     return putIfAbsent(key, value, Duration.ZERO);
   }
 
   /**
-   * Writes only when there is no row.
+   * Writes a value only if the row does not exist.
    *
-   * @param ttl how long the row that was written lives; zero: for ever
+   * @param ttl the time to live, or zero for no expiration
    */
   public CompletionStage<Answer<CasOutcome>> putIfAbsent(byte[] key, byte[] value, Duration ttl) {
     return compareAndSet(key, Expected.absent(), value, ttl);
   }
 
-  /** Writes only when the row is as expected. */
+  /** Writes a value only if the row matches {@code expected}. */
   public CompletionStage<Answer<CasOutcome>> compareAndSet(
       byte[] key, Expected expected, byte[] value) {
     return compareAndSet(key, expected, value, Duration.ZERO);
   }
 
   /**
-   * Writes only when the row is as expected.
+   * Writes a value only if the row matches {@code expected}.
    *
-   * @param ttl how long the row that was written lives; zero: for ever
+   * @param ttl the time to live, or zero for no expiration
    */
   public CompletionStage<Answer<CasOutcome>> compareAndSet(
       byte[] key, Expected expected, byte[] value, Duration ttl) {
@@ -151,8 +157,8 @@ public final class AsyncKeyspace {
   }
 
   /**
-   * The same, answered with the row when it is not as expected: a caller that tries again need not
-   * read first.
+   * Like {@link #compareAndSet}, but returns the current row if the condition fails, which saves a
+   * read before the next attempt.
    */
   public CompletionStage<Answer<CasOutcome>> compareAndSetOrGet(
       byte[] key, Expected expected, byte[] value, Duration ttl) {
@@ -164,7 +170,7 @@ public final class AsyncKeyspace {
         outcome -> Results.cas(outcome.getCompareAndSet()));
   }
 
-  /** Deletes only when the row is as expected. */
+  /** Deletes a row only if it matches {@code expected}. */
   public CompletionStage<Answer<CasOutcome>> compareAndDelete(byte[] key, Expected expected) {
     return keyed(
         key,
@@ -172,7 +178,7 @@ public final class AsyncKeyspace {
         outcome -> Results.cas(outcome.getCompareAndSet()));
   }
 
-  /** The same, answered with the row when it is not as expected. */
+  /** Like {@link #compareAndDelete}, but returns the current row if the condition fails. */
   public CompletionStage<Answer<CasOutcome>> compareAndDeleteOrGet(byte[] key, Expected expected) {
     return keyed(
         key,
@@ -181,17 +187,17 @@ public final class AsyncKeyspace {
   }
 
   /**
-   * Adds to a number kept as decimal text, 0 when there is no row; answers with the sum, which
-   * lives as long as the number that was there.
+   * Atomically adds {@code delta} to a number stored as decimal text and returns the sum. A missing
+   * row counts as 0, and an existing row keeps its TTL.
    */
   public CompletionStage<Answer<WriteResult.Increment>> increment(byte[] key, long delta) {
     return increment(key, delta, Duration.ZERO);
   }
 
   /**
-   * The same for a number that goes away.
+   * Like {@link #increment(byte[], long)}, but for a counter that expires.
    *
-   * @param ttl how long a number that was not there lives; zero: for ever
+   * @param ttl the time to live if this call creates the row, or zero for no expiration
    */
   public CompletionStage<Answer<WriteResult.Increment>> increment(
       byte[] key, long delta, Duration ttl) {
@@ -202,9 +208,9 @@ public final class AsyncKeyspace {
   }
 
   /**
-   * Gives a row another life, and leaves its value. Answers with whether there was one.
+   * Resets a row's TTL without changing its value. The result says whether the row existed.
    *
-   * @param ttl how long it lives from now on; zero: for ever
+   * @param ttl the time to live from now, or zero for no expiration
    */
   public CompletionStage<Answer<WriteResult.Touch>> touch(byte[] key, Duration ttl) {
     return keyed(
@@ -212,18 +218,20 @@ public final class AsyncKeyspace {
   }
 
   /**
-   * Writes, and answers with the value that was there. One of more than {@link
-   * io.capstan.limits.Limits#OLD_VALUE_BYTES_MAX} bytes is refused as OLD_VALUE_TOO_LARGE, and
-   * nothing is written.
+   * Atomically writes a value and returns the previous one. Fails with OLD_VALUE_TOO_LARGE, writing
+   * nothing, if the previous value exceeds {@link io.capstan.limits.Limits#OLD_VALUE_BYTES_MAX}
+   * bytes.
    *
-   * @param ttl how long the row lives; zero: for ever
+   * @param ttl the time to live, or zero for no expiration
    */
   public CompletionStage<Answer<WriteResult.GetAndSet>> getAndSet(
       byte[] key, byte[] value, Duration ttl) {
     return getAndSet(key, Optional.of(ByteString.copyFrom(value)), ttl);
   }
 
-  /** Deletes, and answers with the value that was there; of the same size at most. */
+  /**
+   * Atomically deletes a row and returns its value, with the same size limit as {@link #getAndSet}.
+   */
   public CompletionStage<Answer<WriteResult.GetAndSet>> getAndDelete(byte[] key) {
     return getAndSet(key, Optional.empty(), Duration.ZERO);
   }
@@ -237,18 +245,18 @@ public final class AsyncKeyspace {
   }
 
   /**
-   * Reads many keys: one request for each shard concerned, each at one point of its shard's
-   * history.
+   * Reads several keys, with one request per shard. Each request sees its shard at a single point
+   * in time.
    *
-   * @return in the order of the keys
+   * @return the rows in the order of {@code keys}
    */
   public CompletionStage<Answer<List<Optional<Value>>>> batchGet(List<byte[]> keys) {
     return reads().batchGet(keys);
   }
 
   /**
-   * Writes several keys of one shard, all or none. Keys of several shards are refused as
-   * CROSS_SHARD before anything is sent.
+   * Atomically writes several keys of one shard. Fails with CROSS_SHARD, before sending anything,
+   * if the keys span several shards.
    */
   public CompletionStage<Answer<BatchOutcome>> batchWrite(List<WriteOp> writes) {
     Operation operation;
@@ -264,41 +272,53 @@ public final class AsyncKeyspace {
         outcome -> Results.batch(outcome.getBatchWrite()));
   }
 
-  /** Reads a range over all shards, page by page; nothing is fetched before the first page. */
+  /**
+   * Returns a paginated scan of a range across all shards. Nothing is sent until the first page is
+   * requested.
+   */
   public Scanner scan(ScanRange range) {
     return new Scanner(reads(), range);
   }
 
   /**
-   * Reads only those rows of a range that lie in the slice of a key. For EVENTUAL keyspaces.
+   * Returns a scan of the rows of a range that are in the same slice as {@code key}. EVENTUAL
+   * keyspaces only.
    *
-   * @param key need not have a row
+   * @param key any key, which need not exist
    */
   public Scanner scanBeside(byte[] key, ScanRange range) {
     return new Scanner(reads(), range, Target.slices(List.of(Token.sliceOf(key))));
   }
 
-  /** The keyspace as this client knows it; empty: there is none of this name. */
+  /**
+   * Returns the keyspace's metadata as this client knows it, or empty if there is no such keyspace.
+   */
   public CompletionStage<Optional<io.capstan.v1.Keyspace>> described() {
     return requests.viewWith(name, deadlineNanos).thenApply(view -> view.keyspace(name));
   }
 
   /**
-   * Deletes a range over all shards, step by step; nothing is deleted before the first.
+   * Returns a stepwise deletion of a range across all shards. Nothing is deleted until the first
+   * step is requested.
    *
-   * @param range with a prefix, a start or an end, and no limit
+   * @param range a range with a prefix, start or end, and without a limit
    */
   public RangeDeletion deleteRange(ScanRange range) {
     return new RangeDeletion(this, range);
   }
 
-  /** The history of the shard that a key lies in, in a keyspace that keeps one. */
+  /**
+   * Returns the history of the shard that contains {@code key}. Requires a keyspace with history.
+   */
   public CompletionStage<ShardHistory> historyOf(byte[] key) {
     ByteString bytes = ByteString.copyFrom(key);
     return view().thenApply(view -> history(view, bytes));
   }
 
-  /** The same for all keys with a prefix; fails with CROSS_SHARD unless they lie in one shard. */
+  /**
+   * Returns the history of the shard that contains all keys with {@code prefix}. Fails with
+   * CROSS_SHARD if they may span several shards.
+   */
   public CompletionStage<ShardHistory> historyOfAll(byte[] prefix) {
     ByteString bytes = ByteString.copyFrom(prefix);
     return view()
@@ -316,7 +336,7 @@ public final class AsyncKeyspace {
             });
   }
 
-  /** Watches of this keyspace. */
+  /** Returns the factory for watches of this keyspace. */
   public Watches watches() {
     return new Watches(this);
   }
@@ -351,7 +371,10 @@ public final class AsyncKeyspace {
     return header.toBuilder().setKeyspaceIncarnation(incarnation).build();
   }
 
-  /** Sends an operation to this life of the keyspace, and to no later one of its name. */
+  /**
+   * Sends an operation to one incarnation of the keyspace, so that it cannot reach a recreated
+   * keyspace of the same name.
+   */
   CompletionStage<Outcome> submitTo(
       int incarnation, Operation operation, Function<ClusterView, Target> target) {
     return requests
@@ -363,7 +386,7 @@ public final class AsyncKeyspace {
     return reads().targets();
   }
 
-  /** One step of a deletion, in one shard. */
+  /** Runs one step of a range deletion in one shard. */
   CompletionStage<Answer<WriteResult.DeleteRange>> deleteRange(
       Target shard, ScanRange range, ByteString start) {
     return submit(
@@ -377,15 +400,17 @@ public final class AsyncKeyspace {
   }
 
   /**
-   * Sends a write of unknown outcome again, under the id it had: it is applied at most once in all.
-   * The deadline is this keyspace object's.
+   * Retries a write of unknown outcome under its original request id, so that it is applied at most
+   * once. The retry uses this view's deadline.
    *
-   * <p>Not for ever: a STRONG shard forgets the id an hour after the session's last use, and in an
-   * EVENTUAL keyspace a stamp is taken for some half a minute (STAMP_TOO_OLD afterwards). The
-   * outcome then stays unknown, and no {@link UnknownWrite} is left.
+   * <p>Retries are possible only for a limited time. A STRONG shard forgets the id an hour after
+   * the session's last use, and an EVENTUAL keyspace accepts a stamp for about 30 seconds
+   * (STAMP_TOO_OLD afterward). After that, the outcome stays unknown and the failure carries no
+   * {@link UnknownWrite}.
    *
-   * @param write of any keyspace of this client; not being retried now
-   * @throws IllegalStateException if it is being retried, was answered or was forgotten
+   * @param write a write of this client, to any keyspace
+   * @throws IllegalStateException if the write is already being retried, has been resolved, or was
+   *     forgotten
    */
   public CompletionStage<Answer<WriteResult>> retry(UnknownWrite write) {
     return requests

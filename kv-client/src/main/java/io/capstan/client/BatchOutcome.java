@@ -3,11 +3,11 @@ package io.capstan.client;
 import java.util.List;
 
 /**
- * What a batch did: all of its writes, or none.
+ * The result of an atomic batch.
  *
- * @param applied false when a compare-and-set did not hold: nothing was written, and {@code
- *     results} ends with it
- * @param results in the order of the writes
+ * @param applied false if a compare-and-set failed; nothing was written, and {@code results} ends
+ *     with that write
+ * @param results the results in the order of the writes
  */
 public record BatchOutcome(boolean applied, List<WriteResult> results) {
   public BatchOutcome {

@@ -23,7 +23,7 @@ import java.util.regex.Pattern;
 import java.util.stream.Stream;
 
 /**
- * A client of one cluster: where every program starts.
+ * The low-level client for one cluster, and the entry point of this package.
  *
  * <pre>{@code
  * try (CapstanClient client = CapstanClient.builder().seeds("127.0.0.1:7400").build()) {
@@ -32,14 +32,14 @@ import java.util.stream.Stream;
  * }
  * }</pre>
  *
- * <p>It holds one connection to each node that it has something to ask, one session token, and one
- * session with each shard that it writes to. Share one client between threads rather than making
- * many. Answers arrive on the network thread; what is chained to them must not block.
+ * <p>A client keeps one connection to each node that it uses, one session token, and one session
+ * per shard that it writes to. Share one client between threads rather than creating many. Stages
+ * complete on the network thread, so their callbacks must not block.
  *
- * <p>Thread safety: safe for use by several threads.
+ * <p>Thread safety: safe for concurrent use.
  */
 public final class CapstanClient implements AutoCloseable {
-  /** How many calls may be under way at a time unless the builder is told. */
+  /** The default limit on calls in flight. */
   public static final int CALLS_UNDER_WAY_MAX = 65_536;
 
   private final Wiring wiring;
@@ -70,75 +70,82 @@ public final class CapstanClient implements AutoCloseable {
     return new Builder();
   }
 
-  /** A keyspace by its name; nothing is sent, so an unknown name fails at the first request. */
+  /**
+   * Returns a non-blocking view of the named keyspace. This does not contact the cluster, so an
+   * unknown name fails on the first request.
+   */
   public AsyncKeyspace keyspaceAsync(String name) {
     return new AsyncKeyspace(
         requests(), watchCalls, name, RequestOptions.DEFAULT, deadline, Optional.empty());
   }
 
-  /** The same, blocking. */
+  /** Like {@link #keyspaceAsync}, but returns a blocking view. */
   public Keyspace keyspace(String name) {
     return new Keyspace(keyspaceAsync(name));
   }
 
-  /** What was lost in an EVENTUAL keyspace that keeps a journal of conflicts. */
+  /** Returns the conflict journal of an EVENTUAL keyspace that keeps one. */
   public Conflicts conflicts(String keyspace) {
     return new Conflicts(
         wiring.adminCalls(), fresh, wiring.clock(), deadline, session, keyspaceAsync(keyspace));
   }
 
-  /** The session that requests of this client belong to, unless a keyspace is told of another. */
+  /** Returns the default session, which requests use unless {@link Keyspace#in} selects another. */
   public Session session() {
     return session;
   }
 
-  /** A session that has seen nothing, for {@link Keyspace#in}. */
+  /** Returns a new, empty session for use with {@link Keyspace#in}. */
   public Session newSession() {
     return new Session(new HeldToken(Optional.empty()));
   }
 
   /**
-   * Waits until the cluster serves: its nodes are known, and each shard of STRONG keyspaces has
-   * opened this client's session, which the first write would wait for. Not needed before the first
-   * request; it is for programs that want to begin ready, or to say at their start what is wrong.
+   * Blocks until the cluster is ready: its nodes are known, and every STRONG shard has opened the
+   * session that the first write would otherwise wait for. Calling this is optional: use it to warm
+   * up the client or to fail fast at startup.
    *
-   * @throws io.capstan.error.CapstanException UNAVAILABLE, with the reason, when it does not serve
-   *     by the client's deadline
+   * @throws io.capstan.error.CapstanException UNAVAILABLE, with the reason, if the cluster is not
+   *     ready by the client's deadline
    */
   public void connect() {
     connect(deadline);
   }
 
-  /** The same with a deadline of its own: a program may start long before its cluster. */
+  /**
+   * Like {@link #connect()}, but waits up to {@code limit}, for applications that may start long
+   * before their cluster.
+   */
   public void connect(Duration limit) {
     var unused =
         Waiting.onRead(() -> requests().ready(RequestOptions.requirePositive(limit).toNanos()));
   }
 
   /**
-   * Asks a node for the present view of the cluster, and routes by it from then on. Nodes are asked
-   * again until the client's deadline.
+   * Fetches the current cluster view from a node and uses it for routing from then on. Retries
+   * until the client's deadline.
    */
   public CompletionStage<ClusterView> cluster() {
     return fresh.within(deadline);
   }
 
   /**
-   * Finds out what became of a write whose outcome is unknown, without sending it again. One that
-   * has not happened by now never will: it is refused as FENCED from then on, also where its own
-   * client still tries. In an EVENTUAL keyspace only a put whose row is the latest can be told from
-   * others; the outcome of all else is {@link WriteOutcome.Unknown}.
+   * Determines the outcome of a write without resending it. A write that has not been applied yet
+   * is fenced: it is rejected with FENCED from then on, even if the original client is still
+   * retrying. An EVENTUAL keyspace can only confirm a put that is still the latest write of its
+   * key; every other outcome is {@link WriteOutcome.Unknown}.
    *
-   * <p>The stage fails when the cluster does not answer by the client's deadline; then ask again.
+   * <p>The stage fails if the cluster does not respond by the client's deadline. The call can then
+   * be retried.
    *
-   * @param requestId as {@link io.capstan.client.retry.UnknownWrite#requestId} gives it, of any
-   *     client of the cluster
+   * @param requestId the {@link io.capstan.client.retry.UnknownWrite#requestId} of a write by any
+   *     client of this cluster
    */
   public CompletionStage<WriteOutcome> outcome(String requestId) {
     return outcome(requestId, deadline);
   }
 
-  /** The same with a deadline of its own. */
+  /** Like {@link #outcome(String)}, but with {@code limit} as the deadline. */
   public CompletionStage<WriteOutcome> outcome(String requestId, Duration limit) {
     return new WriteOutcomes(requests())
         .find(requestId, RequestOptions.requirePositive(limit).toNanos());
@@ -149,7 +156,8 @@ public final class CapstanClient implements AutoCloseable {
   }
 
   /**
-   * Fails what is still under way, definitely when it was never sent, and closes every connection.
+   * Fails all calls in flight and closes all connections. Calls that were never sent fail
+   * definitely.
    */
   @Override
   public void close() {
@@ -161,11 +169,11 @@ public final class CapstanClient implements AutoCloseable {
     return wiring.requests();
   }
 
-  /** What a client can be told; only the seeds have no default. */
+  /** A builder of {@link CapstanClient} instances. Only the seeds are required. */
   public static final class Builder {
     private static final Duration DEADLINE = Duration.ofSeconds(5);
 
-    /** An IPv6 address stands in brackets. */
+    /** Matches {@code host:port}, with an IPv6 address in brackets. */
     private static final Pattern HOST_PORT =
         Pattern.compile(
             "(\\[[0-9A-Fa-f:.%]+]|[^\\s:/\\[\\]]+):"
@@ -191,12 +199,11 @@ public final class CapstanClient implements AutoCloseable {
     private Builder() {}
 
     /**
-     * Where the client starts.
+     * Sets the nodes that the client contacts first. It discovers the other nodes from them. Seeds
+     * are tried in random order, or in the given order if a preferred node is set.
      *
-     * @param hostPorts some nodes of the cluster, each {@code host:port}, or several of them with
-     *     commas between them, as a configuration file has them; the others are found. They are
-     *     asked in an order left to chance, or in this one when a node is preferred
-     * @throws IllegalArgumentException if one is not {@code host:port}
+     * @param hostPorts {@code host:port} addresses; each string may be a comma-separated list
+     * @throws IllegalArgumentException if an address is not {@code host:port}
      */
     public Builder seeds(List<String> hostPorts) {
       List<String> nodes =
@@ -210,21 +217,21 @@ public final class CapstanClient implements AutoCloseable {
       return seeds(List.of(hostPorts));
     }
 
-    /** Bounds each request, all its attempts together; 5 s unless told. */
+    /** Sets the time limit of each request, including all retries. The default is 5 seconds. */
     public Builder deadline(Duration deadline) {
       this.deadline = RequestOptions.requirePositive(deadline);
       return this;
     }
 
-    /** The session to go on with; a new one unless told. */
+    /** Sets the session to resume. By default, the client starts a new session. */
     public Builder session(SessionToken token) {
       this.session = Optional.of(token);
       return this;
     }
 
     /**
-     * The node that reads go to first, where it has a replica and the level allows it. Unless told,
-     * reads are spread over the replicas.
+     * Sets the node that reads try first, if it has a replica and the consistency level allows it.
+     * By default, reads are balanced across replicas.
      */
     public Builder prefer(String nodeId) {
       this.preferred = Optional.of(nodeId);
@@ -232,9 +239,9 @@ public final class CapstanClient implements AutoCloseable {
     }
 
     /**
-     * The zone that the client is in: where the level allows it, requests go to the zone's nodes
-     * first, which saves time and traffic between zones. Its name is that of {@code kv admin node
-     * list}.
+     * Sets the client's zone, as shown by {@code kv admin node list}. If the consistency level
+     * allows it, requests try nodes in this zone first, which reduces latency and cross-zone
+     * traffic.
      */
     public Builder zone(String name) {
       this.zone = Optional.of(name);
@@ -242,8 +249,8 @@ public final class CapstanClient implements AutoCloseable {
     }
 
     /**
-     * The cluster that is meant: should another one answer at the seeds, requests fail as
-     * WRONG_CLUSTER. Unless told, it is the one that answers first.
+     * Sets the expected cluster id. Requests fail with WRONG_CLUSTER if the seeds belong to another
+     * cluster. By default, the client accepts the first cluster that responds.
      */
     public Builder clusterId(String id) {
       this.clusterId = Optional.of(id);
@@ -251,8 +258,9 @@ public final class CapstanClient implements AutoCloseable {
     }
 
     /**
-     * How many calls may be under way at a time, about; {@link #CALLS_UNDER_WAY_MAX} unless told.
-     * Further ones fail at once as OVERLOADED. Scans and batch gets count once for each shard.
+     * Sets the approximate limit on calls in flight, beyond which calls fail immediately with
+     * OVERLOADED. Scans and batch gets count once per shard. The default is {@link
+     * #CALLS_UNDER_WAY_MAX}.
      */
     public Builder callsUnderWayMax(int calls) {
       if (calls < 1) {
@@ -262,17 +270,17 @@ public final class CapstanClient implements AutoCloseable {
       return this;
     }
 
-    /** The certificates to connect with; without them connections are not protected. */
+    /** Enables TLS with the given certificates. By default, connections are unencrypted. */
     public Builder tls(TlsFiles files) {
       this.tls = Optional.of(files);
       return this;
     }
 
     /**
-     * The token that says who the user is, for a cluster with users. It needs TLS. Blanks and line
-     * ends around it, as files have them, do not count.
+     * Sets the token that authenticates the user, for a cluster with users. Requires TLS. Leading
+     * and trailing whitespace, such as a file's final newline, is ignored.
      *
-     * @throws IllegalArgumentException when it cannot be a token
+     * @throws IllegalArgumentException if the token is malformed
      */
     public Builder token(String secret) {
       String stripped = secret.strip();
@@ -283,37 +291,40 @@ public final class CapstanClient implements AutoCloseable {
       return this;
     }
 
-    /** How connections are opened; the caller closes the factory. Plaintext unless told. */
+    /**
+     * Sets the factory that opens connections, which the caller must close. By default, the client
+     * creates and closes its own.
+     */
     public Builder clientChannels(ChannelFactory channels) {
       this.channels = Optional.of(channels);
       return this;
     }
 
     /**
-     * Told the address of a node with false when it does not answer, so that others are asked
-     * first, and with true when it does again. It must be quick.
+     * Sets a listener for node health, which must be fast. It receives a node's address with false
+     * when the node stops responding and is deprioritized, and with true when it responds again.
      */
     public Builder onNode(BiConsumer<String, Boolean> answers) {
       this.nodes = answers;
       return this;
     }
 
-    /** What deadlines and back-off are measured with. */
+    /** Sets the time source for deadlines and backoff. */
     public Builder ticker(Ticker ticker) {
       this.ticker = ticker;
       return this;
     }
 
-    /** What the writes in EVENTUAL keyspaces are stamped with. */
+    /** Sets the clock used to stamp writes in EVENTUAL keyspaces. */
     public Builder clock(InstantSource clock) {
       this.clock = clock;
       return this;
     }
 
     /**
-     * Where jitter, and the name of this writer in stamps, come from.
+     * Sets the source of randomness for jitter and for the writer id in stamps.
      *
-     * @param random must be safe for use by several threads
+     * @param random a generator that is safe for concurrent use
      */
     public Builder random(RandomGenerator random) {
       this.random = random;
@@ -337,9 +348,10 @@ public final class CapstanClient implements AutoCloseable {
     }
 
     /**
-     * Connects to nothing; the first request does.
+     * Creates the client. No connection is opened until the first request.
      *
-     * @throws io.capstan.transport.CertificateFileException when a certificate cannot be used
+     * @throws IllegalArgumentException if there are no seeds, or a token is set without TLS
+     * @throws io.capstan.transport.CertificateFileException if a certificate cannot be used
      */
     public CapstanClient build() {
       if (seeds.isEmpty()) {

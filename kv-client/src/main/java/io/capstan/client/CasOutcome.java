@@ -3,12 +3,12 @@ package io.capstan.client;
 import java.util.Optional;
 
 /**
- * What a compare-and-set found and did.
+ * The result of a compare-and-set.
  *
- * @param applied whether the row was as expected, and so was changed
- * @param version of the row as it is now; empty: there is none
- * @param present the row that was not as expected, as it was then or later, when it was asked for;
- *     empty: it was not, or there is none any more
+ * @param applied whether the condition held and the row was changed
+ * @param version the row's current version, or empty if the row does not exist
+ * @param present the row that failed the condition, as of the comparison or later; empty if it was
+ *     not requested or no longer exists
  */
 public record CasOutcome(boolean applied, Optional<byte[]> version, Optional<Value> present) {
   public CasOutcome(boolean applied, Optional<byte[]> version) {

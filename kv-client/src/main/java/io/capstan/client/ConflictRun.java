@@ -24,10 +24,10 @@ import java.util.concurrent.CompletableFuture;
 import org.jspecify.annotations.Nullable;
 
 /**
- * One walk through the journals of all nodes, page by page and side by side. A node that does not
- * answer once is asked no more.
+ * A paginated merge of the conflict journals of all nodes, which are read in parallel. A node that
+ * fails once is not queried again.
  *
- * <p>Thread safety: none; one page of all nodes is dealt with before the next is asked for.
+ * <p>Thread safety: not thread-safe. Each round of pages is processed before the next is requested.
  */
 final class ConflictRun {
   private static final Comparator<ByteString> ORDER =
@@ -37,19 +37,19 @@ final class ConflictRun {
   private final List<Node> asked;
   private final Duration deadline;
   private final long limit;
-  // By position.
+  // Keyed by journal position.
   private final SortedMap<ByteString, Conflict> found = new TreeMap<>(ORDER);
   private final Map<String, CapstanException> silent = new TreeMap<>();
 
-  /** What came of one question. */
+  /** One node's response or failure. */
   private record Page(
       Node node, Optional<ListConflictsResponse> answer, Optional<CapstanException> failure) {}
 
   /**
-   * Asks nothing yet.
+   * Creates a run.
    *
-   * @param deadline for each page
-   * @param limit the most conflicts wanted; 0: all
+   * @param deadline the time limit for each page
+   * @param limit the maximum number of conflicts, or 0 for no limit
    */
   ConflictRun(AdminCalls calls, List<Node> nodes, Duration deadline, long limit) {
     this.calls = calls;
@@ -101,7 +101,7 @@ final class ConflictRun {
         : run(request.toBuilder().setStart(end).build());
   }
 
-  /** Why nobody tells anything: a refusal for good, if there is one, or else any failure. */
+  /** Returns the failure to report when all nodes have failed, preferring a permanent one. */
   private CapstanException reason() {
     return silent.values().stream().min(Comparator.comparing(ConflictRun::mayPass)).orElseThrow();
   }
@@ -110,7 +110,7 @@ final class ConflictRun {
     return failure.failure().retryable() || !failure.failure().definite();
   }
 
-  /** Up to where all have told what they have; null: to the end. */
+  /** Returns the position up to which all nodes have reported, or null if all reached the end. */
   private static @Nullable ByteString end(List<ListConflictsResponse> answers) {
     return answers.stream()
         .map(ListConflictsResponse::getNext)
@@ -119,7 +119,10 @@ final class ConflictRun {
         .orElse(null);
   }
 
-  /** The same lost write, as two nodes have it; it may have lost against different ones there. */
+  /**
+   * Merges two nodes' records of the same lost write, which may have lost to a different write on
+   * each.
+   */
   private static Conflict merge(Conflict one, Conflict other) {
     Conflict first = ORDER.compare(one.getLostTo(), other.getLostTo()) <= 0 ? one : other;
     return present(first, later(one.getPresent(), other.getPresent()));

@@ -21,9 +21,9 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 
 /**
- * The writes of an EVENTUAL keyspace that have lost against others, whose writers had not seen
- * them. Each node keeps those of its replicas in a journal, if the keyspace has one. Stages fail
- * with {@link CapstanException}.
+ * The conflict journal of an EVENTUAL keyspace: the writes that were overwritten by a writer that
+ * had not seen them. If the keyspace enables the journal, each node records the conflicts of its
+ * own replicas. Stages fail with {@link CapstanException}.
  *
  * <p>Thread safety: immutable.
  */
@@ -36,11 +36,11 @@ public final class Conflicts {
   private final AsyncKeyspace rows;
 
   /**
-   * What the nodes have that answered.
+   * The conflicts reported by the nodes that responded.
    *
-   * @param conflicts each lost write once, in the order of the keys, then of the versions
-   * @param more whether there are more than were wanted
-   * @param silent why nodes did not answer, by their ids
+   * @param conflicts each lost write once, ordered by key and then by version
+   * @param more whether there are conflicts beyond the limit
+   * @param silent the failure of each node that did not respond, by node id
    */
   public record Found(
       List<Conflict> conflicts, boolean more, Map<String, CapstanException> silent) {}
@@ -61,11 +61,11 @@ public final class Conflicts {
   }
 
   /**
-   * Those of many keys. Fails when no node answers.
+   * Lists the conflicts of the keys with a prefix. Fails if no node responds.
    *
-   * @param prefix only of keys that begin with it; empty: of all
-   * @param limit the most wanted; 0: all
-   * @param valueBytesMax how much of each value is wanted; 0: all
+   * @param prefix the key prefix, or empty for all keys
+   * @param limit the maximum number of conflicts, or 0 for no limit
+   * @param valueBytesMax the length to which values are truncated, or 0 for full values
    */
   public CompletionStage<Found> list(byte[] prefix, long limit, int valueBytesMax) {
     return find(
@@ -75,7 +75,7 @@ public final class Conflicts {
         limit);
   }
 
-  /** Those of one key, with their whole values. */
+  /** Lists the conflicts of one key, with full values. */
   public CompletionStage<Found> of(byte[] key) {
     return find(ListConflictsRequest.newBuilder().setKey(ByteString.copyFrom(key)), 0);
   }
@@ -88,19 +88,20 @@ public final class Conflicts {
   }
 
   /**
-   * Writes what was lost once more, as a new write. What is there now loses against it, and comes
-   * into the journal in its place. Answers with the version of the row as written, and whether a
-   * later write holds all the same.
+   * Restores a lost write by issuing it as a new write. The current value loses to it and replaces
+   * it in the journal.
    *
-   * @param conflict with its whole value
-   * @return fails as INVALID_ARGUMENT when the value has expired meanwhile
+   * @param conflict a conflict with its full value
+   * @return the new version and whether a later write superseded it; fails with INVALID_ARGUMENT if
+   *     the lost value has expired
+   * @throws IllegalArgumentException if the lost value is truncated
    */
   public CompletionStage<Answer<WriteResult.Put>> restore(Conflict conflict) {
     ConflictingWrite lost = conflict.getLost();
     if (lost.getValue().size() != lost.getValueBytes()) {
       throw new IllegalArgumentException("only a part of the lost value is there");
     }
-    // Its answer has the session know of the present version: what it writes then is later.
+    // Read first, so that the session sees the current version and stamps the write later.
     return rows.get(conflict.getKey().toByteArray())
         .thenCompose(present -> fresh.within(deadline))
         .thenCompose(view -> write(conflict, incarnation(view)));
@@ -110,7 +111,7 @@ public final class Conflicts {
     return view.keyspace(rows.name()).map(Keyspace::getIncarnation).orElse(0);
   }
 
-  /** Somebody who has seen what was lost, and not what is there now. */
+  /** Returns a session that has seen the lost write but not the current value. */
   private HeldToken writer(Conflict conflict, int incarnation) {
     HeldToken writer = session.held().sharingFloors();
     if (Version.parse(conflict.getLost().getVersion().toByteArray()) instanceof Stamp lost) {

@@ -14,11 +14,11 @@ import java.util.concurrent.CompletableFuture;
 import java.util.stream.IntStream;
 
 /**
- * One digest of the whole cluster: arm every node, mark every shard, collect the hashes.
+ * One digest of the whole cluster: arms every node, marks every shard, and collects the hashes.
  *
- * <p>Marks are sent only when all nodes are armed: a node armed later would miss the mark. The
- * first failure ends it everywhere: an armed node that nobody waits for would keep one of its few
- * places.
+ * <p>Marks are sent only after all nodes are armed, because a node armed later would miss the mark.
+ * The first failure cancels the digest on all nodes, so that abandoned digests do not occupy a
+ * node's few digest slots.
  */
 final class DigestRun {
   private final AdminCalls calls;
@@ -65,7 +65,10 @@ final class DigestRun {
         });
   }
 
-  /** Fails when a shard has no leader that could mark it: its replicas would wait in vain. */
+  /**
+   * Marks every shard. Fails if a shard has no leader, because its replicas would never see the
+   * mark.
+   */
   private CompletableFuture<Boolean> markAll(long nonce) {
     List<CompletableFuture<List<Integer>>> marks =
         view.nodes().stream().map(node -> calls.mark(node.getAddress(), nonce, deadline)).toList();

@@ -2,15 +2,15 @@ package io.capstan.client;
 
 import com.google.protobuf.ByteString;
 
-/** What a row must look like for a compare-and-set to be applied. */
+/** The condition of a compare-and-set. */
 public sealed interface Expected {
-  /** There is no row. */
+  /** The row does not exist. */
   record Absent() implements Expected {}
 
-  /** The row exists in exactly this version. */
+  /** The row exists and has exactly this version. */
   record Version(ByteString version) implements Expected {}
 
-  /** There is a row, in whatever version. */
+  /** The row exists, with any version. */
   record Present() implements Expected {}
 
   /** The row exists and has exactly this value. */
@@ -20,24 +20,20 @@ public sealed interface Expected {
     return new Absent();
   }
 
-  /** There is a row, in whatever version. */
+  /** Returns the condition that the row exists, with any version. */
   static Expected present() {
     return new Present();
   }
 
-  /**
-   * The row exists and has exactly this value.
-   *
-   * @param value copied
-   */
+  /** Returns the condition that the row has exactly this value. The array is copied. */
   static Expected value(byte[] value) {
     return new Value(ByteString.copyFrom(value));
   }
 
   /**
-   * The row exists in exactly this version.
+   * Returns the condition that the row has exactly this version.
    *
-   * @param version as a read or a write answered it; copied
+   * @param version a version returned by a read or write; the array is copied
    */
   static Expected version(byte[] version) {
     return new Version(ByteString.copyFrom(version));

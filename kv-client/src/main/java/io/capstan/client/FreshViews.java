@@ -14,10 +14,9 @@ import java.util.concurrent.TimeoutException;
 import java.util.concurrent.atomic.AtomicReference;
 
 /**
- * Views of the cluster as it is now: nodes are asked, round after round, until one has described it
- * or time is up.
+ * Fetches the current cluster view, retrying until a node responds or the time limit is reached.
  *
- * <p>Thread safety: safe for use by several threads.
+ * <p>Thread safety: safe for concurrent use.
  */
 final class FreshViews {
   private final ClusterViews views;
@@ -25,7 +24,9 @@ final class FreshViews {
   private final Ticker ticker;
 
   /**
-   * @param later runs a task after a pause
+   * Creates an instance.
+   *
+   * @param later runs a task after a short delay
    */
   FreshViews(ClusterViews views, Executor later, Ticker ticker) {
     this.views = views;
@@ -33,7 +34,7 @@ final class FreshViews {
     this.ticker = ticker;
   }
 
-  /** Fails as the last round did, by the limit at the latest. */
+  /** Fetches a view. After {@code limit}, fails with the error of the last round. */
   CompletableFuture<ClusterView> within(Duration limit) {
     AtomicReference<CapstanException> last =
         new AtomicReference<>(

@@ -8,13 +8,14 @@ import java.util.NoSuchElementException;
 import java.util.Optional;
 
 /**
- * One keyspace, blocking: the verbs of {@link AsyncKeyspace}, each waited for.
+ * The blocking counterpart of {@link AsyncKeyspace}.
  *
- * <p>Every verb ends within the deadline and throws {@link io.capstan.error.CapstanException} as
- * the stage would fail. Must not be called from what is chained to an asynchronous stage.
+ * <p>Every operation returns by the deadline, or throws the {@link
+ * io.capstan.error.CapstanException} with which its stage would fail. Do not call these methods
+ * from a callback of an asynchronous stage.
  *
- * <p>Thread safety: immutable. An interrupt ends the wait, not the request: the thread stays
- * interrupted, and a write is reported as OUTCOME_UNKNOWN.
+ * <p>Thread safety: immutable. An interrupt ends the wait but does not cancel the request: the
+ * thread's interrupt status remains set, and a write fails with OUTCOME_UNKNOWN.
  */
 public final class Keyspace {
   private final AsyncKeyspace async;
@@ -27,7 +28,7 @@ public final class Keyspace {
     return async.name();
   }
 
-  /** The same keyspace, asynchronously. */
+  /** Returns a non-blocking view of this keyspace. */
   public AsyncKeyspace async() {
     return async;
   }
@@ -36,7 +37,10 @@ public final class Keyspace {
     return new Keyspace(async.with(options));
   }
 
-  /** The same keyspace for requests of another session than the client's own. */
+  /**
+   * Returns a view whose requests belong to {@code session} instead of the client's default
+   * session.
+   */
   public Keyspace in(Session session) {
     return new Keyspace(async.in(session));
   }
@@ -45,39 +49,42 @@ public final class Keyspace {
     return Waiting.onRead(() -> async.get(key));
   }
 
-  /** Whether there is a row; its value travels all the same. */
+  /** Returns whether the row exists. The value is still transferred. */
   public Answer<Boolean> exists(byte[] key) {
     return Waiting.onRead(() -> async.exists(key));
   }
 
-  /** Answers with the version of the row as written, and whether a later write holds. */
+  /** Writes a value. The result has the new version and whether a later write superseded it. */
   public Answer<WriteResult.Put> put(byte[] key, byte[] value) {
     return Waiting.onWrite(() -> async.put(key, value));
   }
 
   /**
-   * Answers with the version of the row as written, and whether a later write holds.
+   * Writes a value. The result has the new version and whether a later write superseded it.
    *
-   * @param ttl how long the row lives; zero: for ever
+   * @param ttl the time to live, or zero for no expiration
    */
   public Answer<WriteResult.Put> put(byte[] key, byte[] value, Duration ttl) {
     return Waiting.onWrite(() -> async.put(key, value, ttl));
   }
 
-  /** Answers with whether there was a row, and whether a later write holds. */
+  /**
+   * Deletes a row. The result says whether the row existed and whether a later write superseded the
+   * delete.
+   */
   public Answer<WriteResult.Delete> delete(byte[] key) {
     return Waiting.onWrite(() -> async.delete(key));
   }
 
-  /** Writes only when there is no row. */
+  /** Writes a value only if the row does not exist. */
   public Answer<CasOutcome> putIfAbsent(byte[] key, byte[] value) {
     return Waiting.onWrite(() -> async.putIfAbsent(key, value));
   }
 
   /**
-   * Writes only when there is no row.
+   * Writes a value only if the row does not exist.
    *
-   * @param ttl how long the row that was written lives; zero: for ever
+   * @param ttl the time to live, or zero for no expiration
    */
   public Answer<CasOutcome> putIfAbsent(byte[] key, byte[] value, Duration ttl) {
     return Waiting.onWrite(() -> async.putIfAbsent(key, value, ttl));
@@ -88,9 +95,9 @@ public final class Keyspace {
   }
 
   /**
-   * Writes only when the row is as expected.
+   * Writes a value only if the row matches {@code expected}.
    *
-   * @param ttl how long the row that was written lives; zero: for ever
+   * @param ttl the time to live, or zero for no expiration
    */
   public Answer<CasOutcome> compareAndSet(
       byte[] key, Expected expected, byte[] value, Duration ttl) {
@@ -106,40 +113,42 @@ public final class Keyspace {
   }
 
   /**
-   * The same for a number that goes away.
+   * Atomically adds {@code delta} to a number stored as decimal text and returns the sum.
    *
-   * @param ttl how long a number that was not there lives; zero: for ever
+   * @param ttl the time to live if this call creates the row, or zero for no expiration
    */
   public Answer<WriteResult.Increment> increment(byte[] key, long delta, Duration ttl) {
     return Waiting.onWrite(() -> async.increment(key, delta, ttl));
   }
 
   /**
-   * Gives a row another life, and leaves its value. Answers with whether there was one.
+   * Resets a row's TTL without changing its value. The result says whether the row existed.
    *
-   * @param ttl how long it lives from now on; zero: for ever
+   * @param ttl the time to live from now, or zero for no expiration
    */
   public Answer<WriteResult.Touch> touch(byte[] key, Duration ttl) {
     return Waiting.onWrite(() -> async.touch(key, ttl));
   }
 
   /**
-   * Writes, and answers with the value that was there. One of more than {@link
-   * io.capstan.limits.Limits#OLD_VALUE_BYTES_MAX} bytes is refused as OLD_VALUE_TOO_LARGE, and
-   * nothing is written.
+   * Atomically writes a value and returns the previous one. Fails with OLD_VALUE_TOO_LARGE, writing
+   * nothing, if the previous value exceeds {@link io.capstan.limits.Limits#OLD_VALUE_BYTES_MAX}
+   * bytes.
    *
-   * @param ttl how long the row lives; zero: for ever
+   * @param ttl the time to live, or zero for no expiration
    */
   public Answer<WriteResult.GetAndSet> getAndSet(byte[] key, byte[] value, Duration ttl) {
     return Waiting.onWrite(() -> async.getAndSet(key, value, ttl));
   }
 
-  /** Deletes, and answers with the value that was there; of the same size at most. */
+  /**
+   * Atomically deletes a row and returns its value, with the same size limit as {@link #getAndSet}.
+   */
   public Answer<WriteResult.GetAndSet> getAndDelete(byte[] key) {
     return Waiting.onWrite(() -> async.getAndDelete(key));
   }
 
-  /** In the order of the keys. */
+  /** Reads several keys and returns the rows in the order of {@code keys}. */
   public Answer<List<Optional<Value>>> batchGet(List<byte[]> keys) {
     return Waiting.onRead(() -> async.batchGet(keys));
   }
@@ -153,10 +162,11 @@ public final class Keyspace {
   }
 
   /**
-   * Deletes a range over all shards, a thousand rows at a time: when it fails, some may be gone.
+   * Deletes a range across all shards, up to 1,000 rows at a time. A failure may leave the range
+   * partly deleted.
    *
-   * @param range with a prefix, a start or an end, and no limit
-   * @return how many rows there were
+   * @param range a range with a prefix, start or end, and without a limit
+   * @return the number of rows deleted
    */
   public long deleteRange(ScanRange range) {
     RangeDeletion deletion = async.deleteRange(range);
@@ -164,7 +174,9 @@ public final class Keyspace {
     return deletion.deleted();
   }
 
-  /** The rows in the order of the range; pages are fetched as the iterator gets to them. */
+  /**
+   * Returns an iterator over the rows of a range, in the range's order. Pages are fetched lazily.
+   */
   public Iterator<Row> scan(ScanRange range) {
     return new Rows(async.scan(range));
   }

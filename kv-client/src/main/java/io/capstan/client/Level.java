@@ -4,23 +4,23 @@ import java.time.Duration;
 import java.util.Optional;
 
 /**
- * How fresh a read must be; {@code docs/guarantees.md} has the promises.
+ * The consistency level of a read. See {@code docs/guarantees.md} for the guarantees.
  *
- * @param kind which promise
- * @param maxStaleness present with {@link Kind#BOUNDED} only
+ * @param kind the guarantee
+ * @param maxStaleness the staleness bound, present only for {@link Kind#BOUNDED}
  */
 public record Level(Kind kind, Optional<Duration> maxStaleness) {
-  /** The promises, weakest last. */
+  /** The consistency guarantees, weakest last. */
   public enum Kind {
-    /** What the keyspace names as its default; SESSION when it names none. */
+    /** The keyspace's default level, or SESSION if it has none. */
     KEYSPACE_DEFAULT(io.capstan.v1.Level.LEVEL_UNSPECIFIED),
     /** Linearizable. */
     STRONG(io.capstan.v1.Level.LEVEL_STRONG),
-    /** Never older than what this client's session has seen or written. */
+    /** At least as recent as everything the session has read or written. */
     SESSION(io.capstan.v1.Level.LEVEL_SESSION),
-    /** Never older than a stated time. */
+    /** Stale by at most a given duration. */
     BOUNDED(io.capstan.v1.Level.LEVEL_BOUNDED),
-    /** Whatever a live replica has. */
+    /** The state of any available replica, which may be stale. */
     EVENTUAL(io.capstan.v1.Level.LEVEL_EVENTUAL);
 
     private final io.capstan.v1.Level proto;
@@ -29,7 +29,7 @@ public record Level(Kind kind, Optional<Duration> maxStaleness) {
       this.proto = proto;
     }
 
-    /** The same on the wire. */
+    /** Returns the protocol representation. */
     public io.capstan.v1.Level proto() {
       return proto;
     }
@@ -48,9 +48,10 @@ public record Level(Kind kind, Optional<Duration> maxStaleness) {
   }
 
   /**
-   * A bound that no answer is staler than.
+   * Returns a level whose reads are stale by at most {@code maxStaleness}, which is sent in whole
+   * milliseconds.
    *
-   * @param maxStaleness at least 1 ms; the wire counts in milliseconds
+   * @throws IllegalArgumentException if the bound is under 1 ms or over about 24 days
    */
   public static Level bounded(Duration maxStaleness) {
     if (maxStaleness.toMillis() < 1 || maxStaleness.toMillis() > Integer.MAX_VALUE) {

@@ -27,15 +27,18 @@ import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.atomic.AtomicReference;
 
 /**
- * One subscriber's watch of an EVENTUAL keyspace (protocols.md Q12). It reads what every replica
- * merges, and tells a change unless it has told the same or a later one of that key. No change is
- * missed for good while each slice has a replica whose feed was read without a gap.
+ * One subscriber's watch of an EVENTUAL keyspace (protocols.md Q12). It reads the merge feed of
+ * every replica and delivers a change unless the same or a later version of the key was already
+ * delivered. No change is permanently missed as long as each slice has a replica whose feed was
+ * read without a gap.
  *
- * <p>Thread safety: pages are made one at a time, and only they use its state, but for the silent
- * nodes.
+ * <p>Thread safety: the state is accessed only while building a page, and pages are built one at a
+ * time. The set of unresponsive nodes is the exception and is concurrent.
  */
 final class MergeWatch {
-  /** Of the keys whose last versions are remembered, with what each costs beside its bytes. */
+  /**
+   * Memory limit for the last delivered version of each key, including a fixed overhead per entry.
+   */
   private static final int REMEMBERED_BYTES_MAX = 4 << 20;
 
   private static final int OVERHEAD_BYTES = 150;
@@ -65,7 +68,9 @@ final class MergeWatch {
         .build();
   }
 
-  /** Asks every replica where its feed ends. Fails when none of a slice answers. */
+  /**
+   * Returns the current end of every replica's feed. Fails if no replica of some slice responds.
+   */
   static CompletionStage<WatchPosition> now(
       AsyncKeyspace keyspace, ClusterView view, KeyRange keys, WatchPosition.Builder position) {
     ReadMergesRequest request = request(keyspace, keys, position.getKeyspaceIncarnation());
@@ -118,7 +123,7 @@ final class MergeWatch {
         .allMatch(target -> view.replicasOf(target).stream().anyMatch(nodes::contains));
   }
 
-  /** One for each replica. */
+  /** Returns one source per replica. */
   List<Watch.Source<Page>> sources(ClusterView view) {
     requireCovered(view);
     return replicas(keyspace, view, keys).stream()
@@ -135,7 +140,7 @@ final class MergeWatch {
   private CompletionStage<Watch.Arrival<Page>> read(
       ClusterView view, String id, ReadMergesRequest asked) {
     Optional<Node> node = view.node(id);
-    if (node.isEmpty()) { // it has left the cluster
+    if (node.isEmpty()) { // the node has left the cluster
       return CompletableFuture.completedFuture(next -> take(view, id, gap()));
     }
     return keyspace
@@ -154,14 +159,20 @@ final class MergeWatch {
                             }));
   }
 
-  /** Slices may have moved, of which a client that only watches hears in no other way. */
+  /**
+   * Refreshes the view if the page has a newer epoch. A client that only watches has no other way
+   * to learn that slices moved.
+   */
   private CompletionStage<ClusterView> viewOf(ReadMergesResponse page, ClusterView known) {
     return page.getEpoch() > known.epoch()
         ? keyspace.watchCalls().freshView(keyspace.deadline())
         : CompletableFuture.completedFuture(known);
   }
 
-  /** A node that does not answer may have another address by now. */
+  /**
+   * Marks a node as unresponsive and propagates the failure. After a transient failure, first
+   * refreshes the view in case the node's address changed.
+   */
   private CompletionStage<ReadMergesResponse> afterLookingFor(String node, Throwable failure) {
     silent.add(node);
     CapstanException cause = GrpcErrors.fromStatus(failure);
@@ -196,7 +207,10 @@ final class MergeWatch {
     return new Page(-1, news, reached.build());
   }
 
-  /** A replica that does not answer may never tell what another one has left out. */
+  /**
+   * Returns true if some replica's feed has a gap and no responsive replica has a complete feed to
+   * cover it.
+   */
   private boolean mayHaveMissed(List<String> replicas) {
     return !replicas.stream().allMatch(reached::containsNodes)
         && replicas.stream().filter(reached::containsNodes).allMatch(checkedSilent::contains);
@@ -214,7 +228,7 @@ final class MergeWatch {
     }
   }
 
-  /** Says whether a change is later than the last one that was told of its key. */
+  /** Records a change and returns whether it is later than the last one delivered for its key. */
   private boolean remember(Change change) {
     ByteString last = told.remove(change.getKey());
     boolean later = last == null || KeyRanges.ORDER.compare(change.getVersion(), last) > 0;

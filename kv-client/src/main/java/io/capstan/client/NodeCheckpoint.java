@@ -12,10 +12,11 @@ import java.util.List;
 import java.util.concurrent.CompletionStage;
 
 /**
- * The files of one of a node's stores as they were at one moment. It ends by itself when nobody has
- * read it for a minute. Stages fail with a {@link io.capstan.error.CapstanException}.
+ * A point-in-time checkpoint of the files of one of a node's stores. The node releases it
+ * automatically after a minute without reads. Stages fail with a {@link
+ * io.capstan.error.CapstanException}.
  *
- * <p>Thread safety: safe for use by several threads.
+ * <p>Thread safety: safe for concurrent use.
  */
 public final class NodeCheckpoint {
   private final BackupCalls calls;
@@ -35,12 +36,15 @@ public final class NodeCheckpoint {
     return begun.getFilesList();
   }
 
-  /** Those of the wanted shards or slices that it has whole. */
+  /** Returns the requested shards or slices that this checkpoint contains in full. */
   public List<Integer> shards() {
     return begun.getShardsList();
   }
 
-  /** The bytes of a file from there on, as many as one answer carries; none: the file ends. */
+  /**
+   * Reads as many bytes from {@code offset} as fit in one response. The result is empty at the end
+   * of the file.
+   */
   public CompletionStage<ByteString> read(String file, long offset) {
     ReadCheckpointRequest request =
         ReadCheckpointRequest.newBuilder()
@@ -51,7 +55,7 @@ public final class NodeCheckpoint {
     return calls.read(address, request, deadline).thenApply(ReadCheckpointResponse::getData);
   }
 
-  /** The node need not keep it any more. */
+  /** Releases the checkpoint on the node. */
   public CompletionStage<Void> end() {
     EndCheckpointRequest request =
         EndCheckpointRequest.newBuilder().setCheckpoint(begun.getCheckpoint()).build();

@@ -5,11 +5,11 @@ import io.capstan.v1.SliceDigest;
 import java.util.List;
 
 /**
- * What one node's replicas hash to.
+ * The digests of one node's replicas.
  *
- * @param nodeId who computed it
- * @param shards one for each shard the node holds, in the order they arrived
- * @param slices one for each slice of EVENTUAL keyspaces that the node holds
+ * @param nodeId the node that computed them
+ * @param shards one digest per shard on the node, in order of arrival
+ * @param slices one digest per EVENTUAL slice on the node
  */
 public record NodeDigest(String nodeId, List<ShardDigest> shards, List<SliceDigest> slices) {
   public NodeDigest {

@@ -23,9 +23,7 @@ import java.util.List;
 import java.util.Optional;
 import java.util.concurrent.TimeUnit;
 
-/**
- * What callers pass, as the protocol writes it; limits are checked here, before anything is sent.
- */
+/** Builds protocol messages from callers' arguments, checking limits before anything is sent. */
 final class Operations {
   private Operations() {}
 
@@ -60,7 +58,7 @@ final class Operations {
     return Operation.newBuilder().setCompareAndSet(casOf(key, expected, value, ttl)).build();
   }
 
-  /** The same, answered with the row when it is not as expected. */
+  /** Builds a compare-and-set that returns the current row if its condition fails. */
   static Operation compareAndSetOrGet(
       ByteString key, Expected expected, Optional<ByteString> value, Duration ttl) {
     CompareAndSet cas = casOf(key, expected, value, ttl).toBuilder().setWantPresent(true).build();
@@ -71,9 +69,7 @@ final class Operations {
     return Operation.newBuilder().setIncrement(incrementOf(key, delta, ttl)).build();
   }
 
-  /**
-   * @param value what the row becomes; empty: it is deleted
-   */
+  /** Builds a get-and-set, or a get-and-delete if {@code value} is empty. */
   static Operation getAndSet(ByteString key, Optional<ByteString> value, Duration ttl) {
     Limits.checkKey(key.size());
     value.ifPresent(bytes -> Limits.checkValue(bytes.size()));
@@ -113,8 +109,8 @@ final class Operations {
   }
 
   /**
-   * The shard of all the keys; CROSS_SHARD when there are several. Of an EVENTUAL keyspace, and of
-   * one that the view does not have yet, where the first key lies: a node says what is wrong.
+   * Returns the shard that contains all the keys, or throws CROSS_SHARD. For an EVENTUAL or unknown
+   * keyspace, returns the first key's target and leaves the error to the node.
    */
   static Target oneTarget(ClusterView view, String keyspace, List<ByteString> keys) {
     if (view.isEventual(keyspace) || view.keyspace(keyspace).isEmpty()) {
@@ -157,7 +153,10 @@ final class Operations {
     return Put.newBuilder().setKey(key).setValue(value).setTtlMillis(ttlMillis(ttl)).build();
   }
 
-  /** In whole milliseconds; less than one is not taken for none, which would be for ever. */
+  /**
+   * Converts a TTL to milliseconds. A nonzero TTL under 1 ms is rounded away from zero, because
+   * zero means no expiration.
+   */
   private static long ttlMillis(Duration ttl) {
     long millis = TimeUnit.MILLISECONDS.convert(ttl);
     long known = millis == 0 ? Integer.signum(ttl.compareTo(Duration.ZERO)) : millis;

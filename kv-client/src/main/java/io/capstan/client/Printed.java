@@ -5,7 +5,9 @@ import java.nio.charset.CharacterCodingException;
 import java.nio.charset.StandardCharsets;
 import java.util.HexFormat;
 
-/** Bytes in the text of records, for logs and debuggers: text as it is, anything else as digits. */
+/**
+ * Formats byte arrays for {@code toString}: printable UTF-8 as text, anything else as hexadecimal.
+ */
 final class Printed {
   private static final int BYTES_MAX = 64;
 

@@ -1,8 +1,8 @@
 package io.capstan.client;
 
-/** How many of N replicas an operation in an EVENTUAL keyspace waits for. */
+/** The number of replicas that an operation in an EVENTUAL keyspace waits for. */
 public enum Quorum {
-  /** As the keyspace says. */
+  /** The quorum configured for the keyspace. */
   KEYSPACE_DEFAULT(io.capstan.v1.Quorum.QUORUM_UNSPECIFIED),
   ONE(io.capstan.v1.Quorum.QUORUM_ONE),
   MAJORITY(io.capstan.v1.Quorum.QUORUM_MAJORITY),
@@ -14,7 +14,7 @@ public enum Quorum {
     this.proto = proto;
   }
 
-  /** As it is said to a node. */
+  /** Returns the protocol representation. */
   public io.capstan.v1.Quorum proto() {
     return proto;
   }

@@ -9,13 +9,13 @@ import java.util.concurrent.CompletionStage;
 import org.jspecify.annotations.Nullable;
 
 /**
- * One deletion of all rows in a range, shard by shard, in steps.
+ * A stepwise deletion of all rows in a range, one shard at a time.
  *
- * <p>Each step has the deadline of a request, and deletes up to a thousand rows of one shard at
- * once. In an EVENTUAL keyspace it deletes the rows of one page of a scan, one by one. Whoever
- * stops between two steps has deleted a part; the same deletion may be begun again.
+ * <p>Each step has its own request deadline and atomically deletes up to 1,000 rows of one shard.
+ * In an EVENTUAL keyspace, a step deletes the rows of one scan page individually. Stopping between
+ * steps leaves the range partly deleted, and the deletion can safely be started again.
  *
- * <p>Thread safety: one step at a time; the steps may be asked for by different threads.
+ * <p>Thread safety: run one step at a time. Different threads may run successive steps.
  */
 public final class RangeDeletion {
   private final AsyncKeyspace rows;
@@ -43,12 +43,12 @@ public final class RangeDeletion {
   }
 
   /**
-   * How far a deletion is.
+   * The progress of a deletion.
    *
-   * @param deleted rows so far
-   * @param shards that it concerns; 1 in an EVENTUAL keyspace
-   * @param shardsDone those where nothing is left
-   * @param receipts of the last step
+   * @param deleted the number of rows deleted so far
+   * @param shards the number of shards involved; 1 in an EVENTUAL keyspace
+   * @param shardsDone the number of shards with no rows left in the range
+   * @param receipts the receipts of the last step
    */
   public record Progress(long deleted, int shards, int shardsDone, List<Receipt> receipts) {
     public boolean isDone() {
@@ -56,12 +56,12 @@ public final class RangeDeletion {
     }
   }
 
-  /** Rows that are gone, as far as steps were answered. */
+  /** Returns the number of rows deleted by acknowledged steps. */
   public long deleted() {
     return deleted;
   }
 
-  /** Deletes some more. A step that fails may be asked for again. */
+  /** Runs the next step. After a failure, call this again to retry the step. */
   public CompletionStage<Progress> nextStep() {
     List<Target> known = targets;
     return known == null
@@ -95,13 +95,13 @@ public final class RangeDeletion {
             })
         .whenComplete(
             (progress, failure) -> {
-              if (failure != null) { // whoever goes on does so with another request
+              if (failure != null) { // a retried step uses a new request id
                 UnknownWrite.of(failure).ifPresent(UnknownWrite::forget);
               }
             });
   }
 
-  /** Keeps the page until all of it is deleted. */
+  /** Deletes the rows of a page, keeping the page for a retry until all deletes have succeeded. */
   private CompletionStage<Progress> deleteAll(ScanPage found) {
     page = found;
     List<CompletableFuture<Answer<WriteResult.Delete>>> deletes =

@@ -3,13 +3,12 @@ package io.capstan.client;
 import java.time.Duration;
 
 /**
- * What was asked, what was given and by whom, with what only the client can know.
+ * A node's record of how it served a request, plus the client's own measurements.
  *
- * @param served what the serving node wrote
- * @param attempts how many times the request was sent or refused, 1 = the first attempt was
- *     answered
- * @param nodeAddress host:port that answered
- * @param elapsed from the call to its answer, all attempts and waits among them
+ * @param served the receipt from the node that served the request
+ * @param attempts the number of attempts, which is 1 if there was no retry
+ * @param nodeAddress the {@code host:port} that responded
+ * @param elapsed the time from the call to the response, including retries and backoff
  */
 public record Receipt(
     io.capstan.v1.Receipt served, int attempts, String nodeAddress, Duration elapsed) {}

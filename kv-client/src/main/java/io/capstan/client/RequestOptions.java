@@ -4,14 +4,14 @@ import java.time.Duration;
 import java.util.Optional;
 
 /**
- * What a caller may choose for each request.
+ * Per-request options.
  *
- * @param level freshness of reads; writes do not look at it
- * @param receipt whether answers carry receipts
- * @param deadline bounds all attempts together; empty: the client's own
- * @param quorum of EVENTUAL keyspaces; STRONG ones refuse any but the default
- * @param traceparent the W3C trace context of the span that the nodes' spans belong under; nodes
- *     ignore what is not one, or is not sampled
+ * @param level the consistency level of reads; ignored by writes
+ * @param receipt whether responses include receipts
+ * @param deadline the time limit including all retries, or empty for the client's default
+ * @param quorum the quorum in EVENTUAL keyspaces; STRONG keyspaces accept only the default
+ * @param traceparent the W3C trace context of the parent of the nodes' spans; nodes ignore it if it
+ *     is invalid or not sampled
  */
 public record RequestOptions(
     Level level,
@@ -19,7 +19,7 @@ public record RequestOptions(
     Optional<Duration> deadline,
     Quorum quorum,
     Optional<String> traceparent) {
-  /** The keyspace's level and quorums, no receipts, the client's deadline. */
+  /** The keyspace's default level and quorums, no receipts, and the client's deadline. */
   public static final RequestOptions DEFAULT =
       new RequestOptions(Level.KEYSPACE_DEFAULT, false, Optional.empty(), Quorum.KEYSPACE_DEFAULT);
 
@@ -27,7 +27,7 @@ public record RequestOptions(
     deadline.ifPresent(RequestOptions::requirePositive);
   }
 
-  /** Those of requests that are not traced. */
+  /** Creates options without a trace context. */
   public RequestOptions(Level level, boolean receipt, Optional<Duration> deadline, Quorum quorum) {
     this(level, receipt, deadline, quorum, Optional.empty());
   }
@@ -48,7 +48,10 @@ public record RequestOptions(
     return new RequestOptions(level, receipt, deadline, quorum, traceparent);
   }
 
-  /** Requests of one trace, such as {@code 00-TRACE-SPAN-01} with both ids in hexadecimal. */
+  /**
+   * Returns a copy with the given W3C trace context, such as {@code 00-TRACE-SPAN-01} with both ids
+   * in hexadecimal.
+   */
   public RequestOptions withTraceparent(String traceparent) {
     return new RequestOptions(level, receipt, deadline, quorum, Optional.of(traceparent));
   }

@@ -18,7 +18,7 @@ import java.time.Instant;
 import java.util.List;
 import java.util.Optional;
 
-/** What nodes answer, as callers get it. */
+/** Converts protocol responses into the result types of the API. */
 final class Results {
   private Results() {}
 
@@ -84,7 +84,7 @@ final class Results {
         expiry(row.getExpiresAtMillis()));
   }
 
-  /** The outcome of a write of any kind. */
+  /** Converts the outcome of any kind of write. */
   static WriteResult written(Outcome outcome) {
     return switch (outcome.getKindCase()) {
       case PUT -> put(outcome.getPut());

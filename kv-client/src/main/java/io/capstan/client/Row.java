@@ -5,16 +5,17 @@ import java.util.Arrays;
 import java.util.Optional;
 
 /**
- * One row of a scan. Equal when all parts are equal byte by byte.
+ * A row returned by a scan. Equality compares the contents of the arrays, which belong to the
+ * caller and are not copied.
  *
- * @param key the receiver's own, as the other two; not copied again
- * @param value empty with {@link ScanRange#keysOnly()}
- * @param version opaque
- * @param expiresAt when the row is gone; empty: never
+ * @param key the row's key
+ * @param value the row's value; empty if {@link ScanRange#keysOnly()} is set
+ * @param version the row's opaque version
+ * @param expiresAt when the row expires, or empty if it has no TTL
  */
-@SuppressWarnings("ArrayRecordComponent") // equality is by content, below
+@SuppressWarnings("ArrayRecordComponent") // equals compares array contents
 public record Row(byte[] key, byte[] value, byte[] version, Optional<Instant> expiresAt) {
-  /** A row that never expires. */
+  /** Creates a row that does not expire. */
   public Row(byte[] key, byte[] value, byte[] version) {
     this(key, value, version, Optional.empty());
   }

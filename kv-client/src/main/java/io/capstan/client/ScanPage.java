@@ -4,13 +4,12 @@ import java.util.List;
 import java.util.Optional;
 
 /**
- * Some rows of a scan.
+ * One page of a scan.
  *
- * @param rows in the order of the scan, after those of earlier pages; may be empty on the last page
- *     only
- * @param last whether the scan ends with this page, at its limit or at its end
- * @param next where a scan goes on that begins behind this page; empty: there are no more rows
- * @param receipts of the shard pages fetched for this one, when they were asked for
+ * @param rows the rows in scan order; only the last page can be empty
+ * @param last whether the scan has reached its limit or the end of the range
+ * @param next the position from which to resume after this page, or empty if there are no more rows
+ * @param receipts the receipts of the shard requests made for this page, if requested
  */
 public record ScanPage(
     List<Row> rows, boolean last, Optional<ScanPosition> next, List<Receipt> receipts) {

@@ -10,28 +10,28 @@ import java.util.List;
 import java.util.zip.CRC32C;
 
 /**
- * Where a scan goes on, as an opaque text that may be kept and given to another process: the
- * continuation token of a page.
+ * The continuation token of a scan. Its opaque text form can be stored or passed to another
+ * process.
  *
- * <p>It belongs to a range, not to a moment: a scan that goes on from it sees the rows as they are
- * then.
+ * <p>It identifies a position in a range, not a snapshot: a resumed scan sees the rows as they are
+ * when it resumes.
  *
  * <pre>
  * format    1 byte    1
- * range     4 bytes   CRC-32C of the range's prefix and end, each with its length in front; of a
- *                     reverse scan, of prefix, start and nothing, so that it is no other's
- * key       the rest  the first key that is wanted yet; of a reverse scan, the last one given
- * checksum  4 bytes   CRC-32C of all before
+ * range     4 bytes   CRC-32C of the length-prefixed prefix and end; for a reverse scan, of
+ *                     prefix, start and an empty string, so that the two directions differ
+ * key       variable  the next key to read; for a reverse scan, the last key returned
+ * checksum  4 bytes   CRC-32C of all preceding bytes
  * </pre>
  *
- * @param range what tells the range that it was made for from others
- * @param key where it goes on: with this key, or in a reverse scan with the one before it
+ * @param range the fingerprint of the scanned range
+ * @param key the key at which the scan resumes: inclusive, or exclusive for a reverse scan
  */
 public record ScanPosition(int range, ByteString key) {
   private static final byte FORMAT = 1;
   private static final int BYTES_MIN = 1 + Integer.BYTES + Integer.BYTES;
 
-  /** Right behind a row that a scan of the range gave. */
+  /** Returns the position immediately after {@code lastKey} in the scan order of {@code range}. */
   static ScanPosition behind(ScanRange range, byte[] lastKey) {
     if (range.reverse()) {
       return new ScanPosition(fingerprint(range), ByteString.copyFrom(lastKey));
@@ -41,7 +41,10 @@ public record ScanPosition(int range, ByteString key) {
     return new ScanPosition(fingerprint(range), ByteString.copyFrom(next));
   }
 
-  /** Whether it was made by a scan of this order, with the same prefix and the same last bound. */
+  /**
+   * Returns whether this position comes from a scan with the same direction, prefix and final
+   * bound.
+   */
   boolean isOf(ScanRange other) {
     return range == fingerprint(other);
   }
@@ -59,7 +62,7 @@ public record ScanPosition(int range, ByteString key) {
     return (int) crc.getValue();
   }
 
-  /** The text that {@link #parse} takes: letters, digits, - and _. */
+  /** Returns the URL-safe text form that {@link #parse} accepts: letters, digits, - and _. */
   @Override
   public String toString() {
     ByteBuffer bytes = ByteBuffer.allocate(BYTES_MIN + key.size());
@@ -69,9 +72,9 @@ public record ScanPosition(int range, ByteString key) {
   }
 
   /**
-   * Reads what {@link #toString} gave.
+   * Parses the output of {@link #toString}.
    *
-   * @throws CapstanException TOKEN_MALFORMED for any other text
+   * @throws CapstanException TOKEN_MALFORMED if {@code text} is not a valid position
    */
   public static ScanPosition parse(String text) {
     byte[] bytes;
@@ -90,7 +93,7 @@ public record ScanPosition(int range, ByteString key) {
         range, ByteString.copyFrom(bytes, 1 + Integer.BYTES, bytes.length - BYTES_MIN));
   }
 
-  /** Of all bytes but the last four. */
+  /** Returns the CRC-32C of all but the last four bytes. */
   private static int checksum(byte[] bytes) {
     CRC32C crc = new CRC32C();
     crc.update(bytes, 0, bytes.length - Integer.BYTES);

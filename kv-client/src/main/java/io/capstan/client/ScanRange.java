@@ -6,15 +6,15 @@ import io.capstan.error.Failure;
 import io.capstan.limits.Limits;
 
 /**
- * Which rows a scan gives, and in which order. Keys are compared as unsigned bytes.
+ * The key range, order and paging of a scan. Keys are compared as unsigned bytes.
  *
- * @param prefix only keys that begin with it; empty: all
- * @param start first key wanted; empty: from the beginning
- * @param end first key no longer wanted; empty: to the end
- * @param limit most rows in all; 0: no limit
- * @param keysOnly whether to leave the values out
- * @param pageRows most rows in a page, 1 to {@link Limits#SCAN_ROWS_MAX}
- * @param reverse whether the last key comes first; the range is the same
+ * @param prefix the required key prefix, or empty for any key
+ * @param start the inclusive lower bound, or empty for none
+ * @param end the exclusive upper bound, or empty for none
+ * @param limit the maximum total number of rows, or 0 for no limit
+ * @param keysOnly whether to omit values
+ * @param pageRows the maximum number of rows per page, from 1 to {@link Limits#SCAN_ROWS_MAX}
+ * @param reverse whether to scan in descending order; the bounds keep their meaning
  */
 public record ScanRange(
     ByteString prefix,
@@ -39,7 +39,7 @@ public record ScanRange(
     }
   }
 
-  /** A range that is read from its first key on. */
+  /** Creates a range that is scanned in ascending order. */
   public ScanRange(
       ByteString prefix,
       ByteString start,
@@ -70,10 +70,10 @@ public record ScanRange(
   }
 
   /**
-   * Goes on where an earlier scan of this prefix, end and order stood; of a reverse one the start
-   * counts instead of the end.
+   * Returns a range that resumes an earlier scan. That scan must have had the same prefix,
+   * direction and final bound: the end, or the start if reversed.
    *
-   * @throws CapstanException INVALID_ARGUMENT when that scan was of another range
+   * @throws CapstanException INVALID_ARGUMENT if the position comes from a different range
    */
   public ScanRange from(ScanPosition position) {
     if (!position.isOf(this)) {
@@ -100,7 +100,9 @@ public record ScanRange(
     return new ScanRange(prefix, start, end, limit, keysOnly, pageRows, reverse);
   }
 
-  /** From the last key to the first, or not. */
+  /**
+   * Returns a copy that scans in descending order if {@code reverse} is true, otherwise ascending.
+   */
   public ScanRange reverse(boolean reverse) {
     return new ScanRange(prefix, start, end, limit, keysOnly, pageRows, reverse);
   }

@@ -15,12 +15,12 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 
 /**
- * One scan: the pages of all shards, merged in the order of the range.
+ * A paginated scan that merges the rows of all shards in key order.
  *
- * <p>Every page of a shard is a read of its own, of the level asked for: rows of different pages
- * and of different shards may be of different moments. A page that fails may be asked for again.
+ * <p>Each page of each shard is a separate read at the requested level, so the scan is not a
+ * consistent snapshot. A failed page can be requested again.
  *
- * <p>Thread safety: one page at a time; the pages may be asked for by different threads.
+ * <p>Thread safety: request one page at a time. Different threads may request successive pages.
  */
 public final class Scanner {
   private final ScanRange range;
@@ -38,23 +38,23 @@ public final class Scanner {
     this.order = range.reverse() ? forward.reversed() : forward;
   }
 
-  /** The rows of one target alone. */
+  /** Creates a scan of a single target. */
   Scanner(ShardedReads reads, ScanRange range, Target target) {
     this(reads, range);
     begin(List.of(target));
   }
 
   /**
-   * The next rows, as a part of another trace than the pages before.
+   * Returns the next page, sending this and later requests with the given trace context.
    *
-   * @param traceparent as in {@link RequestOptions}
+   * @param traceparent see {@link RequestOptions}
    */
   public CompletionStage<ScanPage> nextPage(String traceparent) {
     reads = reads.traced(traceparent);
     return nextPage();
   }
 
-  /** The next rows. After the last page: an empty page that is last again. */
+  /** Returns the next page. After the last page, returns an empty page that is also marked last. */
   public CompletionStage<ScanPage> nextPage() {
     if (started) {
       return fill();
@@ -110,7 +110,8 @@ public final class Scanner {
       position = Optional.of(ScanPosition.behind(range, rows.get(rows.size() - 1).key()));
     }
     boolean last = left() == 0 || isAtTheEnd();
-    // A page may be cut short by its bytes, or by nothing but deleted rows: go on for the caller.
+    // A shard's page can be cut short by its size limit or by tombstones. Keep fetching rather than
+    // return an empty page.
     return rows.isEmpty() && !last
         ? fill()
         : CompletableFuture.completedFuture(
@@ -125,12 +126,15 @@ public final class Scanner {
     return started && cursors.stream().allMatch(Cursor::isDone);
   }
 
-  /** Until then, a shard that has given nothing yet may still have the next key. */
+  /**
+   * Returns whether every unfinished shard has a buffered row. Otherwise the next key may not have
+   * been fetched yet.
+   */
   private boolean everyShardHasSpoken() {
     return cursors.stream().noneMatch(cursor -> cursor.rows.isEmpty() && !cursor.exhausted);
   }
 
-  /** The shard that has the next row of all. */
+  /** Returns the cursor that holds the next row in scan order. */
   private Optional<Cursor> nextRow() {
     return cursors.stream()
         .filter(cursor -> !cursor.rows.isEmpty())
@@ -141,7 +145,7 @@ public final class Scanner {
     return range.limit() == 0 ? Long.MAX_VALUE : range.limit() - emitted;
   }
 
-  /** How far one shard has been read. */
+  /** The scan position and buffered rows of one shard. */
   private static final class Cursor {
     final Target target;
     final ArrayDeque<ScanResult.Row> rows = new ArrayDeque<>();

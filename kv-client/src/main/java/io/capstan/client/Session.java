@@ -9,9 +9,10 @@ import java.util.Base64;
 import java.util.Optional;
 
 /**
- * What somebody has seen and written, as floors for SESSION reads: a client has one of its own, and
- * {@link Keyspace#in} makes requests of another, such as one for each user of a web service. Hand
- * it on as text, to another process if you like, and reads there see at least the same.
+ * A record of what one user has read and written, kept as floors (minimum versions) for SESSION
+ * reads. Each client has a default session, and {@link Keyspace#in} selects another, such as one
+ * per user of a web service. A session can be passed as text to another process, whose reads are
+ * then at least as recent.
  *
  * <pre>{@code
  * Session user = cookie.isEmpty() ? client.newSession() : Session.parse(cookie);
@@ -19,7 +20,7 @@ import java.util.Optional;
  * cookie = user.text();
  * }</pre>
  *
- * <p>Thread safety: safe for use by several threads.
+ * <p>Thread safety: safe for concurrent use.
  */
 public final class Session {
   private final HeldToken held;
@@ -29,10 +30,9 @@ public final class Session {
   }
 
   /**
-   * Goes on with a session.
+   * Resumes a session from the output of {@link #text}.
    *
-   * @param text as {@link #text} gave it
-   * @throws CapstanException TOKEN_MALFORMED when it is not whole
+   * @throws CapstanException TOKEN_MALFORMED if the text is truncated or corrupt
    */
   public static Session parse(String text) {
     byte[] bytes;
@@ -45,19 +45,21 @@ public final class Session {
     return new Session(new HeldToken(Optional.of(SessionToken.parse(bytes))));
   }
 
-  /** The session as it is now, in letters, digits, hyphens and underscores. */
+  /**
+   * Returns the session's current state as URL-safe text: letters, digits, hyphens and underscores.
+   */
   public String text() {
     return Base64.getUrlEncoder().withoutPadding().encodeToString(token().toBytes());
   }
 
-  /** The floors as of now; empty before the first answer. */
+  /** Returns the current floors, which are empty until the first response. */
   public SessionToken token() {
     return held.current();
   }
 
   /**
-   * The floors that a read of one key in an EVENTUAL keyspace is sent with. They can be lower than
-   * those of {@link #token}, which has room for few keys.
+   * Returns the floors sent with a read of one key in an EVENTUAL keyspace. They can be lower than
+   * those of {@link #token}, which tracks only a few keys exactly.
    */
   public SessionToken tokenOfKey(int keyspaceIncarnation, byte[] key) {
     ByteString floors = held.floorOfKey(keyspaceIncarnation, ByteString.copyFrom(key));
@@ -65,9 +67,9 @@ public final class Session {
   }
 
   /**
-   * Raises the floors to what another session has seen.
+   * Raises the floors to include everything that another session has seen.
    *
-   * @throws CapstanException TOKEN_FOREIGN if it is of another cluster
+   * @throws CapstanException TOKEN_FOREIGN if {@code other} comes from another cluster
    */
   public void merge(SessionToken other) {
     held.merge(other);

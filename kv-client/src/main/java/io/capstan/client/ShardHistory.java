@@ -27,13 +27,13 @@ import java.util.concurrent.Flow;
 import java.util.function.Function;
 
 /**
- * One shard of a keyspace with history: transactions, leases, earlier revisions, and watches.
- * Revisions and leases mean nothing in other shards, nor in a later keyspace of the same name: once
- * this one is dropped, all requests fail.
+ * Transactions, leases, past revisions and watches in one shard of a keyspace with history.
+ * Revisions and leases are valid only in this shard and this incarnation of the keyspace: once the
+ * keyspace is dropped, all requests fail, even if it is recreated.
  *
- * <p>Stages end as those of {@link AsyncKeyspace} do, and reads have its level.
+ * <p>Stages complete like those of {@link AsyncKeyspace}, and reads use that keyspace's level.
  *
- * <p>Thread safety: safe for use by several threads.
+ * <p>Thread safety: safe for concurrent use.
  */
 public final class ShardHistory {
   private final AsyncKeyspace keyspace;
@@ -50,12 +50,12 @@ public final class ShardHistory {
     return shard;
   }
 
-  /** Whether the two are the same shard of the same keyspace. */
+  /** Returns whether {@code other} refers to the same shard of the same keyspace. */
   public boolean isSameAs(ShardHistory other) {
     return incarnation == other.incarnation && shard == other.shard;
   }
 
-  /** The same for reads at another level. */
+  /** Returns a view that reads at {@code level}. */
   public ShardHistory at(Level level) {
     return new ShardHistory(keyspace.with(keyspace.options().withLevel(level)), incarnation, shard);
   }
@@ -65,9 +65,9 @@ public final class ShardHistory {
   }
 
   /**
-   * Makes a lease, which ends unless it is kept alive within its time to live.
+   * Grants a lease, which expires unless it is renewed within {@code ttl}.
    *
-   * @param id 0: the shard chooses one
+   * @param id the lease id, or 0 to let the shard choose one
    */
   public CompletionStage<HistoryResult> grant(long id, Duration ttl) {
     return write(
@@ -75,27 +75,27 @@ public final class ShardHistory {
             .setGrant(Lease.newBuilder().setId(id).setTtlMillis(ttl.toMillis())));
   }
 
-  /** Has the time of a lease begin again; LEASE_UNKNOWN when it has ended. */
+  /** Renews a lease. Fails with LEASE_UNKNOWN if the lease has ended. */
   public CompletionStage<HistoryResult> keepAlive(long lease) {
     return write(HistoryWrite.newBuilder().setKeepAlive(lease));
   }
 
-  /** Ends a lease, and deletes its rows. */
+  /** Revokes a lease and deletes its rows. */
   public CompletionStage<HistoryResult> revoke(long lease) {
     return write(HistoryWrite.newBuilder().setRevoke(lease));
   }
 
-  /** Forgets what was before a revision. */
+  /** Discards the history before {@code revision}. */
   public CompletionStage<HistoryResult> compact(long revision) {
     return write(HistoryWrite.newBuilder().setCompact(revision));
   }
 
-  /** The latest revision, and the first one that is kept. */
+  /** Returns the latest revision and the oldest retained one. */
   public CompletionStage<HistoryResult> revisions() {
     return read(HistoryRead.newBuilder());
   }
 
-  /** The rows of a page, and of all that follow it. */
+  /** Returns the rows of {@code first} and of all subsequent pages. */
   public CompletionStage<List<RowRevision>> allRows(RangeResult first) {
     return allRows(first, new ArrayList<>());
   }
@@ -107,7 +107,7 @@ public final class ShardHistory {
         : CompletableFuture.completedFuture(rows);
   }
 
-  /** One page of rows, as they are or were. */
+  /** Returns one page of rows, at the current or a past revision. */
   public CompletionStage<HistoryResult> range(Range range) {
     return read(HistoryRead.newBuilder().setRange(range));
   }
@@ -116,13 +116,13 @@ public final class ShardHistory {
     return read(HistoryRead.newBuilder().setLease(lease));
   }
 
-  /** One page of the leases, from an id on. */
+  /** Returns one page of leases, starting at the given id. */
   public CompletionStage<HistoryResult> leases(long start) {
     return read(
         HistoryRead.newBuilder().setLeases(HistoryRead.Leases.newBuilder().setStart(start)));
   }
 
-  /** One page of changes. Equal requests of one client that wait share one request. */
+  /** Returns one page of changes. Identical long polls of one client share a single request. */
   public CompletionStage<ChangesResult> changes(ReadChanges request) {
     return keyspace
         .watchCalls()
@@ -132,26 +132,26 @@ public final class ShardHistory {
   }
 
   /**
-   * The changes of some keys, page by page: each once, in their order, and none left out. A page
-   * without changes comes about once a second, and says how far the watch is.
+   * Returns a publisher of the changes to a set of keys, delivered exactly once and in order. An
+   * empty page reports progress about once per second.
    *
-   * <p>A page is read only when the subscriber asks for one. A watch outlasts the loss of nodes. It
-   * ends with REVISION_COMPACTED when it falls behind what the keyspace keeps, and with every other
-   * failure that no retry would mend.
+   * <p>Pages are fetched only on subscriber demand. A watch survives node failures. It fails with
+   * REVISION_COMPACTED if it falls behind the retained history, and on any other non-transient
+   * error.
    *
-   * @param first says which keys, and from where
-   * @param signals calls the subscribers
+   * @param first the keys and start position
+   * @param signals the executor that calls subscribers
    */
   public Flow.Publisher<ChangesResult> watch(ReadChanges first, Executor signals) {
     return Watch.publisher(() -> source(first, page -> page), signals);
   }
 
-  /** The pages from a request on, as a watch delivers them. */
+  /** Returns the source of a watch's pages, starting with {@code request}. */
   <T> Watch.Source<T> source(ReadChanges request, Function<ChangesResult, T> told) {
     ReadChanges waiting = request.toBuilder().setWaitMillis(Watch.WAIT_MILLIS).build();
     WatchCalls.Asked watch = asked(waiting).fromAnywhere();
     keyspace.watchCalls().begins(watch);
-    // The first page comes from a node, which alone knows whether its start is compacted.
+    // Bypass the cache for the first page: only a node knows whether the start is compacted.
     return () -> arrival(changes(waiting), watch, told);
   }
 

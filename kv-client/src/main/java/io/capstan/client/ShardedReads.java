@@ -25,7 +25,7 @@ import java.util.stream.IntStream;
 import java.util.stream.Stream;
 
 /**
- * Reads that concern several shards: one request for each, put together again.
+ * Scatter-gather reads: sends one request per shard and combines the responses.
  *
  * <p>Thread safety: immutable.
  */
@@ -43,7 +43,7 @@ final class ShardedReads {
     this.deadlineNanos = deadlineNanos;
   }
 
-  /** The same reads as a part of a trace. */
+  /** Returns an instance whose requests carry the given trace context. */
   ShardedReads traced(String traceparent) {
     if (header.getTraceparent().equals(traceparent)) {
       return this;
@@ -82,8 +82,8 @@ final class ShardedReads {
   }
 
   /**
-   * The rows of one target's keys. Those of an EVENTUAL keyspace are read each by itself, so that
-   * what is too large for one answer comes in several.
+   * Reads the keys of one target. In an EVENTUAL keyspace, rows are read independently, so a batch
+   * too large for one response is split in half.
    */
   private CompletableFuture<List<Completion>> ask(
       Target target, List<ByteString> keys, long endNanos) {
@@ -123,14 +123,14 @@ final class ShardedReads {
     return new Answer<>(values, receipts(completions.stream().flatMap(List::stream).toList()));
   }
 
-  /** What a scan has to merge. */
+  /** Returns the targets whose rows a scan must merge. */
   CompletionStage<List<Target>> targets() {
     return requests
         .viewWith(header.getKeyspace(), deadlineNanos)
         .thenApply(view -> view.targetsOf(header.getKeyspace()));
   }
 
-  /** The next page of one target's part of a scan. */
+  /** Fetches the next page of a scan from one target. */
   CompletableFuture<Completion> scan(Target target, Scan.Builder scan, boolean reverse) {
     if (target.eventual()) {
       scan.addAllSlices(target.numbers());

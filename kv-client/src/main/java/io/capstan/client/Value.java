@@ -5,15 +5,14 @@ import java.util.Arrays;
 import java.util.Optional;
 
 /**
- * A row's value, the version it was read in, and when it expires. Equal when all are equal, byte by
- * byte.
+ * A row's value, version and expiration time. Equality compares the contents of the arrays.
  *
- * @param bytes the receiver's own; not copied again
- * @param version opaque; two writes of a key never have the same
- * @param expiresAt when the row is gone, to the millisecond: in a STRONG keyspace by the clocks of
- *     its shard's leaders; empty: never
+ * @param bytes the value, which belongs to the caller and is not copied
+ * @param version an opaque version, unique among the writes of the key
+ * @param expiresAt when the row expires, to the millisecond, or empty if it has no TTL. In a STRONG
+ *     keyspace, the clocks of the shard's leaders decide.
  */
-@SuppressWarnings("ArrayRecordComponent") // equality is by content, below
+@SuppressWarnings("ArrayRecordComponent") // equals compares array contents
 public record Value(byte[] bytes, byte[] version, Optional<Instant> expiresAt) {
   @Override
   public boolean equals(Object other) {

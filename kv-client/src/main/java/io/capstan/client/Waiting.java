@@ -7,22 +7,25 @@ import java.util.concurrent.CompletionStage;
 import java.util.concurrent.ExecutionException;
 import java.util.function.Supplier;
 
-/** How the blocking facade waits. */
+/** Blocks on asynchronous stages for the blocking API. */
 final class Waiting {
   private Waiting() {}
 
-  /** The result of a read; every stage of this client ends within its own deadline. */
+  /** Blocks for a read. No timeout is needed, because every stage completes by its own deadline. */
   static <T> T onRead(Supplier<CompletionStage<T>> request) {
     return on(request, Failure.INTERRUPTED);
   }
 
-  /** The result of a write, which an interrupt does not call back. */
+  /**
+   * Blocks for a write. An interrupt does not cancel the write, so it is reported as
+   * OUTCOME_UNKNOWN.
+   */
   static <T> T onWrite(Supplier<CompletionStage<T>> request) {
     return on(request, Failure.OUTCOME_UNKNOWN);
   }
 
   private static <T> T on(Supplier<CompletionStage<T>> request, Failure interrupted) {
-    if (!Threads.mayBlock()) { // before anything is sent
+    if (!Threads.mayBlock()) { // checked before anything is sent
       throw new IllegalStateException(
           "a blocking call on the client's own thread "
               + Thread.currentThread().getName()

@@ -16,19 +16,22 @@ import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
 /**
- * One subscriber's watch: for each shard or node a series of reads, each from where the last one
- * has ended. A source is read again only when its page was delivered and the subscriber wants
- * another, so a slow subscriber costs one page a source.
+ * One subscription to a watch. It polls each shard or node, starting each read where the previous
+ * one ended. A source is read again only after its page was delivered and the subscriber requests
+ * more, so a slow subscriber buffers at most one page per source.
  *
- * <p>Thread safety: safe for use by several threads. One step runs at a time.
+ * <p>Thread safety: safe for concurrent use. Steps run one at a time.
  */
 final class Watch<T> implements Flow.Subscription {
-  /** How long a read waits for a change. */
+  /** The long-poll timeout of a read. */
   static final int WAIT_MILLIS = 1_000;
 
   private static final long PAUSE_MILLIS = 200;
 
-  /** Not a client's own timer: a watch must go on to learn that its client was closed. */
+  /**
+   * Shared rather than per client, because a watch must keep running to notice that its client was
+   * closed.
+   */
   private static final ScheduledExecutorService PAUSES = Threads.scheduler("capstan-watch-time");
 
   private final Flow.Subscriber<? super T> subscriber;
@@ -42,22 +45,22 @@ final class Watch<T> implements Flow.Subscription {
   private boolean ended;
   private @Nullable Throwable failure;
 
-  /** Where the next page of one shard or node comes from. */
+  /** The next read from one shard or node. */
   interface Source<T> {
     CompletionStage<Arrival<T>> read();
 
-    /** Whether it is read again after a failure that may pass. */
+    /** Returns whether the read is retried after a transient failure. */
     default boolean persists() {
       return true;
     }
   }
 
-  /** What a read has brought. */
+  /** The result of a read, not yet turned into a page. */
   interface Arrival<T> {
     /**
-     * Makes the page, right before it is delivered; to throw ends the watch.
+     * Builds the page just before delivery. An exception fails the watch.
      *
-     * @param next takes the sources that are to be read after it
+     * @param next receives the sources to read after this page
      */
     T page(Consumer<Source<T>> next);
   }
@@ -68,9 +71,9 @@ final class Watch<T> implements Flow.Subscription {
   }
 
   /**
-   * Gives each subscriber a watch of its own.
+   * Returns a publisher that gives each subscriber an independent watch.
    *
-   * @param signals calls the subscribers
+   * @param signals the executor that calls subscribers
    */
   static <T> Flow.Publisher<T> publisher(Supplier<Source<T>> first, Executor signals) {
     return subscriber -> {
@@ -132,7 +135,7 @@ final class Watch<T> implements Flow.Subscription {
     }
   }
 
-  /** Null: there is nothing to do until {@link #goOn}. */
+  /** Returns the next step, or null if there is nothing to do until {@link #goOn} is called. */
   private synchronized @Nullable Runnable nextStep() {
     Throwable cause = failure;
     if (!ended && cause != null) {
@@ -193,7 +196,10 @@ final class Watch<T> implements Flow.Subscription {
                 });
   }
 
-  /** Ends on a thread that refuses blocking calls, as those of a client do. */
+  /**
+   * Returns a future that completes after a delay, on a thread that rejects blocking calls like
+   * other client threads.
+   */
   static CompletableFuture<Boolean> pause(long millis) {
     CompletableFuture<Boolean> over = new CompletableFuture<>();
     var unused = PAUSES.schedule(() -> over.complete(true), millis, TimeUnit.MILLISECONDS);

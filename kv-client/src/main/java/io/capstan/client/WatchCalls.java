@@ -29,12 +29,15 @@ import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The requests that all watches of one client make.
+ * Sends and coalesces the requests of all watches of one client.
  *
- * <p>Thread safety: safe for use by several threads.
+ * <p>Thread safety: safe for concurrent use.
  */
 final class WatchCalls {
-  /** Half of what a node takes from one client by default: the rest is for all other requests. */
+  /**
+   * Maximum number of concurrent long polls: half of a node's default per-client limit, leaving the
+   * rest for other requests.
+   */
   static final int WAITING_MAX = 2_048;
 
   private static final long PAUSE_MILLIS = 500;
@@ -48,16 +51,16 @@ final class WatchCalls {
 
   private volatile boolean closed;
 
-  // Guarded by this. By the watch, and then by where they begin.
+  // Guarded by this. Keyed by watch, then by start position.
   private final Map<Asked, NavigableMap<Position, Shared>> underWay = new HashMap<>();
 
   /**
    * A request for changes.
    *
-   * @param header says which keyspace, and at which level
+   * @param header identifies the keyspace and consistency level
    */
   record Asked(OperationHeader header, ReadChanges request) {
-    /** What is the same in all requests of a watch. */
+    /** Returns this request without its start position, which identifies the watch. */
     Asked fromAnywhere() {
       return new Asked(header, request.toBuilder().clearFrom().build());
     }
@@ -70,7 +73,7 @@ final class WatchCalls {
     this.fresh = fresh;
   }
 
-  /** Reads a page of what a node has merged. */
+  /** Reads a page of a node's merge feed. */
   CompletableFuture<ReadMergesResponse> merges(
       Node node, ReadMergesRequest request, Duration limit) {
     if (closed) {
@@ -89,9 +92,10 @@ final class WatchCalls {
   }
 
   /**
-   * The next page of a watch: what others have just got, or are about to get, or else a new one.
+   * Returns the next page of a watch from the cache, from an identical watch's request in flight,
+   * or from a new request.
    *
-   * @param watch from {@link Asked#fromAnywhere}
+   * @param watch the result of {@link Asked#fromAnywhere}
    */
   CompletionStage<ChangesResult> next(
       Asked watch, Position from, Supplier<CompletionStage<ChangesResult>> read) {
@@ -104,7 +108,7 @@ final class WatchCalls {
       return read.get();
     }
     CompletionStage<ChangesResult> theirs = before.getValue().page().minimalCompletionStage();
-    // An earlier start may be compacted while this one is not, so its failure says nothing.
+    // Ignore the other request's failure: its earlier start may be compacted while this one is not.
     return before.getKey().equals(from)
         ? theirs
         : theirs
@@ -114,14 +118,20 @@ final class WatchCalls {
                     page.isPresent() ? CompletableFuture.completedFuture(page.get()) : read.get());
   }
 
-  /** A watch begins. Unless others like it run, old pages may be from before a recovery. */
+  /**
+   * Called when a watch starts. Drops its cached pages, which may predate a recovery, unless an
+   * identical watch is running.
+   */
   synchronized void begins(Asked watch) {
     if (!underWay.containsKey(watch)) {
       recent.forget(watch);
     }
   }
 
-  /** The request under way whose page is likely to reach beyond a position. */
+  /**
+   * Joins the request in flight whose page is likely to extend past {@code from}. Returns null if
+   * there is none.
+   */
   private synchronized Map.@Nullable Entry<Position, Shared> joinNearest(
       Asked watch, Position from) {
     NavigableMap<Position, Shared> ofWatch = underWay.get(watch);
@@ -134,12 +144,12 @@ final class WatchCalls {
     return before;
   }
 
-  /** Reads a page of changes. Equal requests share one. */
+  /** Reads a page of changes. Identical long polls share one request. */
   CompletionStage<ChangesResult> changes(
       Asked asked, Function<ReadChanges, CompletionStage<ChangesResult>> send) {
     ReadChanges request = asked.request();
     if (!request.hasFrom() || request.getWaitMillis() == 0) {
-      return send.apply(request); // its answer depends on when it is asked
+      return send.apply(request); // not shareable: the response depends on the time of the request
     }
     Asked watch = asked.fromAnywhere();
     Shared own = new Shared(new CompletableFuture<>(), new AtomicBoolean());
@@ -179,7 +189,10 @@ final class WatchCalls {
         });
   }
 
-  /** When too many wait at the nodes already, it waits here. */
+  /**
+   * Sends a long poll. If too many are already in flight, sends a plain read instead and pauses in
+   * the client when there are no changes.
+   */
   private CompletionStage<ChangesResult> waitFor(
       ReadChanges request, Function<ReadChanges, CompletionStage<ChangesResult>> send) {
     if (waiting.incrementAndGet() <= WAITING_MAX) {

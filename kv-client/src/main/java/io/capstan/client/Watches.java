@@ -18,11 +18,11 @@ import java.util.function.Supplier;
 import java.util.stream.IntStream;
 
 /**
- * Watches of a keyspace, over all shards or nodes that have the keys.
+ * A factory for watches of a keyspace, which span all shards or nodes that hold the watched keys.
  *
- * <p>With history, each change comes once, and those of a shard in their order. In an EVENTUAL
- * keyspace, changes come as replicas merge them ({@link MergeWatch}). A watch outlasts the loss of
- * nodes, and ends with REVISION_COMPACTED when it may have missed a change.
+ * <p>In a keyspace with history, each change is delivered exactly once, in order within its shard.
+ * In an EVENTUAL keyspace, changes are delivered as replicas merge them ({@link MergeWatch}). A
+ * watch survives node failures, and fails with REVISION_COMPACTED if it may have missed a change.
  *
  * <p>Thread safety: immutable.
  */
@@ -30,10 +30,11 @@ public final class Watches {
   private final AsyncKeyspace keyspace;
 
   /**
-   * What a watch tells at once. Without changes it only says how far the watch is.
+   * A page of changes. An empty page only reports progress.
    *
-   * @param shard that has the changes; -1: none, or the keyspace is EVENTUAL
-   * @param next where a watch goes on behind this page
+   * @param shard the shard that the changes come from, or -1 for the initial page and in EVENTUAL
+   *     keyspaces
+   * @param next the position from which to resume after this page
    */
   public record Page(int shard, List<Change> changes, WatchPosition next) {}
 
@@ -41,7 +42,7 @@ public final class Watches {
     this.keyspace = keyspace;
   }
 
-  /** The position behind all changes of some keys that have happened by now. */
+  /** Returns the position after all changes made so far to {@code keys}. */
   public CompletionStage<WatchPosition> now(KeyRange keys) {
     return keyspace
         .view()
@@ -67,8 +68,8 @@ public final class Watches {
   }
 
   /**
-   * The position before a revision. Each shard counts its own, so for keys of several shards it can
-   * only be 1.
+   * Returns the position just before {@code revision}. Revisions are per shard, so the revision
+   * must be 1 if the keys span several shards.
    */
   public CompletionStage<WatchPosition> before(KeyRange keys, long revision) {
     return keyspace
@@ -95,11 +96,11 @@ public final class Watches {
   }
 
   /**
-   * The changes of some keys. The first page has none, and says that the watch has begun; when the
-   * cluster cannot be reached for that, the watch fails.
+   * Returns a publisher of the changes to {@code keys}. The first page is empty and signals that
+   * the watch has started. The watch fails if the cluster is unreachable at the start.
    *
-   * @param from gives the position, for each subscriber anew
-   * @param signals calls the subscribers
+   * @param from supplies the start position, once per subscriber
+   * @param signals the executor that calls subscribers
    */
   public Flow.Publisher<Page> watch(
       KeyRange keys, Supplier<CompletionStage<WatchPosition>> from, Executor signals) {
@@ -155,7 +156,8 @@ public final class Watches {
   }
 
   /**
-   * Unless told, they are read at the leader: a replica that is cut off would tell of no changes.
+   * Returns the shards that hold {@code keys}. Unless a level is set, they are read at the leader,
+   * because a partitioned replica would report no changes.
    */
   private List<ShardHistory> shards(ClusterView view, KeyRange keys) {
     ByteString start = keys.getStart();

@@ -42,11 +42,12 @@ import java.util.concurrent.atomic.AtomicInteger;
 import java.util.function.BiConsumer;
 import java.util.random.RandomGenerator;
 
-/** The composition of one client: the only place where its parts are made and put together. */
+/** The composition root of a client, which creates and connects all its components. */
 final class Wiring implements AutoCloseable {
   /**
-   * For one node's view of the cluster; then the next is asked. It doubles with every round in
-   * which each seed was too slow, so that a slow network is not taken for a dead cluster.
+   * Timeout for fetching the cluster view from one node before trying the next. It doubles after
+   * each round in which every seed timed out, so that a slow network is not mistaken for a dead
+   * cluster.
    */
   private static final Duration VIEW_LIMIT = Duration.ofSeconds(1);
 
@@ -66,7 +67,7 @@ final class Wiring implements AutoCloseable {
   private final AdminCalls adminCalls;
   private final Map<String, Long> reconnected = new ConcurrentHashMap<>();
 
-  /** Views that did not come in time since the last one that did. */
+  /** The number of consecutive view requests that timed out. */
   private final AtomicInteger lateViews = new AtomicInteger();
 
   private final Leaders leaders = new Leaders();
@@ -74,8 +75,10 @@ final class Wiring implements AutoCloseable {
   private final Requests requests;
 
   /**
-   * @param ownsChannels whether the channel factory ends with this client
-   * @param nodes told of nodes that are lost, and back
+   * The settings collected by the builder.
+   *
+   * @param ownsChannels whether closing the client also closes the channel factory
+   * @param nodes notified when a node stops or resumes responding
    */
   record Settings(
       List<String> seeds,
@@ -121,7 +124,10 @@ final class Wiring implements AutoCloseable {
     requests.keepTimeOn(scheduler);
   }
 
-  /** Fisher and Yates, so that not all clients with the same seeds begin at the same node. */
+  /**
+   * Shuffles the seeds (Fisher-Yates), so that clients with the same seeds start at different
+   * nodes.
+   */
   private static List<String> shuffled(List<String> seeds, RandomGenerator random) {
     List<String> order = new ArrayList<>(seeds);
     for (int i = order.size() - 1; i > 0; i--) {
@@ -130,7 +136,7 @@ final class Wiring implements AutoCloseable {
     return order;
   }
 
-  /** Runs tasks a little later. */
+  /** Returns an executor that runs each task after a short delay. */
   Executor later() {
     return task -> {
       ScheduledFuture<?> unused = scheduler.schedule(task, LATER.toMillis(), TimeUnit.MILLISECONDS);
@@ -175,7 +181,10 @@ final class Wiring implements AutoCloseable {
     }
   }
 
-  /** A program may start long before its cluster, and is not to learn of it minutes later. */
+  /**
+   * Fetches the cluster view from one node. Resets gRPC's reconnect backoff, so that an application
+   * started long before its cluster does not take minutes to notice it.
+   */
   private CompletableFuture<GetClusterResponse> askForView(String address) {
     long now = ticker.nanos();
     Long last = reconnected.get(address);
@@ -206,7 +215,7 @@ final class Wiring implements AutoCloseable {
     leaders.viewChanged();
   }
 
-  /** What the stream to one address reports to. */
+  /** The callbacks of the stream to one address. */
   private final class Events implements StreamEvents {
     private final String address;
     private final NodeHealth health;

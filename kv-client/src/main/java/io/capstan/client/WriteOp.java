@@ -4,32 +4,32 @@ import com.google.protobuf.ByteString;
 import java.time.Duration;
 import java.util.Optional;
 
-/** One write of a batch. The factories copy the arrays that they are given. */
+/** One write in a batch. The factory methods copy their array arguments. */
 public sealed interface WriteOp {
   ByteString key();
 
   /**
-   * Writes whatever was there.
+   * An unconditional put.
    *
-   * @param ttl how long the row lives; zero: for ever
+   * @param ttl the time to live, or zero for no expiration
    */
   record Put(ByteString key, ByteString value, Duration ttl) implements WriteOp {}
 
   record Delete(ByteString key) implements WriteOp {}
 
   /**
-   * Writes only when the row is as expected.
+   * A put or delete that is applied only if the row matches {@code expected}.
    *
-   * @param value what the row becomes; empty: it is deleted
-   * @param ttl how long the row that was written lives; zero: for ever
+   * @param value the new value, or empty to delete the row
+   * @param ttl the time to live, or zero for no expiration
    */
   record CompareAndSet(ByteString key, Expected expected, Optional<ByteString> value, Duration ttl)
       implements WriteOp {}
 
   /**
-   * Adds to a number.
+   * An increment of a number.
    *
-   * @param ttl how long a number that was not there lives; zero: for ever
+   * @param ttl the time to live if the increment creates the row, or zero for no expiration
    */
   record Increment(ByteString key, long delta, Duration ttl) implements WriteOp {
     public Increment(ByteString key, long delta) {

@@ -2,28 +2,28 @@ package io.capstan.client;
 
 import io.capstan.error.Failure;
 
-/** What became of a write, as {@link CapstanClient#outcome} finds it out. */
+/** The outcome of a write, as determined by {@link CapstanClient#outcome}. */
 public sealed interface WriteOutcome {
   /**
-   * It was carried out.
+   * The write was executed.
    *
-   * @param result what it answered; a conditional write may have found that its condition does not
-   *     hold, and then it changed nothing
+   * @param result the write's result; a conditional write changed nothing if its condition failed
    */
   record Done(WriteResult result) implements WriteOutcome {}
 
   /**
-   * It did not happen, and never will.
+   * The write was not applied and never will be.
    *
-   * @param failure FENCED: it had not happened by now; otherwise why it was refused
-   * @param reason for a person
+   * @param failure FENCED if the write had not been applied by the time of the lookup, otherwise
+   *     the reason it was rejected
+   * @param reason a human-readable explanation
    */
   record Never(Failure failure, String reason) implements WriteOutcome {}
 
   /**
-   * Nobody can tell any more.
+   * The outcome can no longer be determined.
    *
-   * @param reason for a person
+   * @param reason a human-readable explanation
    */
   record Unknown(String reason) implements WriteOutcome {}
 }

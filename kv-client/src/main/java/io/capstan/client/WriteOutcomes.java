@@ -20,10 +20,10 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 
 /**
- * Finds out what became of writes whose answers were lost: from the shard that remembers them, or
- * in an EVENTUAL keyspace from the row.
+ * Looks up the outcome of writes whose responses were lost, in the shard's deduplication table or,
+ * for an EVENTUAL keyspace, in the row itself.
  *
- * <p>Thread safety: safe for use by several threads.
+ * <p>Thread safety: safe for concurrent use.
  */
 final class WriteOutcomes {
   private final Requests requests;

@@ -3,25 +3,25 @@ package io.capstan.client;
 import io.capstan.v1.HistoryResult;
 import java.util.Optional;
 
-/** What one write did: alone, in a batch, or when it was retried by its id. */
+/** The result of one write, whether sent alone, in a batch, or as a retry. */
 public sealed interface WriteResult {
   /**
-   * A value was written.
+   * The result of a put.
    *
-   * @param version of the row as written
-   * @param superseded EVENTUAL keyspaces: a later write was there already and holds, so that this
-   *     value is not kept; false: no replica that answered knew of one
+   * @param version the version written
+   * @param superseded in an EVENTUAL keyspace, true if a later write already existed, so this value
+   *     was discarded; false if no responding replica had one
    */
   @SuppressWarnings("ArrayRecordComponent")
   record Put(byte[] version, boolean superseded) implements WriteResult {}
 
   /**
-   * A row is gone.
+   * The result of a delete.
    *
-   * @param existed whether there was one
-   * @param version of the deletion; empty: the node did not tell
-   * @param superseded EVENTUAL keyspaces: a later write was there already and holds, so that
-   *     nothing was deleted; false: no replica that answered knew of one
+   * @param existed whether the row existed
+   * @param version the version of the delete, or empty if the node did not report it
+   * @param superseded in an EVENTUAL keyspace, true if a later write already existed, so nothing
+   *     was deleted; false if no responding replica had one
    */
   @SuppressWarnings("ArrayRecordComponent")
   record Delete(boolean existed, byte[] version, boolean superseded) implements WriteResult {}
@@ -29,43 +29,43 @@ public sealed interface WriteResult {
   record CompareAndSet(CasOutcome outcome) implements WriteResult {}
 
   /**
-   * A number was added to.
+   * The result of an increment.
    *
-   * @param value the number after the addition
-   * @param version of the row as written
+   * @param value the new value
+   * @param version the version written
    */
   @SuppressWarnings("ArrayRecordComponent")
   record Increment(long value, byte[] version) implements WriteResult {}
 
   /**
-   * A row got another life.
+   * The result of resetting a row's TTL.
    *
-   * @param existed whether there was one
-   * @param version of the row as it is now; empty: there is none
+   * @param existed whether the row existed
+   * @param version the row's current version, or empty if the row does not exist
    */
   @SuppressWarnings("ArrayRecordComponent")
   record Touch(boolean existed, byte[] version) implements WriteResult {}
 
   /**
-   * A value was written, or a row deleted.
+   * The result of a get-and-set or get-and-delete.
    *
-   * @param oldValue what was there; empty: there was no row
-   * @param version of the write
+   * @param oldValue the previous value, or empty if the row did not exist
+   * @param version the version written
    */
   @SuppressWarnings("ArrayRecordComponent")
   record GetAndSet(Optional<byte[]> oldValue, byte[] version) implements WriteResult {}
 
   /**
-   * Rows of a range in one shard are gone.
+   * The result of one step of a range deletion in one shard.
    *
-   * @param deleted how many there were
-   * @param next where the rest of the range begins; empty: nothing is left of it
+   * @param deleted the number of rows deleted
+   * @param next the start of the remaining range, or empty if nothing remains
    */
   @SuppressWarnings("ArrayRecordComponent")
   record DeleteRange(long deleted, byte[] next) implements WriteResult {}
 
   record Batch(BatchOutcome outcome) implements WriteResult {}
 
-  /** A transaction, a compaction, or a change of a lease. */
+  /** The result of a transaction, compaction or lease operation. */
   record History(HistoryResult result) implements WriteResult {}
 }

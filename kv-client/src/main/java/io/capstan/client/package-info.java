@@ -1,7 +1,7 @@
 /**
- * The layer below the library for applications, with keys and values as bytes: keyspaces
- * (asynchronous and blocking), sessions, receipts and administration. What a call does on its way
- * is in the packages below it: {@code routing} (which node), {@code session} (request ids and
+ * The low-level client beneath the application library, with keys and values as bytes. It provides
+ * blocking and non-blocking keyspaces, sessions, receipts and administration. Subpackages implement
+ * the request path: {@code routing} (node selection), {@code session} (request ids and session
  * floors), {@code retry} (attempts until the deadline) and {@code transport} (streams and frames).
  */
 @NullMarked

@@ -23,11 +23,12 @@ import java.util.function.Function;
 import java.util.function.Supplier;
 
 /**
- * The verbs of {@link Keyspace} for programs that do not block; each is described there.
+ * The non-blocking counterpart of {@link Keyspace}, which documents each operation.
  *
- * <p>Every future ends by the deadline of its request, with a {@link CapstanException} when it was
- * not served. It completes on a thread of the client unless {@link Capstan.Builder#callbacks} names
- * an executor; what is chained to it there must be quick, and must not block.
+ * <p>Every future completes by its request's deadline, exceptionally with a {@link
+ * CapstanException} if the request failed. Futures complete on a client thread unless {@link
+ * Capstan.Builder#callbacks} sets an executor. Callbacks that run on a client thread must be fast
+ * and must not block.
  *
  * <p>Thread safety: immutable.
  */
@@ -55,39 +56,45 @@ public final class AsyncKeyspace<K, V> {
     return caller.keyspace().name();
   }
 
-  /** Reads of this level instead of the keyspace's own. */
+  /** Returns a view that reads at {@code level} instead of the keyspace's default level. */
   public AsyncKeyspace<K, V> at(Level level) {
     return with(caller.with(caller.keyspace().options().withLevel(level.raw())));
   }
 
-  /** Requests of this deadline instead of the client's. */
+  /** Returns a view whose requests use {@code deadline} instead of the client's deadline. */
   public AsyncKeyspace<K, V> within(Duration deadline) {
     Caller bounded = caller.with(caller.keyspace().options().withDeadline(deadline));
     return new AsyncKeyspace<>(bounded, keys, values, deadline, reverse);
   }
 
-  /** Requests that wait for so many replicas; for EVENTUAL keyspaces. */
+  /** Returns a view whose requests wait for {@code quorum} replicas. EVENTUAL keyspaces only. */
   public AsyncKeyspace<K, V> waitingFor(Quorum quorum) {
     return with(caller.with(caller.keyspace().options().withQuorum(quorum.raw())));
   }
 
-  /** Requests of this session instead of the client's own. */
+  /**
+   * Returns a view whose requests belong to {@code session} instead of the client's default
+   * session.
+   */
   public AsyncKeyspace<K, V> in(Session session) {
     return with(caller.in(session));
   }
 
-  /** Requests whose answers say what was guaranteed; the consumer must be quick. */
+  /**
+   * Returns a view that passes the {@link Receipt} of each response to {@code consumer}, which must
+   * be fast.
+   */
   public AsyncKeyspace<K, V> receipts(Consumer<Receipt> consumer) {
     return with(caller.receipts(consumer));
   }
 
-  /** Scans that begin with the last key; of a keyspace that is reversed, with the first again. */
+  /** Returns a view that scans in the opposite order. Reversing twice restores ascending order. */
   public AsyncKeyspace<K, V> reversed() {
     return new AsyncKeyspace<>(caller, keys, values, deadline, !reverse);
   }
 
-  /** The same keyspace for requests that another caller makes; mostly this one itself. */
-  @SuppressWarnings("ReferenceEquality") // an equal caller that is another object costs a keyspace
+  /** Returns a view that sends through {@code other}, which is usually this view's own caller. */
+  @SuppressWarnings("ReferenceEquality") // a false mismatch only costs an allocation
   private AsyncKeyspace<K, V> with(Caller other) {
     return other == caller ? this : new AsyncKeyspace<>(other, keys, values, deadline, reverse);
   }
@@ -301,9 +308,10 @@ public final class AsyncKeyspace<K, V> {
   }
 
   /**
-   * What a get-and-set answers.
+   * Returns the previous value from a get-and-set response.
    *
-   * @param ifTooLarge does the same when the old value is too large to come with the answer
+   * @param ifTooLarge fallback that makes the same change if the previous value is too large for
+   *     the response
    */
   private CompletionStage<Optional<V>> oldValue(
       K key, CompletionStage<Answer<WriteResult.GetAndSet>> answer, Exchange ifTooLarge) {
@@ -334,7 +342,7 @@ public final class AsyncKeyspace<K, V> {
     return touch(key, Duration.ZERO);
   }
 
-  /** The function runs on the executor for callbacks. */
+  /** Like {@link Keyspace#update}, but runs {@code change} on the callback executor. */
   public CompletableFuture<Optional<V>> update(K key, Function<Optional<V>, Optional<V>> change) {
     return updateCall(key, change, caller.callbacks());
   }
@@ -372,7 +380,10 @@ public final class AsyncKeyspace<K, V> {
     return new Exchange(caller, key(key), change, functions, deadline);
   }
 
-  /** The loader runs on the executor for callbacks. */
+  /**
+   * Like {@link Keyspace#getOrLoad}, but runs {@code loader} on the callback executor and ignores
+   * any failure response to the put.
+   */
   public CompletableFuture<V> getOrLoad(
       K key, Function<? super K, ? extends CompletionStage<V>> loader, Duration ttl) {
     return get(key)
@@ -402,27 +413,25 @@ public final class AsyncKeyspace<K, V> {
                 .thenApply(WriteResult.Increment::value));
   }
 
-  /** Several writes that happen together, or not at all. */
+  /** Returns an empty batch of writes to be applied atomically. */
   public Batch<K, V> batch() {
     return new Batch<>(caller, keys, values);
   }
 
-  /** All rows, in the order of their keys' bytes, or from the last one on if {@link #reversed}. */
+  /**
+   * Returns a scan of all rows in ascending order of their encoded keys, or descending if {@link
+   * #reversed}.
+   */
   public Scan<K, V> scan() {
     return scan(ScanRange.all());
   }
 
-  /** The rows whose keys begin with this one's bytes. */
+  /** Returns a scan of the rows whose encoded keys start with the encoded {@code prefix}. */
   public Scan<K, V> scan(K prefix) {
     return scan(ScanRange.prefix(key(prefix)));
   }
 
-  /**
-   * The rows of a range.
-   *
-   * @param start first key wanted
-   * @param end first key no longer wanted
-   */
+  /** Returns a scan of the rows from {@code start}, inclusive, to {@code end}, exclusive. */
   public Scan<K, V> scan(K start, K end) {
     return scan(ScanRange.all().from(key(start)).to(key(end)));
   }
@@ -441,17 +450,17 @@ public final class AsyncKeyspace<K, V> {
     return caller.keyspace().get(key(key)).thenApply(caller::answered);
   }
 
-  /** The changes of all keys. */
+  /** Returns a watch of all keys. */
   public Watch<K, V> watch() {
     return Watch.fromNow(this, KeyRanges.ALL);
   }
 
-  /** The changes of one key. */
+  /** Returns a watch of one key. */
   public Watch<K, V> watch(K key) {
     return Watch.fromNow(this, KeyRanges.one(ByteString.copyFrom(key(key))));
   }
 
-  /** The changes of the keys that begin with this one's bytes. */
+  /** Returns a watch of the keys that start with the encoded {@code prefix}. */
   public Watch<K, V> watchPrefix(K prefix) {
     return Watch.fromNow(this, KeyRanges.prefix(ByteString.copyFrom(key(prefix))));
   }

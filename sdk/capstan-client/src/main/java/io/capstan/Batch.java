@@ -11,14 +11,13 @@ import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 
 /**
- * Several writes of a STRONG keyspace that happen together, or not at all, in the order in which
- * they were added.
+ * A group of writes to a STRONG keyspace that are applied atomically, in the order they were added.
+ * If the condition of any write fails, none is applied.
  *
- * <p>Their keys must lie in one shard. Those that share a hash tag do, however many shards there
- * are, in a keyspace that was created with hash tags: {@code {user42}:cart} and {@code
- * {user42}:orders}.
+ * <p>All keys must be in the same shard. In a keyspace created with hash tags, keys that share a
+ * tag are always in the same shard, for example {@code {user42}:cart} and {@code {user42}:orders}.
  *
- * <p>Thread safety: none. Commit it once.
+ * <p>Thread safety: not thread-safe. Commit a batch only once.
  */
 public final class Batch<K, V> {
   private final Caller caller;
@@ -44,7 +43,7 @@ public final class Batch<K, V> {
     return putIfAbsent(key, value, Duration.ZERO);
   }
 
-  /** Holds the whole batch back when there is a row. */
+  /** Adds a put that aborts the batch if the row exists. */
   public Batch<K, V> putIfAbsent(K key, V value, Duration ttl) {
     return compareAndSet(key, Expected.absent(), value, ttl);
   }
@@ -53,7 +52,7 @@ public final class Batch<K, V> {
     return putIfPresent(key, value, Duration.ZERO);
   }
 
-  /** Holds the whole batch back when there is no row. */
+  /** Adds a put that aborts the batch if the row does not exist. */
   public Batch<K, V> putIfPresent(K key, V value, Duration ttl) {
     return compareAndSet(key, Expected.present(), value, ttl);
   }
@@ -62,7 +61,7 @@ public final class Batch<K, V> {
     return replaceValue(key, expected, value, Duration.ZERO);
   }
 
-  /** Holds the whole batch back when the row has another value, or there is none. */
+  /** Adds a put that aborts the batch unless the row has the {@code expected} value. */
   public Batch<K, V> replaceValue(K key, V expected, V value, Duration ttl) {
     return compareAndSet(key, Expected.value(values.encode(expected)), value, ttl);
   }
@@ -71,7 +70,7 @@ public final class Batch<K, V> {
     return replace(key, expected, value, Duration.ZERO);
   }
 
-  /** Holds the whole batch back when the row is not in this version. */
+  /** Adds a put that aborts the batch unless the row has the {@code expected} version. */
   public Batch<K, V> replace(K key, Version expected, V value, Duration ttl) {
     return compareAndSet(key, Expected.version(expected.toBytes()), value, ttl);
   }
@@ -84,12 +83,12 @@ public final class Batch<K, V> {
     return add(WriteOp.delete(keys.encode(key)));
   }
 
-  /** Holds the whole batch back when the row is not in this version. */
+  /** Adds a delete that aborts the batch unless the row has the {@code expected} version. */
   public Batch<K, V> delete(K key, Version expected) {
     return add(WriteOp.compareAndDelete(keys.encode(key), Expected.version(expected.toBytes())));
   }
 
-  /** Holds the whole batch back when the row has another value, or there is none. */
+  /** Adds a delete that aborts the batch unless the row has the {@code expected} value. */
   public Batch<K, V> deleteValue(K key, V expected) {
     return add(WriteOp.compareAndDelete(keys.encode(key), Expected.value(values.encode(expected))));
   }
@@ -98,7 +97,10 @@ public final class Batch<K, V> {
     return increment(key, delta, Duration.ZERO);
   }
 
-  /** The same; a number that was not there lives for {@code ttl}, others keep theirs. */
+  /**
+   * Adds an increment. {@code ttl} applies only if the increment creates the row; an existing row
+   * keeps its TTL.
+   */
   public Batch<K, V> increment(K key, long delta, Duration ttl) {
     return add(WriteOp.increment(keys.encode(key), delta, ttl));
   }
@@ -109,17 +111,19 @@ public final class Batch<K, V> {
   }
 
   /**
-   * Sends the batch.
+   * Sends the batch and blocks for the result.
    *
-   * @return whether it was applied, and the version that each row written by it has; or the version
-   *     of the row that was not as expected
+   * @return whether the batch was applied, with the version shared by all rows it wrote or, if it
+   *     was not applied, the version of the row that failed its condition
+   * @throws RefusedException if the keys are in different shards; nothing is written
+   * @throws OutcomeUnknownException if the batch may or may not have been applied
    */
   public Conditional<V> commit() {
     Call.checkMayBlock();
     return call().await();
   }
 
-  /** The same without blocking. */
+  /** Like {@link #commit}, but does not block. */
   public CompletableFuture<Conditional<V>> commitAsync() {
     return call();
   }
@@ -138,7 +142,9 @@ public final class Batch<K, V> {
                         new Conditional<>(outcome.applied(), version(outcome), Optional.empty())));
   }
 
-  /** All writes of a batch have one version; a conditional delete does not tell it. */
+  /**
+   * Returns the version shared by all writes of a batch. A conditional delete does not report it.
+   */
   static Optional<Version> version(BatchOutcome outcome) {
     return outcome.results().stream()
         .map(Batch::version)

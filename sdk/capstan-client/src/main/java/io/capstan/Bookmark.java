@@ -5,7 +5,8 @@ import io.capstan.v1.WatchPosition;
 import java.util.Base64;
 
 /**
- * How far a watch is. A later watch of the same keys can go on from it, also in another process.
+ * A position in the change stream of a {@link Watch}. A later watch of the same keys can resume
+ * from it, even in another process.
  *
  * <p>Thread safety: immutable.
  */
@@ -17,9 +18,9 @@ public final class Bookmark {
   }
 
   /**
-   * Reads what {@link #toString} gave.
+   * Parses the output of {@link #toString}.
    *
-   * @throws IllegalArgumentException for any other text
+   * @throws IllegalArgumentException if {@code text} is not a valid bookmark
    */
   public static Bookmark parse(String text) {
     try {
@@ -47,7 +48,7 @@ public final class Bookmark {
     return position.hashCode();
   }
 
-  /** Letters, digits, {@code -} and {@code _}. */
+  /** Returns this bookmark as URL-safe text: letters, digits, {@code -} and {@code _}. */
   @Override
   public String toString() {
     return Base64.getUrlEncoder().withoutPadding().encodeToString(position.toByteArray());

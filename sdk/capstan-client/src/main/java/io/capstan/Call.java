@@ -9,8 +9,8 @@ import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
 
 /**
- * One request, from its call to its result. As a future it completes on the executor for callbacks;
- * whoever blocks does not depend on that.
+ * The future result of one request. It completes on the callback executor, but blocking callers
+ * wait on {@link #result} and so do not depend on that executor.
  */
 final class Call<T> extends CompletableFuture<T> {
   private final String request;
@@ -18,10 +18,11 @@ final class Call<T> extends CompletableFuture<T> {
   private final CompletableFuture<T> result = new CompletableFuture<>();
 
   /**
-   * Has not ended.
+   * Creates an incomplete call.
    *
-   * @param request for messages, such as {@code put of orders/1042}
-   * @param pending what whoever stops waiting can follow the request up with; null: nothing
+   * @param request a description for messages, such as {@code put of orders/1042}
+   * @param pending returns the handle with which an interrupted caller can learn the outcome, or
+   *     null if there is none
    */
   Call(String request, Function<Call<T>, @Nullable PendingWrite> pending) {
     this.request = request;
@@ -29,9 +30,10 @@ final class Call<T> extends CompletableFuture<T> {
   }
 
   /**
-   * Refuses to block where that would wait for itself; to be asked before anything is sent.
+   * Checks that the current thread may block without deadlocking. Call this before sending
+   * anything.
    *
-   * @throws IllegalStateException on a thread of the client
+   * @throws IllegalStateException if called on a client thread
    */
   static void checkMayBlock() {
     if (!Threads.mayBlock()) {
@@ -42,16 +44,15 @@ final class Call<T> extends CompletableFuture<T> {
     }
   }
 
-  /** The result as soon as it is there, on whatever thread brings it. */
+  /**
+   * Returns a future that completes on the thread that produces the result, bypassing the callback
+   * executor.
+   */
   CompletableFuture<T> result() {
     return result;
   }
 
-  /**
-   * Ends the call.
-   *
-   * @param failure null: there is a result
-   */
+  /** Completes the call with {@code value}, or exceptionally if {@code failure} is not null. */
   void end(T value, @Nullable Throwable failure, Executor callbacks) {
     if (failure == null) {
       result.complete(value);
@@ -61,17 +62,17 @@ final class Call<T> extends CompletableFuture<T> {
     Runnable tell = failure == null ? () -> complete(value) : () -> completeExceptionally(failure);
     try {
       callbacks.execute(tell);
-    } catch (RejectedExecutionException e) { // it was shut down before the client
+    } catch (RejectedExecutionException e) { // the executor was shut down before the client
       tell.run();
     }
   }
 
-  /** Blocks for what an asynchronous verb of this library has returned. */
+  /** Blocks on a future returned by an asynchronous method of this library. */
   static <T> T await(CompletableFuture<T> call) {
     return ((Call<T>) call).await();
   }
 
-  /** Blocks until the result is there; what is thrown has the caller's line. */
+  /** Blocks for the result. Failures are rethrown with the calling thread's stack trace. */
   T await() {
     try {
       return result.get();

@@ -13,11 +13,11 @@ import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
 
 /**
- * How the requests of one keyspace are made: each is listened to, its receipts are handed on, and
- * it ends on the executor for callbacks.
+ * The request context of a keyspace. Reports each request to the listener, forwards its receipts,
+ * and completes it on the callback executor.
  *
- * @param keyspace as the client below has it, with the options of these requests
- * @param receipts takes the receipt of each answer; null: none are asked for
+ * @param keyspace the low-level keyspace, with the request options applied
+ * @param receipts receives the receipt of each response, or null if receipts are not requested
  */
 record Caller(
     io.capstan.client.AsyncKeyspace keyspace,
@@ -39,21 +39,28 @@ record Caller(
         keyspace.with(keyspace.options().withReceipt(true)), callbacks, listener, consumer);
   }
 
-  /** For the parts of a request that is listened to itself. */
+  /**
+   * Returns a caller without a listener, for the subrequests of a request that is already reported.
+   */
   Caller unheard() {
     return new Caller(keyspace, Runnable::run, NOBODY, receipts);
   }
 
   /**
-   * A request that changes nothing, or of which nothing can be followed up.
+   * Starts a request that needs no {@link PendingWrite}: a read, or a write whose outcome cannot be
+   * resolved later.
    *
-   * @param work is made by the caller that it is given: the same in the request's trace
+   * @param work sends the request through the given caller, which carries the request's trace
+   *     context
    */
   <T> Call<T> read(String verb, @Nullable Object key, Function<Caller, CompletionStage<T>> work) {
     return call(verb, key, false, work);
   }
 
-  /** A request that may change something. */
+  /**
+   * Starts a write. If its outcome is unknown, the exception carries a {@link PendingWrite} where
+   * possible.
+   */
   <T> Call<T> write(String verb, @Nullable Object key, Function<Caller, CompletionStage<T>> work) {
     return call(verb, key, true, work);
   }
@@ -88,7 +95,7 @@ record Caller(
         : with(keyspace.options().withTraceparent(traceparent.get()));
   }
 
-  /** A codec may throw before anything is sent. */
+  /** Runs {@code work}, turning a synchronous exception, such as a codec's, into a failed stage. */
   private static <T> CompletionStage<T> begun(
       Function<Caller, CompletionStage<T>> work, Caller sender) {
     try {
@@ -108,7 +115,7 @@ record Caller(
         failure, request, write == null ? null : PendingWrite.unanswered(request, write, keyspace));
   }
 
-  /** What a stage of the client below answered, its receipts taken care of. */
+  /** Forwards the receipts of a low-level response and returns its value. */
   <T> T answered(Answer<T> answer) {
     tell(answer.receipts());
     return answer.value();

@@ -15,10 +15,10 @@ import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.Executor;
 
 /**
- * A client of one cluster. Share one between all threads of a program; it holds one connection to
- * each node that it has something to ask.
+ * A client for one Capstan cluster. It keeps one connection to each node that it uses, so share one
+ * instance across the application.
  *
- * <p>Thread safety: safe for use by several threads.
+ * <p>Thread safety: safe for concurrent use.
  */
 public final class Capstan implements AutoCloseable {
   private final CapstanClient client;
@@ -26,7 +26,7 @@ public final class Capstan implements AutoCloseable {
   private final Executor callbacks;
   private final RequestListener listener;
 
-  /** One for each keyspace: each has rows of its own. */
+  /** One instance per keyspace, because each instance writes its own row for every counter. */
   private final Map<String, AsyncCounters> counters = new ConcurrentHashMap<>();
 
   private Capstan(Builder builder) {
@@ -49,10 +49,11 @@ public final class Capstan implements AutoCloseable {
   }
 
   /**
-   * A client with the defaults of {@link #builder}. Nothing is sent yet.
+   * Creates a client with the default settings. No connection is opened until the first request.
    *
-   * @param seeds some nodes of the cluster, each {@code host:port}, or several of them with commas
-   *     between them; the others are found
+   * @param seeds the {@code host:port} addresses of some nodes; each string may be a
+   *     comma-separated list. The client discovers the other nodes.
+   * @throws IllegalArgumentException if there are no seeds or one is not {@code host:port}
    */
   public static Capstan open(String... seeds) {
     return builder().seeds(seeds).build();
@@ -62,21 +63,25 @@ public final class Capstan implements AutoCloseable {
     return new Builder();
   }
 
-  /** A keyspace of text. */
+  /** Returns the named keyspace with UTF-8 strings as keys and values. */
   public Keyspace<String, String> keyspace(String name) {
     return keyspace(name, Codec.utf8(), Codec.utf8());
   }
 
-  /** A keyspace by its name; nothing is sent, so an unknown name fails at the first request. */
+  /**
+   * Returns the named keyspace with the given codecs. This does not contact the cluster, so an
+   * unknown name fails on the first request.
+   */
   public <K, V> Keyspace<K, V> keyspace(String name, Codec<K> keys, Codec<V> values) {
     Caller caller = new Caller(client.keyspaceAsync(name), callbacks, listener, null);
     return new Keyspace<>(new AsyncKeyspace<>(caller, keys, values, deadline));
   }
 
   /**
-   * Counters that can be added to on any side of a partition, in a keyspace that keeps siblings.
+   * Returns the CRDT counters of a keyspace that keeps siblings. They accept additions on any side
+   * of a network partition.
    *
-   * @param name of the keyspace
+   * @param name the keyspace name
    */
   public <K> Counters<K> counters(String name, Codec<K> keys) {
     AsyncCounters shared =
@@ -85,27 +90,31 @@ public final class Capstan implements AutoCloseable {
     return new Counters<>(caller, keys, shared);
   }
 
-  /** A session that has seen nothing, for {@link Keyspace#in}. */
+  /** Returns a new, empty session for use with {@link Keyspace#in}. */
   public Session newSession() {
     return new Session(client.newSession());
   }
 
-  /** The session of all requests that are not told of another. */
+  /** Returns the default session, which requests use unless {@link Keyspace#in} selects another. */
   public Session session() {
     return new Session(client.session());
   }
 
   /**
-   * Waits until the cluster serves. Not needed before the first request; it is for programs that
-   * want to begin ready, or to say at their start what is wrong.
+   * Blocks until the cluster is ready to serve requests. Calling this is optional: use it to warm
+   * up the client or to fail fast at startup.
    *
-   * @throws UnavailableException with the reason, when it does not serve by the client's deadline
+   * @throws UnavailableException if the cluster is not ready by the client's deadline; the message
+   *     gives the reason
    */
   public void connect() {
     connect(deadline);
   }
 
-  /** The same with a deadline of its own: a program may start long before its cluster. */
+  /**
+   * Like {@link #connect()}, but waits up to {@code limit}, for applications that may start long
+   * before their cluster.
+   */
   public void connect(Duration limit) {
     try {
       client.connect(limit);
@@ -115,22 +124,24 @@ public final class Capstan implements AutoCloseable {
   }
 
   /**
-   * Finds out what became of a write whose outcome is unknown, without sending it again. One that
-   * has not happened by now never will, also if its own client sends it again.
+   * Determines the outcome of a write without resending it. A write that has not been applied yet
+   * is fenced: it will never be applied, even if the original client retries it.
    *
-   * <p>A STRONG keyspace remembers a write for an hour, unless it was settled or forgotten. An
-   * EVENTUAL one can only tell that a put has happened, while its row is the latest.
+   * <p>A STRONG keyspace remembers a write for an hour, unless the write was settled or forgotten.
+   * An EVENTUAL keyspace can only confirm a put, and only while that put is the latest write of its
+   * key.
    *
-   * @param requestId as {@link OutcomeUnknownException#requestId} gives it, of any client of the
+   * @param requestId the {@link OutcomeUnknownException#requestId} of a write by any client of this
    *     cluster
-   * @throws UnavailableException when the cluster cannot tell by the client's deadline; ask again
+   * @throws UnavailableException if the cluster does not respond by the client's deadline; the call
+   *     can be retried
    */
   public WriteOutcome outcome(String requestId) {
     Call.checkMayBlock();
     return Call.await(outcomeAsync(requestId));
   }
 
-  /** The same without blocking. */
+  /** Like {@link #outcome}, but does not block. */
   public CompletableFuture<WriteOutcome> outcomeAsync(String requestId) {
     Call<WriteOutcome> call = new Call<>("outcome", interrupted -> null);
     var unused =
@@ -146,13 +157,13 @@ public final class Capstan implements AutoCloseable {
     return call;
   }
 
-  /** Ends what is still under way, and closes every connection. */
+  /** Fails all requests in flight and closes all connections. */
   @Override
   public void close() {
     client.close();
   }
 
-  /** What a client can be told; only the seeds have no default. */
+  /** A builder of {@link Capstan} clients. Only the seeds are required. */
   public static final class Builder {
     private final CapstanClient.Builder client = CapstanClient.builder();
     private Duration deadline = Duration.ofSeconds(5);
@@ -162,11 +173,10 @@ public final class Capstan implements AutoCloseable {
     private Builder() {}
 
     /**
-     * Where the client starts.
+     * Sets the nodes that the client contacts first. It discovers the other nodes from them.
      *
-     * @param hostPorts some nodes of the cluster, each {@code host:port}, or several of them with
-     *     commas between them; the others are found
-     * @throws IllegalArgumentException if one is not {@code host:port}
+     * @param hostPorts {@code host:port} addresses; each string may be a comma-separated list
+     * @throws IllegalArgumentException if an address is not {@code host:port}
      */
     public Builder seeds(String... hostPorts) {
       return seeds(Arrays.asList(hostPorts));
@@ -177,7 +187,7 @@ public final class Capstan implements AutoCloseable {
       return this;
     }
 
-    /** Bounds each request, all its attempts together; 5 s unless told. */
+    /** Sets the time limit of each request, including all retries. The default is 5 seconds. */
     public Builder deadline(Duration limit) {
       client.deadline(limit);
       this.deadline = limit;
@@ -185,8 +195,8 @@ public final class Capstan implements AutoCloseable {
     }
 
     /**
-     * The node that reads go to first, where it has a replica and the level allows it. Unless told,
-     * reads are spread over the replicas.
+     * Sets the node that reads try first, if it has a replica and the consistency level allows it.
+     * By default, reads are balanced across replicas.
      */
     public Builder prefer(String nodeId) {
       client.prefer(nodeId);
@@ -194,9 +204,9 @@ public final class Capstan implements AutoCloseable {
     }
 
     /**
-     * The zone that the application is in: where the level allows it, requests go to the zone's
-     * nodes first, which saves time and traffic between zones. Its name is that of {@code kv admin
-     * node list}.
+     * Sets the application's zone, as shown by {@code kv admin node list}. If the consistency level
+     * allows it, requests try nodes in this zone first, which reduces latency and cross-zone
+     * traffic.
      */
     public Builder zone(String name) {
       client.zone(name);
@@ -204,9 +214,9 @@ public final class Capstan implements AutoCloseable {
     }
 
     /**
-     * Protects connections with TLS.
+     * Enables TLS.
      *
-     * @param authority PEM file with the certificate of whoever signs those of the nodes
+     * @param authority PEM file with the certificate of the CA that signs the nodes' certificates
      */
     public Builder tls(Path authority) {
       client.tls(new TlsFiles(authority, Optional.empty()));
@@ -214,44 +224,50 @@ public final class Capstan implements AutoCloseable {
     }
 
     /**
-     * The same, and proves to the nodes who the user is.
+     * Enables mutual TLS, which authenticates the user with a client certificate.
      *
-     * @param certificate PEM file with the user's certificate, whose common name is the user's
-     * @param key PEM file with its key, in PKCS #8 and without a password
+     * @param authority PEM file with the certificate of the CA that signs the nodes' certificates
+     * @param certificate PEM file with the client certificate, whose common name is the user name
+     * @param key PEM file with the unencrypted PKCS #8 private key
      */
     public Builder tls(Path authority, Path certificate, Path key) {
       client.tls(new TlsFiles(authority, Optional.of(new TlsFiles.Identity(certificate, key))));
       return this;
     }
 
-    /** Proves with a token who the user is, instead of a certificate. It needs {@link #tls}. */
+    /**
+     * Authenticates the user with a token instead of a client certificate. Requires {@link #tls}.
+     */
     public Builder token(String secret) {
       client.token(secret);
       return this;
     }
 
-    /** Told of every request, for metrics and traces. */
+    /** Sets a listener that is notified of every request, for metrics and tracing. */
     public Builder listener(RequestListener told) {
       this.listener = told;
       return this;
     }
 
     /**
-     * What futures complete on, so that what is chained to them may take its time. Unless told,
-     * they complete on the client's own threads, which is faster and forbids to block.
+     * Sets the executor on which futures complete, so that their callbacks may be slow or block. By
+     * default, futures complete on client threads, which is faster but forbids blocking.
      */
     public Builder callbacks(Executor executor) {
       this.callbacks = executor;
       return this;
     }
 
-    /** How connections are opened, for tests that come between. */
+    /** Sets the channel factory, so that tests can intercept connections. */
     Builder channels(ChannelFactory factory) {
       client.clientChannels(factory);
       return this;
     }
 
-    /** Connects to nothing; the first request does, or {@link Capstan#connect()}. */
+    /**
+     * Creates the client. No connection is opened until the first request or {@link
+     * Capstan#connect()}.
+     */
     public Capstan build() {
       return new Capstan(this);
     }

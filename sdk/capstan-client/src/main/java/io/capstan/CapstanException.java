@@ -4,8 +4,8 @@ import java.util.Optional;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A request that was not served. The classes below it are what to catch; {@link #failure} says
- * exactly what was wrong.
+ * The base class of request failures. Catch a subclass to decide how to react; {@link #failure}
+ * gives the exact error code.
  */
 public abstract sealed class CapstanException extends RuntimeException
     permits RefusedException,
@@ -19,9 +19,9 @@ public abstract sealed class CapstanException extends RuntimeException
   private final transient @Nullable PendingWrite write;
 
   /**
-   * Made by the classes below.
+   * Creates an exception.
    *
-   * @param write that may have happened; null: none did
+   * @param write the write that may have been applied, or null if there is none
    */
   CapstanException(
       Failure failure, @Nullable String message, Throwable cause, @Nullable PendingWrite write) {
@@ -30,19 +30,19 @@ public abstract sealed class CapstanException extends RuntimeException
     this.write = write;
   }
 
-  /** What was wrong, as {@code docs/errors.md} lists it. */
+  /** Returns the error code, as listed in {@code docs/errors.md}. */
   public Failure failure() {
     return failure;
   }
 
   /**
-   * The write that may have happened; with it the outcome can be had. Empty: none may have, or to
-   * send it again could tell no more.
+   * Returns a handle for resolving a write that may have been applied. It is empty if no write can
+   * have been applied, or if a retry could not reveal the outcome.
    */
   public Optional<PendingWrite> pendingWrite() {
     return Optional.ofNullable(write);
   }
 
-  /** The same failure with the stack of the calling thread, and this as its cause. */
+  /** Returns a copy that has the calling thread's stack trace and this exception as its cause. */
   abstract CapstanException here();
 }

@@ -3,12 +3,12 @@ package io.capstan;
 import java.util.Optional;
 
 /**
- * One row that was written or deleted.
+ * A write or deletion of one row, as delivered by a {@link Watch}.
  *
- * @param value empty: the row was deleted
- * @param revision of its shard, which the changes of one transaction share; 0 in an EVENTUAL
+ * @param value the new value, or empty if the row was deleted
+ * @param revision the shard revision, shared by all changes of one transaction; 0 in an EVENTUAL
  *     keyspace
- * @param version in an EVENTUAL keyspace, where an earlier change of a key can come after a later
- *     one
+ * @param version the version of the change in an EVENTUAL keyspace, where changes to a key can
+ *     arrive out of order
  */
 public record Change<K, V>(K key, Optional<V> value, long revision, Optional<Version> version) {}

@@ -3,9 +3,9 @@ package io.capstan;
 import java.util.List;
 
 /**
- * What a watch tells at once.
+ * A page of changes delivered by a {@link Watch}.
  *
- * @param changes in their order; none: it only says how far the watch is
- * @param next where a watch goes on behind them
+ * @param changes the changes in order; empty if the page only reports progress
+ * @param next the bookmark from which to resume after this page
  */
 public record Changes<K, V>(List<Change<K, V>> changes, Bookmark next) {}

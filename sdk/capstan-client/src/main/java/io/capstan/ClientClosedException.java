@@ -2,7 +2,7 @@ package io.capstan;
 
 import org.jspecify.annotations.Nullable;
 
-/** The client was closed before the request was served. It did not happen. */
+/** Thrown if the client was closed before the request was served. The request had no effect. */
 public final class ClientClosedException extends CapstanException {
   private static final long serialVersionUID = 1;
 

@@ -3,51 +3,54 @@ package io.capstan;
 import java.util.function.Function;
 
 /**
- * How keys or values of a keyspace become bytes and come back.
+ * A converter between keys or values and their stored bytes.
  *
- * <p>Thread safety: implementations must be safe for use by several threads.
+ * <p>Thread safety: implementations must be safe for concurrent use.
  */
 public interface Codec<T> {
   /**
-   * The bytes to store.
+   * Returns the bytes to store for {@code value}.
    *
-   * @throws RuntimeException for a value that has no bytes; the caller of the keyspace gets it
+   * @throws RuntimeException if the value cannot be encoded; the exception propagates to the caller
+   *     of the keyspace operation
    */
   byte[] encode(T value);
 
   /**
-   * Reads what {@link #encode} wrote, by this release of the program or by another.
+   * Decodes bytes produced by {@link #encode}, possibly by another release of the application.
    *
-   * @throws RuntimeException for other bytes; it becomes a {@link CodecException} that names the
-   *     row
+   * @throws RuntimeException if the bytes are invalid; the client wraps it in a {@link
+   *     CodecException} that identifies the row
    */
   T decode(byte[] bytes);
 
-  /** Text. Keys in UTF-8 are scanned in the order of their code points. */
+  /** Returns a codec for UTF-8 strings. Keys encoded with it are scanned in code point order. */
   static Codec<String> utf8() {
     return TextCodec.UTF_8;
   }
 
-  /** The bytes themselves, not copied. */
+  /** Returns the identity codec, which does not copy the arrays. */
   static Codec<byte[]> bytes() {
     return of(Function.identity(), Function.identity());
   }
 
-  /** Numbers as decimal text, which is how {@link Keyspace#increment} keeps them. */
+  /**
+   * Returns a codec for numbers as decimal text, the format that {@link Keyspace#increment} uses.
+   */
   static Codec<Long> number() {
     return TextCodec.NUMBER;
   }
 
   /**
-   * JSON by Jackson, which the program must have on its class path ({@code jackson-databind}).
-   * Fields that the class does not know are passed over, so that releases of a program can live
-   * side by side. For a mapper of your own see {@link JsonCodec}.
+   * Returns a JSON codec, which requires {@code jackson-databind} on the class path. It ignores
+   * unknown fields, so different releases of an application can share data. To use your own mapper,
+   * see {@link JsonCodec}.
    */
   static <T> Codec<T> json(Class<T> type) {
     return JsonCodec.of(type);
   }
 
-  /** One from two functions. */
+  /** Returns a codec that delegates to the given functions. */
   static <T> Codec<T> of(Function<T, byte[]> encode, Function<byte[], T> decode) {
     return new Codec<>() {
       @Override

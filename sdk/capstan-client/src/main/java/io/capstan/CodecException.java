@@ -1,6 +1,8 @@
 package io.capstan;
 
-/** A stored key or value that the keyspace's codec cannot read; nothing is wrong with the store. */
+/**
+ * Thrown if a codec cannot decode a stored key or value. It does not indicate a fault in the store.
+ */
 public final class CodecException extends RuntimeException {
   private static final long serialVersionUID = 1;
 

@@ -3,11 +3,11 @@ package io.capstan;
 import java.util.Optional;
 
 /**
- * What a conditional write found and did.
+ * The result of a conditional write.
  *
- * @param applied whether the row was as expected, and so was written
- * @param version of the row as it is now; empty: there is none
- * @param present the value that the row has instead, when the write was not applied; empty: there
- *     is none, or it went away meanwhile
+ * @param applied whether the condition held and the write was applied
+ * @param version the row's current version, or empty if the row does not exist
+ * @param present the row's actual value if the write was not applied; empty if the row does not
+ *     exist or has since been removed
  */
 public record Conditional<V>(boolean applied, Optional<Version> version, Optional<V> present) {}

@@ -4,9 +4,10 @@ import io.capstan.client.merge.AsyncCounters;
 import java.util.Objects;
 
 /**
- * Counters that are added to on any side of a partition; nothing is lost, and nothing counts twice.
+ * CRDT counters that accept additions on any side of a network partition. No addition is lost or
+ * counted twice.
  *
- * <p>Thread safety: safe for use by several threads.
+ * <p>Thread safety: safe for concurrent use.
  */
 public final class Counters<K> {
   private final Caller caller;
@@ -19,7 +20,7 @@ public final class Counters<K> {
     this.counters = counters;
   }
 
-  /** The value of a counter; 0 when nobody has added to it. */
+  /** Returns the value of a counter, or 0 if nothing has been added to it. */
   public long get(K key) {
     Call.checkMayBlock();
     return Call.await(
@@ -27,10 +28,10 @@ public final class Counters<K> {
   }
 
   /**
-   * Adds to a counter; the delta may be below 0.
+   * Adds {@code delta}, which may be negative, to a counter.
    *
-   * @throws OutcomeUnknownException do not add the same again then: it counts with the next
-   *     addition that succeeds, and that may be one of 0
+   * @throws OutcomeUnknownException if the addition may not have been stored. Do not repeat it:
+   *     this client's next successful addition to the counter includes it, even an addition of 0.
    */
   public void add(K key, long delta) {
     Call.checkMayBlock();
@@ -38,11 +39,11 @@ public final class Counters<K> {
   }
 
   /**
-   * Adds to a counter once for each request id, such as that of an order: a second call with the
-   * same id and delta changes nothing, from whichever process it comes. Each id leaves a small row
-   * with the counter for ever, and {@link #get} reads them all.
+   * Adds {@code delta} to a counter once per request id, such as an order id. Repeating the call
+   * with the same id and delta, from any process, has no effect. Each id permanently adds a small
+   * row to the counter, and {@link #get} reads all of these rows.
    *
-   * @throws OutcomeUnknownException call it again then
+   * @throws OutcomeUnknownException if the addition may not have been stored; repeat the call
    */
   public void add(K key, long delta, String requestId) {
     Call.checkMayBlock();

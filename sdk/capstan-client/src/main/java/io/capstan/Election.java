@@ -9,8 +9,8 @@ import java.time.temporal.ChronoUnit;
 import java.util.Optional;
 
 /**
- * Chooses one leader among processes, in the order in which they have asked. Each has a value that
- * others can read while it leads, such as its address.
+ * A leader election among processes. Candidates become leader in the order they joined. Each
+ * publishes a value, such as its address, that other processes can read while it leads.
  *
  * <p>Thread safety: immutable.
  */
@@ -20,9 +20,9 @@ public final class Election<V> {
   private final Duration ttl;
 
   /**
-   * Who leads.
+   * The leader of an election.
    *
-   * @param token that of its {@link Hold}
+   * @param token the fencing token of the leader's {@link Hold}
    */
   public record Leader<V>(V value, long token) {}
 
@@ -33,25 +33,27 @@ public final class Election<V> {
   }
 
   /**
-   * Waits to lead, however long others do.
+   * Blocks, without a time limit, until this candidate is the leader. Close the returned hold to
+   * resign.
    *
-   * @throws UnavailableException when the cluster is lost meanwhile; ask again
+   * @throws UnavailableException if the cluster becomes unreachable while waiting; the call can be
+   *     retried
    */
   public Hold campaign(V value) {
     ByteString bytes = ByteString.copyFrom(keyspace.value(value));
     return Hold.await(recipe, bytes, ttl, ChronoUnit.FOREVER.getDuration()).orElseThrow();
   }
 
-  /** Who leads now; empty: nobody. */
+  /** Returns the current leader, or empty if there is none. */
   public Optional<Leader<V>> leader() {
     return members().first().map(this::leader);
   }
 
   /**
-   * Waits until another one leads.
+   * Blocks until there is a leader with a token higher than {@code token}.
    *
-   * @param token of the leader that is known; 0: none
-   * @return empty: not within that time
+   * @param token the token of the last known leader, or 0 if none is known
+   * @return the new leader, or empty if {@code wait} elapsed first
    */
   public Optional<Leader<V>> awaitLeaderAfter(long token, Duration wait) {
     long endNanos = Recipe.endOf(wait);

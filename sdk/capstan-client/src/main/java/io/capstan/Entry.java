@@ -4,9 +4,9 @@ import java.time.Instant;
 import java.util.Optional;
 
 /**
- * One row.
+ * A row: a key with its value, version and expiration time.
  *
- * @param version of the row as it was read
- * @param expiresAt when the row is gone; empty: never
+ * @param version the row's version when it was read
+ * @param expiresAt when the row expires, or empty if it has no TTL
  */
 public record Entry<K, V>(K key, V value, Version version, Optional<Instant> expiresAt) {}

@@ -15,8 +15,8 @@ import java.util.concurrent.Executor;
 import java.util.function.Function;
 
 /**
- * One row read, and replaced by what follows from it, atomically: when another writer comes first,
- * again from what that one wrote. Each failed attempt means that another one succeeded.
+ * An atomic read-modify-write of one row, implemented as a compare-and-set loop. An attempt fails
+ * only if another writer succeeded; the next attempt starts from that writer's value.
  */
 final class Exchange {
   private final Caller caller;
@@ -28,13 +28,13 @@ final class Exchange {
   private final long endNanos;
 
   /**
-   * What a row becomes.
+   * The new state of a row.
    *
-   * @param value empty: it is deleted
-   * @param ttl zero: it lives for ever
+   * @param value the new value, or empty to delete the row
+   * @param ttl the time to live, or zero for no expiration
    */
   record Change(Optional<byte[]> value, Duration ttl) {
-    /** A value that lives as long as the one before would have; a new one lives for ever. */
+    /** Returns a change that preserves the row's remaining TTL. A new row does not expire. */
     static Change keepingTtl(byte[] value, Optional<Value> before) {
       Duration ttl =
           before
@@ -47,11 +47,11 @@ final class Exchange {
   }
 
   /**
-   * Has not begun.
+   * Creates an exchange. The time limit starts now.
    *
-   * @param change from the row as it is; empty: nothing is written
-   * @param functions where {@code change} runs
-   * @param limit for all attempts together
+   * @param change computes the new state from the current row, or returns empty to write nothing
+   * @param functions the executor that runs {@code change}
+   * @param limit the time limit for all attempts together
    */
   Exchange(
       Caller caller,
@@ -67,7 +67,7 @@ final class Exchange {
     this.endNanos = ticker.nanos() + limit.toNanos();
   }
 
-  /** The row as it was before. */
+  /** Runs the exchange and returns the previous row. */
   CompletionStage<Optional<Value>> run() {
     return keyspace()
         .get(key)
@@ -76,7 +76,10 @@ final class Exchange {
         .thenComposeAsync(this::from, functions);
   }
 
-  /** An EVENTUAL keyspace refuses the level of the read, for which nobody asked. */
+  /**
+   * Rewords the error with which an EVENTUAL keyspace rejects the STRONG read, because the caller
+   * did not choose that level.
+   */
   private static Throwable refusal(Throwable thrown) {
     return Failures.isFor(io.capstan.error.Failure.LEVEL_UNSUPPORTED, thrown)
         ? CapstanException.of(
@@ -97,9 +100,8 @@ final class Exchange {
               if (outcome.applied()) {
                 return CompletableFuture.completedStage(before);
               }
-              // There is a row, and it was not told: by a node of an earlier release, or because
-              // the
-              // row is about to expire.
+              // The row exists but was not returned, either because the node runs an earlier
+              // release or because the row is about to expire.
               boolean untold = outcome.version().isPresent() && outcome.present().isEmpty();
               return untold ? run() : from(outcome.present());
             },

@@ -1,8 +1,8 @@
 package io.capstan;
 
 /**
- * Every way in which a request is not served; {@code docs/errors.md} has them all in a table. The
- * class of a {@link CapstanException} says what a program can do about it.
+ * The error codes of failed requests, listed in {@code docs/errors.md}. The subclass of {@link
+ * CapstanException} indicates how an application should react.
  */
 public enum Failure {
   INVALID_ARGUMENT,
@@ -52,7 +52,7 @@ public enum Failure {
   CLOCK_SKEW,
   STAMP_TOO_OLD;
 
-  /** One sentence for a person. */
+  /** Returns a one-sentence, human-readable description. */
   public String meaning() {
     return io.capstan.error.Failure.valueOf(name()).meaning();
   }

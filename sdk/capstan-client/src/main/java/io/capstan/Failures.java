@@ -8,11 +8,13 @@ import java.util.concurrent.CompletionException;
 import java.util.concurrent.ExecutionException;
 import org.jspecify.annotations.Nullable;
 
-/** What the layers below throw, as this library's callers get it. */
+/** Translates exceptions of the low-level client into those of the public API. */
 final class Failures {
   private static final int KEY_CHARACTERS_MAX = 100;
 
-  /** The very same request is refused for good, and a new one may be served later. */
+  /**
+   * Failures that are permanent for the rejected request, although a new request may succeed later.
+   */
   private static final Set<Failure> PASSING =
       EnumSet.of(
           Failure.DISK_FULL,
@@ -22,12 +24,12 @@ final class Failures {
 
   private Failures() {}
 
-  /** The failure of something that writes nothing. */
+  /** Translates a failure that has no pending write. */
   static CapstanException of(io.capstan.error.CapstanException failure, String request) {
     return of(failure, request, null);
   }
 
-  /** The failure of a stage of the client below that writes nothing. */
+  /** Unwraps and translates the failure of a low-level stage that has no pending write. */
   static Throwable told(Throwable thrown, String request) {
     Throwable cause = cause(thrown);
     return cause instanceof io.capstan.error.CapstanException failure
@@ -36,8 +38,10 @@ final class Failures {
   }
 
   /**
-   * @param request what was asked, such as {@code put of orders/1042}
-   * @param write null: nothing is written, or nothing more can be known of it
+   * Translates a failure into the matching subclass of {@link CapstanException}.
+   *
+   * @param request a description for messages, such as {@code put of orders/1042}
+   * @param write the pending write, or null if there is none or its outcome cannot be resolved
    */
   static CapstanException of(
       io.capstan.error.CapstanException failure, String request, @Nullable PendingWrite write) {
@@ -57,12 +61,12 @@ final class Failures {
         : new RefusedException(code, message, failure);
   }
 
-  /** The write that can be sent again; null: there is none. */
+  /** Returns the retryable write that {@code failure} carries, or null if there is none. */
   static @Nullable UnknownWrite unknownWrite(Throwable failure) {
     return UnknownWrite.of(failure).orElse(null);
   }
 
-  /** What a stage failed with, without the wrapping that stages add. */
+  /** Strips the {@code CompletionException} and {@code ExecutionException} wrappers. */
   static Throwable cause(Throwable thrown) {
     Throwable cause = thrown;
     while ((cause instanceof CompletionException || cause instanceof ExecutionException)
@@ -72,13 +76,16 @@ final class Failures {
     return cause;
   }
 
-  /** Whether a stage of the client below failed for this reason. */
+  /** Returns whether a low-level stage failed with the given error code. */
   static boolean isFor(io.capstan.error.Failure reason, Throwable thrown) {
     return cause(thrown) instanceof io.capstan.error.CapstanException failure
         && failure.failure() == reason;
   }
 
-  /** The same for the calling thread to throw, with its own stack. */
+  /**
+   * Returns the exception to throw on the calling thread. This library's exceptions get that
+   * thread's stack trace.
+   */
   static RuntimeException here(Throwable cause) {
     if (cause instanceof CapstanException failure) {
       return failure.here();
@@ -86,13 +93,13 @@ final class Failures {
     if (cause instanceof CodecException failure) {
       return new CodecException(String.valueOf(failure.getMessage()), failure);
     }
-    if (cause instanceof RuntimeException failure) { // of a codec or a function of the caller's
+    if (cause instanceof RuntimeException failure) { // thrown by a codec or an application callback
       return failure;
     }
     return new IllegalStateException("the client failed; this is a bug", cause);
   }
 
-  /** A key in a message: text stays on its line, and short. */
+  /** Formats a key for a message, escaping control characters and truncating long keys. */
   static String printed(Object key) {
     String text = key instanceof byte[] bytes ? HexFormat.of().formatHex(bytes) : key.toString();
     StringBuilder line = new StringBuilder();

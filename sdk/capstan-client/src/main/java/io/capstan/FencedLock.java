@@ -6,8 +6,8 @@ import java.time.temporal.ChronoUnit;
 import java.util.Optional;
 
 /**
- * A lock across processes, which is given in the order of the requests. It is not reentrant: a
- * thread that asks twice waits for itself.
+ * A fair distributed lock with fencing tokens. It is not reentrant: a thread that acquires it twice
+ * deadlocks.
  *
  * <pre>{@code
  * try (Hold hold = keyspace.lock("billing", Duration.ofSeconds(10)).acquire()) {
@@ -27,19 +27,21 @@ public final class FencedLock {
   }
 
   /**
-   * Waits for the lock, however long others hold it.
+   * Blocks, without a time limit, until the lock is acquired. Close the returned hold to release
+   * it.
    *
-   * @throws UnavailableException when the cluster is lost meanwhile; ask again
+   * @throws UnavailableException if the cluster becomes unreachable while waiting; the call can be
+   *     retried
    */
   public Hold acquire() {
     return tryAcquire(ChronoUnit.FOREVER.getDuration()).orElseThrow();
   }
 
   /**
-   * The same for a time.
+   * Blocks until the lock is acquired or {@code wait} elapses.
    *
-   * @param wait zero: only if it is free
-   * @return empty: others hold it, or came first
+   * @param wait how long to wait; zero acquires the lock only if it is free
+   * @return the hold, or empty if the wait timed out
    */
   public Optional<Hold> tryAcquire(Duration wait) {
     return Hold.await(recipe, ByteString.EMPTY, ttl, wait);

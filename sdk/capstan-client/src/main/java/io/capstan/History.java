@@ -12,9 +12,9 @@ import java.util.concurrent.CompletionStage;
 import java.util.function.Function;
 
 /**
- * What a keyspace with history has beside its rows: revisions, transactions and leases. Each
- * belongs to one shard, which a key names. With several shards, keys that belong together need the
- * same {@code {tag}}, in a keyspace with hash tags.
+ * The revisions, transactions and leases of a keyspace with history. Each belongs to a single
+ * shard, which methods identify by one of its keys. If there are several shards, create the
+ * keyspace with hash tags and give related keys the same {@code {tag}}.
  *
  * <p>Thread safety: immutable.
  */
@@ -25,22 +25,25 @@ public final class History<K, V> {
     this.keyspace = keyspace;
   }
 
-  /** The latest revision of the shard that a key lies in. */
+  /** Returns the latest revision of the shard that contains {@code key}. */
   public long revision(K key) {
     return read("revision", key, false, ShardHistory::revisions).getRevision();
   }
 
-  /** A row as it is now. */
+  /** Returns the current state of a row, or empty if it does not exist. */
   public Optional<Revision<K, V>> get(K key) {
     return rows(key, false, Range.newBuilder()).stream().findFirst();
   }
 
-  /** A row as it was after a revision. */
+  /** Returns a row as of {@code revision}, or empty if it did not exist then. */
   public Optional<Revision<K, V>> get(K key, long revision) {
     return rows(key, false, Range.newBuilder().setRevision(revision)).stream().findFirst();
   }
 
-  /** The rows with a prefix as they were after a revision, all in memory and in key order. */
+  /**
+   * Returns the rows with the given prefix as of {@code revision}, in key order. All of them are
+   * loaded into memory.
+   */
   public List<Revision<K, V>> scan(K prefix, long revision) {
     return rows(prefix, true, Range.newBuilder().setRevision(revision));
   }
@@ -58,22 +61,24 @@ public final class History<K, V> {
     return rows.stream().map(row -> Revision.of(row, keyspace)).toList();
   }
 
-  /** Comparisons, and writes that depend on them, as one revision. */
+  /** Returns an empty transaction, whose writes are applied atomically as one revision. */
   public Transaction<K, V> transaction() {
     return new Transaction<>(keyspace);
   }
 
   /**
-   * Makes a lease for rows of the shard that a key lies in, and keeps it alive until it is closed.
+   * Creates a lease for rows in the shard that contains {@code key}, and renews it until it is
+   * closed.
    *
-   * @param ttl how long it lasts when this process stops or is cut off
+   * @param ttl how long the lease survives if this process stops or is partitioned; at least one
+   *     second
    */
   public Lease lease(K key, Duration ttl) {
     Call.checkMayBlock();
     return Lease.keptAlive(keyspace.caller(), key, shard(keyspace.caller(), key, false), ttl);
   }
 
-  /** Forgets what was before a revision, in the shard that a key lies in. */
+  /** Discards the history before {@code revision} in the shard that contains {@code key}. */
   public void compact(K key, long revision) {
     Call.checkMayBlock();
     Call.await(

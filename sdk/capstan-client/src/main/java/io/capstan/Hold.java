@@ -11,13 +11,13 @@ import java.util.concurrent.TimeUnit;
 import java.util.concurrent.TimeoutException;
 
 /**
- * A lock that is held, or an election that was won, for as long as a {@link Lease} lives.
+ * Ownership of a lock, or leadership of an election, that lasts as long as its {@link Lease}.
  *
- * <p>The lease can end while this process is paused or cut off, and then another one holds before
- * this one knows. So send {@link #token} with every write to what is protected, and have that
- * refuse a lower token than it has seen.
+ * <p>The lease can expire while this process is paused or partitioned, so another process may take
+ * over before this one notices. Send {@link #token} with every write to the protected resource, and
+ * make the resource reject tokens lower than the highest it has seen.
  *
- * <p>Thread safety: safe for use by several threads.
+ * <p>Thread safety: safe for concurrent use.
  */
 public final class Hold implements AutoCloseable {
   private final Lease lease;
@@ -28,7 +28,7 @@ public final class Hold implements AutoCloseable {
     this.token = token;
   }
 
-  /** Joins those who wait, and waits to be first; empty: the time is over. */
+  /** Joins the wait queue and blocks until this waiter is first. Returns empty on timeout. */
   static Optional<Hold> await(Recipe recipe, ByteString value, Duration ttl, Duration wait) {
     Call.checkMayBlock();
     long endNanos = Recipe.endOf(wait);
@@ -45,7 +45,7 @@ public final class Hold implements AutoCloseable {
       return hold;
     } finally {
       if (hold.isEmpty()) {
-        lease.close(); // and with it goes the row
+        lease.close(); // also deletes this waiter's row
       }
     }
   }
@@ -56,7 +56,7 @@ public final class Hold implements AutoCloseable {
     CompletableFuture<WaitQueue.Members> turn =
         queue.awaitTurn(lease.id(), value, () -> looked.complete(true));
     lease.onEnd(() -> turn.completeExceptionally(leaseEnded()));
-    var unused = // however short the wait, a lock that is free is taken
+    var unused = // start the timeout after the first check, so that a free lock is always acquired
         looked.thenRun(
             () -> turn.orTimeout(endNanos - Ticker.system().nanos(), TimeUnit.NANOSECONDS));
     return Recipe.repeatable(turn)
@@ -77,22 +77,28 @@ public final class Hold implements AutoCloseable {
         io.capstan.error.Failure.UNAVAILABLE, "the lease could not be kept alive while it waited");
   }
 
-  /** The fencing token: higher than that of everybody who held before. */
+  /** Returns the fencing token, which is higher than that of every previous holder. */
   public long token() {
     return token;
   }
 
-  /** False: the lease has ended, or may have; stop what the hold was for. */
+  /**
+   * Returns false once the lease has ended or may have ended. Stop using the protected resource
+   * then.
+   */
   public boolean isHeld() {
     return lease.isAlive();
   }
 
-  /** Completes when {@link #isHeld} turns false, on a thread that may block. */
+  /** Returns a stage that completes when {@link #isHeld} becomes false. Its callbacks may block. */
   public CompletionStage<Void> ended() {
     return lease.ended();
   }
 
-  /** Lets the next one hold; after the lease's time when the cluster cannot be told. */
+  /**
+   * Releases the lock or leadership. If the cluster is unreachable, the release takes effect when
+   * the lease expires.
+   */
   @Override
   public void close() {
     lease.close();

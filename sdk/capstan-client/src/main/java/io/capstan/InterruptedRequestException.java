@@ -3,8 +3,9 @@ package io.capstan;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The thread was interrupted while it waited; it stays interrupted. The request goes on: a write
- * may happen, and {@link #pendingWrite} tells whether it did.
+ * Thrown if a thread is interrupted while waiting for a request. The thread's interrupt status
+ * remains set. The request is not canceled, so a write may still be applied; use {@link
+ * #pendingWrite} to learn its outcome.
  */
 public final class InterruptedRequestException extends CapstanException {
   private static final long serialVersionUID = 1;

@@ -10,7 +10,7 @@ import com.fasterxml.jackson.databind.json.JsonMapper;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 
-/** Values as JSON, by Jackson. */
+/** A codec that stores values as JSON, using Jackson. */
 public final class JsonCodec<T> implements Codec<T> {
   private final ObjectReader reader;
   private final ObjectWriter writer;
@@ -20,17 +20,20 @@ public final class JsonCodec<T> implements Codec<T> {
     this.writer = mapper.writerFor(type);
   }
 
-  /** By a mapper with every module that the class path has. */
+  /**
+   * Returns a codec whose mapper registers every Jackson module on the class path and ignores
+   * unknown fields.
+   */
   public static <T> JsonCodec<T> of(Class<T> type) {
     return of(type, SharedMapper.MAPPER);
   }
 
-  /** By a mapper of your own, such as the one of your web framework. */
+  /** Returns a codec that uses the given mapper, such as that of your web framework. */
   public static <T> JsonCodec<T> of(Class<T> type, ObjectMapper mapper) {
     return new JsonCodec<>(mapper, mapper.constructType(type));
   }
 
-  /** For types with parameters, such as {@code new TypeReference<List<Order>>() {}}. */
+  /** Returns a codec for a generic type, such as {@code new TypeReference<List<Order>>() {}}. */
   public static <T> JsonCodec<T> of(TypeReference<T> type) {
     return of(type, SharedMapper.MAPPER);
   }

@@ -17,18 +17,25 @@ import java.util.stream.Stream;
 import java.util.stream.StreamSupport;
 
 /**
- * One keyspace: a map from keys to values that a cluster holds.
+ * A distributed map from keys to values, with blocking operations.
  *
- * <p>Every request ends by the client's deadline, or by that of {@link #within}; until then it is
- * retried wherever that is safe. Calls about many rows make several requests. What was not served
- * is thrown as one of the classes of {@link CapstanException}, which say whether a write may have
- * happened.
+ * <p>Every request completes by the client's deadline, or by the one set with {@link #within}, and
+ * is retried until then whenever that is safe. Multi-row operations send several requests. A failed
+ * request throws one of these subclasses of {@link CapstanException}:
  *
- * <p>Conditional and atomic verbs ({@link #putIfAbsent}, {@link #replace}, {@link #update}, {@link
- * #increment} and their like) are for STRONG keyspaces; an EVENTUAL one refuses them.
+ * <ul>
+ *   <li>{@link RefusedException}: the request had no effect, and retrying will not help.
+ *   <li>{@link UnavailableException}: the request had no effect, and can be retried.
+ *   <li>{@link OutcomeUnknownException}: the write may or may not have been applied.
+ *   <li>{@link InterruptedRequestException}: the thread was interrupted, and the request continues.
+ *   <li>{@link ClientClosedException}: the client was closed, and the request had no effect.
+ * </ul>
  *
- * <p>Thread safety: immutable. Where callbacks of {@link #async} run on the client's own threads, a
- * blocking call there is refused.
+ * <p>Conditional and atomic operations, such as {@link #putIfAbsent}, {@link #replace}, {@link
+ * #update} and {@link #increment}, require a STRONG keyspace. An EVENTUAL keyspace rejects them.
+ *
+ * <p>Thread safety: immutable. A blocking call throws {@link IllegalStateException} on a client
+ * thread, which is where callbacks of {@link #async} run by default.
  */
 public final class Keyspace<K, V> {
   private final AsyncKeyspace<K, V> async;
@@ -37,7 +44,10 @@ public final class Keyspace<K, V> {
     this.async = async;
   }
 
-  /** Asked for before each request: where it may not wait, none is sent. */
+  /**
+   * Returns the asynchronous keyspace after checking that this thread may block, so that nothing is
+   * sent otherwise.
+   */
   private AsyncKeyspace<K, V> blocking() {
     Call.checkMayBlock();
     return async;
@@ -47,106 +57,123 @@ public final class Keyspace<K, V> {
     return async.name();
   }
 
-  /** The same keyspace without blocking. */
+  /** Returns a non-blocking view of this keyspace. */
   public AsyncKeyspace<K, V> async() {
     return async;
   }
 
-  /** Reads of this level instead of the keyspace's own. */
+  /** Returns a view that reads at {@code level} instead of the keyspace's default level. */
   public Keyspace<K, V> at(Level level) {
     return new Keyspace<>(async.at(level));
   }
 
-  /** Requests of this deadline instead of the client's. */
+  /** Returns a view whose requests use {@code deadline} instead of the client's deadline. */
   public Keyspace<K, V> within(Duration deadline) {
     return new Keyspace<>(async.within(deadline));
   }
 
-  /** Requests that wait for so many replicas; for EVENTUAL keyspaces. */
+  /** Returns a view whose requests wait for {@code quorum} replicas. EVENTUAL keyspaces only. */
   public Keyspace<K, V> waitingFor(Quorum quorum) {
     return new Keyspace<>(async.waitingFor(quorum));
   }
 
-  /** Requests of this session instead of the client's own. */
+  /**
+   * Returns a view whose requests belong to {@code session} instead of the client's default
+   * session.
+   */
   public Keyspace<K, V> in(Session session) {
     return new Keyspace<>(async.in(session));
   }
 
-  /** Requests whose answers say what was guaranteed; the consumer must be quick. */
+  /**
+   * Returns a view that passes the {@link Receipt} of each response to {@code consumer}, which must
+   * be fast.
+   */
   public Keyspace<K, V> receipts(Consumer<Receipt> consumer) {
     return new Keyspace<>(async.receipts(consumer));
   }
 
-  /** Scans that begin with the last key; of a keyspace that is reversed, with the first again. */
+  /** Returns a view that scans in the opposite order. Reversing twice restores ascending order. */
   public Keyspace<K, V> reversed() {
     return new Keyspace<>(async.reversed());
   }
 
   /**
-   * The same keyspace by the values that its writers did not know of each other; for one that keeps
+   * Returns a view that preserves concurrent writes of a key. Requires a keyspace that keeps
    * siblings.
    *
-   * @param resolver makes one value of several
+   * @param resolver merges concurrent values into one
    */
   public Siblings<K, V> siblings(Resolver<V> resolver) {
     return async.siblings(resolver);
   }
 
-  /** Sets of these values, for a keyspace that keeps siblings. */
+  /**
+   * Returns a view that maps each key to a CRDT set of values. Requires a keyspace that keeps
+   * siblings.
+   */
   public Sets<K, V> sets() {
     return async.sets();
   }
 
-  /** Maps with these values, for a keyspace that keeps siblings. */
+  /**
+   * Returns a view that maps each key to a CRDT map of fields to values. Requires a keyspace that
+   * keeps siblings.
+   */
   public <F> Maps<K, F, V> maps(Codec<F> fields) {
     return async.maps(fields);
   }
 
-  /** The changes of all keys, in a keyspace with history or an EVENTUAL one. */
+  /** Returns a watch of all keys. Requires a keyspace with history or an EVENTUAL keyspace. */
   public Watch<K, V> watch() {
     return async.watch();
   }
 
-  /** The changes of one key. */
+  /** Returns a watch of one key. */
   public Watch<K, V> watch(K key) {
     return async.watch(key);
   }
 
-  /** The changes of the keys that begin with this one's bytes. */
+  /** Returns a watch of the keys that start with the encoded {@code prefix}. */
   public Watch<K, V> watchPrefix(K prefix) {
     return async.watchPrefix(prefix);
   }
 
-  /** Revisions, transactions and leases, for a keyspace with history. */
+  /** Returns access to revisions, transactions and leases. Requires a keyspace with history. */
   public History<K, V> history() {
     return new History<>(async);
   }
 
   /**
-   * A lock, in a keyspace with history.
+   * Returns the named distributed lock. Requires a keyspace with history.
    *
-   * @param ttl how long a holder that has stopped, or is cut off, keeps it
+   * @param ttl how long a crashed or partitioned holder keeps the lock
    */
   public FencedLock lock(String name, Duration ttl) {
     return new FencedLock(async.caller(), name, ttl);
   }
 
   /**
-   * An election whose candidates have these values, in a keyspace with history.
+   * Returns the named leader election, whose candidates publish values of this keyspace's type.
+   * Requires a keyspace with history.
    *
-   * @param ttl how long a leader that has stopped, or is cut off, stays in office
+   * @param ttl how long a crashed or partitioned leader remains the leader
    */
   public Election<V> election(String name, Duration ttl) {
     return new Election<>(async, name, ttl);
   }
 
-  /** A queue of these values, in a keyspace with history. */
+  /**
+   * Returns the named work queue, whose items are values of this keyspace's type. Requires a
+   * keyspace with history.
+   */
   public WorkQueue<V> queue(String name) {
     return new WorkQueue<>(async, name);
   }
 
   /**
-   * A limit of so many permits in a period, all of which may be taken at once; STRONG keyspaces.
+   * Returns the named rate limiter, which allows {@code permits} per {@code period}, possibly in
+   * one burst. Requires a STRONG keyspace.
    */
   public RateLimiter rateLimiter(String name, int permits, Duration period) {
     return new RateLimiter(async, name, permits, period, Clocks.system());
@@ -156,7 +183,9 @@ public final class Keyspace<K, V> {
     return Call.await(blocking().get(key));
   }
 
-  /** The value with its version, for {@link #replace}. */
+  /**
+   * Returns the row with its version, for use with {@link #replace}, or empty if it does not exist.
+   */
   public Optional<Entry<K, V>> entry(K key) {
     return Call.await(blocking().entry(key));
   }
@@ -165,19 +194,24 @@ public final class Keyspace<K, V> {
     return Call.await(blocking().exists(key));
   }
 
-  /** The rows that there are, in the order of the keys given; not a consistent snapshot. */
+  /**
+   * Returns the values of the keys that exist, in the order of {@code keys}. The result is not a
+   * consistent snapshot.
+   */
   public Map<K, V> getAll(Collection<K> keys) {
     return Call.await(blocking().getAll(keys));
   }
 
   /**
-   * Reads through a cache: when there is no row, loads the value and puts it.
+   * Returns the value of {@code key}, first loading and storing it if the row does not exist.
    *
-   * <p>Several callers may load at once, and the last of them to write wins; a loaded value may
-   * replace one that was put meanwhile. So set a TTL, and delete what is outdated. When the value
-   * cannot be put, it is returned all the same.
+   * <p>This is not atomic. Several callers may load at once, the last write wins, and a loaded
+   * value may overwrite a concurrent put. Set a TTL and delete outdated rows to limit staleness.
+   * The loaded value is returned even if the put fails with {@link UnavailableException} or {@link
+   * OutcomeUnknownException}.
    *
-   * @param ttl how long the row lives; zero: for ever
+   * @param ttl the time to live, or zero for no expiration
+   * @throws NullPointerException if {@code loader} returns null
    */
   public V getOrLoad(K key, Function<? super K, ? extends V> loader, Duration ttl) {
     Optional<V> cached = get(key);
@@ -188,160 +222,175 @@ public final class Keyspace<K, V> {
     try {
       put(key, loaded, ttl);
     } catch (UnavailableException | OutcomeUnknownException notCached) {
-      // The next caller loads it again.
+      // The next caller loads the value again.
     }
     return loaded;
   }
 
-  /** Writes unconditionally. */
+  /**
+   * Writes a value that does not expire, replacing any existing one, and returns the new version.
+   */
   public Version put(K key, V value) {
     return put(key, value, Duration.ZERO);
   }
 
   /**
-   * Writes unconditionally.
+   * Writes a value, replacing any existing one, and returns the new version.
    *
-   * @param ttl how long the row lives; zero: for ever
+   * @param ttl the time to live, or zero for no expiration
    */
   public Version put(K key, V value, Duration ttl) {
     return Call.await(blocking().put(key, value, ttl));
   }
 
-  /** Puts each row by itself; they may be of any shards. */
+  /** Like {@link #putAll(Map, Duration)}, but the rows do not expire. */
   public PutAllResult<K> putAll(Map<K, V> rows) {
     return putAll(rows, Duration.ZERO);
   }
 
   /**
-   * Puts each row by itself; they may be of any shards. While the cluster cannot be reached, the
-   * rest is not tried.
+   * Writes each row independently, so the rows may be in different shards and some may fail while
+   * others succeed. If the cluster is unavailable, the remaining rows are reported as failed
+   * without being sent.
    *
-   * @param ttl how long the rows live; zero: for ever
+   * @param ttl the time to live, or zero for no expiration
+   * @return the version or the failure of each row
    */
   public PutAllResult<K> putAll(Map<K, V> rows, Duration ttl) {
     return Call.await(blocking().putAll(rows, ttl));
   }
 
-  /** Writes only when there is no row. */
+  /** Writes a value only if the row does not exist. */
   public Conditional<V> putIfAbsent(K key, V value) {
     return putIfAbsent(key, value, Duration.ZERO);
   }
 
   /**
-   * Writes only when there is no row.
+   * Writes a value only if the row does not exist.
    *
-   * @param ttl how long the row that was written lives; zero: for ever
+   * @param ttl the time to live, or zero for no expiration
    */
   public Conditional<V> putIfAbsent(K key, V value, Duration ttl) {
     return Call.await(blocking().putIfAbsent(key, value, ttl));
   }
 
-  /** Writes only when there is a row. */
+  /** Writes a value only if the row exists. */
   public Conditional<V> putIfPresent(K key, V value) {
     return putIfPresent(key, value, Duration.ZERO);
   }
 
   /**
-   * Writes only when there is a row.
+   * Writes a value only if the row exists.
    *
-   * @param ttl how long the row that was written lives; zero: for ever
+   * @param ttl the time to live, or zero for no expiration
    */
   public Conditional<V> putIfPresent(K key, V value, Duration ttl) {
     return Call.await(blocking().putIfPresent(key, value, ttl));
   }
 
-  /** Writes only when the row has this value; the codec's bytes are compared. */
+  /**
+   * Writes a value only if the row has the {@code expected} value. Values are compared by their
+   * encoded bytes.
+   */
   public Conditional<V> replaceValue(K key, V expected, V value) {
     return replaceValue(key, expected, value, Duration.ZERO);
   }
 
   /**
-   * Writes only when the row has this value; the codec's bytes are compared.
+   * Writes a value only if the row has the {@code expected} value. Values are compared by their
+   * encoded bytes.
    *
-   * @param ttl how long the row that was written lives; zero: for ever
+   * @param ttl the time to live, or zero for no expiration
    */
   public Conditional<V> replaceValue(K key, V expected, V value, Duration ttl) {
     return Call.await(blocking().replaceValue(key, expected, value, ttl));
   }
 
-  /** Writes only when the row is in this version. */
+  /** Writes a value only if the row has the {@code expected} version. */
   public Conditional<V> replace(K key, Version expected, V value) {
     return replace(key, expected, value, Duration.ZERO);
   }
 
   /**
-   * Writes only when the row is in this version.
+   * Writes a value only if the row has the {@code expected} version.
    *
-   * @param ttl how long the row that was written lives; zero: for ever
+   * @param ttl the time to live, or zero for no expiration
    */
   public Conditional<V> replace(K key, Version expected, V value, Duration ttl) {
     return Call.await(blocking().replace(key, expected, value, ttl));
   }
 
   /**
-   * Atomically replaces the value with the function's result, or deletes the row when that is
-   * empty. The row keeps its TTL.
+   * Atomically replaces the value with the result of {@code change}, or deletes the row if the
+   * result is empty. The row keeps its TTL.
    *
-   * @param change runs on the calling thread; again when another writer came first
-   * @return the new value
+   * @param change computes the new value from the current one. It runs on the calling thread, and
+   *     runs again after each conflict with a concurrent write.
+   * @return the new value, or empty if there is none
+   * @throws UnavailableException if conflicts persist until the deadline or the cluster is
+   *     unavailable; the row was not changed
    */
   public Optional<V> update(K key, Function<Optional<V>, Optional<V>> change) {
     WaitingThread here = new WaitingThread();
     return here.await(blocking().updateCall(key, change, here));
   }
 
-  /** Writes, and returns the value that was there. */
+  /** Atomically writes a value and returns the previous one, if any. */
   public Optional<V> getAndSet(K key, V value) {
     return getAndSet(key, value, Duration.ZERO);
   }
 
   /**
-   * Writes, and returns the value that was there.
+   * Atomically writes a value and returns the previous one, if any.
    *
-   * @param ttl how long the row lives; zero: for ever
+   * @param ttl the time to live, or zero for no expiration
    */
   public Optional<V> getAndSet(K key, V value, Duration ttl) {
     return Call.await(blocking().getAndSet(key, value, ttl));
   }
 
-  /** Whether there was a row. */
+  /** Deletes a row and returns whether it existed. */
   public boolean delete(K key) {
     return Call.await(blocking().delete(key));
   }
 
-  /** Deletes only when the row is in this version. */
+  /** Deletes a row only if it has the {@code expected} version. */
   public Conditional<V> delete(K key, Version expected) {
     return Call.await(blocking().delete(key, expected));
   }
 
-  /** Deletes only when the row has this value; the codec's bytes are compared. */
+  /**
+   * Deletes a row only if it has the {@code expected} value. Values are compared by their encoded
+   * bytes.
+   */
   public Conditional<V> deleteValue(K key, V expected) {
     return Call.await(blocking().deleteValue(key, expected));
   }
 
-  /** Deletes, and returns the value that was there. */
+  /** Atomically deletes a row and returns its previous value, if any. */
   public Optional<V> getAndDelete(K key) {
     return Call.await(blocking().getAndDelete(key));
   }
 
   /**
-   * Deletes the rows whose keys begin with this one's bytes, up to a thousand at once: when it
-   * fails, some may be gone. An EVENTUAL keyspace deletes row by row what a read of this keyspace's
-   * level sees; {@link #at} names another.
+   * Deletes the rows whose encoded keys start with the encoded {@code prefix}.
    *
-   * @param prefix not empty: dropping the keyspace is quicker
-   * @return how many there were
+   * <p>This is not atomic: rows are deleted up to 1,000 at a time, so a failure may leave the range
+   * partly deleted. An EVENTUAL keyspace deletes, one by one, the rows visible at this view's
+   * consistency level; use {@link #at} to change the level.
+   *
+   * @param prefix a non-empty prefix; to delete all rows, drop the keyspace, which is faster
+   * @return the number of rows deleted
    */
   public long deletePrefix(K prefix) {
     return Call.await(blocking().deletePrefix(prefix));
   }
 
   /**
-   * Deletes the rows of a range in the same way.
+   * Deletes the rows from {@code start}, inclusive, to {@code end}, exclusive, with the same
+   * guarantees as {@link #deletePrefix}.
    *
-   * @param start first key to be deleted
-   * @param end first key that stays
-   * @return how many there were
+   * @return the number of rows deleted
    */
   public long deleteRange(K start, K end) {
     return Call.await(blocking().deleteRange(start, end));
@@ -350,61 +399,60 @@ public final class Keyspace<K, V> {
   /**
    * Resets a row's TTL. The row gets a new version.
    *
-   * @param ttl how long it lives from now on; zero: for ever
-   * @return whether there is a row
+   * @param ttl the time to live from now, or zero for no expiration
+   * @return whether the row exists
    */
   public boolean touch(K key, Duration ttl) {
     return Call.await(blocking().touch(key, ttl));
   }
 
   /**
-   * Lets a row live for ever. The row gets a new version.
+   * Removes a row's TTL. The row gets a new version.
    *
-   * @return whether there is a row
+   * @return whether the row exists
    */
   public boolean persist(K key) {
     return touch(key, Duration.ZERO);
   }
 
   /**
-   * Adds to a number that is kept as decimal text, 0 when there is no row.
+   * Atomically adds {@code delta} to a number stored as decimal text. A missing row counts as 0.
    *
-   * @return the sum
+   * @return the new value
+   * @throws RefusedException if the row is not a number or the sum overflows
    */
   public long increment(K key, long delta) {
     return increment(key, delta, Duration.ZERO);
   }
 
   /**
-   * The same for a counter that expires.
+   * Like {@link #increment(Object, long)}, but for a counter that expires.
    *
-   * @param ttl of a number that was not there, from this increment on; others keep theirs
+   * @param ttl the time to live if this call creates the row; an existing row keeps its TTL
    */
   public long increment(K key, long delta, Duration ttl) {
     return Call.await(blocking().increment(key, delta, ttl));
   }
 
-  /** Several writes that happen together, or not at all. */
+  /** Returns an empty batch of writes to be applied atomically. */
   public Batch<K, V> batch() {
     return async.batch();
   }
 
-  /** All rows, in the order of their keys' bytes; they are fetched as the stream gets to them. */
+  /**
+   * Returns all rows in the order of their encoded keys. Pages are fetched lazily, so the stream is
+   * not a consistent snapshot.
+   */
   public Stream<Entry<K, V>> scan() {
     return stream(async.scan());
   }
 
-  /** The rows whose keys begin with this one's bytes. */
+  /** Returns the rows whose encoded keys start with the encoded {@code prefix}. */
   public Stream<Entry<K, V>> scan(K prefix) {
     return stream(async.scan(prefix));
   }
 
-  /**
-   * The rows of a range.
-   *
-   * @param start first key wanted
-   * @param end first key no longer wanted
-   */
+  /** Returns the rows from {@code start}, inclusive, to {@code end}, exclusive. */
   public Stream<Entry<K, V>> scan(K start, K end) {
     return stream(async.scan(start, end));
   }

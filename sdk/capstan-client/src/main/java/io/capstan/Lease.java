@@ -10,14 +10,14 @@ import java.util.concurrent.CompletionStage;
 import java.util.concurrent.TimeUnit;
 
 /**
- * A lease that this process keeps alive. Its rows are deleted when it is closed, or when the
- * cluster has not heard of it for its time to live.
+ * A lease that this process renews automatically. Its rows are deleted when it is closed, or when
+ * the cluster receives no renewal within the TTL.
  *
- * <p>The time is counted here from when a renewal was sent, so this process gives the lease up no
- * later than the cluster does, unless a node's clock jumps ahead. It can still end between {@link
- * #isAlive} and the next statement.
+ * <p>The client measures the TTL from the time a renewal was sent, so it considers the lease
+ * expired no later than the cluster does, unless a node's clock jumps ahead. The lease can still
+ * expire right after {@link #isAlive} returns true.
  *
- * <p>Thread safety: safe for use by several threads.
+ * <p>Thread safety: safe for concurrent use.
  */
 public final class Lease implements AutoCloseable {
   private static final Duration TTL_MIN = Duration.ofSeconds(1);
@@ -39,9 +39,9 @@ public final class Lease implements AutoCloseable {
   }
 
   /**
-   * Makes one, and waits for that.
+   * Blocks until a lease is granted, and starts renewing it.
    *
-   * @param name for messages
+   * @param name identifies the request in messages
    */
   static Lease keptAlive(
       Caller caller, Object name, CompletionStage<ShardHistory> shard, Duration ttl) {
@@ -65,7 +65,10 @@ public final class Lease implements AutoCloseable {
         .thenApply(granted -> new Lease(shard, granted.getLease().getLease().getId(), ttl, sent));
   }
 
-  /** For writes that are never sent again: whatever they leave goes with a lease. */
+  /**
+   * Releases the request id of a write that ends with an unknown outcome. For writes that are never
+   * retried, such as those whose rows expire with a lease.
+   */
   static <T> CompletionStage<T> forgetting(CompletionStage<T> write) {
     return write.whenComplete(
         (done, failure) -> {
@@ -75,12 +78,15 @@ public final class Lease implements AutoCloseable {
         });
   }
 
-  /** As rows have it in {@link Revision#lease}. */
+  /** Returns the lease id, as reported by {@link Revision#lease}. */
   public long id() {
     return id;
   }
 
-  /** False: it has ended, or may have. It never comes back. */
+  /**
+   * Returns false once the lease has ended or may have ended. It never returns true again after
+   * that.
+   */
   public boolean isAlive() {
     if (ticker.nanos() - endNanos >= 0) {
       ended.complete(true);
@@ -88,12 +94,14 @@ public final class Lease implements AutoCloseable {
     return !ended.isDone();
   }
 
-  /** Completes when {@link #isAlive} turns false, on a thread that may block. */
+  /**
+   * Returns a stage that completes when {@link #isAlive} becomes false. Its callbacks may block.
+   */
   public CompletionStage<Void> ended() {
     return ended.thenRunAsync(() -> {}, task -> Threads.start("capstan-lease-ended", task));
   }
 
-  /** Runs a quick task when it ends. */
+  /** Runs {@code task}, which must be fast, when the lease ends. */
   void onEnd(Runnable task) {
     var unused = ended.thenRun(task);
   }
@@ -132,13 +140,16 @@ public final class Lease implements AutoCloseable {
     }
   }
 
-  /** Not on the common pool, which the application may keep busy. */
+  /** Schedules a task without using the common pool, which the application may saturate. */
   private static void after(long nanos, Runnable quickTask) {
     CompletableFuture.delayedExecutor(nanos, TimeUnit.NANOSECONDS, Runnable::run)
         .execute(quickTask);
   }
 
-  /** Ends it, and deletes its rows. When the cluster cannot be told, they go after its time. */
+  /**
+   * Revokes the lease and deletes its rows. If the cluster is unreachable, the rows are deleted
+   * when the lease expires.
+   */
   @Override
   public void close() {
     ended.complete(true);

@@ -2,15 +2,15 @@ package io.capstan;
 
 import java.time.Duration;
 
-/** How fresh a read must be. */
+/** The consistency level of a read. */
 public final class Level {
-  /** Linearizable: it sees every write that ended before it began. */
+  /** Linearizable: the read sees every write that completed before it started. */
   public static final Level STRONG = new Level(io.capstan.client.Level.STRONG);
 
-  /** Never older than what its session has seen or written. */
+  /** The read is at least as recent as everything its {@link Session} has read or written. */
   public static final Level SESSION = new Level(io.capstan.client.Level.SESSION);
 
-  /** Whatever a live replica has. */
+  /** The read returns the state of any available replica, which may be stale. */
   public static final Level EVENTUAL = new Level(io.capstan.client.Level.EVENTUAL);
 
   private final io.capstan.client.Level level;
@@ -19,7 +19,11 @@ public final class Level {
     this.level = level;
   }
 
-  /** Never staler than this; at least 1 ms. */
+  /**
+   * Returns a level whose reads are stale by at most {@code staleness}.
+   *
+   * @throws IllegalArgumentException if {@code staleness} is under 1 ms or over about 24 days
+   */
   public static Level bounded(Duration staleness) {
     return new Level(io.capstan.client.Level.bounded(staleness));
   }

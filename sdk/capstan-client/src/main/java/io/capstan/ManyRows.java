@@ -13,20 +13,17 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 import java.util.function.BiFunction;
 
-/**
- * Requests about many rows, made of requests about a few: so many at a time, each with the deadline
- * of a request.
- */
+/** Multi-row operations, split into chunks of limited size. Each request has its own deadline. */
 final class ManyRows {
   private static final int AT_A_TIME = Limits.BATCH_OPERATIONS_MAX;
 
   private ManyRows() {}
 
-  /** A row as it is sent. */
+  /** An encoded row. */
   @SuppressWarnings("ArrayRecordComponent") // never compared
   record Bytes(byte[] key, byte[] value) {}
 
-  /** The rows that there are, in the order of the keys given. */
+  /** Returns the values of the keys that exist, in the order of {@code wanted}. */
   static <K, V> CompletionStage<Map<K, V>> get(
       Caller caller, Collection<K> wanted, Codec<K> codec, BiFunction<K, Value, V> decode) {
     List<K> keys = List.copyOf(wanted);
@@ -57,7 +54,7 @@ final class ManyRows {
             });
   }
 
-  /** Halved when the rows are too large for one answer. */
+  /** Reads one chunk, splitting it in half if its rows do not fit in one response. */
   private static CompletionStage<List<Optional<Value>>> part(Caller caller, List<byte[]> keys) {
     return caller
         .keyspace()
@@ -83,9 +80,10 @@ final class ManyRows {
   }
 
   /**
-   * Puts each row by itself. When none of a part can be written, the rest is not tried.
+   * Writes each row independently. If every write of a chunk fails as unavailable, the remaining
+   * chunks are not sent.
    *
-   * @param put fails with a {@link CapstanException}
+   * @param put writes one row, and fails with a {@link CapstanException}
    */
   static <K, V> CompletionStage<PutAllResult<K>> put(
       Map<K, V> rows,
@@ -122,7 +120,7 @@ final class ManyRows {
             });
   }
 
-  /** Takes all steps of a deletion; answers with how many rows there were. */
+  /** Runs a range deletion to completion and returns the number of rows deleted. */
   static CompletionStage<Long> delete(Caller caller, RangeDeletion deletion) {
     return deletion
         .nextStep()

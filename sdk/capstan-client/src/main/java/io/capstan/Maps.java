@@ -8,9 +8,9 @@ import java.util.Objects;
 import java.util.Optional;
 
 /**
- * Maps whose fields are written one by one, on any side of a partition. What is put into a field
- * that another client removes at the same time stays; of two puts of one field that do not know of
- * each other, the later one holds.
+ * CRDT maps (observed-remove maps) whose fields can be written individually on any side of a
+ * network partition. A put wins over a concurrent removal of the same field. Among concurrent puts,
+ * the last writer wins.
  *
  * <p>Thread safety: immutable.
  */
@@ -25,7 +25,7 @@ public final class Maps<K, F, V> {
     this.fields = fields;
   }
 
-  /** The fields, in the order of their bytes. */
+  /** Returns all fields of a map, ordered by their encoded names. */
   public Map<F, V> get(K key) {
     Call.checkMayBlock();
     return Call.await(
@@ -66,9 +66,9 @@ public final class Maps<K, F, V> {
   }
 
   /**
-   * Puts one field.
+   * Writes one field.
    *
-   * @param ttl how long the field lives; zero: for ever
+   * @param ttl the field's time to live, or zero for no expiration
    */
   public void put(K key, F field, V value, Duration ttl) {
     Call.checkMayBlock();
@@ -81,7 +81,7 @@ public final class Maps<K, F, V> {
                     .put(rows.key(key), field(field), rows.value(value), ttl)));
   }
 
-  /** Whether the field was there. */
+  /** Removes one field and returns whether it existed. */
   public boolean remove(K key, F field) {
     Call.checkMayBlock();
     return Call.await(

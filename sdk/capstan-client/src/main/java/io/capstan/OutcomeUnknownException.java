@@ -4,8 +4,9 @@ import java.util.Optional;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A write that may have happened: it was sent, and no answer came by its deadline. {@link
- * #pendingWrite} sends it again under its id, so that it counts once.
+ * Thrown if a write may or may not have been applied, typically because it was sent but no response
+ * arrived by the deadline. Use {@link #pendingWrite} to retry it under the same request id, so that
+ * it is applied at most once.
  */
 public final class OutcomeUnknownException extends CapstanException {
   private static final long serialVersionUID = 1;
@@ -16,8 +17,8 @@ public final class OutcomeUnknownException extends CapstanException {
   }
 
   /**
-   * The write's id as text for logs, {@link Capstan#outcome} and {@code kv outcome}; the message
-   * has it, too. Empty: to ask could tell nothing.
+   * Returns the write's request id, for logs, {@link Capstan#outcome} and {@code kv outcome}. The
+   * id also appears in the message. It is empty if a lookup could not reveal the outcome.
    */
   public Optional<String> requestId() {
     return pendingWrite().flatMap(PendingWrite::requestId);

@@ -10,13 +10,13 @@ import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A write that may have happened, and the way to find out.
+ * A handle for resolving a write whose outcome is unknown.
  *
- * <p>Settle it soon: a STRONG keyspace remembers the write for an hour, and an EVENTUAL one accepts
- * it for half a minute. Until then it costs the cluster memory, unless it is {@linkplain #forget
- * forgotten}.
+ * <p>Settle the write promptly: a STRONG keyspace remembers it for an hour, and an EVENTUAL
+ * keyspace accepts retries for 30 seconds. Until then the write uses memory in the cluster, unless
+ * it is {@linkplain #forget forgotten}.
  *
- * <p>Thread safety: safe for use by several threads.
+ * <p>Thread safety: safe for concurrent use.
  */
 public final class PendingWrite {
   private final String request;
@@ -33,7 +33,7 @@ public final class PendingWrite {
     this.attempt = attempt;
   }
 
-  /** One that no answer came to. */
+  /** Returns a handle for a write that received no response. */
   static PendingWrite unanswered(
       String request, UnknownWrite write, io.capstan.client.AsyncKeyspace keyspace) {
     return new PendingWrite(
@@ -47,7 +47,10 @@ public final class PendingWrite {
                 .toCompletableFuture());
   }
 
-  /** One that nobody waits for any more; if it ends as unknown, it is sent again. */
+  /**
+   * Returns a handle for a write still in flight whose caller stopped waiting. Settling it retries
+   * the write only if its outcome turns out to be unknown.
+   */
   static PendingWrite underWay(String request, CompletableFuture<?> result) {
     return new PendingWrite(
         request,
@@ -64,30 +67,30 @@ public final class PendingWrite {
   }
 
   /**
-   * Sends the write again under its id until it is known what became of it. It takes effect once in
-   * all.
+   * Retries the write under its original request id until the outcome is known. The write is
+   * applied at most once.
    *
-   * @param limit how long to go on; it may be called again
-   * @return true: it has happened; false: it was conditional, and its condition did not hold
-   * @throws OutcomeUnknownException when it is still not known
-   * @throws RefusedException when it has not happened and never will
+   * @param limit how long to keep trying; this method can be called again afterward
+   * @return true if the write was applied, or false if it was conditional and its condition failed
+   * @throws OutcomeUnknownException if the outcome is still unknown
+   * @throws RefusedException if the write was not applied and never will be
    */
   public boolean settle(Duration limit) {
     return answer(limit).isApplied();
   }
 
-  /** The same without blocking. */
+  /** Like {@link #settle}, but does not block. */
   public CompletableFuture<Boolean> settleAsync(Duration limit) {
     return call(limit, WriteOutcome::isApplied);
   }
 
-  /** The same as {@link #settle}, with what the write answered. */
+  /** Like {@link #settle}, but returns the full result of the write. */
   public WriteOutcome answer(Duration limit) {
     Call.checkMayBlock();
     return call(limit, answer -> answer).await();
   }
 
-  /** The same without blocking. */
+  /** Like {@link #answer}, but does not block. */
   public CompletableFuture<WriteOutcome> answerAsync(Duration limit) {
     return call(limit, answer -> answer);
   }
@@ -106,8 +109,8 @@ public final class PendingWrite {
   }
 
   /**
-   * What is known, or will be by an attempt that is under way. One that was begun with less
-   * patience and fails is followed by another.
+   * Returns the known outcome, joins the attempt in flight, or starts a new one. A joined attempt
+   * may have a shorter time limit, so its failure triggers another attempt.
    */
   private synchronized CompletableFuture<WriteOutcome> outcome(Duration limit) {
     CompletableFuture<WriteOutcome> earlier = latest;
@@ -134,14 +137,14 @@ public final class PendingWrite {
   }
 
   /**
-   * The write's id as text for logs, {@link Capstan#outcome} and {@code kv outcome}. Empty: nobody
-   * waits for it any more, and it is still under way.
+   * Returns the write's request id, for logs, {@link Capstan#outcome} and {@code kv outcome}. It is
+   * empty if the caller stopped waiting while the write was still in flight.
    */
   public Optional<String> requestId() {
     return Optional.ofNullable(write).map(UnknownWrite::requestId);
   }
 
-  /** Gives it up: whether it happened will never be known through its id. */
+  /** Abandons the write. Its outcome can no longer be determined from its request id. */
   public void forget() {
     if (write != null) {
       write.forget();

@@ -8,10 +8,10 @@ import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 
 /**
- * What became of each of many rows; every one was written, or failed, by itself.
+ * The result of {@link Keyspace#putAll}, in which each row succeeds or fails independently.
  *
- * @param written the versions of the rows that were written
- * @param failed why the others were not, or may not have been
+ * @param written the new version of each row that was written
+ * @param failed the failure of each row that was not, or may not have been, written
  */
 public record PutAllResult<K>(Map<K, Version> written, Map<K, CapstanException> failed) {
   public PutAllResult {
@@ -19,7 +19,7 @@ public record PutAllResult<K>(Map<K, Version> written, Map<K, CapstanException> 
     failed = Collections.unmodifiableMap(new LinkedHashMap<>(failed));
   }
 
-  /** Of puts that have all ended. */
+  /** Collects the results of puts that have all completed. */
   static <K> PutAllResult<K> of(Map<K, CompletableFuture<Version>> puts) {
     Map<K, Version> written = new LinkedHashMap<>();
     Map<K, CapstanException> failed = new LinkedHashMap<>();
@@ -52,7 +52,7 @@ public record PutAllResult<K>(Map<K, Version> written, Map<K, CapstanException> 
     return plus(new PutAllResult<>(Map.of(), more));
   }
 
-  /** Why nothing was written, when the cluster was not there; empty: some rows were, or may be. */
+  /** Returns the first failure if every put failed as unavailable, otherwise empty. */
   Optional<CapstanException> failureOfAll() {
     boolean away =
         written.isEmpty()

@@ -1,6 +1,6 @@
 package io.capstan;
 
-/** How many replicas a request in an EVENTUAL keyspace waits for. */
+/** The number of replicas that a request in an EVENTUAL keyspace waits for. */
 public enum Quorum {
   ONE(io.capstan.client.Quorum.ONE),
   MAJORITY(io.capstan.client.Quorum.MAJORITY),

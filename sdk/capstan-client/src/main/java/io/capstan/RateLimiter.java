@@ -9,12 +9,12 @@ import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.function.Function;
 
 /**
- * Lets so many permits through in a period, for all processes together: a token bucket that is kept
- * as one number, the time at which it is full again (the generic cell rate algorithm, ITU-T I.371).
- * It needs a STRONG keyspace, with history or without.
+ * A rate limiter shared by all processes. It is a token bucket stored as a single number, the time
+ * at which the bucket is full again (the generic cell rate algorithm, ITU-T I.371). Requires a
+ * STRONG keyspace, with or without history.
  *
- * <p>The time is the callers'. When their clocks differ by some time, the permits of that time are
- * given once too often, and those who are behind get fewer.
+ * <p>It uses the callers' clocks. Clock skew grants extra permits once, as many as accrue during
+ * the skew, and callers whose clocks are behind get fewer permits.
  *
  * <p>Thread safety: immutable.
  */
@@ -42,15 +42,17 @@ public final class RateLimiter {
     this.permitNanos = period.toNanos() / permits;
   }
 
-  /** Takes one permit, if there is one. */
+  /** Acquires one permit if it is available, and returns whether it did. */
   public boolean tryAcquire() {
     return tryAcquire(1);
   }
 
   /**
-   * Takes so many permits, or none.
+   * Acquires the given number of permits if all are available, and returns whether it did.
    *
-   * @throws OutcomeUnknownException they may be used up then
+   * @throws IllegalArgumentException if {@code permits} is less than 1 or exceeds the permits per
+   *     period
+   * @throws OutcomeUnknownException if the permits may or may not have been consumed
    */
   public boolean tryAcquire(int permits) {
     if (permits < 1 || permits > permitsMax) {

@@ -5,15 +5,15 @@ import java.util.List;
 import java.util.Optional;
 
 /**
- * What was really guaranteed, and by whom, for one answer.
+ * A record of how one response was served and which guarantee it met.
  *
- * @param level that was kept to
- * @param servedBy id of the node that answered
- * @param byLeader whether it led the shard
- * @param replicas ids of the nodes that the promise rests on
- * @param staleness the answer is no older than this; empty: no bound is known
- * @param attempts 1: the first was answered
- * @param elapsed from the call to its answer, all attempts and waits among them
+ * @param level the consistency level that was provided
+ * @param servedBy the id of the node that responded
+ * @param byLeader whether that node was the shard's leader
+ * @param replicas the ids of the nodes on which the guarantee depends
+ * @param staleness an upper bound on the response's staleness, or empty if none is known
+ * @param attempts the number of attempts, which is 1 if there was no retry
+ * @param elapsed the time from the call to the response, including retries and backoff
  */
 public record Receipt(
     String level,

@@ -13,8 +13,9 @@ import java.util.concurrent.TimeUnit;
 import java.util.function.Function;
 
 /**
- * Where the rows of a lock, an election or a queue are. Their keys begin with {@code {NAME}KIND},
- * whatever the keyspace's codec of keys, and so lie in one shard.
+ * The key layout and shared requests of a lock, election, queue or rate limiter. Its keys start
+ * with {@code {NAME}KIND} regardless of the keyspace's key codec, so they share a hash tag and a
+ * shard.
  */
 record Recipe(Caller caller, String name, String kind) {
   Recipe {
@@ -40,13 +41,16 @@ record Recipe(Caller caller, String name, String kind) {
         .thenApply(shard -> shard.at(io.capstan.client.Level.STRONG));
   }
 
-  /** Does one request, and waits for it. It must be {@link #repeatable}. */
+  /** Sends one request, which must be {@link #repeatable}, and blocks for the result. */
   <T> T await(String verb, Function<ShardHistory, CompletionStage<T>> request) {
     Call.checkMayBlock();
     return Call.await(caller.read(verb, name, sender -> repeatable(shard().thenCompose(request))));
   }
 
-  /** For a write that does no harm if it has happened unnoticed: its caller may just ask again. */
+  /**
+   * Reports an unknown outcome as UNAVAILABLE, for a write that is harmless if applied unnoticed
+   * and so can simply be repeated.
+   */
   static <T> CompletionStage<T> repeatable(CompletionStage<T> write) {
     return Lease.forgetting(write)
         .exceptionallyCompose(
@@ -59,7 +63,7 @@ record Recipe(Caller caller, String name, String kind) {
                         : failure));
   }
 
-  /** Has a stage end with nothing where it would fail for one reason. */
+  /** Returns a stage that completes with empty if {@code request} fails with {@code reason}. */
   static <T> CompletionStage<Optional<T>> unless(
       io.capstan.error.Failure reason, CompletionStage<T> request) {
     return request
@@ -71,7 +75,7 @@ record Recipe(Caller caller, String name, String kind) {
                     : CompletableFuture.failedFuture(failure));
   }
 
-  /** Waits up to a second for a change of its rows behind a revision. */
+  /** Blocks for up to one second until one of this recipe's rows changes after {@code revision}. */
   void awaitChange(long revision, long nanosMax) {
     ReadChanges.Builder request =
         ReadChanges.newBuilder()
@@ -94,7 +98,7 @@ record Recipe(Caller caller, String name, String kind) {
                                     shard.changes(request.build())))));
   }
 
-  /** When a wait that begins now is over, by the ticker. */
+  /** Returns the ticker time at which a wait that starts now ends. */
   static long endOf(Duration wait) {
     return Ticker.system().nanos()
         + Math.min(TimeUnit.NANOSECONDS.convert(wait), Long.MAX_VALUE / 2);

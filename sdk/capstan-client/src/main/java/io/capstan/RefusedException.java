@@ -2,7 +2,10 @@ package io.capstan;
 
 import org.jspecify.annotations.Nullable;
 
-/** The request did not happen and will not, and the same one will be refused again. */
+/**
+ * Thrown if a request was rejected. It had no effect and never will, and retrying it will fail the
+ * same way.
+ */
 public final class RefusedException extends CapstanException {
   private static final long serialVersionUID = 1;
 

@@ -3,36 +3,37 @@ package io.capstan;
 import java.util.Optional;
 
 /**
- * Told of every request, for metrics and traces; see {@link io.capstan.observe}.
+ * An observer of every request, for metrics and tracing. See {@link io.capstan.observe} for
+ * implementations.
  *
- * <p>Thread safety: called by many threads. It must be quick, and must not block.
+ * <p>Thread safety: called concurrently. Implementations must be fast and must not block.
  */
 @FunctionalInterface
 public interface RequestListener {
   /**
-   * A request begins, on the thread that makes it.
+   * Called on the requesting thread when a request starts.
    *
-   * @param verb the method of the keyspace
-   * @return told once when it has ended
+   * @param verb the name of the keyspace method
+   * @return a callback that is notified once, when the request completes
    */
   Ending began(String verb, String keyspace);
 
-  /** What is told of the end of one request. */
+  /** The completion callback of one request. */
   @FunctionalInterface
   interface Ending {
     /**
-     * The request has ended.
+     * Called when the request completes.
      *
-     * @param failure a {@link CapstanException}, or what a codec or a function of the caller threw;
-     *     empty: it was served
+     * @param failure a {@link CapstanException} or an exception from a codec or application
+     *     callback; empty on success
      */
     void ended(Optional<Throwable> failure);
 
     /**
-     * The W3C trace context of the request's span, such as {@code 00-TRACE-SPAN-01}: what the nodes
-     * do for the request is shown under it. Asked for once, before anything is sent.
+     * Returns the W3C trace context of the request's span, such as {@code 00-TRACE-SPAN-01}, which
+     * becomes the parent of the nodes' spans. Called once, before anything is sent.
      *
-     * @return empty: the request is not traced, or not sampled
+     * @return the trace context, or empty if the request is not traced or not sampled
      */
     default Optional<String> traceparent() {
       return Optional.empty();

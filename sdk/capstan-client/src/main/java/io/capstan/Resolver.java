@@ -2,13 +2,13 @@ package io.capstan;
 
 import java.util.List;
 
-/** Makes one value of several whose writers did not know of each other. */
+/** A function that merges siblings, the values of concurrent writes to one key. */
 @FunctionalInterface
 public interface Resolver<V> {
   /**
-   * The value that says what all of them say.
+   * Returns the merged value.
    *
-   * @param siblings two or more, the latest first
+   * @param siblings two or more values, newest first
    */
   V resolve(List<V> siblings);
 }

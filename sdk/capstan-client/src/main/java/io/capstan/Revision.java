@@ -3,12 +3,12 @@ package io.capstan;
 import io.capstan.v1.RowRevision;
 
 /**
- * A row of a keyspace with history, as one of its writes has left it.
+ * The state of a row after one write, in a keyspace with history.
  *
- * @param created the revision of its first write since it was absent
+ * @param created the revision that most recently created the row
  * @param modified the revision of this write
- * @param writes how many that makes, from 1 on
- * @param lease the id of the lease that it goes with; 0: none
+ * @param writes the number of writes since the row was created, starting at 1
+ * @param lease the id of the lease that the row is attached to, or 0 if none
  */
 public record Revision<K, V>(K key, V value, long created, long modified, long writes, long lease) {
   static <K, V> Revision<K, V> of(RowRevision row, AsyncKeyspace<K, V> keyspace) {

@@ -10,17 +10,16 @@ import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
 
 /**
- * One scan, page by page. Each page is a read of its own: rows of different pages may be of
- * different moments.
+ * A paginated scan. Each page is a separate read, so the scan is not a consistent snapshot.
  *
- * <p>Thread safety: one page at a time.
+ * <p>Thread safety: request only one page at a time.
  */
 public final class Scan<K, V> {
   private final Caller caller;
   private final Scanner scanner;
   private final Function<Row, Entry<K, V>> entry;
 
-  /** Fetched, and not given out yet: no row is passed over because one cannot be decoded. */
+  /** The page fetched but not yet returned. It is kept so that a decoding failure skips no rows. */
   private volatile @Nullable ScanPage fetched;
 
   private volatile boolean last;
@@ -31,7 +30,10 @@ public final class Scan<K, V> {
     this.entry = entry;
   }
 
-  /** The next rows; none: the scan is at its end. A page that failed may be asked for again. */
+  /**
+   * Returns the next page, which is empty at the end of the scan. After a failure, call this again
+   * to retry the same page.
+   */
   public CompletableFuture<List<Entry<K, V>>> next() {
     Caller told = last ? caller.unheard() : caller;
     return told.read("scan", null, sender -> page(sender).thenApply(this::entries));

@@ -3,9 +3,9 @@ package io.capstan;
 import java.util.Objects;
 
 /**
- * What somebody has seen and written. Reads at level {@link Level#SESSION}, the default, never show
- * them less. A client has one session of its own; give each user of a web service one, and hand it
- * on as text, in a cookie or to another process.
+ * A record of what one user has read and written. Reads at {@link Level#SESSION}, the default
+ * level, never return older data. Each client has a default session. A web service can give each
+ * user a separate session and pass it as text, in a cookie or to another process.
  *
  * <pre>{@code
  * Session user = cookie == null ? client.newSession() : Session.parse(cookie);
@@ -13,10 +13,10 @@ import java.util.Objects;
  * cookie = user.text();
  * }</pre>
  *
- * <p>A request of a session of another cluster, or of one that was made anew, is refused; begin a
- * new session then.
+ * <p>Requests are rejected if their session comes from another cluster, or from before the cluster
+ * was recreated. Start a new session in that case.
  *
- * <p>Thread safety: safe for use by several threads.
+ * <p>Thread safety: safe for concurrent use.
  */
 public final class Session {
   private final io.capstan.client.Session session;
@@ -26,10 +26,9 @@ public final class Session {
   }
 
   /**
-   * Goes on with a session.
+   * Resumes a session from the output of {@link #text}.
    *
-   * @param text as {@link #text} gave it
-   * @throws RefusedException when it is not whole; begin a new session then
+   * @throws RefusedException if the text is truncated or corrupt; start a new session instead
    */
   public static Session parse(String text) {
     Objects.requireNonNull(text, "text");
@@ -41,9 +40,9 @@ public final class Session {
   }
 
   /**
-   * The session as it is now, in letters, digits, hyphens and underscores. It has less than 3,000
-   * characters and fits into a cookie; but where writes wait for fewer than a majority of replicas
-   * (quorum ONE, or a sync interval), up to 9,000.
+   * Returns the session's current state as URL-safe text: letters, digits, hyphens and underscores.
+   * The text is under 3,000 characters and fits in a cookie. It can reach 9,000 if writes wait for
+   * less than a majority of replicas (quorum ONE, or a sync interval).
    */
   public String text() {
     return session.text();

@@ -6,8 +6,8 @@ import java.util.LinkedHashSet;
 import java.util.Set;
 
 /**
- * Sets to which elements are added on any side of a partition. Where one client adds an element and
- * another one removes it, and neither knows of the other, the element stays.
+ * CRDT sets (observed-remove sets) that can be modified on any side of a network partition. An add
+ * wins over a concurrent removal of the same element.
  *
  * <p>Thread safety: immutable.
  */
@@ -20,7 +20,7 @@ public final class Sets<K, E> {
     this.caller = caller;
   }
 
-  /** The elements, in the order of their bytes. */
+  /** Returns the elements of a set, ordered by their encoded bytes. */
   public Set<E> get(K key) {
     Call.checkMayBlock();
     return Call.await(
@@ -60,7 +60,7 @@ public final class Sets<K, E> {
             sender -> new AsyncSets(sender.keyspace()).add(rows.key(key), rows.value(element))));
   }
 
-  /** Whether the element was there. */
+  /** Removes an element and returns whether it was present. */
   public boolean remove(K key, E element) {
     Call.checkMayBlock();
     return Call.await(

@@ -8,10 +8,10 @@ import java.util.Optional;
 import java.util.function.Function;
 
 /**
- * A keyspace in which no write is lost: what writers did not know of each other stays side by side,
- * until somebody writes who has read it.
+ * A view of a keyspace in which no write is lost. Concurrent writes to a key are kept as siblings
+ * until a writer that has read them replaces them.
  *
- * <p>Thread safety: immutable, as far as the resolver is.
+ * <p>Thread safety: immutable if the resolver is.
  */
 public final class Siblings<K, V> {
   private final AsyncKeyspace<K, V> rows;
@@ -24,15 +24,15 @@ public final class Siblings<K, V> {
     this.resolver = resolver;
   }
 
-  /** What was read of a key, and which values that were. */
+  /** The values of a key, with the causal context needed to replace them. */
   private record Read<V>(List<V> values, Seen seen) {}
 
-  /** The value of a key; the resolver's when there are several. */
+  /** Returns the value of a key, merged by the resolver if there are siblings. */
   public Optional<V> get(K key) {
     return resolved(getAll(key));
   }
 
-  /** All values of a key, the latest first. */
+  /** Returns all siblings of a key, newest first. */
   public List<V> getAll(K key) {
     return read(key).values();
   }
@@ -82,10 +82,11 @@ public final class Siblings<K, V> {
   }
 
   /**
-   * Reads the value of a key, and writes the function's result in the place of all that was read.
-   * What others write meanwhile stays beside it.
+   * Reads a key and replaces all the siblings it read with the result of {@code change}. Concurrent
+   * writes remain as siblings.
    *
-   * @param change runs once, on the calling thread; empty: the key is to have no value
+   * @param change computes the new value, or returns empty to delete. It runs once, on the calling
+   *     thread.
    * @return the new value
    */
   public Optional<V> update(K key, Function<Optional<V>, Optional<V>> change) {

@@ -5,7 +5,7 @@ import java.nio.CharBuffer;
 import java.nio.charset.CharacterCodingException;
 import java.nio.charset.StandardCharsets;
 
-/** Text as UTF-8, strictly: what is not UTF-8 is refused, never replaced. */
+/** A strict UTF-8 codec that rejects malformed input instead of replacing it. */
 final class TextCodec implements Codec<String> {
   static final Codec<String> UTF_8 = new TextCodec();
 

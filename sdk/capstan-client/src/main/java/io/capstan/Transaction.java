@@ -17,9 +17,10 @@ import java.util.concurrent.CompletionStage;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Comparisons, the steps that are taken if all hold, and behind {@link #otherwise} those that are
- * taken if not. All keys must lie in one shard. Reads see the steps before them; a key that is put
- * may not be written by another step of its branch.
+ * An atomic if-then-else transaction: a list of comparisons, the steps to run if all of them hold,
+ * and, after {@link #otherwise}, the steps to run if any fails. All keys must be in the same shard.
+ * Reads see the effects of earlier steps. A key that is put must not be written by another step of
+ * the same branch.
  *
  * <pre>{@code
  * Transaction.Result<String, String> result =
@@ -29,7 +30,7 @@ import org.jspecify.annotations.Nullable;
  *         .commit();
  * }</pre>
  *
- * <p>Thread safety: for one thread.
+ * <p>Thread safety: not thread-safe.
  */
 public final class Transaction<K, V> {
   private final AsyncKeyspace<K, V> keyspace;
@@ -39,7 +40,7 @@ public final class Transaction<K, V> {
   private @Nullable K firstKey;
   private boolean otherwise;
 
-  /** The numbers of a {@link Revision}; all are 0 of a row that is absent. */
+  /** The numeric fields of a {@link Revision}. All are 0 for a row that does not exist. */
   public enum Field {
     CREATED,
     MODIFIED,
@@ -47,7 +48,7 @@ public final class Transaction<K, V> {
     LEASE
   }
 
-  /** Of what the row has to what is given. */
+  /** A comparison operator, with the row's field on the left and the given number on the right. */
   public enum Relation {
     EQUAL,
     NOT_EQUAL,
@@ -56,11 +57,11 @@ public final class Transaction<K, V> {
   }
 
   /**
-   * What has happened.
+   * The result of a transaction.
    *
    * @param succeeded whether all comparisons held
-   * @param revision the latest one of the shard, after the transaction
-   * @param rows what the reads of the branch have found, one after the other
+   * @param revision the shard's latest revision after the transaction
+   * @param rows the rows read by the executed branch, in step order
    */
   public record Result<K, V>(boolean succeeded, long revision, List<Revision<K, V>> rows) {}
 
@@ -72,18 +73,21 @@ public final class Transaction<K, V> {
     return when(key, Field.CREATED, Relation.EQUAL, 0);
   }
 
-  /** There is a row with this value; the codec's bytes are compared. */
+  /**
+   * Adds the condition that the row exists with this value. Values are compared by their encoded
+   * bytes.
+   */
   public Transaction<K, V> ifValue(K key, V value) {
     compare(key, Relation.EQUAL).setValue(ByteString.copyFrom(keyspace.value(value)));
     return this;
   }
 
-  /** Nobody has written the row since it was read. */
+  /** Adds the condition that the row has not been modified since it was read. */
   public Transaction<K, V> ifUnchanged(Revision<K, V> row) {
     return when(row.key(), Field.MODIFIED, Relation.EQUAL, row.modified());
   }
 
-  /** Compares a number of a row. */
+  /** Adds a condition on a numeric field of a row. */
   public Transaction<K, V> when(K key, Field field, Relation relation, long number) {
     Comparison.Builder comparison = compare(key, relation);
     switch (field) {
@@ -102,7 +106,7 @@ public final class Transaction<K, V> {
         .setRelation(Comparison.Relation.valueOf("RELATION_" + relation.name()));
   }
 
-  /** The steps that follow are taken if a comparison does not hold. */
+  /** Starts the else branch: steps added from now on run if any comparison fails. */
   public Transaction<K, V> otherwise() {
     otherwise = true;
     return this;
@@ -112,7 +116,10 @@ public final class Transaction<K, V> {
     return put(key, value, 0);
   }
 
-  /** Puts a row that goes when a lease of its shard ends. */
+  /**
+   * Adds a put of a row that is deleted when {@code lease} ends. The lease must belong to the row's
+   * shard.
+   */
   public Transaction<K, V> put(K key, V value, Lease lease) {
     leases.add(lease);
     return put(key, value, lease.id());
@@ -129,7 +136,7 @@ public final class Transaction<K, V> {
     return delete(KeyRanges.one(bytes(key)));
   }
 
-  /** Deletes the rows with a prefix, 10,000 at most. */
+  /** Adds a deletion of the rows with the given prefix, of which there may be at most 10,000. */
   public Transaction<K, V> deletePrefix(K prefix) {
     return delete(prefix(prefix));
   }
@@ -143,7 +150,7 @@ public final class Transaction<K, V> {
     return read(KeyRanges.one(bytes(key)));
   }
 
-  /** Reads the rows with a prefix. */
+  /** Adds a read of the rows with the given prefix. */
   public Transaction<K, V> scan(K prefix) {
     return read(prefix(prefix));
   }
@@ -170,16 +177,19 @@ public final class Transaction<K, V> {
   }
 
   /**
-   * Sends it.
+   * Sends the transaction and blocks for the result.
    *
-   * @throws OutcomeUnknownException also when it has happened and its reads have failed
+   * @throws IllegalStateException if the transaction is empty
+   * @throws RefusedException if the keys, prefixes or leases are in different shards
+   * @throws OutcomeUnknownException if the transaction may have been applied, or if it was applied
+   *     but its reads failed
    */
   public Result<K, V> commit() {
     Call.checkMayBlock();
     return Call.await(commitAsync());
   }
 
-  /** The same without blocking. */
+  /** Like {@link #commit}, but does not block. */
   public CompletableFuture<Result<K, V>> commitAsync() {
     K key = firstKey;
     if (key == null) {
@@ -197,7 +207,10 @@ public final class Transaction<K, V> {
                         shard -> shard.transact(whole).thenCompose(done -> result(shard, done))));
   }
 
-  /** The nodes check the shard of each key; of prefixes and leases they cannot. */
+  /**
+   * Returns the first key's shard after checking that all prefixes and leases are in it. Nodes can
+   * check this only for keys.
+   */
   private CompletionStage<ShardHistory> shard(Caller sender, K key) {
     List<CompletionStage<ShardHistory>> others = new ArrayList<>();
     prefixes.forEach(prefix -> others.add(sender.keyspace().historyOfAll(prefix.toByteArray())));

@@ -3,8 +3,8 @@ package io.capstan;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The request did not happen: nobody who could serve it was reached by its deadline. It may be sent
- * again.
+ * Thrown if no node could serve a request by its deadline. The request had no effect and can be
+ * retried.
  */
 public final class UnavailableException extends CapstanException {
   private static final long serialVersionUID = 1;

@@ -5,8 +5,8 @@ import java.util.Arrays;
 import java.util.HexFormat;
 
 /**
- * The version of a row. Each write of a key gives it a later one than it had, also after the row
- * was deleted.
+ * The version of a row. Every write of a key produces a higher version, even after the row was
+ * deleted.
  *
  * @see Keyspace#replace
  */
@@ -18,9 +18,9 @@ public final class Version implements Comparable<Version> {
   }
 
   /**
-   * Reads what {@link #toString} gave.
+   * Parses the output of {@link #toString}.
    *
-   * @throws IllegalArgumentException for any other text
+   * @throws IllegalArgumentException if {@code text} is not a valid version
    */
   public static Version parse(String text) {
     byte[] bytes = HexFormat.of().parseHex(text);
@@ -29,10 +29,12 @@ public final class Version implements Comparable<Version> {
   }
 
   /**
-   * The version as a fencing number: later writes of the same key have higher ones. Hand it to what
-   * a lock protects, and let that refuse a lower number than it has seen.
+   * Returns this version as a fencing token, which increases with every write of the key. Pass it
+   * to the resource that a lock protects, which should reject numbers lower than the highest it has
+   * seen.
    *
-   * @throws IllegalStateException in an EVENTUAL keyspace, which has no locks
+   * @throws IllegalStateException if this version is from an EVENTUAL keyspace, which does not
+   *     support locks
    */
   public long number() {
     if (io.capstan.version.Version.parse(bytes) instanceof LogVersion version) {
@@ -43,9 +45,11 @@ public final class Version implements Comparable<Version> {
   }
 
   /**
-   * Which is later. Meaningful for versions of one key.
+   * Compares two versions of the same key, with the later one being greater. The order is
+   * meaningless across keys.
    *
-   * @throws IllegalArgumentException for versions of a STRONG and an EVENTUAL keyspace
+   * @throws IllegalArgumentException if one version is from a STRONG keyspace and the other from an
+   *     EVENTUAL one
    */
   @Override
   public int compareTo(Version other) {
@@ -69,7 +73,7 @@ public final class Version implements Comparable<Version> {
     return Arrays.hashCode(bytes);
   }
 
-  /** As the {@code kv} command prints it. */
+  /** Returns this version in hexadecimal, as the {@code kv} command prints it. */
   @Override
   public String toString() {
     return HexFormat.of().formatHex(bytes);

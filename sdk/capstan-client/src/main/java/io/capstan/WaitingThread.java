@@ -5,8 +5,8 @@ import java.util.concurrent.Executor;
 import java.util.concurrent.LinkedBlockingQueue;
 
 /**
- * The thread that blocks for a call, as the executor of what the call has to run meanwhile: the
- * caller's functions run where the caller expects them, and may take their time.
+ * An executor that runs tasks on the thread that is blocked on a call. This lets application
+ * callbacks run on the calling thread, where they may be slow.
  */
 final class WaitingThread implements Executor {
   private final BlockingQueue<Runnable> tasks = new LinkedBlockingQueue<>();
@@ -20,7 +20,7 @@ final class WaitingThread implements Executor {
     }
   }
 
-  /** Runs tasks until the call has ended; the same once. */
+  /** Runs tasks until the call completes, then returns its result. May be called only once. */
   <T> T await(Call<T> call) {
     var unused = call.result().whenComplete((value, failure) -> execute(() -> {}));
     try {
@@ -28,7 +28,7 @@ final class WaitingThread implements Executor {
         tasks.take().run();
       }
     } catch (InterruptedException e) {
-      Thread.currentThread().interrupt(); // and so the call's own wait ends
+      Thread.currentThread().interrupt(); // makes call.await() below stop waiting
     } finally {
       gone = true;
       runAll();

@@ -11,21 +11,24 @@ import java.util.concurrent.Flow;
 import java.util.function.Supplier;
 
 /**
- * The changes of some keys. Each subscriber gets a watch of its own, which goes on until it is
- * cancelled or fails. Its first page has no changes and says that it has begun; a page without
- * changes follows about once a second.
+ * A publisher of the changes to a set of keys. Each subscriber gets an independent watch that runs
+ * until it is canceled or fails. The first page is empty and signals that the watch has started.
+ * Further empty pages report progress about once per second.
  *
- * <p>In a keyspace with history each change comes once, and those of a shard in their order. In an
- * EVENTUAL keyspace changes come as replicas merge them: one that is overwritten first may not
- * come, and one may come again, or after a later one; {@link Change#version} tells.
+ * <p>In a keyspace with history, each change is delivered exactly once, in order within its shard.
+ * In an EVENTUAL keyspace, changes are delivered as replicas merge them: a change may be skipped if
+ * it is overwritten first, and may be duplicated or reordered. Use {@link Change#version} to detect
+ * duplicates and reordering.
  *
- * <p>A row that the codecs cannot read, such as one of a lock or a queue, ends the watch.
+ * <p>The watch fails on a row that the codecs cannot decode, such as an internal row of a lock or
+ * queue.
  *
- * <p>A watch outlasts the loss of nodes. When it may have missed a change, because its subscriber
- * was too slow or its start is no longer kept, it fails with {@link Failure#REVISION_COMPACTED}.
+ * <p>A watch survives node failures. It fails with {@link Failure#REVISION_COMPACTED} if it may
+ * have missed a change, because the subscriber was too slow or the start position is no longer
+ * retained.
  *
- * <p>Thread safety: immutable. Subscribers are called as futures complete: on the client's own
- * threads, where they must not block, unless {@link Capstan.Builder#callbacks} names an executor.
+ * <p>Thread safety: immutable. Subscribers are called on client threads, where they must not block,
+ * unless {@link Capstan.Builder#callbacks} sets an executor.
  */
 public final class Watch<K, V> implements Flow.Publisher<Changes<K, V>> {
   private final AsyncKeyspace<K, V> keyspace;
@@ -46,10 +49,11 @@ public final class Watch<K, V> implements Flow.Publisher<Changes<K, V>> {
   }
 
   /**
-   * Where a watch that began now would begin. To keep a copy of rows with history, take it, then
-   * read the rows at level STRONG, then watch {@link #from} it. In an EVENTUAL keyspace it lasts
-   * only for a minute and for 8 MiB of writes: there, subscribe first, and read the rows once the
-   * watch has begun.
+   * Returns the current position of the change stream.
+   *
+   * <p>To mirror rows of a keyspace with history, take a bookmark, read the rows at level STRONG,
+   * and then watch {@link #from} the bookmark. In an EVENTUAL keyspace, a bookmark expires after
+   * one minute or 8 MiB of writes, so subscribe first and read the rows once the watch has started.
    */
   public Bookmark bookmark() {
     Call.checkMayBlock();
@@ -59,13 +63,19 @@ public final class Watch<K, V> implements Flow.Publisher<Changes<K, V>> {
             .read("bookmark", null, sender -> watches.now(keys).thenApply(Bookmark::new)));
   }
 
-  /** The changes behind a bookmark of the same keys. */
+  /**
+   * Returns a watch that resumes after {@code bookmark}, which must come from a watch of the same
+   * keys.
+   */
   public Watch<K, V> from(Bookmark bookmark) {
     return new Watch<>(
         keyspace, keys, () -> CompletableFuture.completedFuture(bookmark.position()));
   }
 
-  /** The changes from a revision on. For keys of several shards it can only be 1. */
+  /**
+   * Returns a watch that starts at {@code revision}, inclusive. If the keys span several shards,
+   * the revision must be 1.
+   */
   public Watch<K, V> fromRevision(long revision) {
     return new Watch<>(keyspace, keys, () -> watches.before(keys, revision));
   }

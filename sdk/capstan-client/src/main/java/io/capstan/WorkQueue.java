@@ -14,12 +14,13 @@ import java.util.HexFormat;
 import java.util.Optional;
 
 /**
- * A queue whose items are acknowledged: one that is taken is hidden from others for a time, and
- * comes back at its place unless it is done by then. So each item is taken at least once, and done
- * at most once.
+ * A distributed queue with acknowledgments. A taken item is hidden from other consumers for a
+ * visibility timeout, and returns to its original position unless it is marked done in time. Each
+ * item is therefore delivered at least once and marked done at most once.
  *
- * <p>An item is the row {@code {NAME}queue/NUMBER}. While it is taken, the same key with {@code
- * /taken} has a row with a lease. {@code {NAME}queue} counts the items.
+ * <p>An item is stored in the row {@code {NAME}queue/NUMBER}. While it is taken, a leased row
+ * exists under the same key plus {@code /taken}. The row {@code {NAME}queue} holds the item
+ * counter.
  *
  * <p>Thread safety: immutable.
  */
@@ -36,9 +37,10 @@ public final class WorkQueue<V> {
   }
 
   /**
-   * Adds an item behind all whose addition has ended.
+   * Appends an item after all items whose {@code add} call has already completed.
    *
-   * @throws OutcomeUnknownException to add it again may add it twice; settle the write first
+   * @throws OutcomeUnknownException if the item may have been added. Settle the write before
+   *     retrying, to avoid a duplicate.
    */
   public void add(V item) {
     byte[] value = keyspace.value(item);
@@ -54,12 +56,14 @@ public final class WorkQueue<V> {
   }
 
   /**
-   * Takes the first item that nobody has taken.
+   * Takes the first item that is not currently taken.
    *
-   * @param hidden after which it comes back; a second or longer
-   * @param wait for one; zero: only if one is there
-   * @return empty: there was none in that time
-   * @throws UnavailableException ask again; an item may stay hidden for its time
+   * @param hidden the visibility timeout, after which the item returns to the queue; at least one
+   *     second
+   * @param wait how long to wait for an item; zero does not wait
+   * @return the item, or empty if none became available in time
+   * @throws UnavailableException if the cluster is unavailable. The call can be retried, but an
+   *     item may stay hidden until its timeout.
    */
   public Optional<Taken> take(Duration hidden, Duration wait) {
     Lease.checkTtl(hidden);
@@ -80,7 +84,7 @@ public final class WorkQueue<V> {
     }
   }
 
-  /** The first item that was not taken at a revision. */
+  /** The key of the first available item, if any, as of a revision. */
   private record Free(Optional<ByteString> key, long revision) {}
 
   private Free firstFree() {
@@ -109,7 +113,7 @@ public final class WorkQueue<V> {
     }
   }
 
-  /** Empty: another one was first. */
+  /** Claims an item, or returns empty if another consumer claimed it first. */
   private Optional<Taken> claim(ByteString key, Duration hidden) {
     long lease =
         recipe.await("take", shard -> shard.grant(0, hidden)).getLease().getLease().getId();
@@ -143,7 +147,7 @@ public final class WorkQueue<V> {
         .build();
   }
 
-  /** If this fails, the lease ends after its time. */
+  /** Revokes a lease, ignoring failures because the lease expires anyway. */
   private void revoke(long lease) {
     boolean unused =
         recipe.await(
@@ -167,19 +171,21 @@ public final class WorkQueue<V> {
     }
 
     /**
-     * The item.
+     * Returns the decoded item.
      *
-     * @throws CodecException for one that cannot be read; {@link #done} still removes it
+     * @throws CodecException if the item cannot be decoded; {@link #done} can still remove it
      */
     public V value() {
       return keyspace.decodedValue(recipe.name(), value);
     }
 
     /**
-     * Removes it from the queue.
+     * Acknowledges the item and removes it from the queue.
      *
-     * @return false: it had come back, and another one may do it, or it was done before
-     * @throws OutcomeUnknownException settle the write to learn which
+     * @return false if the item was already marked done, or had returned to the queue, where
+     *     another consumer may take it
+     * @throws OutcomeUnknownException if the item may have been removed; settle the write to find
+     *     out
      */
     public boolean done() {
       var remove = io.capstan.v1.Transaction.newBuilder();
@@ -202,7 +208,7 @@ public final class WorkQueue<V> {
       return removed;
     }
 
-    /** Has it come back at once. */
+    /** Returns the item to the queue immediately. */
     public void giveBack() {
       revoke(lease);
     }

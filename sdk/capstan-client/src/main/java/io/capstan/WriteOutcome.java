@@ -7,14 +7,14 @@ import java.util.OptionalLong;
 import org.jspecify.annotations.Nullable;
 
 /**
- * What became of a write whose answer was lost, as {@link Capstan#outcome} and {@link
- * PendingWrite#answer} find it out. What the write answered is there as far as it is known.
+ * The outcome of a write whose response was lost, as determined by {@link Capstan#outcome} or
+ * {@link PendingWrite#answer}. The result fields are present where they apply and are known.
  *
- * @param version of the rows as written; of a conditional write that was not applied, the version
- *     of the row that it met
- * @param existed whether a deletion, a touch or a get-and-set found a row
- * @param number the sum that an increment led to, or how many rows of a range were deleted
- * @param reason why it was not applied, or is not known, for a person; empty when it was applied
+ * @param version the version written or, if a condition failed, the version of the existing row
+ * @param existed whether a delete, touch or get-and-set found a row
+ * @param number the new value after an increment, or the number of rows deleted from a range
+ * @param reason a human-readable explanation of why the write was not applied or its outcome is
+ *     unknown; empty if it was applied
  */
 public record WriteOutcome(
     State state,
@@ -22,13 +22,13 @@ public record WriteOutcome(
     Optional<Boolean> existed,
     OptionalLong number,
     String reason) {
-  /** Whether it happened. */
+  /** Whether a write was applied. */
   public enum State {
-    /** It has happened. */
+    /** The write was applied. */
     APPLIED,
-    /** It did not happen, and never will. */
+    /** The write was not applied and never will be. */
     NOT_APPLIED,
-    /** The cluster does not remember it: read the row. */
+    /** The cluster has no record of the write. Read the row to find out. */
     UNKNOWN
   }
 
@@ -42,9 +42,9 @@ public record WriteOutcome(
   }
 
   /**
-   * Of a write that was answered.
+   * Converts the response to a write.
    *
-   * @param answer of this library or the one below
+   * @param answer a result object of this library or of the low-level client
    */
   static WriteOutcome answered(@Nullable Object answer) {
     if (answer instanceof WriteResult.CompareAndSet cas) {
@@ -128,7 +128,7 @@ public record WriteOutcome(
     return new WriteOutcome(state, version, existed, OptionalLong.of(sum), reason);
   }
 
-  /** Whether it has happened. */
+  /** Returns true if the write is known to have been applied. */
   public boolean isApplied() {
     return state == State.APPLIED;
   }

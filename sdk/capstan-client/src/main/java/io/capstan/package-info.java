@@ -1,5 +1,5 @@
 /**
- * The Capstan client library: {@link io.capstan.Capstan} is where every program starts.
+ * The Capstan client library. The entry point is {@link io.capstan.Capstan}.
  *
  * <pre>{@code
  * try (Capstan client = Capstan.open("127.0.0.1:7400")) {
@@ -10,8 +10,8 @@
  * }
  * }</pre>
  *
- * <p>No type of gRPC, Netty or Protocol Buffers is in this API, and the library's own copies of
- * them meet no other on the class path.
+ * <p>This API exposes no gRPC, Netty or Protocol Buffers types. The library shades those
+ * dependencies, so they do not conflict with other versions on the class path.
  */
 @NullMarked
 package io.capstan;

@@ -7,7 +7,7 @@ import java.io.PrintStream;
 import java.util.List;
 import java.util.function.Function;
 
-/** A measurement as one HTML page, which loads nothing else. */
+/** Renders a measurement as a self-contained HTML page. */
 public final class BenchPage {
   private static final List<String> PERCENTILES =
       List.of("10", "50", "75", "90", "95", "99", "99.9", "99.99", "100");
@@ -34,9 +34,9 @@ public final class BenchPage {
   private BenchPage() {}
 
   /**
-   * Makes the page.
+   * Returns the page's HTML.
    *
-   * @param notes plain text: what was run, and any warnings
+   * @param notes plain-text paragraphs that describe the run and any warnings
    */
   public static String of(List<String> notes, Measurement run) {
     StringBuilder page = new StringBuilder(HEAD);

@@ -9,11 +9,11 @@ import java.util.Locale;
 import java.util.Map;
 
 /**
- * What one run measured.
+ * The summary of one benchmark run.
  *
- * @param operations answered within the measured time
- * @param millis latencies by their names, in order
- * @param failures how many operations failed, by failure
+ * @param operations the number of operations that succeeded during the measured time
+ * @param millis latency statistics in milliseconds, by name, in display order
+ * @param failures the number of failed operations, by error code
  */
 public record BenchResult(
     double seconds, long operations, Map<String, Double> millis, Map<Failure, Long> failures) {

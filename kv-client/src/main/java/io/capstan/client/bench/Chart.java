@@ -9,9 +9,10 @@ import java.util.function.IntFunction;
 import java.util.stream.IntStream;
 
 /**
- * Lines over evenly spaced points, as SVG. The vertical axis begins at 0.
+ * An SVG line chart over evenly spaced points. The vertical axis starts at 0.
  *
- * @param labels of the points, by their number; they and the names must be safe in HTML
+ * @param labels returns the label of a point by index; labels and line names are not escaped and
+ *     must be safe in HTML
  */
 record Chart(String title, IntFunction<String> labels, List<Line> lines) {
   private static final int LEFT = 70;
@@ -46,7 +47,8 @@ record Chart(String title, IntFunction<String> labels, List<Line> lines) {
     for (int i = 0; i < lines.size(); i++) {
       html.append(format("<polyline stroke='%s' points='", COLOURS.get(i)));
       List<Double> values = lines.get(i).values();
-      for (int at = 0; at < Math.max(2, points) && points > 0; at++) { // one point is a level line
+      // a single point is drawn as a horizontal line
+      for (int at = 0; at < Math.max(2, points) && points > 0; at++) {
         double value = values.get(Math.min(at, points - 1));
         html.append(format("%.1f,%.1f ", x(at, points), y(value, steps * step)));
       }
@@ -55,7 +57,10 @@ record Chart(String title, IntFunction<String> labels, List<Line> lines) {
     return html.append("</svg>\n").toString();
   }
 
-  /** 1, 2 or 5 times a power of ten, so that at most five steps reach the highest value. */
+  /**
+   * Returns the grid spacing: 1, 2 or 5 times a power of ten, such that at most five steps reach
+   * {@code highest}.
+   */
   private static double step(double highest) {
     if (highest <= 0) {
       return 1;

@@ -10,16 +10,17 @@ import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A number of slots, each with one operation under way: the answer to one starts the next. A slow
- * server therefore gets fewer operations, so that the latencies are not those of an open system.
+ * A closed-loop load generator with a fixed number of slots, each starting its next operation when
+ * the previous one completes. A slow server therefore receives less load, so the latencies
+ * understate those of an open system.
  *
- * <p>Thread safety: safe for use by several threads. Operations start on the thread that their
- * slot's last answer arrived on.
+ * <p>Thread safety: safe for concurrent use. An operation starts on the thread that completed the
+ * slot's previous one.
  */
 public final class ClosedLoop extends Loop {
   /**
-   * A slot with so many failures at once pauses: it would keep the client's thread from its
-   * answers.
+   * A slot pauses after this many immediate failures, so that it does not keep a client thread from
+   * processing responses.
    */
   private static final int FAILURES_MAX = 8;
 
@@ -31,7 +32,9 @@ public final class ClosedLoop extends Loop {
   private final CountDownLatch busySlots;
 
   /**
-   * @param operations starts the next operation; null when there are no more
+   * Creates a loop with {@code inFlight} slots.
+   *
+   * @param operations starts the next operation, or returns null if there are no more
    */
   public ClosedLoop(
       Supplier<@Nullable CompletionStage<?>> operations, int inFlight, Ticker ticker) {
@@ -53,7 +56,9 @@ public final class ClosedLoop extends Loop {
     return busySlots.await(millis, TimeUnit.MILLISECONDS);
   }
 
-  /** Runs operations until one has no answer yet: a loop, since answers can be there at once. */
+  /**
+   * Runs operations until one does not complete immediately. Iterates to avoid unbounded recursion.
+   */
   private void runSlot() {
     int failures = 0;
     while (isRunning()) {

@@ -2,7 +2,7 @@ package io.capstan.client.bench;
 
 import java.util.function.DoubleToIntFunction;
 
-/** How often each key is chosen. */
+/** The distribution from which keys are chosen. */
 public enum Distribution {
   UNIFORM {
     @Override
@@ -11,7 +11,9 @@ public enum Distribution {
     }
   },
 
-  /** As in YCSB: the n-th most popular key is chosen in proportion to 1 / n^0.99. */
+  /**
+   * The YCSB Zipfian distribution: the n-th most popular key is chosen in proportion to 1 / n^0.99.
+   */
   ZIPFIAN {
     @Override
     DoubleToIntFunction over(int keys) {
@@ -20,9 +22,12 @@ public enum Distribution {
     }
   };
 
-  /** A prime above any number of keys: popular keys are no neighbours, and no two ranks collide. */
+  /**
+   * A prime larger than any key count, which scatters popular keys without mapping two ranks to one
+   * key.
+   */
   private static final long SCATTER = 2_654_435_761L;
 
-  /** Turns a uniform number in [0, 1) into the number of a key. */
+  /** Returns a function that maps a uniform number in [0, 1) to a key index. */
   abstract DoubleToIntFunction over(int keys);
 }

@@ -4,9 +4,9 @@ import com.fasterxml.jackson.core.JsonGenerator;
 import java.io.IOException;
 
 /**
- * One stretch of a run, usually a second.
+ * The statistics of one interval of a run, usually a second.
  *
- * @param operations answered in it, without those that failed
+ * @param operations the number of operations that succeeded in the interval
  */
 public record Interval(
     double seconds,

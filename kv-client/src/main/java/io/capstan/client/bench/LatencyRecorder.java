@@ -6,23 +6,22 @@ import org.HdrHistogram.AtomicHistogram;
 import org.HdrHistogram.Histogram;
 
 /**
- * Durations in an HdrHistogram. A percentile is too high by less than 1/{@value #SUB_BUCKETS}, and
- * never too low.
+ * A latency histogram backed by HdrHistogram. Percentiles are never underestimated, and are
+ * overestimated by less than 1/{@value #SUB_BUCKETS}.
  *
- * <p>Thread safety: safe for use by several threads; a reader at the same time sees some of the
- * counts.
+ * <p>Thread safety: safe for concurrent use. A concurrent reader may see only some of the updates.
  */
 public final class LatencyRecorder {
   static final int DIGITS = 2;
 
-  /** For each power of two, with that many digits. */
+  /** The number of buckets per power of two at a precision of {@link #DIGITS}. */
   static final int SUB_BUCKETS = 128;
 
   private final Histogram counts = new AtomicHistogram(Long.MAX_VALUE, DIGITS);
   private final AtomicLong max = new AtomicLong();
   private final LongAdder sum = new LongAdder();
 
-  /** Counts one duration; a negative one counts as 0. */
+  /** Records a duration. A negative duration is recorded as 0. */
   public void record(long nanos) {
     long value = Math.max(0, nanos);
     counts.recordValue(value);
@@ -30,7 +29,7 @@ public final class LatencyRecorder {
     sum.add(value);
   }
 
-  /** Counts the durations, too, that another one has counted so far. */
+  /** Adds all durations that {@code other} has recorded so far. */
   public void add(LatencyRecorder other) {
     counts.add(other.counts);
     max.accumulateAndGet(other.max.get(), Math::max);
@@ -41,21 +40,20 @@ public final class LatencyRecorder {
     return counts.getTotalCount();
   }
 
-  /** The mean, exactly; 0 for none. */
+  /** Returns the exact mean, or 0 if nothing was recorded. */
   public long meanNanos() {
     return sum.sum() / Math.max(1, count());
   }
 
-  /** The longest duration, exactly; 0 for none. */
+  /** Returns the exact maximum, or 0 if nothing was recorded. */
   public long maxNanos() {
     return max.get();
   }
 
   /**
-   * A duration that at least this share of the counted ones do not exceed.
+   * Returns the duration at the given percentile, or 0 if nothing was recorded.
    *
-   * @param percent above 0, at most 100
-   * @return 0 when nothing was counted
+   * @param percent greater than 0 and at most 100
    */
   public long percentileNanos(double percent) {
     if (!(percent > 0 && percent <= 100)) {

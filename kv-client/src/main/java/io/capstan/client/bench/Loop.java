@@ -8,10 +8,10 @@ import java.util.concurrent.atomic.AtomicReference;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Starts operations, and counts what becomes of them. The first failure that every other operation
- * would share ends the loop.
+ * A load generator that starts operations and tallies their results. It stops at the first
+ * permanent failure, which all other operations would also hit.
  *
- * <p>Thread safety: safe for use by several threads.
+ * <p>Thread safety: safe for concurrent use.
  */
 public abstract sealed class Loop permits ClosedLoop, OpenLoop {
   final Ticker ticker;
@@ -26,28 +26,28 @@ public abstract sealed class Loop permits ClosedLoop, OpenLoop {
   public abstract void start();
 
   /**
-   * Waits until the loop has ended and nothing is under way; false when the time was over first.
+   * Blocks until the loop has stopped and no operations are in flight. Returns false on timeout.
    */
   public abstract boolean awaitIdle(long millis) throws InterruptedException;
 
-  /** Counts what ends from now on in a new tally. */
+  /** Returns a new tally, which counts the operations that complete from now on. */
   public Tally newTally() {
     Tally fresh = new Tally();
     tally = fresh;
     return fresh;
   }
 
-  /** The refusal that ended the loop: it was definite, and no retry would do better. */
+  /** Returns the definite, non-retryable failure that stopped the loop, if any. */
   public Optional<CapstanException> finalFailure() {
     return Optional.ofNullable(finalFailure.get());
   }
 
-  /** Starts no more operations. */
+  /** Stops starting new operations. */
   public void stop() {
     running = false;
   }
 
-  /** How many operations are due and have not been started. */
+  /** Returns the number of operations that are due but have not started. */
   long backlog() {
     return 0;
   }

@@ -8,11 +8,12 @@ import java.util.List;
 import java.util.Optional;
 
 /**
- * A run of a loop, as a whole and second by second.
+ * The results of running a loop, in total and per second.
  *
- * @param latencies in an open loop also of operations that were answered after the end
- * @param notStarted operations of an open loop that were due at the end, and were never sent
- * @param drained whether all that were sent have ended
+ * @param latencies the latencies, which in an open loop include operations that completed after the
+ *     run ended
+ * @param notStarted the number of open-loop operations that were due by the end but never sent
+ * @param drained whether all operations that were sent have completed
  */
 public record Measurement(
     BenchResult result,
@@ -23,16 +24,16 @@ public record Measurement(
   private static final int SECOND_MILLIS = 1_000;
   private static final int DRAIN_MILLIS = 30_000;
 
-  /** Is told of each second. */
+  /** A listener that is called once per second. */
   @FunctionalInterface
   public interface Progress {
     void show(boolean warmingUp, int second, Interval interval);
   }
 
   /**
-   * Starts the loop, measures it after the warm-up, and stops it.
+   * Starts the loop, warms it up, measures it, and stops it.
    *
-   * @throws CapstanException when it has ended with a refusal
+   * @throws CapstanException if a permanent failure stopped the loop
    */
   public static Measurement of(Loop loop, int warmUpSeconds, int seconds, Progress progress)
       throws InterruptedException {
@@ -52,7 +53,7 @@ public record Measurement(
     Tally tally = loop.newTally();
     List<Interval> timeline = watch(loop, tally, seconds, false, progress);
     if (loop instanceof ClosedLoop) {
-      loop.newTally(); // what is under way ends faster, as the load goes away
+      loop.newTally(); // exclude operations in flight, which finish faster as the load drops
     }
     long operations = tally.latencies().count();
     long elapsed = loop.ticker.nanos() - begun;
@@ -77,7 +78,8 @@ public record Measurement(
       throws InterruptedException {
     List<Interval> timeline = new ArrayList<>();
     long before = loop.ticker.nanos();
-    // The loop ends by itself only with a refusal: this is the pause of a second.
+    // awaitIdle acts as a one-second sleep, because the loop stops early only on a permanent
+    // failure.
     for (int second = 1; second <= seconds && !loop.awaitIdle(SECOND_MILLIS); second++) {
       long now = loop.ticker.nanos();
       Interval interval = tally.takeInterval(now - before);

@@ -11,14 +11,14 @@ import java.util.concurrent.locks.LockSupport;
 import java.util.function.Supplier;
 
 /**
- * Starts operations at a fixed rate, however slow the answers are. A latency counts from when its
- * operation was due, so a stall shows in every operation that it has held up: there is no
- * coordinated omission (Tene, <em>How NOT to Measure Latency</em>, 2013).
+ * An open-loop load generator that starts operations at a fixed rate, regardless of response times.
+ * Latency is measured from when an operation was due, so a stall shows in every operation that it
+ * delayed. This avoids coordinated omission (Tene, <em>How NOT to Measure Latency</em>, 2013).
  *
- * <p>Thread safety: safe for use by several threads. Operations start on a thread of the loop.
+ * <p>Thread safety: safe for concurrent use. Operations start on the loop's own thread.
  */
 public final class OpenLoop extends Loop {
-  /** At high rates the operations that are due within this time start together. */
+  /** At high rates, operations that fall due within this interval start together. */
   private static final long PAUSE_NANOS_MIN = 200_000;
 
   private static final long PAUSE_NANOS_MAX = 10_000_000;
@@ -32,9 +32,10 @@ public final class OpenLoop extends Loop {
   private final AtomicLong started = new AtomicLong();
 
   /**
-   * A loop whose first operation is due now.
+   * Creates a loop whose first operation is due now.
    *
-   * @param inFlightMax further operations wait, which counts as their latency
+   * @param inFlightMax the limit on operations in flight; further operations wait, and the wait
+   *     counts toward their latency
    */
   public OpenLoop(
       Supplier<CompletionStage<?>> operations, int perSecond, int inFlightMax, Ticker ticker) {

@@ -12,10 +12,10 @@ import org.HdrHistogram.Histogram;
 import org.HdrHistogram.Recorder;
 
 /**
- * What became of the operations of one stretch of time. Failed ones are counted by their failure,
- * and are not among the latencies.
+ * The results of the operations in one period. Failures are counted by error code and excluded from
+ * the latencies.
  *
- * <p>Thread safety: safe for use by several threads.
+ * <p>Thread safety: safe for concurrent use.
  */
 public final class Tally {
   private final LatencyRecorder latencies = new LatencyRecorder();
@@ -33,7 +33,7 @@ public final class Tally {
     recentFailures.incrementAndGet();
   }
 
-  /** What has ended since the last call, which was so long ago. */
+  /** Returns the statistics since the previous call, which was {@code nanos} ago. */
   Interval takeInterval(long nanos) {
     Histogram ended = recent.getIntervalHistogram();
     return new Interval(
@@ -49,7 +49,7 @@ public final class Tally {
     return latencies;
   }
 
-  /** In the order of the failures' numbers. */
+  /** Returns the failure counts, in the declaration order of the error codes. */
   public Map<Failure, Long> failures() {
     Map<Failure, Long> counts = new TreeMap<>();
     failures.forEach((failure, count) -> counts.put(failure, count.sum()));

@@ -9,16 +9,19 @@ import java.util.function.DoubleToIntFunction;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Puts and gets. Each choice is a hash of the operation's number: the same run after run, and
- * without state that threads would fight over.
+ * A mix of puts and gets. Every random choice is a hash of the operation's number, so runs are
+ * reproducible and threads do not contend on generator state.
  *
- * <p>Thread safety: safe for use by several threads.
+ * <p>Thread safety: safe for concurrent use.
  */
 public final class Workload {
   private static final long GOLDEN_GAMMA = 0x9e3779b97f4a7c15L;
   private static final byte[] FIRST_KEY = "bench:0000000000".getBytes(StandardCharsets.US_ASCII);
 
-  /** A value begins at any of so many places in a text, so that rows compress as little as data. */
+  /**
+   * Values start at one of this many offsets in a random text, so that rows are not unrealistically
+   * compressible.
+   */
   private static final int VALUE_STARTS = 1 << 20;
 
   private final AsyncKeyspace rows;
@@ -31,16 +34,17 @@ public final class Workload {
   private final AtomicLong number = new AtomicLong();
   private final AtomicLong filled = new AtomicLong();
 
-  /** Uniformly chosen keys, and values of one length. */
+  /** Creates a workload with uniformly distributed keys and a fixed value size. */
   public Workload(AsyncKeyspace rows, int keys, int putPercent, int valueBytes) {
     this(rows, keys, Distribution.UNIFORM, putPercent, valueBytes, valueBytes);
   }
 
   /**
-   * Values have any length between two, both included.
+   * Creates a workload with value sizes from {@code valueBytesMin} to {@code valueBytesMax},
+   * inclusive.
    *
-   * @param keys number of keys
-   * @param putPercent how many of a hundred operations are puts; the others are gets
+   * @param keys the number of keys
+   * @param putPercent the percentage of operations that are puts; the rest are gets
    */
   public Workload(
       AsyncKeyspace rows,
@@ -69,13 +73,13 @@ public final class Workload {
     return below(100, other) < putPercent ? rows.put(key, value(mix(other))) : rows.get(key);
   }
 
-  /** Starts the put of the next key that was not written yet; null after the last. */
+  /** Starts a put of the next unwritten key, or returns null if all keys have been started. */
   public @Nullable CompletionStage<?> fillNext() {
     long next = filled.getAndIncrement();
     return next < keys ? rows.put(key((int) next), value(mix(next))) : null;
   }
 
-  /** How many of the keys {@link #fillNext} has begun to write. */
+  /** Returns the number of puts that {@link #fillNext} has started. */
   public long filled() {
     return Math.min(keys, filled.get());
   }

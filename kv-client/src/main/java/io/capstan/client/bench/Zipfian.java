@@ -1,15 +1,15 @@
 package io.capstan.client.bench;
 
 /**
- * Ranks with a Zipf distribution, by Gray et al., <em>Quickly Generating Billion-Record Synthetic
- * Databases</em>, SIGMOD 1994. The first two ranks are exact, and the others approximate.
+ * A generator of Zipf-distributed ranks (Gray et al., <em>Quickly Generating Billion-Record
+ * Synthetic Databases</em>, SIGMOD 1994). The first two ranks are exact and the others approximate.
  *
  * <p>Thread safety: immutable.
  */
 final class Zipfian {
   private static final double THETA = 0.99;
 
-  /** Later terms of the sum are replaced by their integral. */
+  /** Terms of the zeta sum beyond this count are approximated by an integral. */
   private static final int EXACT_TERMS = 10_000;
 
   private static final double ZETA_OF_TWO = zeta(2);
@@ -24,7 +24,7 @@ final class Zipfian {
     this.eta = (1 - Math.pow(2.0 / ranks, 1 - THETA)) / (1 - ZETA_OF_TWO / zeta);
   }
 
-  /** The rank, from 0 on, for a uniform number in [0, 1). */
+  /** Returns the zero-based rank for a uniform number in [0, 1). */
   int rank(double uniform) {
     double scaled = uniform * zeta;
     if (scaled < ZETA_OF_TWO) {

@@ -1,4 +1,4 @@
-/** Load on a cluster through the public client, and what it measured. */
+/** Load generation and latency measurement through the public client. */
 @NullMarked
 package io.capstan.client.bench;
 

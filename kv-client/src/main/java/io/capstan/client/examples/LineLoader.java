@@ -17,13 +17,14 @@ import java.util.function.BooleanSupplier;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Writes lines, at most {@value #IN_FLIGHT_MAX} at a time, each until it is acknowledged.
+ * Writes lines with at most {@value #IN_FLIGHT_MAX} in flight, retrying each until it is
+ * acknowledged.
  *
- * <p>A write that failed has three ways to go. If it may have happened, it is sent again under its
- * id, so that it is applied once. If it certainly did not happen and may be tried again, it is sent
- * as a new write. Otherwise the load is over: the same would be refused again.
+ * <p>A failed write is handled in one of three ways. If it may have been applied, it is retried
+ * under its request id, so that it is applied once. If the failure is otherwise retryable, it is
+ * sent as a new write. Any other failure is permanent and aborts the load.
  *
- * <p>Thread safety: {@link #submit} is for one thread; the counts may be read by any.
+ * <p>Thread safety: only one thread may call {@link #submit}. Any thread may read the counts.
  */
 final class LineLoader {
   private static final int IN_FLIGHT_MAX = 128;
@@ -34,28 +35,28 @@ final class LineLoader {
   private final AtomicInteger retries = new AtomicInteger();
   private final AtomicReference<@Nullable CapstanException> refusal = new AtomicReference<>();
 
-  /** What fails from then on is left alone. */
+  /** Once set, failed writes are no longer retried. */
   private volatile boolean over;
 
   LineLoader(AsyncKeyspace keyspace) {
     this.keyspace = keyspace;
   }
 
-  /** Lines acknowledged so far. */
+  /** Returns the number of lines acknowledged so far. */
   int written() {
     return written.get();
   }
 
-  /** Writes sent again by this class; the client's own attempts are not counted. */
+  /** Returns the number of retries made by this class, excluding the client's internal retries. */
   int retries() {
     return retries.get();
   }
 
   /**
-   * Writes all lines and waits for their acknowledgements.
+   * Writes all lines and waits for their acknowledgments.
    *
-   * @param goOn asked before each line, and every second while waiting; false: give up
-   * @throws CapstanException if a write was refused for good
+   * @param goOn checked before each line and once per second while waiting; returns false to abort
+   * @throws CapstanException if a write fails permanently
    */
   void submit(List<String> lines, BooleanSupplier goOn) throws InterruptedException {
     try {
@@ -115,8 +116,8 @@ final class LineLoader {
       retries.incrementAndGet();
       follow(line, keyspace.retry(unknown.get()));
     } else if (cause.failure().retryable()) {
-      // Either it did not happen, or its id was forgotten: then it does no harm to put the same
-      // value once more. An increment could not be sent again like this.
+      // The write was not applied, or its request id has expired. Putting the same value again is
+      // harmless, but an increment could not be resent this way.
       retries.incrementAndGet();
       write(line);
     } else {

@@ -15,16 +15,17 @@ import java.util.List;
 import java.util.Locale;
 
 /**
- * Example: loads a file of lines {@code key;rest…} (such as {@code UnicodeData.txt}) into a
- * keyspace, one row a line, the whole line as the value.
+ * An example that loads a file of {@code key;rest…} lines, such as {@code UnicodeData.txt}, into a
+ * keyspace. Each line becomes one row, with the whole line as its value.
  *
  * <pre>{@code
  * java -cp 'lib/*' io.capstan.client.examples.LoadUnicodeData SEEDS FILE [KEYSPACE]
  * }</pre>
  *
- * <p>SEEDS is {@code host:port,host:port,…}; KEYSPACE must exist, {@code strong} unless told. Nodes
- * may fail and return meanwhile: a write is sent until it is acknowledged. Exit code 0: every line
- * was acknowledged; 1: it was not, within {@value #MINUTES_MAX} minutes; 2: usage.
+ * <p>SEEDS is {@code host:port,host:port,…}. KEYSPACE must exist and defaults to {@code strong}.
+ * The load survives node failures, because each write is retried until it is acknowledged. The exit
+ * code is 0 if every line was acknowledged within {@value #MINUTES_MAX} minutes, 1 if not, and 2
+ * for a usage error.
  */
 public final class LoadUnicodeData {
   private static final int MINUTES_MAX = 10;
@@ -60,7 +61,7 @@ public final class LoadUnicodeData {
     return loader.written() == lines.size();
   }
 
-  /** Prints once a second how far the load is, and ends it when it takes too long. */
+  /** Prints progress once per second and aborts the load at the time limit. */
   private static final class Progress {
     private static final long SECOND = Duration.ofSeconds(1).toNanos();
 

@@ -1,4 +1,4 @@
-/** Programs that show the client at work. */
+/** Example programs that use the client. */
 @NullMarked
 package io.capstan.client.examples;
 

@@ -21,19 +21,24 @@ import java.util.concurrent.CompletionStage;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Counters that are added to on any side of a partition; nothing is lost, and nothing counts twice.
+ * CRDT counters that accept additions on any side of a network partition. No addition is lost or
+ * counted twice.
  *
- * <p>Each object of this class has a row of its own for each counter, with all that it has added so
- * far, and the counter is the sum of these rows (a PN-counter; Shapiro et al., 2011). So keep one
- * for as long as the program runs: each further one leaves a small row with every counter.
+ * <p>Each instance writes its own running total to a separate row per counter, and a counter's
+ * value is the sum of these rows (a PN-counter; Shapiro et al., 2011). Keep one instance for the
+ * lifetime of the application, because every new instance adds a small row to each counter it
+ * updates.
  *
- * <p>For keyspaces that keep siblings. Stages fail as those of {@link AsyncKeyspace} do; each of
- * the several requests that they make has its deadline.
+ * <p>Requires a keyspace that keeps siblings. Stages fail like those of {@link AsyncKeyspace}. An
+ * operation may send several requests, each with its own deadline.
  *
- * <p>Thread safety: safe for use by several threads.
+ * <p>Thread safety: safe for concurrent use.
  */
 public final class AsyncCounters {
-  /** Of which rows are remembered; a counter that was forgotten gets another row. */
+  /**
+   * Maximum number of cached running totals. An evicted counter gets a new row on its next
+   * addition.
+   */
   private static final int REMEMBERED_MAX = 10_000;
 
   private final AsyncKeyspace rows;
@@ -42,16 +47,16 @@ public final class AsyncCounters {
   @GuardedBy("this")
   private final Map<ByteString, Own> own = new LinkedHashMap<>(16, 0.75f, true);
 
-  /** What this object has added to one counter. */
+  /** This instance's contribution to one counter. */
   private static final class Own {
     final ByteString key;
 
-    // Of the object.
+    // Guarded by the enclosing AsyncCounters.
     List<Addition> waiting = new ArrayList<>();
     boolean isSending;
     boolean isUncertain;
 
-    // Of whoever sends.
+    // Confined to the thread that is sending.
     int incarnation;
     byte[] row = {};
     long total;
@@ -63,15 +68,13 @@ public final class AsyncCounters {
 
   private record Addition(long delta, CompletableFuture<Void> promise) {}
 
-  /**
-   * @param rows with the options of these requests
-   */
+  /** Creates counters that are stored in {@code rows} and use its request options. */
   public AsyncCounters(AsyncKeyspace rows) {
     this.rows = rows;
     this.parts = new Parts(rows);
   }
 
-  /** The value of a counter; 0 when nobody has added to it. */
+  /** Returns the value of a counter, or 0 if nothing has been added to it. */
   public CompletionStage<Answer<Long>> get(byte[] key) {
     ByteString bytes = ByteString.copyFrom(key);
     return parts
@@ -87,8 +90,8 @@ public final class AsyncCounters {
   }
 
   /**
-   * Adds to a counter. When the outcome is unknown, do not add the same again: it counts with the
-   * next addition that succeeds, and that may be one of 0.
+   * Adds {@code delta} to a counter. If the outcome is unknown, do not repeat the addition: this
+   * instance's next successful addition to the counter includes it, even an addition of 0.
    */
   public CompletionStage<Void> add(byte[] key, long delta) {
     Addition addition = new Addition(delta, new CompletableFuture<>());
@@ -106,13 +109,14 @@ public final class AsyncCounters {
   }
 
   /**
-   * Adds to a counter once for each request id, whichever client sends it and however often. When
-   * the outcome is unknown, call it again. If calls with one id have different deltas, the last one
-   * counts.
+   * Adds {@code delta} to a counter once per request id, no matter how often or by which client it
+   * is sent. If the outcome is unknown, repeat the call. If calls with the same id have different
+   * deltas, the last one wins.
    *
-   * <p>Each id leaves a small row with the counter for ever, and a get reads them all.
+   * <p>Each id permanently adds a small row to the counter, and {@link #get} reads all of these
+   * rows.
    *
-   * @param requestId not empty
+   * @param requestId a non-empty id
    */
   public CompletionStage<Void> add(byte[] key, long delta, byte[] requestId) {
     if (requestId.length == 0) {
@@ -126,7 +130,7 @@ public final class AsyncCounters {
         .thenAccept(written -> {});
   }
 
-  /** Writes one row for all that has been added meanwhile, as long as there is something. */
+  /** Coalesces the pending additions into one write, and repeats until none are left. */
   private void send(Own counted) {
     for (List<Addition> next = take(counted); !next.isEmpty(); next = take(counted)) {
       CompletableFuture<Void> written = write(counted, next).toCompletableFuture();
@@ -147,7 +151,9 @@ public final class AsyncCounters {
     return taken;
   }
 
-  /** Never fails: the additions do. */
+  /**
+   * Writes the new total. Failures go to the additions' futures, so the returned stage never fails.
+   */
   private CompletionStage<Void> write(Own counted, List<Addition> additions) {
     return rows.described()
         .thenCompose(
@@ -172,7 +178,9 @@ public final class AsyncCounters {
             });
   }
 
-  /** What was counted in a keyspace that was dropped is gone with it. */
+  /**
+   * Starts a new row with a total of 0 on first use, or if the keyspace was dropped and recreated.
+   */
   private static void beginAnewIn(int incarnation, Own counted) {
     if (counted.incarnation != incarnation || counted.row.length == 0) {
       long random = Randoms.system().nextLong();
@@ -186,12 +194,15 @@ public final class AsyncCounters {
   private synchronized void note(Own counted, long total, @Nullable Throwable failure) {
     boolean unknown = failure != null && !CapstanException.from(failure).failure().definite();
     if (failure == null || unknown) {
-      counted.total = total; // it may be there, and the next row will have it
+      counted.total = total; // even if the outcome is unknown, so that the next write includes it
       counted.isUncertain = unknown;
     }
   }
 
-  /** To send this row again would say nothing of the next one. */
+  /**
+   * Completes an addition. The failure omits the retry handle, because later writes overwrite the
+   * same row.
+   */
   private static void end(Addition addition, @Nullable Throwable failure) {
     if (failure == null) {
       addition.promise().complete(null);

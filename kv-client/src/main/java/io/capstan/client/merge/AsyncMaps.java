@@ -13,13 +13,13 @@ import java.util.TreeMap;
 import java.util.concurrent.CompletionStage;
 
 /**
- * Maps whose fields are written one by one, on any side of a partition. A field is removed only as
- * far as its remover has seen it: what others put meanwhile stays (an observed-remove map; Shapiro
- * et al., <em>Conflict-free Replicated Data Types</em>, 2011). Of several puts of one field that do
- * not know of each other, the latest holds.
+ * CRDT maps whose fields can be written individually on any side of a network partition. A removal
+ * affects only the puts that it observed, so a concurrent put survives (an observed-remove map;
+ * Shapiro et al., <em>Conflict-free Replicated Data Types</em>, 2011). Among concurrent puts of a
+ * field, the last writer wins.
  *
- * <p>For keyspaces that keep siblings. Stages fail as those of {@link AsyncKeyspace} do; each of
- * the several requests that they make has its deadline.
+ * <p>Requires a keyspace that keeps siblings. Stages fail like those of {@link AsyncKeyspace}. An
+ * operation may send several requests, each with its own deadline.
  *
  * <p>Thread safety: immutable.
  */
@@ -27,9 +27,7 @@ public final class AsyncMaps {
   private final Parts parts;
   private final PartKey.Kind kind;
 
-  /**
-   * @param rows with the options of these requests
-   */
+  /** Creates maps that are stored in {@code rows} and use its request options. */
   public AsyncMaps(AsyncKeyspace rows) {
     this(rows, PartKey.Kind.FIELD);
   }
@@ -39,7 +37,7 @@ public final class AsyncMaps {
     this.kind = kind;
   }
 
-  /** The fields of a map, in the order of their bytes. */
+  /** Returns all fields of a map, ordered by name as unsigned bytes. */
   public CompletionStage<Answer<Map<ByteString, Value>>> get(byte[] key) {
     ByteString bytes = ByteString.copyFrom(key);
     return parts
@@ -49,13 +47,14 @@ public final class AsyncMaps {
               Map<ByteString, Value> fields =
                   new TreeMap<>(ByteString.unsignedLexicographicalComparator());
               for (Parts.Part part : read.value()) {
-                fields.putIfAbsent(part.key().name(), part.value()); // the latest comes first
+                // parts are sorted newest first
+                fields.putIfAbsent(part.key().name(), part.value());
               }
               return new Answer<>(fields, read.receipts());
             });
   }
 
-  /** One field of a map. */
+  /** Returns the value of one field, or empty if it does not exist. */
   public CompletionStage<Answer<Optional<Value>>> get(byte[] key, byte[] field) {
     return read(ByteString.copyFrom(key), ByteString.copyFrom(field))
         .thenApply(
@@ -69,10 +68,10 @@ public final class AsyncMaps {
   }
 
   /**
-   * Puts one field of a map.
+   * Writes one field.
    *
-   * @param ttl how long it lives; zero: for ever. When it has expired, the field has what somebody
-   *     has put who did not know of it
+   * @param ttl the time to live, or zero for no expiration. Once this value expires, the field
+   *     reverts to the value of a concurrent put, if any.
    */
   public CompletionStage<Void> put(byte[] key, byte[] field, byte[] value, Duration ttl) {
     ByteString bytes = ByteString.copyFrom(key);
@@ -82,7 +81,7 @@ public final class AsyncMaps {
         .thenAccept(done -> {});
   }
 
-  /** Removes one field of a map; answers with whether it was there. */
+  /** Removes one field and returns whether it existed. */
   public CompletionStage<Boolean> remove(byte[] key, byte[] field) {
     return read(ByteString.copyFrom(key), ByteString.copyFrom(field))
         .thenCompose(

@@ -9,12 +9,11 @@ import java.util.Set;
 import java.util.concurrent.CompletionStage;
 
 /**
- * Sets to which elements are added on any side of a partition. Where one client adds an element and
- * another one removes it, and neither knows of the other, the element stays (an observed-remove
- * set; Shapiro et al., 2011).
+ * CRDT sets that can be modified on any side of a network partition. An add wins over a concurrent
+ * removal of the same element (an observed-remove set; Shapiro et al., 2011).
  *
- * <p>For keyspaces that keep siblings. Stages fail as those of {@link AsyncKeyspace} do; each of
- * the several requests that they make has its deadline.
+ * <p>Requires a keyspace that keeps siblings. Stages fail like those of {@link AsyncKeyspace}. An
+ * operation may send several requests, each with its own deadline.
  *
  * <p>Thread safety: immutable.
  */
@@ -23,14 +22,12 @@ public final class AsyncSets {
 
   private final AsyncMaps elements;
 
-  /**
-   * @param rows with the options of these requests
-   */
+  /** Creates sets that are stored in {@code rows} and use its request options. */
   public AsyncSets(AsyncKeyspace rows) {
     this.elements = new AsyncMaps(rows, PartKey.Kind.ELEMENT);
   }
 
-  /** The elements of a set, in the order of their bytes. */
+  /** Returns the elements of a set, ordered as unsigned bytes. */
   public CompletionStage<Answer<Set<ByteString>>> get(byte[] key) {
     return elements
         .get(key)
@@ -45,7 +42,7 @@ public final class AsyncSets {
     return elements.put(key, element, NOTHING, Duration.ZERO);
   }
 
-  /** Answers with whether the element was there. */
+  /** Removes an element and returns whether it was present. */
   public CompletionStage<Boolean> remove(byte[] key, byte[] element) {
     return elements.remove(key, element);
   }

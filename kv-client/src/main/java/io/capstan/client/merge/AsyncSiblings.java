@@ -9,26 +9,25 @@ import java.time.Duration;
 import java.util.concurrent.CompletionStage;
 
 /**
- * Values of which none is lost: a write replaces what its writer has seen, and what others have
- * written meanwhile stays beside it as a sibling (DeCandia et al., <em>Dynamo</em>, 2007, section
- * 4.4). While a write is under way, readers may see its value beside those that it replaces.
+ * Multi-value registers, in which no write is lost. A write replaces only the values that its
+ * writer has seen, and concurrent writes remain as siblings (DeCandia et al., <em>Dynamo</em>,
+ * 2007, section 4.4). While a write is in progress, readers may see both its value and those it
+ * replaces.
  *
- * <p>For keyspaces that keep siblings. Stages fail as those of {@link AsyncKeyspace} do; each of
- * the several requests that they make has its deadline.
+ * <p>Requires a keyspace that keeps siblings. Stages fail like those of {@link AsyncKeyspace}. An
+ * operation may send several requests, each with its own deadline.
  *
  * <p>Thread safety: immutable.
  */
 public final class AsyncSiblings {
   private final Parts parts;
 
-  /**
-   * @param rows with the options of these requests
-   */
+  /** Creates registers that are stored in {@code rows} and use its request options. */
   public AsyncSiblings(AsyncKeyspace rows) {
     this.parts = new Parts(rows);
   }
 
-  /** All values of a key. */
+  /** Returns all siblings of a key. */
   public CompletionStage<Siblings> get(byte[] key) {
     ByteString bytes = ByteString.copyFrom(key);
     return parts
@@ -42,9 +41,9 @@ public final class AsyncSiblings {
   }
 
   /**
-   * Writes a value in the place of those that its writer has seen.
+   * Writes a value that replaces the siblings in {@code seen}.
    *
-   * @param ttl how long it lives; zero: for ever
+   * @param ttl the time to live, or zero for no expiration
    */
   public CompletionStage<Answer<WriteResult.Put>> put(
       byte[] key, byte[] value, Duration ttl, Seen seen) {
@@ -52,7 +51,7 @@ public final class AsyncSiblings {
     return parts.replace(bytes, PartKey.Kind.VALUE, ByteString.EMPTY, value, ttl, seen.of(bytes));
   }
 
-  /** Removes the values that its writer has seen. */
+  /** Deletes the siblings in {@code seen}. */
   public CompletionStage<Void> delete(byte[] key, Seen seen) {
     return parts.remove(seen.of(ByteString.copyFrom(key)));
   }

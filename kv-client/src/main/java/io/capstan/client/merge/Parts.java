@@ -25,9 +25,9 @@ import java.util.concurrent.CompletionStage;
 import java.util.stream.IntStream;
 
 /**
- * The rows that a key is made of (protocols.md Q10). Each write adds a row of its own, and then
- * removes those that its writer has seen. So nothing is removed that its writer did not know, and a
- * crash between the two steps leaves both.
+ * The storage of a CRDT value as several rows, called parts (protocols.md Q10). Each write adds a
+ * new part and then deletes the parts that its writer has seen. Unseen parts are therefore never
+ * deleted, and a crash between the two steps leaves both old and new parts.
  *
  * <p>Thread safety: immutable.
  */
@@ -35,7 +35,7 @@ record Parts(AsyncKeyspace rows) {
   private static final int REMOVED_AT_ONCE = 64;
   private static final int TRIES = 3;
 
-  /** A part, and the row that holds it. */
+  /** A part and the row that stores it. */
   record Part(PartKey key, Row row) {
     Value value() {
       return new Value(row.value(), row.version(), row.expiresAt());
@@ -46,7 +46,7 @@ record Parts(AsyncKeyspace rows) {
     }
   }
 
-  /** Reads the parts whose rows begin with a prefix, the latest first. */
+  /** Reads the parts whose row keys start with {@code prefix}, newest first. */
   CompletionStage<Answer<List<Part>>> read(ByteString key, ByteString prefix) {
     try {
       Limits.checkKey(key.size());
@@ -81,11 +81,12 @@ record Parts(AsyncKeyspace rows) {
   }
 
   /**
-   * Writes a part in the place of others.
+   * Writes a new part and deletes the parts that it replaces.
    *
-   * @param ttl how long it lives; zero: for ever
-   * @param seen what its writer has seen
-   * @return fails as OUTCOME_UNKNOWN, too, when the part was written and others may still be there
+   * @param ttl the time to live, or zero for no expiration
+   * @param seen the parts that the writer has seen
+   * @return the result of the put; also fails with OUTCOME_UNKNOWN if the new part was written but
+   *     old parts may remain
    */
   CompletionStage<Answer<WriteResult.Put>> replace(
       ByteString key,
@@ -104,9 +105,9 @@ record Parts(AsyncKeyspace rows) {
   }
 
   /**
-   * What to tell of a write of several requests, which cannot be finished by sending one again.
+   * Returns the failure of a multi-request write, which retrying a single request cannot complete.
    *
-   * @param begun whether a part of it has happened
+   * @param begun whether some of the write may already have been applied
    */
   private static <T> CompletionStage<T> failed(Throwable failure, boolean begun) {
     CapstanException cause = CapstanException.from(failure);
@@ -119,10 +120,11 @@ record Parts(AsyncKeyspace rows) {
             : cause);
   }
 
-  /** Removes parts. */
+  /** Deletes the given parts. */
   CompletionStage<Void> remove(List<PartKey> seen) {
     return remove(seen, TRIES)
-        .exceptionallyCompose(failure -> failed(failure, seen.size() > 1)); // some may be gone
+        // some may have been deleted
+        .exceptionallyCompose(failure -> failed(failure, seen.size() > 1));
   }
 
   private CompletionStage<Void> remove(List<PartKey> seen, int tries) {
@@ -135,7 +137,7 @@ record Parts(AsyncKeyspace rows) {
         .thenCompose(done -> remove(seen.subList(count, seen.size()), TRIES));
   }
 
-  /** Answers with those that are still there, because their writers' clocks are ahead. */
+  /** Deletes parts and returns those that survived because their writers' clocks are ahead. */
   private CompletionStage<List<PartKey>> delete(List<PartKey> parts) {
     List<CompletableFuture<Boolean>> superseded =
         parts.stream()
@@ -154,7 +156,9 @@ record Parts(AsyncKeyspace rows) {
                     .toList());
   }
 
-  /** A read tells this client of the time of all that is there. */
+  /**
+   * Retries the deletes after a read, which advances this client's clock past the surviving parts.
+   */
   private CompletionStage<Void> removeLater(List<PartKey> left, int tries) {
     if (left.isEmpty()) {
       return CompletableFuture.completedFuture(null);

@@ -10,13 +10,13 @@ import java.util.List;
 import java.util.stream.LongStream;
 
 /**
- * Which values of a key a reader has seen: a write replaces these, and leaves what was written
- * meanwhile beside its own.
+ * The causal context of a read: the siblings of a key that a reader has seen. A write replaces
+ * these and keeps any concurrent siblings.
  *
- * @param ids of the values
+ * @param ids the ids of the siblings
  */
 public record Seen(List<Long> ids) {
-  /** Of a writer who has seen nothing: its write replaces nothing. */
+  /** The empty context. A write with it replaces nothing. */
   public static final Seen NOTHING = new Seen(List.of());
 
   public Seen {
@@ -24,10 +24,10 @@ public record Seen(List<Long> ids) {
   }
 
   /**
-   * The inverse of {@link #text}. Read the key before you write with it, so that the write is later
-   * than what it replaces.
+   * Parses the output of {@link #text}. Read the key before writing with the result, so that the
+   * write is stamped later than the siblings it replaces.
    *
-   * @throws CapstanException INVALID_ARGUMENT for anything else
+   * @throws CapstanException INVALID_ARGUMENT if the text is empty or malformed
    */
   public static Seen parse(String text) {
     byte[] bytes;
@@ -49,7 +49,7 @@ public record Seen(List<Long> ids) {
         Failure.INVALID_ARGUMENT, "'" + text + "' does not say what was seen of a key");
   }
 
-  /** In letters, digits, hyphens and underscores. */
+  /** Returns this context as URL-safe text: letters, digits, hyphens and underscores. */
   public String text() {
     ByteBuffer bytes = ByteBuffer.allocate(ids.size() * Long.BYTES);
     ids.forEach(bytes::putLong);

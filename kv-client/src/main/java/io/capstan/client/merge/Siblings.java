@@ -5,11 +5,11 @@ import io.capstan.client.Value;
 import java.util.List;
 
 /**
- * What is under a key: several values where their writers did not know of each other.
+ * The values of a key, of which there are several after concurrent writes.
  *
- * @param values the latest first; none: there is no row
- * @param seen these values, for the write that is to replace them
- * @param receipts if they were asked for
+ * @param values the values, newest first; empty if the key does not exist
+ * @param seen the context to pass to a write that replaces these values
+ * @param receipts the receipts, if requested
  */
 public record Siblings(List<Value> values, Seen seen, List<Receipt> receipts) {
   public Siblings {

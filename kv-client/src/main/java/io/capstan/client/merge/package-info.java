@@ -1,6 +1,6 @@
 /**
- * Values that merge, in keyspaces that keep siblings: what writers do not know of each other is
- * never lost. Start with {@link io.capstan.client.merge.AsyncSiblings}.
+ * CRDTs for keyspaces that keep siblings, in which concurrent writes are never lost. Start with
+ * {@link io.capstan.client.merge.AsyncSiblings}.
  */
 @NullMarked
 package io.capstan.client.merge;

@@ -23,13 +23,13 @@ import java.util.concurrent.TimeUnit;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Those who want a lock, or want to lead, in the order in which they came (Hunt et al.,
- * <em>ZooKeeper</em>, 2010, section 2.4). Each has a row with its lease under a common prefix, and
- * the oldest row holds. Each waits for the row before its own, so that a release wakes one.
+ * A FIFO queue of waiters for a lock or election (Hunt et al., <em>ZooKeeper</em>, 2010, section
+ * 2.4). Each waiter has a leased row under a common prefix, and the oldest row is the holder. Each
+ * waiter watches only its predecessor's row, so a release wakes a single waiter.
  *
- * <p>A holder's lease can end at any moment without its knowledge. The revision that has created
- * its row is higher than that of every holder before: a resource that refuses lower numbers than it
- * has seen is safe from earlier holders.
+ * <p>A holder's lease can expire at any time without the holder noticing. The revision that created
+ * its row is a fencing token, higher than that of every previous holder: a resource that rejects
+ * lower tokens than it has seen is safe from earlier holders.
  *
  * <p>Thread safety: immutable.
  */
@@ -41,10 +41,10 @@ public final class WaitQueue {
   private final ByteString prefix;
 
   /**
-   * Those who are there.
+   * A snapshot of the queue.
    *
-   * @param rows the oldest first
-   * @param revision at which it was so
+   * @param rows the waiters' rows, oldest first
+   * @param revision the revision at which the rows were read
    */
   public record Members(List<RowRevision> rows, long revision) {
     public Optional<RowRevision> first() {
@@ -53,34 +53,36 @@ public final class WaitQueue {
   }
 
   /**
-   * The queue of a name. Its rows are {@code NAME/LEASE}, with the lease in hexadecimal.
+   * Creates the queue with the given name. Its row keys are {@code NAME/LEASE}, with the lease id
+   * in hexadecimal.
    *
-   * @param history of the shard in which all keys lie that begin with the name
+   * @param history the shard that contains all keys starting with {@code name}
    */
   public WaitQueue(ShardHistory history, ByteString name) {
     this.history = history.at(Level.STRONG);
     this.prefix = name.concat(ByteString.copyFromUtf8("/"));
   }
 
-  /** What the keys of its rows begin with. */
+  /** Returns the common key prefix of the queue's rows. */
   public ByteString prefix() {
     return prefix;
   }
 
   /**
-   * Joins, or goes on where this lease has joined before, and waits to be first.
+   * Joins the queue and waits to be first. A lease that has already joined keeps its position.
+   * Canceling the future leaves the queue.
    *
-   * @return the members from then on; fails with LEASE_UNKNOWN when the row is gone before. To
-   *     cancel it leaves the queue
+   * @return the members once this waiter is first; fails with LEASE_UNKNOWN if its row is deleted
+   *     before then
    */
   public CompletableFuture<Members> awaitTurn(long lease, ByteString value) {
     return awaitTurn(lease, value, () -> {});
   }
 
   /**
-   * The same.
+   * Like {@link #awaitTurn(long, ByteString)}, but with a callback.
    *
-   * @param behind is run whenever it finds that others are before it
+   * @param behind runs each time this waiter finds others ahead of it
    */
   public CompletableFuture<Members> awaitTurn(long lease, ByteString value, Runnable behind) {
     ByteString key = prefix.concat(ByteString.copyFromUtf8(Long.toHexString(lease)));
@@ -91,7 +93,7 @@ public final class WaitQueue {
     return waiter.turn;
   }
 
-  /** Those who are there now. */
+  /** Returns the current members. */
   public CompletionStage<Members> members() {
     return history
         .range(Range.newBuilder().setKeys(KeyRanges.prefix(prefix)).build())
@@ -109,9 +111,9 @@ public final class WaitQueue {
   }
 
   /**
-   * Takes a step only while a member's row is there.
+   * Runs a transaction step only if a member's row still exists.
    *
-   * @param created the revision that has created it
+   * @param created the revision that created the row
    */
   public CompletionStage<HistoryResult> ifMember(
       ByteString key, long created, Transaction.Step step) {
@@ -126,7 +128,7 @@ public final class WaitQueue {
             .build());
   }
 
-  /** The step that deletes a member's row. */
+  /** Returns the transaction step that deletes a member's row. */
   public static Transaction.Step leaving(ByteString key) {
     return Transaction.Step.newBuilder()
         .setDelete(Transaction.Delete.newBuilder().setKeys(KeyRanges.one(key)))
@@ -144,13 +146,13 @@ public final class WaitQueue {
         .execute(step);
   }
 
-  /** One who waits; one of its steps runs at a time. */
+  /** The state machine of one waiter. Its steps run one at a time. */
   private final class Waiter {
     private final ByteString key;
     private final Runnable behind;
     private final CompletableFuture<Members> turn = new CompletableFuture<>();
 
-    /** The revision of its put; 0: not known. */
+    /** The revision of this waiter's put, or 0 if unknown. */
     private volatile long joinedAt;
 
     Waiter(ByteString key, Runnable behind) {
@@ -171,7 +173,7 @@ public final class WaitQueue {
 
     private void found(Members members, @Nullable Throwable failure) {
       if (failure != null && CapstanException.from(failure).failure() == Failure.OVERLOADED) {
-        later(() -> look(null)); // no reason to give up its place
+        later(() -> look(null)); // overload is no reason to lose the position
         return;
       }
       if (!goesOn(failure)) {
@@ -203,7 +205,7 @@ public final class WaitQueue {
               .whenComplete(
                   (page, failure) -> {
                     if (failure != null || page.getChangesCount() > 0 || turn.isDone()) {
-                      look(null); // which fails too, unless the failure has passed
+                      look(null); // fails too, unless the failure was transient
                     } else {
                       await(before, page.getNext());
                     }
@@ -223,12 +225,13 @@ public final class WaitQueue {
     }
 
     /**
-     * Not if the same lease has joined again: that one may hold by now. It is tried until the
-     * cluster answers, because the lease may live on, and its row would keep all others waiting.
+     * Deletes this waiter's row, unless the same lease has rejoined and may now be the holder.
+     * Retries transient failures, because the lease may stay alive and its row would block all
+     * other waiters.
      */
     private void leave() {
       if (joinedAt == 0) {
-        return; // a row that may be there goes with its lease
+        return; // if the row exists, it is deleted with its lease
       }
       Comparison.Builder unchanged =
           Comparison.newBuilder()

@@ -1,4 +1,4 @@
-/** Ways to coordinate programs, built on a keyspace with history. */
+/** Coordination recipes built on a keyspace with history. */
 @NullMarked
 package io.capstan.client.recipes;
 

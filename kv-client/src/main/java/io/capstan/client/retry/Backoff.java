@@ -6,15 +6,14 @@ import java.util.concurrent.atomic.AtomicLong;
 import java.util.random.RandomGenerator;
 
 /**
- * How long to wait before the next round over the replicas: {@value #MILLIS_MIN} ms, doubled each
- * round up to {@value #MILLIS_MAX} ms, of which the upper half is left to chance.
+ * Exponential backoff between rounds of attempts: {@value #MILLIS_MIN} ms, doubling each round up
+ * to {@value #MILLIS_MAX} ms, with jitter over the upper half.
  *
- * <p>The rounds of all calls together are held to a budget: {@value #BUDGET_START} at first and one
- * for every {@value #REQUESTS_PER_ROUND} requests. Without budget a round waits the longest time,
- * so that clients of a cluster in trouble ask it about once a second for each request, and not
- * more.
+ * <p>All calls share a retry budget of {@value #BUDGET_START} rounds initially, plus one per
+ * {@value #REQUESTS_PER_ROUND} requests. When the budget is exhausted, every round uses the maximum
+ * delay, so a struggling cluster sees only about one round per second for each request.
  *
- * <p>Thread safety: safe for use by several threads.
+ * <p>Thread safety: safe for concurrent use.
  */
 final class Backoff {
   static final long MILLIS_MIN = 10;
@@ -32,7 +31,7 @@ final class Backoff {
     this.random = random;
   }
 
-  /** A request begins: a part of a round is earned. */
+  /** Credits the retry budget for a new request. */
   void requestStarted() {
     if (budget.get() < BUDGET_MAX) {
       budget.incrementAndGet();
@@ -40,10 +39,10 @@ final class Backoff {
   }
 
   /**
-   * The wait before a round, in nanoseconds.
+   * Returns the delay before the next round, in nanoseconds.
    *
-   * @param round 0 = the first after a failure
-   * @param atLeastMillis what the node asked for; 0: nothing
+   * @param round the retry round, starting at 0
+   * @param atLeastMillis the minimum delay that the node asked for, or 0
    */
   long nextNanos(int round, long atLeastMillis) {
     long full = takeRound() ? Math.min(MILLIS_MAX, MILLIS_MIN << Math.min(round, 10)) : MILLIS_MAX;

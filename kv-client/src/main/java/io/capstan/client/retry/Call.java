@@ -16,19 +16,19 @@ import java.util.function.BooleanSupplier;
 import org.jspecify.annotations.Nullable;
 
 /**
- * One request from its first attempt to its one outcome.
+ * The state machine of one request, from its first attempt to its final outcome.
  *
- * <p>Attempts come in rounds: each round asks every replica at most once, as refusals lead it, and
- * between rounds the call waits, unless another call finds a new leader meanwhile. Rounds go on
- * until the deadline, also when all who answer say that too few replicas are there: one that
- * returns by then makes the call succeed, and the deadline is what its caller finds this worth.
- * What a failed write may claim is for {@link WriteFate} to say.
+ * <p>Attempts are made in rounds. Each round tries every replica at most once, following leader
+ * hints. Between rounds the call backs off, unless another call discovers a new leader. Rounds
+ * continue until the deadline even if every node reports too few replicas, because a replica may
+ * still return and the deadline is how long the caller is willing to wait. {@link WriteFate}
+ * decides whether a failed write is reported as definite or unknown.
  *
- * <p>A get that takes too long has a second call, at other nodes ({@link Hedges}). The first answer
- * of the two counts.
+ * <p>A slow get is hedged by a second call to other nodes ({@link Hedges}), and the first response
+ * wins.
  *
- * <p>Thread safety: one thread at a time runs the call, handed on by {@link Turn}; the fields are
- * confined to it, but for those that the sweep reads.
+ * <p>Thread safety: one thread at a time runs the call, with handoff through {@link Turn}. Fields
+ * are confined to that thread, except those that the sweep reads.
  */
 final class Call implements Exchange.Listener, IdWaiter {
   private final CallContext context;
@@ -39,10 +39,16 @@ final class Call implements Exchange.Listener, IdWaiter {
   private final Deadline deadline;
   private final CompletableFuture<Completion> future;
 
-  /** Whether it is the second call for one get: it tells its caller an answer and nothing else. */
+  /**
+   * Whether this call is the hedge of a get. A hedge reports success to the caller, but never
+   * failure.
+   */
   private final boolean hedge;
 
-  /** Whether it is one of the calls that a client may have so many of: it is no part of another. */
+  /**
+   * Whether this call counts toward the client's limit on calls in flight. Internal requests do
+   * not.
+   */
   private final boolean counted;
 
   private final Turn turn = new Turn();
@@ -50,16 +56,19 @@ final class Call implements Exchange.Listener, IdWaiter {
   private int attempts;
   private int rounds;
 
-  /** When a second call is made. Null: never, or there was one. For the sweep too. */
+  /**
+   * When to hedge, or null if this call is not eligible or was already hedged. Also read by the
+   * sweep.
+   */
   private volatile @Nullable Alone alone;
 
   private long sentNanos;
   private volatile boolean hedged;
 
-  /** Whether a pause between rounds is over before its time. */
+  /** Returns true if the current backoff should end early. */
   private volatile BooleanSupplier pauseIsOver = Call::never;
 
-  /** A call that nothing was sent of. */
+  /** Creates a call for a new request. */
   Call(CallContext context, Request request) {
     this(
         context,
@@ -71,7 +80,7 @@ final class Call implements Exchange.Listener, IdWaiter {
         true);
   }
 
-  /** The retry of a write that may have happened. */
+  /** Creates a call that retries a write of unknown outcome. */
   Call(CallContext context, UnknownWrite held, long deadlineNanos) {
     this(
         context,
@@ -83,7 +92,7 @@ final class Call implements Exchange.Listener, IdWaiter {
         true);
   }
 
-  /** The same get once more, for another node than the one that does not answer. */
+  /** Creates the hedge of a slow get, which skips the node that has not responded. */
   private Call(Call slow, Alone waiting) {
     this(
         slow.context,
@@ -116,7 +125,7 @@ final class Call implements Exchange.Listener, IdWaiter {
     this.counted = counted;
   }
 
-  /** A question of the client's own, which takes no room from the calls of the application. */
+  /** Creates an internal call, which does not count toward the limit on calls in flight. */
   static Call uncounted(CallContext context, Request question) {
     return new Call(
         context,
@@ -129,9 +138,9 @@ final class Call implements Exchange.Listener, IdWaiter {
   }
 
   /**
-   * A get that waits for one node.
+   * A get that is waiting for a single node and is hedged at {@code untilNanos}.
    *
-   * @param attempts up to that one
+   * @param attempts the number of attempts so far, including this one
    */
   private record Alone(String nodeId, int attempts, long untilNanos) {}
 
@@ -150,9 +159,9 @@ final class Call implements Exchange.Listener, IdWaiter {
   }
 
   /**
-   * Ends what has waited too long. Called by the sweep only.
+   * Handles expired timeouts, backoffs and hedge delays. Called only by the sweep.
    *
-   * @param mayHedge whether answers would have been heard
+   * @param mayHedge false if the process was just paused, so responses may be waiting unread
    */
   void tick(long nowNanos, boolean mayHedge) {
     Exchange out = turn.outTooLong(nowNanos);
@@ -165,7 +174,7 @@ final class Call implements Exchange.Listener, IdWaiter {
     }
   }
 
-  /** Asks a second node, when the first takes too long. */
+  /** Sends the get to a second node if the first is too slow and the hedging budget allows it. */
   private void hedge(long nowNanos) {
     Alone waiting = alone;
     if (waiting != null
@@ -178,7 +187,7 @@ final class Call implements Exchange.Listener, IdWaiter {
     }
   }
 
-  /** Ends a wait, whatever it was for. What is in flight is not concerned. */
+  /** Resumes the call if it is parked for any reason. Has no effect on an attempt in flight. */
   void stopWaiting() {
     if (turn.resume()) {
       if (write.needsIdentity()) {
@@ -190,7 +199,7 @@ final class Call implements Exchange.Listener, IdWaiter {
 
   // Attempts.
 
-  /** Goes as far as it can without waiting; a bug on the way ends this call and no other. */
+  /** Advances the call until it must wait. An unexpected exception fails only this call. */
   private void proceed() {
     try {
       step();
@@ -200,10 +209,9 @@ final class Call implements Exchange.Listener, IdWaiter {
   }
 
   private void step() {
-    pauseIsOver =
-        Call::never; // no other wait may end early: an id that comes late would be a second one
+    pauseIsOver = Call::never; // only a backoff may end early, or a late id would be a second one
     ClusterView view = context.views.current();
-    if (future.isDone()) { // by the other of two calls for one get
+    if (future.isDone()) { // completed by the other call of a hedged get
       end();
     } else if (context.closed) {
       fail(CapstanException.of(Failure.CLIENT_CLOSED, "the client is closed"));
@@ -249,7 +257,7 @@ final class Call implements Exchange.Listener, IdWaiter {
     identify(known, view);
   }
 
-  /** Gives a write what makes its attempts one write, before the first of them. */
+  /** Assigns a write its request id or stamp before the first attempt, and then proceeds. */
   private void identify(Target known, ClusterView view) {
     if (!write.needsIdentity()) {
       attempt(known, view);
@@ -267,7 +275,10 @@ final class Call implements Exchange.Listener, IdWaiter {
     write.identify(context.envelope.stamped(view, request, context.stamps, isLater));
   }
 
-  /** In the time of one attempt, so that there can be another. */
+  /**
+   * Runs the first phase of a register write, limited to one attempt's timeout so that it can be
+   * retried.
+   */
   private void askForLatestStamp(ClusterView view) {
     var unused =
         uncounted(context, FirstPhase.of(request, deadline.attemptNanos()))
@@ -303,12 +314,15 @@ final class Call implements Exchange.Listener, IdWaiter {
     }
   }
 
-  /** What the write needs before its first attempt was refused. */
+  /** Handles a failure to obtain a write's request id or stamp. */
   private void refusedBefore(CapstanException cause) {
     setBack(cause, cause.failure().retryable() || !cause.failure().definite());
   }
 
-  /** What an attempt needs cannot be had, or not now. */
+  /**
+   * Handles a failed prerequisite of an attempt: backs off if the failure is transient, otherwise
+   * fails the call.
+   */
   private void setBack(CapstanException cause, boolean passing) {
     reason.ended(cause, rounds);
     if (passing) {
@@ -340,7 +354,7 @@ final class Call implements Exchange.Listener, IdWaiter {
     stream.send(out);
   }
 
-  // Ends of attempts. Whoever ended the exchange runs the call.
+  // Attempt completion. The thread that ended the exchange runs the call.
 
   @Override
   public void answered(ResponseFrame.Item answer) {
@@ -356,7 +370,7 @@ final class Call implements Exchange.Listener, IdWaiter {
   public void lost(boolean sent, CapstanException cause) {
     turn.landed();
     if (cause.failure() == Failure.UNAUTHENTICATED) {
-      refusedBy(cause); // the node took nothing of the stream
+      refusedBy(cause); // the node processed nothing from the stream
       return;
     }
     itinerary.unanswered();
@@ -395,7 +409,7 @@ final class Call implements Exchange.Listener, IdWaiter {
 
   private void backOff(long atLeastMillis) {
     if (hedge) {
-      end(); // the other call waits
+      end(); // only the original call backs off
       return;
     }
     BooleanSupplier newLeader = itinerary.newRoundLater();
@@ -409,7 +423,10 @@ final class Call implements Exchange.Listener, IdWaiter {
   }
 
   /**
-   * @param register what leads to {@link Turn#resume}; runs when it already may
+   * Parks the call until it is resumed or {@code untilNanos} is reached.
+   *
+   * @param register arranges the call to {@link Turn#resume}; it runs after parking, so it may
+   *     resume immediately
    */
   private void park(long untilNanos, Runnable register) {
     turn.park(untilNanos);
@@ -419,13 +436,13 @@ final class Call implements Exchange.Listener, IdWaiter {
     }
   }
 
-  // Ends.
+  // Call completion.
 
   private void succeed(ResponseFrame.Item answer) {
     if (request.isGet() && attempts == 1) {
       context.hedges.answered(context.ticker.nanos() - sentNanos);
     }
-    if (future.isDone()) { // nobody sees this answer
+    if (future.isDone()) { // the response is discarded
       end();
       return;
     }
@@ -453,14 +470,16 @@ final class Call implements Exchange.Listener, IdWaiter {
     tell(() -> future.complete(completion));
   }
 
-  /** Makes room for another call before the caller hears of this one's end. */
+  /**
+   * Completes the future, first freeing this call's slot so that the caller can start another call.
+   */
   private void tell(BooleanSupplier completion) {
     if (!counted) {
       var unused = completion.getAsBoolean();
       return;
     }
     context.underWay.decrementAndGet();
-    if (!completion.getAsBoolean()) { // the other call for one get was first
+    if (!completion.getAsBoolean()) { // the other call of a hedged get completed first
       context.underWay.incrementAndGet();
     }
   }

@@ -14,9 +14,9 @@ import io.capstan.v1.ResponseFrame;
 import java.util.concurrent.atomic.AtomicInteger;
 
 /**
- * What every call of one client works with.
+ * The components shared by all calls of one client.
  *
- * <p>Thread safety: every part may be used by several threads.
+ * <p>Thread safety: every component is safe for concurrent use.
  */
 final class CallContext {
   final ClusterViews views;
@@ -34,12 +34,12 @@ final class CallContext {
   final Hedges hedges = new Hedges();
   final Ticker ticker;
 
-  /** Requests whose callers wait. */
+  /** The number of calls in flight, excluding hedges and uncounted calls. */
   final AtomicInteger underWay = new AtomicInteger();
 
   final LiveCalls live;
 
-  /** Calls that are not in flight end at their next step. */
+  /** Once set, calls fail at their next step. */
   volatile boolean closed;
 
   CallContext(
@@ -66,7 +66,7 @@ final class CallContext {
     this.settler = new Settler(request -> Call.uncounted(this, request).start(), ticker);
   }
 
-  /** Tells the request's session what an answer shows. */
+  /** Updates the request's session from a response. */
   void answered(Request request, ResponseFrame.Item answer) {
     ClusterView view = views.current();
     envelope.answered(view, request, answer);
@@ -76,9 +76,9 @@ final class CallContext {
   }
 
   /**
-   * Has the sweep look at a call.
+   * Registers a call with the sweep.
    *
-   * @param counts whether somebody waits for it alone
+   * @param counts whether the call counts toward the limit on calls in flight
    */
   void started(Call call, boolean counts) {
     live.add(call);

@@ -7,23 +7,23 @@ import java.util.concurrent.TimeUnit;
 import org.jspecify.annotations.Nullable;
 
 /**
- * How many calls a client may have under way. When it is given more work than the cluster can do,
- * calls use up their time in its queues, and the nodes then work for callers who have left. So the
- * limit falls, and further calls are refused at once.
+ * An adaptive limit on a client's calls in flight. Under overload, calls spend their deadlines in
+ * queues and nodes work on requests that were already abandoned, so the limit drops and excess
+ * calls are rejected immediately.
  *
- * <p>It falls only when calls have timed out while others succeeded late. A burst that is served in
- * time, or a shard that is down, leaves it alone. From then on it shrinks while answers are slow
- * and grows otherwise, until it is what it was.
+ * <p>The limit drops only when some calls time out while others succeed late. A burst that is
+ * served in time, or a shard that is down, does not affect it. After a drop, it shrinks while
+ * responses are slow and otherwise grows back to the configured maximum.
  *
- * <p>Requests of watches are meant to wait, so only the fixed limit counts them.
+ * <p>Watch requests are long polls, so they count only toward the configured maximum.
  *
- * <p>Thread safety: safe for use by several threads; {@link #adjust} is called by one.
+ * <p>Thread safety: safe for concurrent use. Only one thread calls {@link #adjust}.
  */
 final class CallLimit {
   static final long PERIOD_NANOS = TimeUnit.MILLISECONDS.toNanos(100);
   static final int CALLS_MIN = 1_024;
 
-  /** An answer is late after a half of its time, and slow after an eighth. */
+  /** A response is late after half of its deadline, and slow after an eighth. */
   private static final int LATE = 2;
 
   private static final int SLOW = 8;
@@ -34,7 +34,7 @@ final class CallLimit {
   private final Limit fixed;
   private volatile Limit limit;
 
-  // In this period.
+  // Observed in the current period.
   private volatile boolean timedOut;
   private volatile boolean late;
   private volatile boolean slow;
@@ -42,8 +42,8 @@ final class CallLimit {
   private long adjustedNanos;
 
   /**
-   * The refusal is made once: an overloaded client has no time to spare. It is wrapped in advance,
-   * or each call would pay for a wrapper with a stack trace.
+   * A limit with its preallocated rejection, which keeps load shedding cheap. The exception is
+   * wrapped in advance, or each call would allocate a wrapper with a stack trace.
    */
   private record Limit(int calls, CompletionException refusal) {
     Limit(int calls, CapstanException refusal) {
@@ -59,9 +59,10 @@ final class CallLimit {
   }
 
   /**
-   * Why there can be no further call; null: there can.
+   * Returns the exception with which to reject a new call, or null to admit it.
    *
-   * @param working those under way that are not requests of watches; 0 when this is one
+   * @param working the calls in flight excluding watch requests, or 0 if the new call is a watch
+   *     request
    */
   @Nullable CompletionException refusal(int underWay, int working) {
     if (underWay >= callsMax) {
@@ -84,12 +85,15 @@ final class CallLimit {
     timedOut = true;
   }
 
-  /** Whether the limit needs no adjusting. */
+  /**
+   * Returns true if the limit is at its maximum and no call has timed out, so no adjustment is
+   * needed.
+   */
   boolean isAtRest() {
     return limit.calls() == callsMax && !timedOut;
   }
 
-  /** Ends the period, if it is over. */
+  /** Adjusts the limit and starts a new period, if the current period has elapsed. */
   void adjust(long nowNanos, int working) {
     if (nowNanos - adjustedNanos < PERIOD_NANOS) {
       return;

@@ -6,6 +6,6 @@ import io.capstan.client.routing.NodeHealths;
 import io.capstan.client.routing.Router;
 import io.capstan.client.transport.Nodes;
 
-/** What is known of the cluster, and the connections to it. */
+/** The client's routing state and connections for one cluster. */
 public record Cluster(
     ClusterViews views, Leaders leaders, NodeHealths healths, Router router, Nodes nodes) {}

@@ -4,13 +4,13 @@ import io.capstan.v1.Outcome;
 import io.capstan.v1.Receipt;
 
 /**
- * How a request was answered in the end.
+ * The successful result of a call.
  *
- * @param outcome never an error
- * @param receipt as the node wrote it; the default instance unless it was asked for
- * @param attempts 1 = the first was answered
- * @param address host:port that answered
- * @param elapsedNanos from the call to the answer
+ * @param outcome the outcome, which is never an error
+ * @param receipt the node's receipt, or the default instance if none was requested
+ * @param attempts the number of attempts, which is 1 if there was no retry
+ * @param address the {@code host:port} that responded
+ * @param elapsedNanos the time from the call to the response
  */
 public record Completion(
     Outcome outcome, Receipt receipt, int attempts, String address, long elapsedNanos) {}

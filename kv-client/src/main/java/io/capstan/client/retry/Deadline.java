@@ -4,7 +4,7 @@ import io.capstan.runtime.Ticker;
 import java.util.concurrent.TimeUnit;
 
 /**
- * The time that a call has, from its start to its end, by a ticker.
+ * The start time and deadline of a call, in ticker time.
  *
  * <p>Thread safety: immutable.
  */
@@ -12,7 +12,7 @@ record Deadline(Ticker ticker, long startNanos, long endNanos) {
   private static final long ATTEMPT_SECONDS_MAX = 2;
   private static final long RESERVE_MILLIS_MAX = 100;
 
-  /** Begins now. */
+  /** Returns a deadline {@code nanos} from now. */
   static Deadline in(long nanos, Ticker ticker) {
     long now = ticker.nanos();
     return new Deadline(ticker, now, now + nanos);
@@ -22,17 +22,17 @@ record Deadline(Ticker ticker, long startNanos, long endNanos) {
     return leftNanos() <= 0;
   }
 
-  /** When so much time has passed, but no later than the end; by the ticker. */
+  /** Returns the ticker time {@code nanos} from now, capped at the deadline. */
   long endOf(long nanos) {
     return ticker.nanos() + Math.min(nanos, leftNanos());
   }
 
   /**
-   * The same for a pause before a write is sent again. One that would end just before the deadline
-   * lasts until then: an attempt without time for its answer turns a refusal into an unknown
-   * outcome.
+   * Returns when the backoff before a write's retry ends. A backoff that would end just before the
+   * deadline is extended to it, because an attempt with no time for a response would turn a
+   * definite failure into an unknown outcome.
    *
-   * @param lateMillis how late the end of the pause may be noticed
+   * @param lateMillis how late the sweep may notice the end of the backoff
    */
   long endOfPause(long nanos, long lateMillis) {
     long forTheAnswer =
@@ -42,20 +42,18 @@ record Deadline(Ticker ticker, long startNanos, long endNanos) {
   }
 
   /**
-   * How long an attempt that begins now may take: a third of all the time, at most {@value
-   * #ATTEMPT_SECONDS_MAX} s, so that no silent node can use it up.
+   * Returns the timeout for an attempt that starts now: a third of the total time and at most
+   * {@value #ATTEMPT_SECONDS_MAX} s, so that one unresponsive node cannot consume the deadline.
    */
   long attemptNanos() {
     long third = (endNanos - startNanos) / 3;
     return Math.min(leftNanos(), Math.min(third, TimeUnit.SECONDS.toNanos(ATTEMPT_SECONDS_MAX)));
   }
 
-  /** From the start to the end. */
   long totalMillis() {
     return TimeUnit.NANOSECONDS.toMillis(endNanos - startNanos);
   }
 
-  /** Since the start. */
   long elapsedNanos() {
     return ticker.nanos() - startNanos;
   }

@@ -17,41 +17,43 @@ import java.util.concurrent.TimeUnit;
 import org.jspecify.annotations.Nullable;
 
 /**
- * For whom a request is, and what is written on each of its attempts.
+ * Builds the header of each attempt, and resolves a request's session and replica affinity.
  *
- * <p>Thread safety: immutable but for the tokens, which may be read by any thread.
+ * <p>Thread safety: immutable except for the session tokens, which are safe for concurrent use.
  */
 final class Envelope {
   private final HeldToken own;
 
   /**
-   * @param own of the client's own session
+   * Creates an instance.
+   *
+   * @param own the token of the client's default session
    */
   Envelope(HeldToken own) {
     this.own = own;
   }
 
-  /** What the session of a request has seen. */
+  /** Returns the token of the request's session. */
   HeldToken token(Request request) {
     return request.session().orElse(own);
   }
 
   /**
-   * What makes all attempts of a write in an EVENTUAL keyspace one write.
+   * Returns the stamp shared by all attempts of a write in an EVENTUAL keyspace.
    *
-   * @param isLater whether a majority of the replicas was asked for the latest stamp before
+   * @param isLater whether the latest stamp was first read from a majority of replicas
    */
   Identity stamped(ClusterView view, Request request, Stamps stamps, boolean isLater) {
     HeldToken token = token(request);
-    // First: the stamp must be later than what was seen.
+    // Read this first, so that the new stamp is later than the seen version.
     ByteString seen = SeenRows.before(token, view, request);
     return new Identity.Stamped(stamps.next(token), isLater, seen);
   }
 
   /**
-   * Has the request's session know what an answer shows.
+   * Updates the request's session from a response.
    *
-   * @param view null: there is none any more
+   * @param view the current view, or null if there is none
    */
   void answered(@Nullable ClusterView view, Request request, ResponseFrame.Item answer) {
     HeldToken token = token(request);
@@ -73,7 +75,7 @@ final class Envelope {
     };
   }
 
-  /** Whether more than one node may serve a request. */
+  /** Returns whether nodes other than the leader can serve the request. */
   boolean servedByAny(ClusterView view, Target target, Request request) {
     return affinity(view, target, request) != Affinity.LEADER;
   }
@@ -87,8 +89,10 @@ final class Envelope {
   }
 
   /**
-   * @param identity of a write; null: it has none
-   * @param limitNanos after which nobody waits for this attempt any more
+   * Builds the header of one attempt.
+   *
+   * @param identity the write's request id or stamp, or null for other requests
+   * @param limitNanos the attempt's timeout
    */
   OperationHeader header(
       ClusterView view,
@@ -98,7 +102,8 @@ final class Envelope {
       long limitNanos) {
     OperationHeader.Builder header = request.header().toBuilder();
     view.keyspace(header.getKeyspace())
-        .filter(keyspace -> header.getKeyspaceIncarnation() == 0) // or the request names one
+        // unless the request specifies one
+        .filter(keyspace -> header.getKeyspaceIncarnation() == 0)
         .ifPresent(keyspace -> header.setKeyspaceIncarnation(keyspace.getIncarnation()));
     header.setDeadlineMillis((int) Math.max(1, TimeUnit.NANOSECONDS.toMillis(limitNanos)));
     if (!target.eventual()) {
@@ -113,8 +118,8 @@ final class Envelope {
   }
 
   /**
-   * A keyspace that the view does not have yet may be of either mode, and the view may have learnt
-   * of it after the target was chosen.
+   * Returns the session floor to send with a read. Sends all floors if the keyspace's mode is
+   * uncertain, because the view lacks the keyspace or learned of it after the target was chosen.
    */
   private ByteString floor(ClusterView view, Target target, Request request) {
     HeldToken token = token(request);
@@ -141,7 +146,10 @@ final class Envelope {
     };
   }
 
-  /** The node may know of another default of the keyspace than our view does. */
+  /**
+   * Includes the unspecified level, because the node may know a different keyspace default than the
+   * cached view does.
+   */
   private static boolean mayBeServedAsSession(Level asked) {
     return asked == Level.LEVEL_SESSION || asked == Level.LEVEL_UNSPECIFIED;
   }

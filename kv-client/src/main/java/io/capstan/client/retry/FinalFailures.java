@@ -3,13 +3,13 @@ package io.capstan.client.retry;
 import io.capstan.error.CapstanException;
 import io.capstan.error.Failure;
 
-/** What a call that failed may claim, and how it says so (protocols.md R7). Pure. */
+/** Pure functions that decide which error a failed call reports (protocols.md R7). */
 final class FinalFailures {
   private FinalFailures() {}
 
   /**
-   * Whether a refusal is the outcome that the shard's log gave this very id, and not merely that of
-   * one attempt: then it says that no attempt had an effect.
+   * Returns whether the failure is the outcome recorded in the shard's log for the request id,
+   * rather than that of a single attempt. If so, no attempt had an effect.
    */
   static boolean isOutcomeOfTheId(Failure failure) {
     return switch (failure) {
@@ -27,7 +27,7 @@ final class FinalFailures {
     };
   }
 
-  /** Whether sending the same id once more could still tell what became of it. */
+  /** Returns whether retrying with the same request id could still reveal the outcome. */
   static boolean aRetryMayTell(Failure failure) {
     return switch (failure) {
       case SESSION_EXPIRED, DUPLICATE_EXPIRED, STAMP_TOO_OLD, WRONG_CLUSTER -> false;
@@ -36,9 +36,9 @@ final class FinalFailures {
   }
 
   /**
-   * What the caller is told when the time is up.
+   * Returns the error for a call that reached its deadline.
    *
-   * @param reason why it was not served
+   * @param reason the underlying cause
    */
   static CapstanException timeIsUp(CapstanException reason, long deadlineMillis, int attempts) {
     return CapstanException.of(
@@ -51,7 +51,7 @@ final class FinalFailures {
             + reason.getMessage());
   }
 
-  /** What the caller of a write that may have happened is told. */
+  /** Returns the error for a write that may have been applied. */
   static CapstanException unknown(CapstanException cause) {
     return CapstanException.of(
         Failure.OUTCOME_UNKNOWN,
@@ -59,7 +59,9 @@ final class FinalFailures {
             + cause.getMessage());
   }
 
-  /** What the caller is told when the time is up and nothing can have happened. */
+  /**
+   * Maps the underlying cause to a definite error code, for a timed-out call that had no effect.
+   */
   private static Failure whenTimeIsUp(Failure reason) {
     if (!reason.definite()) {
       return Failure.UNAVAILABLE;

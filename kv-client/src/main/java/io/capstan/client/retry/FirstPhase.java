@@ -8,14 +8,17 @@ import io.capstan.v1.Operation;
 import io.capstan.v1.OperationHeader;
 
 /**
- * The first phase of a write to a linearizable register (protocols.md Q8): a majority of the
- * replicas is asked for the latest stamp of the row. The answer raises the session's token, so that
- * the stamp of the write is later. Pure.
+ * The first phase of a write to a linearizable register (protocols.md Q8), which reads the row's
+ * latest stamp from a majority of replicas. The response advances the session token, so the write
+ * gets a later stamp. Stateless.
  */
 final class FirstPhase {
   private FirstPhase() {}
 
-  /** Whether a request has one. Other writes than these are refused by the node that gets them. */
+  /**
+   * Returns whether the request is a put or delete of a register. Nodes reject other writes to
+   * registers.
+   */
   static boolean isNeeded(ClusterView view, Request request) {
     Operation operation = request.operation();
     return (operation.hasPut() || operation.hasDelete())
@@ -24,7 +27,7 @@ final class FirstPhase {
             .isPresent();
   }
 
-  /** The question, which goes where the write does. */
+  /** Returns the stamp-only read for a write, with the same target as the write. */
   static Request of(Request write, long deadlineNanos) {
     Get get = Get.newBuilder().setKey(RequestIds.key(write.operation())).setStampOnly(true).build();
     OperationHeader header =

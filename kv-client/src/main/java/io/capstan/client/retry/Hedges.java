@@ -4,25 +4,25 @@ import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicInteger;
 
 /**
- * When a get is sent to a second node, because the first takes much longer than usual (Dean and
- * Barroso, <em>The Tail at Scale</em>, 2013): a node may pause, or be slow for another reason, and
- * still answer in the end.
+ * The policy for hedged requests (Dean and Barroso, <em>The Tail at Scale</em>, 2013): a get is
+ * sent to a second node if the first takes much longer than usual, for example because it is
+ * paused.
  *
- * <p>What is usual follows the answers as TCP's retransmission timer does (Jacobson, <em>Congestion
- * Avoidance and Control</em>, 1988). One get in {@value #GETS_PER_HEDGE} may be sent twice, so that
- * nodes which are all slow get little more to do; credit for {@value #HEDGES_MAX} is kept for when
- * one node of several stops.
+ * <p>The usual latency is estimated like TCP's retransmission timeout (Jacobson, <em>Congestion
+ * Avoidance and Control</em>, 1988). One get in {@value #GETS_PER_HEDGE} may be hedged, which adds
+ * little load when all nodes are slow. Credit for up to {@value #HEDGES_MAX} hedges accumulates, to
+ * cover the stall of a single node.
  *
- * <p>Thread safety: safe for use by several threads; a lost update costs one count.
+ * <p>Thread safety: safe for concurrent use. A race loses at most one sample.
  */
 final class Hedges {
   static final int GETS_PER_HEDGE = 20;
   static final int HEDGES_MAX = 500;
 
-  /** A pause shorter than this is not worth another request. */
+  /** The minimum hedge delay. Shorter stalls do not justify a second request. */
   static final long DELAY_NANOS_MIN = TimeUnit.MILLISECONDS.toNanos(30);
 
-  /** Before there was an answer. */
+  /** The hedge delay until the first latency sample. */
   private static final long DELAY_NANOS_FIRST = TimeUnit.MILLISECONDS.toNanos(300);
 
   private static final int USUAL_DIVISOR = 8;
@@ -33,7 +33,7 @@ final class Hedges {
   private volatile long deviationNanos = DELAY_NANOS_FIRST / DEVIATIONS;
   private final AtomicInteger credit = new AtomicInteger(HEDGES_MAX * GETS_PER_HEDGE);
 
-  /** The first node that a get was sent to has answered. */
+  /** Records the latency of a get that succeeded on its first attempt. */
   void answered(long nanos) {
     long usual = usualNanos;
     long deviation = deviationNanos;
@@ -49,12 +49,12 @@ final class Hedges {
     }
   }
 
-  /** How long a get waits for the first node alone. */
+  /** Returns how long a get waits before it is hedged. */
   long delayNanos() {
     return Math.max(DELAY_NANOS_MIN, usualNanos + DEVIATIONS * deviationNanos);
   }
 
-  /** Whether one more get may be sent twice now. */
+  /** Consumes the credit for one hedge, or returns false if there is not enough. */
   boolean spend() {
     int before = credit.getAndUpdate(now -> now < GETS_PER_HEDGE ? now : now - GETS_PER_HEDGE);
     return before >= GETS_PER_HEDGE;

@@ -5,22 +5,22 @@ import io.capstan.client.session.WriteId;
 import io.capstan.v1.OperationHeader;
 
 /**
- * What makes all attempts of a write the same write: in a STRONG keyspace an id that the shard
- * remembers, in an EVENTUAL one the stamp of the row.
+ * The identifier shared by all attempts of a write, which makes retries idempotent: a request id in
+ * a STRONG keyspace, or a stamp in an EVENTUAL one.
  *
- * <p>Thread safety: safe for use by several threads.
+ * <p>Thread safety: safe for concurrent use.
  */
 sealed interface Identity {
-  /** Says it to the node. */
+  /** Adds this identity to a request header. */
   void writeTo(OperationHeader.Builder header);
 
-  /** The write was answered, or will never be sent again. */
+  /** Releases this identity once the write has been resolved or will never be retried. */
   void release();
 
-  /** Nobody waits for the write now, and it may be sent again. */
+  /** Retains this identity for a write of unknown outcome that may be retried later. */
   void hold();
 
-  /** An id that the shard remembers. */
+  /** A request id, which the shard records in its deduplication table. */
   record Remembered(WriteId id) implements Identity {
     @Override
     public void writeTo(OperationHeader.Builder header) {
@@ -44,11 +44,11 @@ sealed interface Identity {
   }
 
   /**
-   * A stamp, which costs nobody memory.
+   * A stamp, which needs no deduplication state.
    *
-   * @param isLater whether a majority of the replicas was asked for the latest one before ({@link
+   * @param isLater whether the latest stamp was first read from a majority of replicas ({@link
    *     FirstPhase})
-   * @param seen the version of the row that the writer had seen before; empty: none
+   * @param seen the version of the row that the writer last saw, or empty if none
    */
   record Stamped(ByteString stamp, boolean isLater, ByteString seen) implements Identity {
     @Override

@@ -11,10 +11,10 @@ import java.util.function.BooleanSupplier;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Where a call goes: what holds its rows, and which nodes it has asked in this round. What its
- * attempts tell about the nodes is passed on to later calls.
+ * The routing state of one call: its target and the nodes tried in the current round. It also
+ * reports attempt results to the shared leader cache and node health.
  *
- * <p>Thread safety: none; confined to its call.
+ * <p>Thread safety: not thread-safe; confined to its call.
  */
 final class Itinerary {
   private final CallContext context;
@@ -25,16 +25,15 @@ final class Itinerary {
   private @Nullable String leftOut;
   private int leaderChanges;
 
-  /** Has not begun. */
   Itinerary(CallContext context, Request request) {
     this.context = context;
     this.request = request;
   }
 
   /**
-   * What holds the rows: found once, and again after {@link #lookAgain}.
+   * Returns the call's target, which is resolved once and again after {@link #lookAgain}.
    *
-   * @throws io.capstan.error.CapstanException when the request cannot be sent at all
+   * @throws io.capstan.error.CapstanException if the request cannot be routed
    */
   Target target(ClusterView view) {
     Target known = target;
@@ -51,13 +50,13 @@ final class Itinerary {
     return shard.isPresent() ? context.leaders.changes(shard.getAsInt()) : 0;
   }
 
-  /** The shard of a STRONG keyspace that holds the rows; empty: another, or not known yet. */
+  /** Returns the target's STRONG shard, or empty if the target is EVENTUAL or not resolved yet. */
   OptionalInt strongShard() {
     Target known = target;
     return known == null || known.eventual() ? OptionalInt.empty() : OptionalInt.of(known.number());
   }
 
-  /** The text of the id that the request, a write, was sent under. */
+  /** Returns the text form of the request id under which the write was sent. */
   String requestId(Identity identity) {
     ClusterView view = context.views.current();
     Target known = target;
@@ -67,7 +66,7 @@ final class Itinerary {
     return RequestIds.text(view, known, request, identity);
   }
 
-  /** Goes to the next node; empty: all that may serve were asked in this round. */
+  /** Selects the next node, or returns empty if all eligible nodes were tried in this round. */
   Optional<Node> next(ClusterView view, Target known) {
     Optional<Node> next =
         context.router.route(view, known, context.envelope.affinity(view, known, request), tried);
@@ -80,13 +79,13 @@ final class Itinerary {
     tried.add(next.getId());
   }
 
-  /** Another call waits for this node. */
+  /** Excludes the node that the original call of a hedged get is waiting for. */
   void leaveOut(String nodeId) {
     leftOut = nodeId;
     tried.add(nodeId);
   }
 
-  /** Every node may be asked again. */
+  /** Starts a new round, in which nodes may be tried again. */
   void newRound() {
     tried.clear();
     if (leftOut != null) {
@@ -95,10 +94,10 @@ final class Itinerary {
   }
 
   /**
-   * Every node may be asked again, after a while.
+   * Starts a new round that follows a backoff.
    *
-   * @return whether it may be now, because a new leader has answered somebody since the last round
-   *     began; for any thread
+   * @return a thread-safe check for ending the backoff early, which is true if a new leader has
+   *     acknowledged a write since the previous round started
    */
   BooleanSupplier newRoundLater() {
     newRound();
@@ -108,35 +107,35 @@ final class Itinerary {
     return () -> shard.isPresent() && context.leaders.changes(shard.getAsInt()) != before;
   }
 
-  /** Another view may have the rows elsewhere. */
+  /** Discards the target, so that it is resolved again from a newer view. */
   void lookAgain() {
     target = null;
   }
 
-  /** Whether the view of the cluster has the keyspace. */
+  /** Returns whether the current cluster view contains the request's keyspace. */
   boolean seesTheKeyspace() {
     ClusterView view = context.views.current();
     return view != null && view.keyspace(request.header().getKeyspace()).isPresent();
   }
 
-  /** The address of the node that was asked last; empty when none was. */
+  /** Returns the address of the last node tried, or an empty string if there is none. */
   String address() {
     return node == null ? "" : node.getAddress();
   }
 
-  /** The node that was asked last, as a person is told. */
+  /** Describes the last node tried, for messages. */
   String described() {
     return node == null ? "no node" : node.getId() + " (" + node.getAddress() + ")";
   }
 
-  /** The node did not answer. */
+  /** Records that the current node did not respond. */
   void unanswered() {
     if (node != null) {
       context.healths.of(node.getAddress()).failed();
     }
   }
 
-  /** The node answered: it leads the shard, if that is what the request needed. */
+  /** Records a success. For a write to a STRONG shard, this proves that the node is the leader. */
   void served() {
     Node by = node;
     if (request.isWrite() && by != null) {
@@ -145,9 +144,9 @@ final class Itinerary {
   }
 
   /**
-   * The node does not serve this.
+   * Records that the current node redirected the request.
    *
-   * @param hint id of the node that does, as it believes; empty: it knows of none
+   * @param hint the id of the node that it suggests, or empty if it knows of none
    */
   void refusedWith(String hint) {
     strongShard().ifPresent(shard -> refute(shard, hint));

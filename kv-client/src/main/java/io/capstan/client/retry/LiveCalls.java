@@ -12,20 +12,20 @@ import java.util.concurrent.atomic.AtomicInteger;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The calls of one client that have not ended.
+ * The timer for a client's incomplete calls.
  *
- * <p>Time is kept by one coarse sweep over them, rather than by a timer for each: deadlines and
- * back-offs are late by up to one pause. The pause grows with the calls, from 10 to 100 ms, or an
- * overloaded client would spend a fifth of a processor on sweeps. Requests of watches are meant to
- * wait, so they always have the longest. An idle client is not swept at all.
+ * <p>One periodic sweep replaces per-call timers, so deadlines and backoffs fire up to one sweep
+ * interval late. The interval grows with the number of calls, from 10 to 100 ms; otherwise an
+ * overloaded client would spend a fifth of a CPU on sweeps. Watch requests are long polls and
+ * always use the longest interval. An idle client does not sweep.
  *
- * <p>Thread safety: safe for use by several threads.
+ * <p>Thread safety: safe for concurrent use.
  */
 final class LiveCalls {
   private static final long SWEEP_MILLIS = 10;
   private static final long WATCH_SWEEP_MILLIS = 100;
 
-  /** For so many calls under way, one more sweep in a row is left out. */
+  /** One more consecutive sweep is skipped per this many calls in flight. */
   private static final int CALLS_PER_PAUSE = 1_024;
 
   private static final int SKIPS_MAX = 9;
@@ -35,8 +35,8 @@ final class LiveCalls {
   private final AtomicInteger underWay;
 
   /**
-   * The sweep takes out those that have ended. Not a hash table: that stays as large as it once
-   * was, and a sweep would walk all of it.
+   * The sweep removes completed calls. A hash table would never shrink, and each sweep would
+   * traverse its full capacity.
    */
   private final Queue<Call> calls = new ConcurrentLinkedQueue<>();
 
@@ -44,7 +44,7 @@ final class LiveCalls {
   private volatile @Nullable Sweepers sweepers;
   private volatile boolean closed;
 
-  /** When the pause before the next sweep began. */
+  /** When the current sweep interval started. */
   private volatile long pausedNanos;
 
   // Confined to the sweep.
@@ -53,7 +53,9 @@ final class LiveCalls {
   private record Sweepers(Sweeper calls, Sweeper watchCalls) {}
 
   /**
-   * @param underWay requests whose callers wait
+   * Creates an instance.
+   *
+   * @param underWay the shared count of calls in flight
    */
   LiveCalls(Ticker ticker, CallLimit limit, AtomicInteger underWay) {
     this.underWay = underWay;
@@ -61,7 +63,7 @@ final class LiveCalls {
     this.limit = limit;
   }
 
-  /** To be called before the first call starts. */
+  /** Sets the scheduler that runs the sweeps. Must be called before the first call starts. */
   void keepTimeOn(ScheduledExecutorService scheduler) {
     sweepers =
         new Sweepers(
@@ -83,7 +85,7 @@ final class LiveCalls {
     }
   }
 
-  /** Sees to it that the call goes on in time, also if it is a watch's. */
+  /** Adds a watch request to the frequent sweep, so that its backoff ends on time. */
   void backsOff(Call call) {
     if (call.isWatch()) {
       sweepOften(call);
@@ -92,7 +94,7 @@ final class LiveCalls {
 
   private void sweepOften(Call call) {
     if (closed) {
-      return; // the call fails at once
+      return; // the call fails immediately
     }
     calls.add(call);
     Sweepers known = sweepers;
@@ -108,12 +110,12 @@ final class LiveCalls {
     }
   }
 
-  /** How many callers wait, besides watches. */
+  /** Returns the number of calls in flight, excluding watch requests. */
   int working() {
     return underWay.get() - watchCalls.size();
   }
 
-  /** The time from one sweep to the next, with as many calls as are under way now. */
+  /** Returns the sweep interval at the current load. */
   long pauseMillis() {
     return SWEEP_MILLIS * (1 + skips());
   }
@@ -122,7 +124,7 @@ final class LiveCalls {
     return Math.max(0, Math.min(SKIPS_MAX, working() / CALLS_PER_PAUSE));
   }
 
-  /** Ends every wait. There are no sweeps from now on, so nothing is kept for them. */
+  /** Wakes all parked calls. No more sweeps run, so later calls are not queued for them. */
   void close() {
     closed = true;
     calls.forEach(Call::stopWaiting);
@@ -130,10 +132,10 @@ final class LiveCalls {
     calls.removeIf(Call::hasEnded);
   }
 
-  /** Looks once at every call: ends what is out of time, wakes what has waited long enough. */
+  /** Visits every call to handle its expired timeouts and backoffs. */
   private void sweep() {
     long now = ticker.nanos();
-    // After a pause of this process, answers are there that nobody has read.
+    // After a process pause, responses may be waiting unread, so do not hedge.
     boolean mayHedge = now - pausedNanos < TimeUnit.MILLISECONDS.toNanos(3 * SWEEP_MILLIS);
     pausedNanos = now;
     limit.adjust(now, working());

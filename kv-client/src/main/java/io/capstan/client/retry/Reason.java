@@ -5,11 +5,10 @@ import io.capstan.error.Failure;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Why a call is not served, as its caller is told when the time is up: what a replica said in this
- * round or the one before. That other nodes cannot be reached tells less, and counts only when no
- * replica said anything.
+ * The cause to report if a call reaches its deadline. A replica's rejection in the current or
+ * previous round takes precedence over less informative errors, such as an unreachable node.
  *
- * <p>Thread safety: none; confined to its call.
+ * <p>Thread safety: not thread-safe; confined to its call.
  */
 final class Reason {
   private @Nullable CapstanException known;
@@ -17,10 +16,10 @@ final class Reason {
   private int saidInRound = -2;
 
   /**
-   * A replica refused.
+   * Records a replica's rejection.
    *
-   * @param next what follows; a refusal after which the same is asked of another replica, or later,
-   *     says why the call is not served
+   * @param next the resulting action; only rejections that are retried elsewhere or later take
+   *     precedence
    */
   void refused(CapstanException refusal, RetryRules.Next next, int round) {
     if (next == RetryRules.Next.ELSEWHERE || next == RetryRules.Next.LATER) {
@@ -30,13 +29,13 @@ final class Reason {
     }
   }
 
-  /** A replica says why it does not serve. */
+  /** Records a rejection that explains why the call cannot be served. */
   void said(CapstanException refusal, int round) {
     known = refusal;
     saidInRound = round;
   }
 
-  /** An attempt, or a wait, ended without one. */
+  /** Records a less informative failure, unless there is a recent rejection. */
   void ended(CapstanException cause, int round) {
     if (round > saidInRound + 1) {
       known = cause;

@@ -4,9 +4,10 @@ import io.capstan.error.CapstanException;
 import io.capstan.error.Failure;
 
 /**
- * What one call does about its refusals: it corrects what it went by, and says how it goes on.
+ * The recovery actions of one call. After a rejection, it corrects the call's routing or session
+ * state and decides how the call continues.
  *
- * <p>Thread safety: none; confined to its call.
+ * <p>Thread safety: not thread-safe; confined to its call.
  */
 final class Remedies {
   private final WriteFate write;
@@ -19,22 +20,22 @@ final class Remedies {
     this.itinerary = itinerary;
   }
 
-  /** How the call goes on. */
+  /** The call's next step. */
   enum Then {
-    /** Not at all: the refusal is its outcome. */
+    /** Fail with the rejection. */
     FAIL,
-    /** With the next node, at once. */
+    /** Try the next node immediately. */
     GO_ON,
-    /** With a new round, after a while. */
+    /** Back off, then start a new round. */
     BACK_OFF,
-    /** With a newer view of the cluster, once there is one. */
+    /** Wait for a refreshed cluster view. */
     AWAIT_VIEW
   }
 
   /**
-   * Does what can be done at once.
+   * Applies the immediate part of a recovery action and returns the call's next step.
    *
-   * @param next what follows from the refusal by the rules
+   * @param next the action that {@link RetryRules} chose for the rejection
    */
   Then apply(RetryRules.Next next, CapstanException refusal) {
     return switch (next) {
@@ -52,10 +53,13 @@ final class Remedies {
     return Then.GO_ON;
   }
 
-  /** Once a call: whoever is still refused by a fresh view's lights is refused for good. */
+  /**
+   * Requests a view refresh, at most once per call. After that, a rejection is final unless it is
+   * retryable or the node lags behind the view.
+   */
   private Then refresh(CapstanException refusal) {
     if (refreshed) {
-      lookAgain(); // a newer view than the one that was asked for may be there by now
+      lookAgain(); // an even newer view may have arrived since the refresh
       return refusal.failure().retryable() || isKnownHere(refusal) ? Then.GO_ON : Then.FAIL;
     }
     refreshed = true;
@@ -64,7 +68,10 @@ final class Remedies {
     return Then.AWAIT_VIEW;
   }
 
-  /** A newer view may have it elsewhere, or in another mode: then under another identity. */
+  /**
+   * Discards the target and identity, because a newer view may have a different placement or mode.
+   * Both are kept if the write may have been applied.
+   */
   private void lookAgain() {
     if (!write.mayHaveHappened()) {
       write.letGo();
@@ -72,12 +79,17 @@ final class Remedies {
     }
   }
 
-  /** Of a keyspace that the view has, and the refusing node has not yet. */
+  /**
+   * Returns whether the node rejected a keyspace that the view has and the node does not know yet.
+   */
   private boolean isKnownHere(CapstanException refusal) {
     return refusal.failure() == Failure.KEYSPACE_UNKNOWN && itinerary.seesTheKeyspace();
   }
 
-  /** At once only the first time. */
+  /**
+   * Switches to a new shard session, retrying immediately the first time and with backoff
+   * afterward.
+   */
   private Then changeSession() {
     write.sessionExpired();
     if (sessionChanged) {

@@ -9,15 +9,15 @@ import java.util.Optional;
 import java.util.function.Function;
 
 /**
- * One operation as the caller wants it, before it is known where it goes.
+ * An operation as submitted by the caller, before routing.
  *
- * @param operation what to do
- * @param header keyspace, level, bound and receipt; ids, floors and times are filled in for each
- *     attempt
- * @param target finds where it belongs; throws a {@link io.capstan.error.CapstanException} when the
- *     request cannot be sent at all
- * @param deadlineNanos bounds all attempts together
- * @param session whose request it is; empty: the client's own
+ * @param operation the operation to perform
+ * @param header the keyspace, level, staleness bound and receipt flag; request ids, floors and
+ *     timeouts are added per attempt
+ * @param target resolves the destination, or throws a {@link io.capstan.error.CapstanException} if
+ *     the request cannot be routed
+ * @param deadlineNanos the time limit for all attempts together
+ * @param session the request's session, or empty for the client's default session
  */
 public record Request(
     Operation operation,
@@ -25,7 +25,7 @@ public record Request(
     Function<ClusterView, Target> target,
     long deadlineNanos,
     Optional<HeldToken> session) {
-  /** A request of the client's own session. */
+  /** Creates a request in the client's default session. */
   public Request(
       Operation operation,
       OperationHeader header,
@@ -34,7 +34,10 @@ public record Request(
     this(operation, header, target, deadlineNanos, Optional.empty());
   }
 
-  /** Ends as soon as there is a view of the cluster; nothing is sent to a shard. */
+  /**
+   * Returns a request that completes as soon as a cluster view is available, without contacting a
+   * shard.
+   */
   static Request forTheView(long deadlineNanos) {
     return new Request(
         Operation.getDefaultInstance(),
@@ -47,12 +50,11 @@ public record Request(
     return operation.getKindCase() == Operation.KindCase.KIND_NOT_SET;
   }
 
-  /** Whether it reads one row. */
   boolean isGet() {
     return operation.hasGet();
   }
 
-  /** Whether it changes rows, and so needs an id to be retried safely. */
+  /** Returns whether the operation modifies rows, and so needs an identity to be retried safely. */
   public boolean isWrite() {
     return switch (operation.getKindCase()) {
       case GET,
@@ -78,7 +80,7 @@ public record Request(
     };
   }
 
-  /** Whether it is meant to wait, for changes. */
+  /** Returns whether the operation is a long poll for changes. */
   boolean isWatch() {
     return operation.getReadChanges().getWaitMillis() != 0;
   }

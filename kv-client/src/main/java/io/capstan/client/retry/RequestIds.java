@@ -20,13 +20,13 @@ import java.util.zip.DeflaterOutputStream;
 import java.util.zip.InflaterInputStream;
 
 /**
- * The id of a write as text that may be logged, kept, and given to another program: letters,
- * digits, - and _, the first of them a letter.
+ * The text form of a write's request id, which can be logged, stored or passed to another process.
+ * It consists of letters, digits, - and _, and starts with a letter.
  *
- * <p>It is a {@link RequestFrame} of format 1 in ZLIB format (RFC 1950, which has a checksum) and
- * in base64 for URLs. The frame has the one request, without what it writes: the cluster; the shard
- * and the id, or the stamp and the row in an EVENTUAL keyspace; and the kinds of its writes, for an
- * outcome is read by them.
+ * <p>The text is a {@link RequestFrame} of format 1, compressed with ZLIB (RFC 1950, which adds a
+ * checksum) and encoded in URL-safe base64. The frame contains the request without its values: the
+ * cluster; the shard and request id or, in an EVENTUAL keyspace, the stamp and key; and the kind of
+ * each write, which is needed to decode the outcome.
  */
 public final class RequestIds {
   private static final int FORMAT = 1;
@@ -52,7 +52,7 @@ public final class RequestIds {
             .build());
   }
 
-  /** Only puts have one, of the writes that EVENTUAL keyspaces take. */
+  /** Strips the value from a put, the only EVENTUAL write that has one. */
   private static Operation withoutValue(Operation write) {
     Operation.Builder bare = write.toBuilder();
     if (write.hasPut()) {
@@ -71,7 +71,7 @@ public final class RequestIds {
     return bare.build();
   }
 
-  /** Makes the builder one of the same kind, and empty. */
+  /** Sets an empty operation of the same kind as {@code write} on the builder. */
   private static void setKind(Message write, Message.Builder bare) {
     FieldDescriptor kind =
         write.getOneofFieldDescriptor(write.getDescriptorForType().getOneofs().get(0));
@@ -89,9 +89,9 @@ public final class RequestIds {
   }
 
   /**
-   * Reads the text again.
+   * Parses the text form of a request id.
    *
-   * @throws CapstanException INVALID_ARGUMENT for any other text
+   * @throws CapstanException INVALID_ARGUMENT if the text is not a valid request id
    */
   public static RequestFrame parse(String text) {
     try {
@@ -102,7 +102,7 @@ public final class RequestIds {
         return frame;
       }
     } catch (IllegalArgumentException | IOException e) {
-      // Said below.
+      // Reported below.
     }
     throw CapstanException.of(
         Failure.INVALID_ARGUMENT,
@@ -110,7 +110,7 @@ public final class RequestIds {
             + " that the outcome is unknown");
   }
 
-  /** The row that a write in an EVENTUAL keyspace was for. */
+  /** Returns the key of a put or delete in an EVENTUAL keyspace. */
   public static ByteString key(Operation write) {
     return write.hasPut() ? write.getPut().getKey() : write.getDelete().getKey();
   }

@@ -22,9 +22,9 @@ import java.util.concurrent.TimeUnit;
 import java.util.random.RandomGenerator;
 
 /**
- * Where requests are handed in: each becomes a {@link Call} that ends by its deadline.
+ * The entry point for requests. Each request runs as a {@link Call} that completes by its deadline.
  *
- * <p>Thread safety: safe for use by several threads.
+ * <p>Thread safety: safe for concurrent use.
  */
 public final class Requests implements AutoCloseable {
   private static final long OPEN_SESSION_NANOS = TimeUnit.SECONDS.toNanos(3);
@@ -32,12 +32,13 @@ public final class Requests implements AutoCloseable {
   private final CallContext context;
 
   /**
-   * Keeps no time until it is told on which thread.
+   * Creates an instance. Timeouts do not fire until {@link #keepTimeOn} is called.
    *
-   * @param token raised by every answer
-   * @param stamps of writes in EVENTUAL keyspaces
-   * @param random where the jitter of back-offs comes from
-   * @param callsMax calls under way at a time, about; retries of unknown writes not counted in
+   * @param token the default session's token, which responses advance
+   * @param stamps the stamp generator for writes in EVENTUAL keyspaces
+   * @param random the source of backoff jitter
+   * @param callsMax the approximate limit on calls in flight, which does not apply to retries of
+   *     unknown writes
    */
   public Requests(
       Cluster cluster,
@@ -57,14 +58,15 @@ public final class Requests implements AutoCloseable {
             ticker);
   }
 
-  /** Keeps time on a thread of the scheduler, until the scheduler ends. */
+  /** Runs timeouts and backoffs on {@code scheduler} until it is shut down. */
   public void keepTimeOn(ScheduledExecutorService scheduler) {
     context.live.keepTimeOn(scheduler);
   }
 
   /**
-   * The future fails with a {@link CapstanException}, perhaps inside a {@link CompletionException}:
-   * at once as OVERLOADED when about as many calls are under way as may be.
+   * Starts a request. The future fails with a {@link CapstanException}, possibly wrapped in a
+   * {@link CompletionException}. It fails immediately with OVERLOADED if the limit on calls in
+   * flight is reached.
    */
   public CompletableFuture<Completion> submit(Request request) {
     CompletionException refusal =
@@ -76,16 +78,17 @@ public final class Requests implements AutoCloseable {
   }
 
   /**
-   * Sends a write again under its id, however many calls are under way.
+   * Retries a write under its original request id, ignoring the limit on calls in flight.
    *
-   * @throws IllegalStateException if it is being retried, was answered or was forgotten
+   * @throws IllegalStateException if the write is already being retried, has been resolved, or was
+   *     forgotten
    */
   public CompletableFuture<Completion> retry(UnknownWrite write, long deadlineNanos) {
     write.beginRetry();
     return new Call(context, write, deadlineNanos).start();
   }
 
-  /** The view, fetched if there is none yet; ends by the deadline. */
+  /** Returns the cached cluster view, or fetches one within the deadline. */
   public CompletableFuture<ClusterView> view(long deadlineNanos) {
     ClusterView view = context.views.current();
     if (view != null) {
@@ -95,8 +98,8 @@ public final class Requests implements AutoCloseable {
   }
 
   /**
-   * A view that has a keyspace, if a node that can be asked knows it; ends by the deadline, or by
-   * the limit of a refresh.
+   * Returns a cluster view, refreshing it once if it lacks {@code keyspace}. Falls back to the
+   * cached view if the refresh fails or the deadline passes.
    */
   public CompletableFuture<ClusterView> viewWith(String keyspace, long deadlineNanos) {
     long end = endAfter(deadlineNanos);
@@ -113,8 +116,8 @@ public final class Requests implements AutoCloseable {
   }
 
   /**
-   * Ends when there is a view, and each shard has opened the session that the first write to it
-   * waits for; fails with what was wrong last.
+   * Completes once a view is available and every shard has opened the session that its first write
+   * needs. Otherwise fails with the last error.
    */
   public CompletableFuture<ClusterView> ready(long deadlineNanos) {
     long end = endAfter(deadlineNanos);
@@ -151,7 +154,7 @@ public final class Requests implements AutoCloseable {
           @Override
           public boolean granted(WriteId id) {
             opened.complete(null);
-            return false; // nothing is written
+            return false; // no write needs the id
           }
 
           @Override
@@ -169,17 +172,23 @@ public final class Requests implements AutoCloseable {
         });
   }
 
-  /** The one end of what takes several requests, for {@link #leftUntil}. */
+  /**
+   * Returns the ticker time {@code nanos} from now, as a shared deadline to pass to {@link
+   * #leftUntil}.
+   */
   public long endAfter(long nanos) {
     return context.ticker.nanos() + nanos;
   }
 
-  /** The deadline of a request that begins now; at least 1, with which it fails soon. */
+  /**
+   * Returns the nanoseconds left until {@code endNanos}, but at least 1, with which a request times
+   * out promptly.
+   */
   public long leftUntil(long endNanos) {
     return Math.max(1, endNanos - context.ticker.nanos());
   }
 
-  /** Registers a session in a shard; writes that are under way wait for it. */
+  /** Opens a session in a shard, on behalf of the writes waiting for one. */
   private CompletableFuture<OpenSessionResult> openSession(int shard) {
     Operation open =
         Operation.newBuilder().setOpenSession(OpenSession.newBuilder().setShard(shard)).build();
@@ -194,7 +203,7 @@ public final class Requests implements AutoCloseable {
         .thenApply(completion -> completion.outcome().getOpenSession());
   }
 
-  /** Ends every call that waits; those in flight end with their streams. */
+  /** Fails all parked calls. Attempts in flight fail when their streams close. */
   @Override
   public void close() {
     context.closed = true;

@@ -2,41 +2,45 @@ package io.capstan.client.retry;
 
 import io.capstan.error.Failure;
 
-/** What follows from a refusal, as one table. Pure. */
+/** The retry policy: a pure mapping from an error code to the next action. */
 final class RetryRules {
   private RetryRules() {}
 
-  /** What to do next, while there is time. */
+  /** The next action, provided that the deadline has not passed. */
   enum Next {
-    /** Tell the caller. */
+    /** Report the failure to the caller. */
     FAIL,
-    /** Ask the node that the refusal names, or else as ELSEWHERE. */
+    /** Try the node that the rejection suggests, or proceed as for ELSEWHERE if there is none. */
     HINTED,
-    /** Ask a replica that was not asked in this round; when there is none, wait, and start over. */
+    /**
+     * Try a replica not yet tried in this round. If there is none, back off and start a new round.
+     */
     ELSEWHERE,
-    /** Wait, then ask again. */
+    /** Back off, then retry. */
     LATER,
-    /** Get a newer view of the cluster first. */
+    /** Refresh the cluster view, then retry. */
     REFRESH,
-    /** Take an id of another session; the old one was never used by the shard. */
+    /** Retry with a request id from a new session. The shard never applied the old id. */
     NEW_SESSION
   }
 
   /**
-   * @param mayHaveHappened whether an earlier attempt of this write, or this one, may have happened
+   * Returns the action to take after {@code failure}.
+   *
+   * @param mayHaveHappened whether this or an earlier attempt of the write may have been applied
    */
   static Next after(Failure failure, boolean mayHaveHappened) {
     return switch (failure) {
       case NOT_LEADER, NOT_A_REPLICA -> Next.HINTED;
       case EPOCH_STALE -> Next.REFRESH;
-      // The node, or this client, may be behind on what keyspaces there are.
+      // The node or this client may have a stale list of keyspaces.
       case KEYSPACE_UNKNOWN, KEYSPACE_GONE -> Next.REFRESH;
-      // The node may not have heard of a new token yet.
+      // The node may not know a new token yet.
       case UNAUTHENTICATED -> Next.REFRESH;
       case OVERLOADED -> Next.LATER;
-      // Under another id the write could be applied a second time.
+      // With a new request id, the write could be applied twice.
       case SESSION_EXPIRED -> mayHaveHappened ? Next.FAIL : Next.NEW_SESSION;
-      // The attempt's time, not the call's.
+      // Only the attempt timed out, not the call.
       case DEADLINE_EXCEEDED -> Next.ELSEWHERE;
       default -> failure.retryable() ? Next.ELSEWHERE : Next.FAIL;
     };

@@ -16,13 +16,13 @@ import java.util.List;
 import java.util.Optional;
 
 /**
- * In which versions a session has seen the rows that it writes, where a journal of conflicts asks
- * for it (protocols.md Q11).
+ * Tracks which version of each row a session has seen, for conflict detection in keyspaces with a
+ * conflict journal (protocols.md Q11).
  */
 final class SeenRows {
   private SeenRows() {}
 
-  /** What a write is to say; empty: nothing. */
+  /** Returns the last seen version to send with a write, or empty if there is none. */
   static ByteString before(HeldToken session, ClusterView view, Request request) {
     List<ByteString> keys = keys(request.operation());
     return journalled(view, request)
@@ -32,7 +32,7 @@ final class SeenRows {
         .orElse(ByteString.EMPTY);
   }
 
-  /** Has the session know what an answer shows, deleted rows too. */
+  /** Records the row versions in a response, including tombstones. */
   static void note(
       HeldToken session, ClusterView view, Request request, ResponseFrame.Item answer) {
     journalled(view, request)
@@ -62,10 +62,10 @@ final class SeenRows {
         .filter(keyspace -> keyspace.getOptions().getConflictJournal() != 0);
   }
 
-  /** The keys whose rows an operation shows or writes; none for a scan. */
+  /** Returns the keys that an operation reads or writes, or none for a scan. */
   static List<ByteString> keys(Operation operation) {
     return switch (operation.getKindCase()) {
-      // Who asks for the stamp alone has not seen the row.
+      // A stamp-only read does not count as seeing the row.
       case GET ->
           operation.getGet().getStampOnly() ? List.of() : List.of(operation.getGet().getKey());
       case PUT -> List.of(operation.getPut().getKey());
@@ -75,7 +75,7 @@ final class SeenRows {
     };
   }
 
-  /** Those whose values were shown. Who knows of a key alone has not seen the row. */
+  /** Returns the rows of a scan. A keys-only scan does not count as seeing them. */
   private static List<ScanResult.Row> rows(Operation operation, Outcome outcome) {
     if (operation.getScan().getKeysOnly() || operation.getReverseScan().getKeysOnly()) {
       return List.of();

@@ -19,10 +19,10 @@ import java.util.concurrent.atomic.AtomicInteger;
 import java.util.function.Function;
 
 /**
- * Reads the oldest unsettled rows of a session from a majority, in the background. The session can
- * then forget their stamps, so it does not run out of room for new ones (protocols.md Q7).
+ * Settles a session's oldest unsettled rows with background majority reads. The session can then
+ * drop their stamps, which keeps room for new ones (protocols.md Q7).
  *
- * <p>Thread safety: safe for use by several threads.
+ * <p>Thread safety: safe for concurrent use.
  */
 final class Settler {
   /** More than one, so that a backlog shrinks. */
@@ -43,10 +43,13 @@ final class Settler {
     this.resumeNanos = ticker.nanos();
   }
 
-  /** Called when the answer to a request had unsettled rows. */
+  /**
+   * Queues the request's keys and starts any reads that are due. Called when a response has
+   * unsettled rows.
+   */
   void sawUnsettled(HeldToken session, ClusterView view, Request request) {
     Keyspace keyspace = view.keyspace(request.header().getKeyspace()).orElse(null);
-    // Where rows are synced later, none ever counts as settled.
+    // With a sync interval, rows never count as settled.
     if (keyspace == null || keyspace.getOptions().getSyncIntervalMillis() != 0) {
       return;
     }
@@ -101,10 +104,10 @@ final class Settler {
                   if (failure != null) {
                     resumeNanos = ticker.nanos() + PAUSE_AFTER_FAILURE_NANOS;
                   } else if (answer.receipt().getVersion().isEmpty()) {
-                    // Not even a tombstone: a SESSION read says so only after a purge.
+                    // Not even a tombstone, which a SESSION read reports only after tombstone GC.
                     session.purged(key.incarnation(), key.bytes(), floor);
                   }
-                  enqueue(session, key); // the row may be only on a node that is down
+                  enqueue(session, key); // the row may exist only on a node that is down
                 });
   }
 

@@ -5,15 +5,14 @@ import java.util.concurrent.atomic.AtomicReference;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Whose turn it is in one call: at any time one thread runs it, or nobody does and it is known what
- * it waits for and until when.
+ * The ownership handoff of one call. At any time, either one thread runs the call, or the call is
+ * waiting for a known event with a known timeout.
  *
- * <p>Who runs the call lets go by {@link #park} or {@link #fly}, and must not touch it any more.
- * The next to run it is who wins {@link #resume}, or who ended the exchange and says {@link
- * #landed}.
+ * <p>The running thread gives up ownership with {@link #park} or {@link #fly} and must not touch
+ * the call afterward. The next owner is the thread that wins {@link #resume}, or the one that ends
+ * the exchange and calls {@link #landed}.
  *
- * <p>Thread safety: safe for use by several threads. What the running thread wrote before it let go
- * is seen by the next.
+ * <p>Thread safety: safe for concurrent use. An owner's writes are visible to the next owner.
  */
 final class Turn {
   private final AtomicReference<Phase> phase = new AtomicReference<>(Phase.RUNNING);
@@ -21,35 +20,35 @@ final class Turn {
   private volatile @Nullable Exchange exchange;
 
   private enum Phase {
-    /** A thread is at it. */
+    /** A thread is running the call. */
     RUNNING,
-    /** Waits for a view, an id or the end of a back-off. */
+    /** The call is waiting for a view, a request id or the end of a backoff. */
     PARKED,
-    /** An exchange is out. */
+    /** An attempt is in flight. */
     IN_FLIGHT,
     ENDED
   }
 
-  /** Lets go until somebody resumes. */
+  /** Releases ownership until {@link #resume} is called. */
   void park(long untilNanos) {
     dueNanos = untilNanos;
     phase.set(Phase.PARKED);
   }
 
-  /** Lets go until the exchange ends. */
+  /** Releases ownership until the exchange ends. */
   void fly(Exchange out, long untilNanos) {
-    // In this order: who reads the exchange, and then the time, has the time that belongs to it.
+    // Order matters: a thread that reads the exchange and then the time must not see an older time.
     dueNanos = untilNanos;
     exchange = out;
     phase.set(Phase.IN_FLIGHT);
   }
 
-  /** Takes over a parked call; false: somebody else did, or it is not parked. */
+  /** Takes ownership of a parked call. Returns false if it is not parked or another thread won. */
   boolean resume() {
     return phase.compareAndSet(Phase.PARKED, Phase.RUNNING);
   }
 
-  /** Takes over from the exchange, which the caller has ended. */
+  /** Takes ownership after the calling thread has ended the exchange. */
   void landed() {
     phase.set(Phase.RUNNING);
   }
@@ -62,7 +61,7 @@ final class Turn {
     return phase.get() == Phase.ENDED;
   }
 
-  /** Whether an exchange is out. */
+  /** Returns whether an attempt is in flight. */
   boolean isOut() {
     return phase.get() == Phase.IN_FLIGHT;
   }
@@ -71,7 +70,7 @@ final class Turn {
     return phase.get() == Phase.PARKED && nowNanos - dueNanos >= 0;
   }
 
-  /** The exchange that is out for too long; null: none is. */
+  /** Returns the exchange in flight if it has timed out, otherwise null. */
   @Nullable Exchange outTooLong(long nowNanos) {
     Exchange out = phase.get() == Phase.IN_FLIGHT ? exchange : null;
     return nowNanos - dueNanos >= 0 ? out : null;

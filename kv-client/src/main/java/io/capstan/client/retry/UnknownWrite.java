@@ -6,15 +6,14 @@ import java.util.concurrent.ExecutionException;
 import java.util.concurrent.atomic.AtomicReference;
 
 /**
- * A write that may have happened, held so that it can be sent again under the id it had.
+ * A write of unknown outcome, retained so that it can be retried under its original request id.
  *
- * <p>In a STRONG keyspace, while it is held, the shard must remember the outcome of every later
- * write of the session, at most {@link io.capstan.limits.Limits#SESSION_WINDOW} of them; then later
- * writes go on in a new session. So an unknown write should be retried until it is answered, or
- * {@linkplain #forget forgotten}; one that is dropped costs the shard memory until the session
- * expires.
+ * <p>While a write to a STRONG keyspace is retained, the shard must remember the outcome of every
+ * later write in the session. After {@link io.capstan.limits.Limits#SESSION_WINDOW} such writes,
+ * the client continues in a new session. Retry an unknown write until it is resolved, or
+ * {@linkplain #forget forget} it; otherwise it uses shard memory until the session expires.
  *
- * <p>Thread safety: safe for use by several threads; one retry at a time.
+ * <p>Thread safety: safe for concurrent use, with one retry at a time.
  */
 public final class UnknownWrite implements AutoCloseable {
   private final Request request;
@@ -35,10 +34,10 @@ public final class UnknownWrite implements AutoCloseable {
   }
 
   /**
-   * The write that a failed call left behind.
+   * Extracts the unknown write from a call's failure.
    *
-   * @param failure as a stage or the blocking facade gave it
-   * @return empty when the failure is definite, or when no retry can tell more
+   * @param failure the exception from a stage or a blocking call
+   * @return the write, or empty if the failure is definite or a retry could not reveal the outcome
    */
   public static Optional<UnknownWrite> of(Throwable failure) {
     Throwable inner = failure;
@@ -52,21 +51,21 @@ public final class UnknownWrite implements AutoCloseable {
   }
 
   /**
-   * The write's id as text, for logs and for {@link io.capstan.client.CapstanClient#outcome} of
-   * this client or another one.
+   * Returns the request id as text, for logs and for {@link
+   * io.capstan.client.CapstanClient#outcome} on any client.
    */
   public String requestId() {
     return requestId;
   }
 
-  /** Gives the write up for good: whether it happened will never be known through its id. */
+  /** Abandons the write. Its outcome can no longer be determined from its request id. */
   public void forget() {
     if (state.compareAndSet(State.HELD, State.SETTLED)) {
       identity.release();
     }
   }
 
-  /** The same as {@link #forget}. */
+  /** Equivalent to {@link #forget}. */
   @Override
   public void close() {
     forget();
@@ -77,7 +76,7 @@ public final class UnknownWrite implements AutoCloseable {
     return "UnknownWrite[" + request.operation().getKindCase() + " " + identity + "]";
   }
 
-  /** Call before a retry. */
+  /** Marks the write as being retried. Must be called before each retry. */
   void beginRetry() {
     if (!state.compareAndSet(State.HELD, State.RETRYING)) {
       throw new IllegalStateException(
@@ -85,13 +84,13 @@ public final class UnknownWrite implements AutoCloseable {
     }
   }
 
-  /** An attempt, or the last of them, ended without an answer. */
+  /** Makes the write available for retry after a call ended with an unknown outcome. */
   void hold() {
     state.set(State.HELD);
     identity.hold();
   }
 
-  /** The write was answered. */
+  /** Marks the write as finished and releases its identity. */
   void settle() {
     state.set(State.SETTLED);
     identity.release();

@@ -4,9 +4,10 @@ import io.capstan.error.CapstanException;
 import io.capstan.v1.Error;
 
 /**
- * The failure of a write that may have happened, with what it takes to send it again under its id.
+ * The failure of a write that may have been applied. It carries the {@link UnknownWrite} needed to
+ * retry the write safely.
  *
- * <p>Thread safety: immutable; the {@link UnknownWrite} looks after itself.
+ * <p>Thread safety: immutable, and the {@link UnknownWrite} is safe for concurrent use.
  */
 public final class UnknownWriteException extends CapstanException {
   private final transient UnknownWrite write;

@@ -6,14 +6,14 @@ import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
 
 /**
- * What a call knows of its write: what makes all its attempts one write, and whether one of them
- * can have happened. Of a request that is no write there is nothing to know.
+ * The write state of one call: its identity, and whether any attempt may have been applied. It is
+ * unused for reads.
  *
- * <p>A write is told to have failed definitely only if no attempt can have happened. Once one was
- * sent and not answered, or answered with an indefinite failure, {@link #mayHaveHappened} stays
- * true, and a later refusal says nothing about that attempt (protocols.md R7).
+ * <p>A write fails definitely only if no attempt can have been applied. Once an attempt was sent
+ * without a response, or failed indefinitely, {@link #mayHaveHappened} stays true, because a later
+ * rejection says nothing about that attempt (protocols.md R7).
  *
- * <p>Thread safety: none; confined to its call.
+ * <p>Thread safety: not thread-safe; confined to its call.
  */
 final class WriteFate {
   private final Request request;
@@ -21,13 +21,13 @@ final class WriteFate {
   private @Nullable Identity identity;
   private boolean mayHaveHappened;
 
-  /** Nothing was sent yet. */
+  /** Creates the state of a request that has not been sent. */
   WriteFate(Request request) {
     this.request = request;
     this.held = null;
   }
 
-  /** An earlier call left it behind. */
+  /** Creates the state for retrying a write of unknown outcome. */
   WriteFate(UnknownWrite held) {
     this.request = held.request();
     this.held = held;
@@ -35,12 +35,12 @@ final class WriteFate {
     this.mayHaveHappened = true;
   }
 
-  /** Under which each attempt is sent; null: it has none, or none yet. */
+  /** Returns the identity sent with each attempt, or null for a read or before one is assigned. */
   @Nullable Identity identity() {
     return identity;
   }
 
-  /** Whether no attempt can be sent before {@link #identify}. */
+  /** Returns whether {@link #identify} must be called before the next attempt. */
   boolean needsIdentity() {
     return request.isWrite() && identity == null;
   }
@@ -53,19 +53,21 @@ final class WriteFate {
     return mayHaveHappened;
   }
 
-  /** An attempt was sent, and what became of it is not known. */
+  /** Records that an attempt was sent and its outcome is unknown. */
   void unanswered() {
     mayHaveHappened |= request.isWrite();
   }
 
-  /** An attempt was answered with a failure. */
+  /** Records an error response to an attempt. */
   void refused(Failure failure) {
     if (!failure.definite()) {
       unanswered();
     }
   }
 
-  /** The shard does not know the session: another identity is needed. Nothing has happened. */
+  /**
+   * Discards the identity because the shard no longer knows its session. No attempt was applied.
+   */
   void sessionExpired() {
     if (identity instanceof Identity.Remembered remembered) {
       remembered.id().sessionExpired();
@@ -73,7 +75,7 @@ final class WriteFate {
     letGo();
   }
 
-  /** The identity is not used any more: the write was answered, or goes on under another. */
+  /** Releases the identity, because the write has finished or continues under a new one. */
   void letGo() {
     if (held != null) {
       held.settle();
@@ -84,12 +86,12 @@ final class WriteFate {
   }
 
   /**
-   * The write is not sent again by this call. Its identity is held if a retry may tell more, and
-   * let go otherwise.
+   * Ends the write with a failure. The identity is retained if a retry could reveal the outcome,
+   * and released otherwise.
    *
-   * @param cause why the call ends
-   * @param requestId makes the text of an identity
-   * @return what its caller is told
+   * @param cause the reason the call ends
+   * @param requestId formats an identity as text
+   * @return the exception to report to the caller
    */
   CapstanException failed(CapstanException cause, Function<Identity, String> requestId) {
     Identity sentUnder = identity;

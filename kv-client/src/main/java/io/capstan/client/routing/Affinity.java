@@ -1,11 +1,14 @@
 package io.capstan.client.routing;
 
-/** Which replica of a shard a request is for. */
+/** The replicas of a shard that a request should be routed to. */
 public enum Affinity {
-  /** The leader; who does not lead will say who does. */
+  /** The leader. A follower redirects the request to it. */
   LEADER,
-  /** The preferred one, then any other near one, the leader last: it has enough to do. */
+  /**
+   * The preferred node, then other nearby replicas. The leader comes last because it is the
+   * busiest.
+   */
   ANY_LEADER_LAST,
-  /** The preferred one, then any other. */
+  /** The preferred node, then any other replica. */
   ANY
 }

@@ -21,7 +21,7 @@ import java.util.function.Function;
 import java.util.stream.Collectors;
 
 /**
- * The cluster as one of its nodes described it: members, keyspaces and placement.
+ * A snapshot of the cluster metadata as reported by one node: members, keyspaces and placement.
  *
  * <p>Thread safety: immutable.
  */
@@ -48,7 +48,7 @@ public final class ClusterView {
     return response.getClusterId();
   }
 
-  /** What tells the cluster from others that were formed under the same name. */
+  /** Returns the id that distinguishes this cluster from others formed under the same name. */
   public long incarnation() {
     return incarnation(response);
   }
@@ -60,12 +60,12 @@ public final class ClusterView {
         : ClusterIncarnation.of(response.getNodes(0).getIncarnation());
   }
 
-  /** The token of a session that has seen nothing of this cluster. */
+  /** Returns an empty session token for this cluster. */
   public SessionToken newSession() {
     return newSession;
   }
 
-  /** Of the placement; grows with every change. */
+  /** Returns the version of the metadata, which increases with every change. */
   public long epoch() {
     return response.getEpoch();
   }
@@ -78,12 +78,12 @@ public final class ClusterView {
     return response.getKeyspacesList();
   }
 
-  /** In the order of their ids, which are 0, 1, 2, … */
+  /** Returns the shards, indexed by shard id. */
   public List<Shard> shards() {
     return response.getShardsList();
   }
 
-  /** Id of the node whose view this is. */
+  /** Returns the id of the node that reported this view. */
   public String answeredBy() {
     return response.getAnsweredBy();
   }
@@ -96,26 +96,32 @@ public final class ClusterView {
     return Optional.ofNullable(keyspaces.get(name));
   }
 
-  /** The shard that holds a key of a STRONG keyspace without hash tags. */
+  /** Returns the shard that holds a key in a STRONG keyspace without hash tags. */
   public int shardOf(ByteString key) {
     return Shards.shardOf(key.toByteArray(), response.getShardsCount());
   }
 
-  /** The part of a key that decides where it lies. */
+  /**
+   * Returns the part of a key that is hashed for placement: its hash tag if one applies, otherwise
+   * the whole key.
+   */
   public byte[] hashedPart(String keyspace, ByteString key) {
     Keyspace present = keyspaces.get(keyspace);
     boolean tags = present != null && present.getHashTags();
     return tags ? HashTag.of(key.toByteArray()) : key.toByteArray();
   }
 
-  /** Where a key of a keyspace lies; a keyspace that the view does not have is taken for STRONG. */
+  /** Returns the shard or slice that holds a key. An unknown keyspace is assumed to be STRONG. */
   public Target targetOf(String keyspace, ByteString key) {
     return isEventual(keyspace)
         ? Target.slices(List.of(Token.sliceOf(key.toByteArray())))
         : Target.shard(Shards.shardOf(hashedPart(keyspace, key), response.getShardsCount()));
   }
 
-  /** All of a keyspace: its shards one by one, or its slices by the nodes that hold them. */
+  /**
+   * Returns targets that cover a whole keyspace: one per shard, or one per group of slices with the
+   * same replicas.
+   */
   public List<Target> targetsOf(String keyspace) {
     if (!isEventual(keyspace)) {
       return shards().stream().map(shard -> Target.shard(shard.getId())).toList();
@@ -128,20 +134,20 @@ public final class ClusterView {
     return byNodes.values().stream().map(Target::slices).toList();
   }
 
-  /** Ids of the nodes that hold a target, in the order of preference. */
+  /** Returns the ids of the nodes that hold a target, in preference order. */
   public List<String> replicasOf(Target target) {
     return target.eventual()
         ? response.getSliceReplicas(target.number()).getReplicasList()
         : shards().get(target.number()).getReplicasList();
   }
 
-  /** Whether the view has an EVENTUAL keyspace of this name. */
+  /** Returns whether this view has an EVENTUAL keyspace with the given name. */
   public boolean isEventual(String keyspace) {
     Keyspace present = keyspaces.get(keyspace);
     return present != null && present.getMode() == Mode.MODE_EVENTUAL;
   }
 
-  /** How far the moves of replicas are. */
+  /** Returns the replica moves that have not finished yet. */
   public MovesLeft movesLeft() {
     return MovesLeft.in(response);
   }

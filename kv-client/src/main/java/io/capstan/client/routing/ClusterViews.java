@@ -17,20 +17,20 @@ import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The last known view of the cluster, and how a newer one is got: one refresh at a time, which asks
- * the node that answered last, then the seeds, then the other members, until one answers.
+ * A cache of the latest cluster view. At most one refresh runs at a time. A refresh tries the node
+ * that responded last, then the seeds, then the other members, until one responds.
  *
- * <p>Thread safety: an immutable view behind a volatile; safe for use by several threads.
+ * <p>Thread safety: safe for concurrent use. The view is immutable and held in a volatile field.
  */
 public final class ClusterViews {
-  /** What gRPC says when no node, or another port of a node, has answered. */
+  /** gRPC error texts that indicate a server other than a node's client port. */
   private static final List<String> OTHER_SERVICES =
       List.of("not SETTINGS", "Method not found", "HTTP status code");
 
-  /** What gRPC says when a node ends the connection, because it is not protected. */
+  /** The gRPC error text when a node closes a connection that lacks the required TLS. */
   private static final String CLOSED = "Network closed for unknown reason";
 
-  /** What the TLS engine says of an answer without TLS. */
+  /** The TLS engine's error text for a plaintext response. */
   private static final String NO_TLS = "not an SSL/TLS record";
 
   private final List<String> seeds;
@@ -42,11 +42,12 @@ public final class ClusterViews {
   private volatile @Nullable String answeredLast;
 
   /**
-   * Starts without a view.
+   * Creates an empty cache.
    *
-   * @param seeds host:port, not empty
-   * @param fetch asks one address, within a time of its own
-   * @param beforeUse sees each view first, and throws a {@link CapstanException} to refuse it
+   * @param seeds one or more {@code host:port} addresses
+   * @param fetch fetches the view from one address, with its own timeout
+   * @param beforeUse called before each view is installed; throws a {@link CapstanException} to
+   *     reject it
    */
   public ClusterViews(
       List<String> seeds,
@@ -57,12 +58,12 @@ public final class ClusterViews {
     this.beforeUse = beforeUse;
   }
 
-  /** Null before the first answer. */
+  /** Returns the latest view, or null before the first response. */
   public @Nullable ClusterView current() {
     return current;
   }
 
-  /** The view that a node has now; joins a refresh that is under way. */
+  /** Fetches the current view, or joins the refresh in progress. */
   public CompletableFuture<ClusterView> refresh() {
     return refresh(answeredLast);
   }
@@ -91,8 +92,9 @@ public final class ClusterViews {
   }
 
   /**
-   * A node serves by this epoch. Where it is higher than ours that node is asked for its view: the
-   * others may not have got there yet. Its next frame asks again while our view is still below.
+   * Handles the epoch in a node's response frame. If it is newer than the cached view, refreshes
+   * from that node, because others may lag behind. Later frames trigger this again until the view
+   * has caught up.
    */
   public void epochSeen(long epoch, String address) {
     ClusterView view = current;
@@ -164,9 +166,10 @@ public final class ClusterViews {
 
   private static CapstanException nobody(List<String> addresses, CapstanException last) {
     if (last.failure() == Failure.UNAUTHENTICATED) {
-      return last; // each was asked, because one may not have heard of a new user yet
+      // reported only after trying every node, because some may not know a new user yet
+      return last;
     }
-    // A question leaves nothing unknown, however it ends.
+    // Fetching the view has no side effects, so its outcome is never unknown.
     String said = String.valueOf(last.getMessage()).replaceFirst("^OUTCOME_UNKNOWN: ", "");
     return CapstanException.of(
         Failure.UNAVAILABLE,

@@ -6,10 +6,10 @@ import java.util.concurrent.ConcurrentHashMap;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Who leads each shard, as far as answers have told; until they do, as the view says.
+ * A cache of each shard's leader, learned from responses and falling back to the cluster view.
  *
- * <p>Thread safety: safe for use by several threads. A guess may be wrong: who is asked then says
- * NOT_LEADER.
+ * <p>Thread safety: safe for concurrent use. An entry may be stale, in which case the node responds
+ * with NOT_LEADER.
  */
 public final class Leaders {
   private static final String NOT_KNOWN = "";
@@ -17,16 +17,18 @@ public final class Leaders {
   private final Map<Integer, String> learnt = new ConcurrentHashMap<>();
   private final Map<Integer, Serving> serving = new ConcurrentHashMap<>();
 
-  /** The node that answered a shard's latest write, and how many others did before it. */
+  /**
+   * The node that acknowledged a shard's latest write, and the number of leader changes observed.
+   */
   private record Serving(String nodeId, int others) {}
 
-  /** The id of the node to try first; null: not known. */
+  /** Returns the id of the presumed leader, or null if it is unknown. */
   public @Nullable String leader(Shard shard) {
     String leader = learnt.getOrDefault(shard.getId(), shard.getLeader());
     return leader.equals(NOT_KNOWN) ? null : leader;
   }
 
-  /** A node has answered a write, which the leader alone does. */
+  /** Records that a node acknowledged a write, which only the leader can do. */
   public void answered(int shard, String nodeId) {
     learn(shard, nodeId);
     Serving before = serving.get(shard);
@@ -35,27 +37,32 @@ public final class Leaders {
     }
   }
 
-  /** How often another node than before has answered a write of the shard. */
+  /** Returns how many times the node that acknowledges the shard's writes has changed. */
   public int changes(int shard) {
     Serving now = serving.get(shard);
     return now == null ? 0 : now.others();
   }
 
-  /** A node was named as the leader by one that is not. */
+  /** Records a node as the leader, for example after a follower's hint. */
   public void learn(int shard, String nodeId) {
     if (!nodeId.equals(learnt.get(shard))) {
       learnt.put(shard, nodeId);
     }
   }
 
-  /** A node says that it does not lead; a guess at another node stands. */
+  /**
+   * Records that a node is not the leader. Has no effect if another node is the presumed leader.
+   */
   public void refute(Shard shard, String nodeId) {
     if (nodeId.equals(leader(shard))) {
       learnt.put(shard.getId(), NOT_KNOWN);
     }
   }
 
-  /** A new view was made by a node that had looked: what it says may be newer than a refutation. */
+  /**
+   * Makes unknown leaders fall back to the view again, because a new view may be more recent than
+   * the rejection.
+   */
   public void viewChanged() {
     learnt.values().removeIf(leader -> leader.equals(NOT_KNOWN));
   }

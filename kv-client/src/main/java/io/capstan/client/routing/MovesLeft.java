@@ -5,10 +5,10 @@ import io.capstan.v1.Shard;
 import java.util.stream.Stream;
 
 /**
- * What has yet to come to the nodes where it is planned.
+ * The number of replica moves that are planned or in progress.
  *
- * @param groups Raft groups, which are the STRONG shards and the metadata
- * @param slices of the EVENTUAL keyspaces
+ * @param groups the Raft groups (STRONG shards and the metadata group) still to be moved
+ * @param slices the EVENTUAL slices still to be moved
  */
 public record MovesLeft(long groups, long slices) {
   static MovesLeft in(GetClusterResponse cluster) {
@@ -23,12 +23,12 @@ public record MovesLeft(long groups, long slices) {
             .count());
   }
 
-  /** Whether everything is where it is to be. */
+  /** Returns true if no moves remain. */
   public boolean none() {
     return groups + slices == 0;
   }
 
-  /** For a person. */
+  /** Returns a human-readable summary. */
   @Override
   public String toString() {
     return "left to move: Raft groups %d, slices %d".formatted(groups, slices);

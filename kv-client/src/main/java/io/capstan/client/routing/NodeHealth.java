@@ -6,15 +6,15 @@ import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Whether a node makes progress, judged by nothing but what became of our own requests: a node that
- * accepts connections and answers pings may still serve nobody.
+ * A failure detector for one node, based only on this client's own requests, because a node that
+ * accepts connections and answers pings may still serve nothing.
  *
- * <p>After {@value #FAILURES_TO_AVOID} attempts in a row without an answer the node is avoided for
- * a while, twice as long each further time, at most {@value #AVOID_MILLIS_MAX} ms; then it is tried
- * again. Any answer ends that. To avoid is not to exclude: where nobody else is left, the node is
- * asked all the same.
+ * <p>After {@value #FAILURES_TO_AVOID} consecutive attempts without a response, the node is avoided
+ * for a period that doubles each time, up to {@value #AVOID_MILLIS_MAX} ms. Any response resets
+ * this. An avoided node is still tried if no other node is left.
  *
- * <p>Thread safety: an immutable record behind a volatile; a lost update costs one count.
+ * <p>Thread safety: safe for concurrent use. The state is an immutable record in a volatile field,
+ * and a race loses at most one count.
  */
 public final class NodeHealth {
   static final int FAILURES_TO_AVOID = 3;
@@ -27,7 +27,9 @@ public final class NodeHealth {
   private volatile boolean lost;
 
   /**
-   * @param serves told false when the node is avoided, and true when it answers again
+   * Creates a detector.
+   *
+   * @param serves receives false when the node becomes avoided, and true when it responds again
    */
   NodeHealth(Ticker ticker, Consumer<Boolean> serves) {
     this.ticker = ticker;
@@ -35,13 +37,15 @@ public final class NodeHealth {
   }
 
   /**
-   * @param failures in a row
-   * @param rounds how many times the node was avoided since its last answer
-   * @param untilNanos when it may be tried again, by the ticker; meaningless while rounds is 0
+   * The failures since the node's last response.
+   *
+   * @param failures the number of consecutive failures
+   * @param rounds how many times the node has been avoided
+   * @param untilNanos the ticker time at which avoidance ends; unused while {@code rounds} is 0
    */
   private record Trouble(int failures, int rounds, long untilNanos) {}
 
-  /** An answer arrived. */
+  /** Records a response. */
   public void answered() {
     if (trouble != null || lost) {
       trouble = null;
@@ -49,7 +53,7 @@ public final class NodeHealth {
     }
   }
 
-  /** An attempt ended without an answer. */
+  /** Records an attempt that got no response. */
   public void failed() {
     long now = ticker.nanos();
     Trouble before = trouble;
@@ -66,7 +70,10 @@ public final class NodeHealth {
     }
   }
 
-  /** Each change once, in order. An answer that comes in between is told of by the next one. */
+  /**
+   * Reports each state change once, in order. If a response races with a failure, the next response
+   * reports the recovery.
+   */
   private synchronized void tell(boolean answers) {
     if (lost == answers) {
       lost = !answers;
@@ -74,7 +81,7 @@ public final class NodeHealth {
     }
   }
 
-  /** Whether others should be asked first. */
+  /** Returns whether other nodes should be tried first. */
   public boolean isAvoided() {
     Trouble now = trouble;
     return now != null && now.rounds > 0 && ticker.nanos() - now.untilNanos < 0;

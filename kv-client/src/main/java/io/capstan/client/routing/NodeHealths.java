@@ -6,9 +6,9 @@ import java.util.concurrent.ConcurrentHashMap;
 import java.util.function.BiConsumer;
 
 /**
- * The health of every node that was ever asked, by address.
+ * The {@link NodeHealth} of every node contacted so far, by address.
  *
- * <p>Thread safety: safe for use by several threads.
+ * <p>Thread safety: safe for concurrent use.
  */
 public final class NodeHealths {
   private final Ticker ticker;
@@ -16,14 +16,20 @@ public final class NodeHealths {
   private final Map<String, NodeHealth> byAddress = new ConcurrentHashMap<>();
 
   /**
-   * @param serves told an address with false when its node is lost, and with true when it is back
+   * Creates an empty registry.
+   *
+   * @param serves receives a node's address with false when it stops responding, and with true when
+   *     it recovers
    */
   public NodeHealths(Ticker ticker, BiConsumer<String, Boolean> serves) {
     this.ticker = ticker;
     this.serves = serves;
   }
 
-  /** What a listener throws is its own affair, and ends no request. */
+  /**
+   * Notifies the listener. Its exceptions go to the uncaught exception handler and never fail a
+   * request.
+   */
   private void tell(String address, boolean answers) {
     try {
       serves.accept(address, answers);

@@ -11,13 +11,13 @@ import java.util.function.ToIntFunction;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Picks the node for an attempt, among the replicas that were not tried in the present round.
- * Avoided nodes come last.
+ * Chooses the node for an attempt among the replicas not yet tried in the current round. Avoided
+ * nodes come last.
  *
- * <p>Without a preference a reader takes the less busy of two replicas drawn at random
- * (Mitzenmacher, <em>The Power of Two Choices in Randomized Load Balancing</em>, 2001).
+ * <p>Without a preference, a read goes to the less busy of two random replicas (Mitzenmacher,
+ * <em>The Power of Two Choices in Randomized Load Balancing</em>, 2001).
  *
- * <p>Thread safety: safe for use by several threads.
+ * <p>Thread safety: safe for concurrent use.
  */
 public final class Router {
   private final Leaders leaders;
@@ -27,10 +27,10 @@ public final class Router {
   private final AtomicLong draws = new AtomicLong();
 
   /**
-   * Where reads go first, if the level allows it.
+   * The nodes that reads try first, if the consistency level allows it.
    *
-   * @param node a node's id; empty: none
-   * @param zone whose nodes come next; empty: none
+   * @param node the id of the preferred node, if any
+   * @param zone the zone whose nodes are tried next, if any
    */
   public record Preference(Optional<String> node, Optional<String> zone) {
     private List<Node> nodesOfZone(List<Node> nodes) {
@@ -39,7 +39,9 @@ public final class Router {
   }
 
   /**
-   * @param inFlight unanswered operations at an address
+   * Creates a router.
+   *
+   * @param inFlight returns the number of operations in flight to an address
    */
   public Router(
       Leaders leaders, NodeHealths healths, ToIntFunction<String> inFlight, Preference preference) {
@@ -50,10 +52,9 @@ public final class Router {
   }
 
   /**
-   * The node to ask.
+   * Returns the node to try next, or empty if every replica has been tried.
    *
-   * @param tried ids of the nodes that were asked in this round
-   * @return empty when every replica was
+   * @param tried the ids of the nodes tried in this round
    */
   public Optional<Node> route(
       ClusterView view, Target target, Affinity affinity, Collection<String> tried) {
@@ -114,14 +115,16 @@ public final class Router {
     return Optional.empty();
   }
 
-  /** No stream: this runs for every request. */
+  /** Filters nodes without a stream, because this runs for every request. */
   private static List<Node> those(List<Node> nodes, Predicate<Node> wanted) {
     List<Node> found = new ArrayList<>(nodes);
     found.removeIf(wanted.negate());
     return found;
   }
 
-  /** Spreads consecutive numbers over all bits (the finaliser of MurmurHash3). */
+  /**
+   * Scrambles consecutive numbers, with one multiply-and-shift step from the MurmurHash3 finalizer.
+   */
   private static int mix(long n) {
     long h = n * 0xff51afd7ed558ccdL;
     return (int) ((h ^ (h >>> 33)) >>> 16);

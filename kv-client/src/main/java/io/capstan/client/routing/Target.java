@@ -3,11 +3,10 @@ package io.capstan.client.routing;
 import java.util.List;
 
 /**
- * Where a request belongs: a shard of STRONG keyspaces, or slices of EVENTUAL ones that the same
- * nodes hold.
+ * The destination of a request: one STRONG shard, or EVENTUAL slices that have the same replicas.
  *
- * @param eventual whether the numbers are slices
- * @param numbers the one shard, or the slices
+ * @param eventual whether {@code numbers} are slices
+ * @param numbers the single shard id, or the slice numbers
  */
 public record Target(boolean eventual, List<Integer> numbers) {
   public Target {
@@ -22,7 +21,7 @@ public record Target(boolean eventual, List<Integer> numbers) {
     return new Target(true, slices);
   }
 
-  /** The shard, or the first of the slices. */
+  /** Returns the shard id, or the first slice number. */
   public int number() {
     return numbers.get(0);
   }

@@ -1,7 +1,4 @@
-/**
- * Which node a request goes to: the last known view of the cluster, the leaders learnt since, and
- * which nodes make progress.
- */
+/** Request routing, based on the cached cluster view, the known shard leaders and node health. */
 @NullMarked
 package io.capstan.client.routing;
 

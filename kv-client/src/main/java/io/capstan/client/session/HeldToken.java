@@ -17,10 +17,11 @@ import java.util.function.UnaryOperator;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The client's session token: raised by every answer, read by every SESSION read.
+ * The mutable token of a session. Every response advances it, and every SESSION read sends part of
+ * it.
  *
- * <p>Thread safety: safe for use by several threads. Floors move between the token and the
- * unsettled rows under the monitor of the latter, so that a reader finds them in one of the two.
+ * <p>Thread safety: safe for concurrent use. Floors move between the token and the unsettled rows
+ * under the latter's monitor, so a reader always finds a floor in one of the two.
  */
 public final class HeldToken {
   private static final SessionToken OF_NO_CLUSTER = SessionToken.empty(0);
@@ -43,7 +44,9 @@ public final class HeldToken {
     this.unsettled = unsettled;
   }
 
-  /** A session with the same floors, now and later, but with its own {@link #lastSeen}. */
+  /**
+   * Returns a session that permanently shares this one's floors but has its own {@link #lastSeen}.
+   */
   public HeldToken sharingFloors() {
     return new HeldToken(token, unsettled);
   }
@@ -52,16 +55,17 @@ public final class HeldToken {
     return settleQueue;
   }
 
-  /** One group's part of a token, and the token that it was made from. */
+  /** The cached projection of a token onto one Raft group, with the token it was computed from. */
   private record Projection(SessionToken whole, ByteString bytes) {}
 
-  /** A token and its latest stamp. */
+  /** The cached latest stamp of a token. */
   private record Latest(SessionToken whole, Optional<Stamp> stamp) {}
 
-  /** Of no cluster, and empty, until something was merged. */
+  /** Returns the current token, which is empty and bound to no cluster until the first merge. */
   public SessionToken current() {
     synchronized (unsettled) {
-      // One more than fits: the token evicts it, and its stamp then covers all older ones.
+      // Add one more than fits: the token evicts that one, and its stamp then covers all older
+      // ones.
       return held().withStamps(unsettled.latest(SessionToken.KEYS_MAX + 1));
     }
   }
@@ -72,10 +76,10 @@ public final class HeldToken {
   }
 
   /**
-   * Refuses a cluster that the token is not of, before anything is sent there.
+   * Checks that the token belongs to a cluster, before anything is sent to it.
    *
-   * @param newSession the token of a session that has seen nothing of the cluster
-   * @throws io.capstan.error.CapstanException TOKEN_FOREIGN
+   * @param newSession an empty token of that cluster
+   * @throws io.capstan.error.CapstanException TOKEN_FOREIGN if the token belongs to another cluster
    */
   public void requireOf(SessionToken newSession) {
     SessionToken held = token.get();
@@ -84,7 +88,10 @@ public final class HeldToken {
     }
   }
 
-  /** Raises the floors. An empty token raises none, whatever its cluster. */
+  /**
+   * Raises the floors to those of {@code other}. An empty token is ignored, regardless of its
+   * cluster.
+   */
   public void merge(SessionToken other) {
     if (!other.isEmpty()) {
       token.accumulateAndGet(
@@ -92,14 +99,14 @@ public final class HeldToken {
     }
   }
 
-  /** Raises the floors to what an answer carried; empty bytes raise none. */
+  /** Raises the floors to those of a serialized token. Empty bytes are ignored. */
   public void merge(ByteString answer) {
     if (!answer.isEmpty()) {
       merge(SessionToken.parse(answer.toByteArray()));
     }
   }
 
-  /** Raises the floors to what an answer carried. */
+  /** Raises the floors to those in a response header. */
   public void merge(OutcomeHeader answer) {
     ByteString session = answer.getSession();
     if (session.isEmpty() || addsNothingTo(lastMerged, answer)) {
@@ -114,16 +121,17 @@ public final class HeldToken {
               ? SessionToken.empty(seen.clusterFingerprint())
               : SessionToken.parse(few.toByteArray()));
     } else {
-      merge(session); // of a node that does not tell
+      merge(session); // the node does not report unsettled rows
     }
     lastMerged = answer;
   }
 
-  /** Takes in the rows of an answer, of which some may be on fewer than a majority of replicas. */
+  /** Merges the rows of a response. Those in {@code onFew} may not be on a majority of replicas. */
   private void mergeRows(SessionToken seen, SessionToken onFew) {
     synchronized (unsettled) {
       SessionToken rest = onFew.withoutStamps();
-      // Also when none is settled: SESSION reads then ask a majority, and add no unsettled rows.
+      // Merge even if no row is settled: SESSION reads then query a majority and add no unsettled
+      // rows.
       token.updateAndGet(held -> (held == null ? rest : held.merge(rest)).mergeSettled(seen));
       seen.stamps().forEach(unsettled::removeThrough);
       onFew.stamps().forEach(unsettled::add);
@@ -139,18 +147,19 @@ public final class HeldToken {
   }
 
   /**
-   * Fixes the cluster: from now on tokens of others are refused.
+   * Binds the session to a cluster, after which tokens of other clusters are rejected.
    *
-   * @param newSession the token of a session that has seen nothing of the cluster
-   * @throws io.capstan.error.CapstanException TOKEN_FOREIGN if the present token is of another one
+   * @param newSession an empty token of that cluster
+   * @throws io.capstan.error.CapstanException TOKEN_FOREIGN if the current token belongs to another
+   *     cluster
    */
   public void bindTo(SessionToken newSession) {
     token.accumulateAndGet(
         newSession, (held, mine) -> held == null || mine == null ? mine : mine.merge(held));
   }
 
-  /** What a read of this group must send; empty: it may be answered by any state. */
-  @SuppressWarnings("ReferenceEquality") // an equal token that is another object costs a projection
+  /** Returns the floor to send with a read of a Raft group, or empty if there is none. */
+  @SuppressWarnings("ReferenceEquality") // a false mismatch only recomputes the projection
   public ByteString floorOf(long lineage) {
     SessionToken held = token.get();
     if (held == null) {
@@ -165,19 +174,22 @@ public final class HeldToken {
     return made.bytes;
   }
 
-  /** What a read of one key of an EVENTUAL keyspace must send; empty: any state will do. */
+  /**
+   * Returns the floor to send with a read of one key in an EVENTUAL keyspace, or empty if there is
+   * none.
+   */
   public ByteString floorOfKey(int keyspaceIncarnation, ByteString key) {
     KeyId id = id(keyspaceIncarnation, key);
     return floorsOf(List.of(id), held -> held.projectKey(keyspaceIncarnation, id.keyHash()));
   }
 
-  /** The same for a read of several keys. */
+  /** Returns the floors to send with a read of several keys in an EVENTUAL keyspace. */
   public ByteString floorOfKeys(int keyspaceIncarnation, List<ByteString> keys) {
     return floorsOf(
         keys.stream().map(key -> id(keyspaceIncarnation, key)).toList(), SessionToken::projectKeys);
   }
 
-  /** What a scan of an EVENTUAL keyspace must send; empty: any state will do. */
+  /** Returns the floors to send with a scan of an EVENTUAL keyspace, or empty if there are none. */
   public ByteString floorOfKeys() {
     return bytes(current().projectKeys());
   }
@@ -192,7 +204,10 @@ public final class HeldToken {
     return held.hasStamps() ? bytes(projection.apply(held).withStamps(exact)) : ByteString.EMPTY;
   }
 
-  /** The stamp of the key, if this process has seen a row of it that a majority may lack. */
+  /**
+   * Returns the key's stamp if this process has seen a version that may not be on a majority of
+   * replicas.
+   */
   public Optional<Stamp> unsettled(int keyspaceIncarnation, ByteString key) {
     KeyId id = id(keyspaceIncarnation, key);
     synchronized (unsettled) {
@@ -200,7 +215,7 @@ public final class HeldToken {
     }
   }
 
-  /** Forgets an unsettled row that all replicas have purged. */
+  /** Forgets an unsettled row whose tombstone all replicas have garbage-collected. */
   public void purged(int keyspaceIncarnation, ByteString key, Stamp stamp) {
     synchronized (unsettled) {
       unsettled.removeThrough(id(keyspaceIncarnation, key), stamp);
@@ -211,13 +226,13 @@ public final class HeldToken {
     return new KeyId(keyspaceIncarnation, Token.of(key.toByteArray()));
   }
 
-  /** What a read must send of which it is not known where it belongs; empty: any state will do. */
+  /** Returns all floors, for a read whose target is uncertain, or empty if there are none. */
   public ByteString floorOfAll() {
     return bytes(current());
   }
 
-  /** The latest stamp of an EVENTUAL keyspace that was seen. */
-  @SuppressWarnings("ReferenceEquality") // an equal token that is another object costs a search
+  /** Returns the latest stamp that the session has seen in any EVENTUAL keyspace. */
+  @SuppressWarnings("ReferenceEquality") // a false mismatch only repeats the search
   public Optional<Stamp> latestStamp() {
     SessionToken held = token.get();
     if (held == null || !held.hasStamps()) {
@@ -231,12 +246,15 @@ public final class HeldToken {
     return known.stamp;
   }
 
-  /** Notes the version of a row in an EVENTUAL keyspace that the session was shown, or wrote. */
+  /** Records a version that the session read or wrote in an EVENTUAL keyspace. */
   public void saw(int keyspaceIncarnation, ByteString key, Stamp version) {
     versions.add(keyspaceIncarnation, key, version);
   }
 
-  /** The latest of those; empty also when that was long ago, or in another process. */
+  /**
+   * Returns the latest version recorded by {@link #saw}, or empty if it was evicted or seen only by
+   * another process.
+   */
   public Optional<Stamp> lastSeen(int keyspaceIncarnation, ByteString key) {
     return versions.last(keyspaceIncarnation, key);
   }
@@ -245,7 +263,10 @@ public final class HeldToken {
     return part.isEmpty() ? ByteString.EMPTY : ByteString.copyFrom(part.toBytes());
   }
 
-  /** Whether the token only knows that it saw something of this group. */
+  /**
+   * Returns whether the token has no exact floor for a group that the session has seen, so that
+   * reads must be STRONG.
+   */
   public boolean wantsStrong(long lineage) {
     SessionToken held = token.get();
     return held != null && held.strongFloor(lineage) == SessionToken.READ_STRONG;

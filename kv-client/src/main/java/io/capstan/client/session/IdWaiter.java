@@ -2,15 +2,17 @@ package io.capstan.client.session;
 
 import io.capstan.error.CapstanException;
 
-/** A write that wants an id. Called once, without a lock. */
+/**
+ * The callback of a write that is waiting for a request id. It is called once, with no lock held.
+ */
 public interface IdWaiter {
   /**
-   * Here is the id.
+   * Receives the request id.
    *
-   * @return false when the write has given up meanwhile; the id is then released
+   * @return false if the write no longer needs the id, which is then released
    */
   boolean granted(WriteId id);
 
-  /** No session could be opened. */
+  /** Called if no session could be opened. */
   void refused(CapstanException cause);
 }

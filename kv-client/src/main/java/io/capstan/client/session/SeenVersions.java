@@ -8,20 +8,20 @@ import java.util.Optional;
 import org.jspecify.annotations.Nullable;
 
 /**
- * In which versions a session has seen rows of EVENTUAL keyspaces, of those that it saw last.
- * Unlike the session's token it stays in this process.
+ * An LRU cache of the row versions that a session has seen in EVENTUAL keyspaces. Unlike the
+ * session token, it never leaves this process.
  *
- * <p>Thread safety: safe for use by several threads.
+ * <p>Thread safety: safe for concurrent use.
  */
 final class SeenVersions {
   private static final int ROWS_MAX = 1024;
 
-  // Guarded by this. Null: nothing was seen yet, as most sessions never do.
+  // Guarded by this. Allocated lazily, because most sessions never need it.
   private @Nullable Map<Key, Stamp> versions;
 
   private record Key(int keyspaceIncarnation, ByteString key) {}
 
-  /** The one that was used longest ago goes first. */
+  /** A map that evicts its least recently used entry. */
   private static final class Latest extends LinkedHashMap<Key, Stamp> {
     private static final long serialVersionUID = 1;
 
@@ -35,7 +35,7 @@ final class SeenVersions {
     }
   }
 
-  /** Answers may come in another order than they were given in: the latest version counts. */
+  /** Records a version, keeping the latest one because responses can arrive out of order. */
   synchronized void add(int keyspaceIncarnation, ByteString key, Stamp version) {
     Map<Key, Stamp> all = versions == null ? new Latest() : versions;
     versions = all;

@@ -1,10 +1,10 @@
 package io.capstan.client.session;
 
 /**
- * Which sequence numbers of one session are outstanding: at most {@code size} of them, counted from
- * the first (protocols.md R6).
+ * The sliding window of a session's outstanding sequence numbers. It spans at most {@code size}
+ * numbers from the first incomplete one (protocols.md R6).
  *
- * <p>Thread safety: confined to its owner's lock.
+ * <p>Thread safety: guarded by its owner's lock.
  */
 final class SequenceWindow {
   private final boolean[] released;
@@ -18,12 +18,12 @@ final class SequenceWindow {
     this.released = new boolean[size];
   }
 
-  /** The next sequence, or 0 when it would run ahead of the first outstanding one by the size. */
+  /** Returns the next sequence number, or 0 if the window is full. */
   long take() {
     return next - firstIncomplete < released.length ? next++ : 0;
   }
 
-  /** This sequence was answered, or given up for good. A second time changes nothing. */
+  /** Marks a sequence number as completed or abandoned. Idempotent. */
   void release(long sequence) {
     if (sequence < firstIncomplete || sequence >= next) {
       return;
@@ -35,7 +35,7 @@ final class SequenceWindow {
     }
   }
 
-  /** Every sequence below this one was released. */
+  /** Returns the lowest sequence number that has not been released. */
   long firstIncomplete() {
     return firstIncomplete;
   }

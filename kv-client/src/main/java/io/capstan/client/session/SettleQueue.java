@@ -7,10 +7,11 @@ import java.util.Optional;
 import java.util.Set;
 
 /**
- * The keys of a session's unsettled rows, oldest first. Keys are due to be settled when the queue
- * is half full, and only if the session reads at level SESSION: no other read needs its floors.
+ * The keys of a session's unsettled rows, oldest first. Keys become due for settling when the queue
+ * is more than half full, but only if the session reads at level SESSION, because no other level
+ * uses its floors.
  *
- * <p>Thread safety: safe for use by several threads.
+ * <p>Thread safety: safe for concurrent use.
  */
 public final class SettleQueue {
   static final int DUE_ABOVE = UnsettledRows.ROWS_MAX / 2;
@@ -23,22 +24,25 @@ public final class SettleQueue {
   /** A key of an EVENTUAL keyspace. */
   public record QueuedKey(String keyspace, int incarnation, ByteString bytes) {}
 
-  /** Notes that the session reads at level SESSION. */
+  /** Records that the session reads at level SESSION. */
   public void enable() {
     enabled = true;
   }
 
-  /** Notes the epoch of the view in which the next keys have their keyspace. */
+  /** Records the epoch of a view that contains the keyspace of the keys added next. */
   public synchronized void sawEpoch(long epoch) {
     latestEpoch = Math.max(latestEpoch, epoch);
   }
 
-  /** Whether a view of this epoch lacks the keyspace of a key here only if that was dropped. */
+  /**
+   * Returns whether a view of this epoch is recent enough that a queued key's keyspace, if missing
+   * from it, must have been dropped.
+   */
   public synchronized boolean isLatest(long epoch) {
     return epoch >= latestEpoch;
   }
 
-  /** Appends a key, unless it is there. A full queue drops its oldest. */
+  /** Appends a key unless it is already queued. A full queue drops its oldest key. */
   public synchronized void add(QueuedKey key) {
     if (keys.add(key) && keys.size() > UnsettledRows.ROWS_MAX) {
       var unused = removeOldest();

@@ -15,16 +15,15 @@ import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The ids for this client's writes to one shard: its session there, opened when the first write
- * asks, and the writes that wait because it is being opened or because its window is full.
+ * Allocates the request ids for this client's writes to one shard. It opens a session on the first
+ * write, and queues writes while the session is opening or its window is full.
  *
- * <p>The window is full when {@link Limits#SESSION_WINDOW} writes lie between the first one that is
- * outstanding, or held as unknown, and the next. Then writes wait; but when one of them is held as
- * unknown, the wait could have no end, and they get a new session instead: the old one serves the
- * retries of its unknown writes only. A waiter that is never granted an id gives up by its own
- * deadline.
+ * <p>The window is full when the next write would be {@link Limits#SESSION_WINDOW} ahead of the
+ * first one that is outstanding or retained as unknown. Writes then wait. If the session retains an
+ * unknown write, that wait might never end, so the waiters get a new session and the old one serves
+ * only retries. A waiter that never gets an id fails at its own deadline.
  *
- * <p>Thread safety: safe for use by several threads; waiters are called without the lock.
+ * <p>Thread safety: safe for concurrent use. Waiters are called without the lock.
  */
 final class ShardIds {
   private final Supplier<CompletableFuture<OpenSessionResult>> opener;
@@ -35,7 +34,7 @@ final class ShardIds {
   @GuardedBy("this")
   private boolean opening;
 
-  /** In the order of their arrival; one that gives up is found without a search. */
+  /** In arrival order. A set, so that cancellation takes constant time. */
   @GuardedBy("this")
   private final Set<IdWaiter> waiters = new LinkedHashSet<>();
 
@@ -62,7 +61,7 @@ final class ShardIds {
     }
   }
 
-  /** The waiter has given up. */
+  /** Removes a waiter that has given up. */
   synchronized void cancel(IdWaiter waiter) {
     waiters.remove(waiter);
   }
@@ -101,7 +100,10 @@ final class ShardIds {
     }
   }
 
-  /** Writes wait for a place, and the one at the front may never leave its own. */
+  /**
+   * Retires the session if writes are waiting and an unknown write may block its window
+   * indefinitely.
+   */
   @GuardedBy("this")
   private void retireIfStuck() {
     ShardSession session = current;
@@ -110,7 +112,7 @@ final class ShardIds {
     }
   }
 
-  /** Claims the opening when it is due. */
+  /** Returns true if a session is needed and the caller is now responsible for opening it. */
   @GuardedBy("this")
   private boolean wantsToOpen() {
     boolean wanted = current == null && !opening && !waiters.isEmpty();

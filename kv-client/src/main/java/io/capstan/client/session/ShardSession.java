@@ -1,10 +1,10 @@
 package io.capstan.client.session;
 
 /**
- * One session that a shard has registered for this client.
+ * This client's deduplication session in one shard.
  *
- * <p>Thread safety: taking and releasing are guarded by the {@link ShardIds} that owns it; what the
- * session has completed may be read by any thread.
+ * <p>Thread safety: {@link #take} and {@link #release} are guarded by the owning {@link ShardIds}.
+ * Any thread may read {@link #firstIncomplete()}.
  */
 final class ShardSession {
   private final long id;
@@ -25,17 +25,17 @@ final class ShardSession {
     return firstIncomplete;
   }
 
-  /** A write of unknown outcome keeps its place in the window, maybe for good. */
+  /** Records that a write of unknown outcome keeps its slot in the window, possibly forever. */
   void holdUnknown() {
     holdsUnknown = true;
   }
 
-  /** Whether a full window may stay full for good. */
+  /** Returns whether an unknown write may keep the window full indefinitely. */
   boolean holdsUnknown() {
     return holdsUnknown;
   }
 
-  /** 0 when the window is full. */
+  /** Returns the next sequence number, or 0 if the window is full. */
   long take() {
     return window.take();
   }

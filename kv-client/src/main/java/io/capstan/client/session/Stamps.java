@@ -6,10 +6,10 @@ import io.capstan.version.Stamp;
 import java.time.InstantSource;
 
 /**
- * The stamps of one client's writes in EVENTUAL keyspaces: each later than all that its session has
- * seen (protocols.md Q1, Q7).
+ * Generates the stamps (HLC timestamps) of a client's writes in EVENTUAL keyspaces. Each is later
+ * than every stamp that the write's session has seen (protocols.md Q1, Q7).
  *
- * <p>Thread safety: safe for use by several threads.
+ * <p>Thread safety: safe for concurrent use.
  */
 public final class Stamps {
   private final Stamper stamper;
@@ -20,11 +20,7 @@ public final class Stamps {
     this.clock = clock;
   }
 
-  /**
-   * The stamp of a new write, as it travels.
-   *
-   * @param session of the write
-   */
+  /** Returns the serialized stamp for a new write in {@code session}. */
   public ByteString next(HeldToken session) {
     session.latestStamp().ifPresent(stamper::seen);
     Stamp stamp = stamper.next(clock.millis());

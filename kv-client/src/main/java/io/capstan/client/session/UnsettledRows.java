@@ -10,15 +10,17 @@ import java.util.NavigableSet;
 import java.util.TreeSet;
 
 /**
- * The stamps of rows that a session has seen, and that may not be on a majority of their replicas
- * (protocols.md Q7). It stays in this process, so it can hold many more than a token.
+ * The stamps of rows that a session has seen and that may not be on a majority of their replicas
+ * (protocols.md Q7). They stay in this process, so there can be many more than fit in a token.
  *
- * <p>Thread safety: none; the caller holds its monitor.
+ * <p>Thread safety: not thread-safe. Callers synchronize on the instance.
  */
 final class UnsettledRows {
   static final int ROWS_MAX = 8_192;
 
-  /** So many leave together: adding one row to a full token costs as much as adding a hundred. */
+  /**
+   * The minimum eviction batch. Adding one row to a full token costs as much as adding a hundred.
+   */
   static final int EXCESS_MIN = 128;
 
   private static final Comparator<Seen> OLDEST_FIRST =
@@ -63,7 +65,7 @@ final class UnsettledRows {
     return excess;
   }
 
-  /** The floors of those keys that have one. */
+  /** Returns the floors of those {@code keys} that have one. */
   Map<KeyId, Stamp> of(List<KeyId> keys) {
     Map<KeyId, Stamp> floors = new HashMap<>();
     for (KeyId key : keys) {
@@ -75,7 +77,7 @@ final class UnsettledRows {
     return floors;
   }
 
-  /** The floors with the latest stamps. */
+  /** Returns the {@code count} floors with the latest stamps. */
   Map<KeyId, Stamp> latest(int count) {
     return of(byAge.descendingSet().stream().limit(count).map(Seen::key).toList());
   }

@@ -3,9 +3,9 @@ package io.capstan.client.session;
 import io.capstan.v1.RequestId;
 
 /**
- * What makes one write safe to retry: a session of a shard and a sequence in it.
+ * The request id that makes a write safe to retry: a shard session and a sequence number.
  *
- * <p>Thread safety: safe for use by several threads.
+ * <p>Thread safety: safe for concurrent use.
  */
 public final class WriteId {
   private final ShardIds owner;
@@ -18,7 +18,10 @@ public final class WriteId {
     this.sequence = sequence;
   }
 
-  /** As it travels now: how far the session is complete changes between attempts. */
+  /**
+   * Returns the id to send with an attempt. Its first incomplete sequence number can advance
+   * between attempts.
+   */
   public RequestId toProto() {
     return RequestId.newBuilder()
         .setSession(session.id())
@@ -27,17 +30,19 @@ public final class WriteId {
         .build();
   }
 
-  /** It was answered, or will never be sent again. A second time changes nothing. */
+  /** Releases the id once the write has been resolved or will never be retried. Idempotent. */
   public void release() {
     owner.release(this);
   }
 
-  /** Nobody waits for it now, and it may be sent again: it keeps its place. */
+  /**
+   * Keeps the id's slot in the window, for a write of unknown outcome that may be retried later.
+   */
   public void hold() {
     owner.held(session);
   }
 
-  /** The shard does not know the session any more: later writes get another one. */
+  /** Records that the shard has expired the session, so later writes use a new one. */
   public void sessionExpired() {
     owner.expired(session);
   }

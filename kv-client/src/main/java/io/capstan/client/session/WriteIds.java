@@ -7,18 +7,18 @@ import java.util.concurrent.ConcurrentHashMap;
 import java.util.function.IntFunction;
 
 /**
- * The ids for all writes of one client, by shard.
+ * Allocates the request ids for all writes of one client, per shard.
  *
- * <p>Thread safety: safe for use by several threads.
+ * <p>Thread safety: safe for concurrent use.
  */
 public final class WriteIds {
   private final IntFunction<CompletableFuture<OpenSessionResult>> opener;
   private final Map<Integer, ShardIds> byShard = new ConcurrentHashMap<>();
 
   /**
-   * Opens nothing before the first write.
+   * Creates an allocator that opens each shard's session on first use.
    *
-   * @param opener registers a session in a shard; its future ends in bounded time
+   * @param opener opens a session in a shard; its future must complete in bounded time
    */
   public WriteIds(IntFunction<CompletableFuture<OpenSessionResult>> opener) {
     this.opener = opener;
@@ -29,7 +29,7 @@ public final class WriteIds {
     of(shard).acquire(waiter);
   }
 
-  /** The waiter has given up. */
+  /** Removes a waiter that has given up. */
   public void cancel(int shard, IdWaiter waiter) {
     of(shard).cancel(waiter);
   }

@@ -1,6 +1,6 @@
 /**
- * What a client session is made of: the ids that make writes safe to retry, one window of them per
- * shard (protocols.md R6), and the floors under which reads must not fall (protocols.md Q7).
+ * Client session state: the per-shard request ids that make writes safe to retry (protocols.md R6),
+ * and the floors, or minimum versions, that SESSION reads must reflect (protocols.md Q7).
  */
 @NullMarked
 package io.capstan.client.session;

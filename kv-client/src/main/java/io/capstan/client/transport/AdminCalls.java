@@ -53,9 +53,10 @@ import java.util.function.BiConsumer;
 import java.util.random.RandomGenerator;
 
 /**
- * The Admin service of one node at a time. Futures fail with a {@link CapstanException}.
+ * Calls to the Admin gRPC service of individual nodes. Futures fail with a {@link
+ * CapstanException}.
  *
- * <p>Thread safety: safe for use by several threads.
+ * <p>Thread safety: safe for concurrent use.
  */
 public final class AdminCalls {
   private final Nodes nodes;
@@ -66,7 +67,7 @@ public final class AdminCalls {
     this.random = random;
   }
 
-  /** Whether a failed change was certainly not carried out, and another node may do better. */
+  /** Returns whether a failed change definitely had no effect and may succeed on another node. */
   public static boolean mayTryElsewhere(Throwable failure) {
     Throwable inner = failure instanceof CompletionException ? failure.getCause() : failure;
     return inner instanceof CapstanException e && e.failure().definite() && e.failure().retryable();
@@ -77,7 +78,7 @@ public final class AdminCalls {
         address, limit, (stub, to) -> stub.getCluster(GetClusterRequest.getDefaultInstance(), to));
   }
 
-  /** The same as the log of the metadata has it after this call. */
+  /** Fetches a cluster view that includes every metadata change committed before this call. */
   public CompletableFuture<GetClusterResponse> latestCluster(String address, Duration limit) {
     GetClusterRequest request = GetClusterRequest.newBuilder().setLatest(true).build();
     return ask(address, limit, (stub, to) -> stub.getCluster(request, to));
@@ -140,7 +141,7 @@ public final class AdminCalls {
     return response.thenAccept(allowed -> {});
   }
 
-  /** Answers with the node that the shard is copied from. */
+  /** Starts rebuilding a replica and returns the node that supplies the snapshot. */
   public CompletableFuture<String> rebuildShard(String address, int shard, Duration limit) {
     RebuildShardRequest request = RebuildShardRequest.newBuilder().setShard(shard).build();
     CompletableFuture<RebuildShardResponse> response =
@@ -156,7 +157,7 @@ public final class AdminCalls {
     return response.thenAccept(finished -> {});
   }
 
-  /** Answers with the moves that follow from the changes. */
+  /** Changes the membership and returns the resulting replica moves. */
   public CompletableFuture<ChangeNodesResponse> changeNodes(
       String address, ChangeNodesRequest request, Duration limit) {
     return ask(address, limit, (stub, to) -> stub.changeNodes(request, to));
@@ -190,31 +191,33 @@ public final class AdminCalls {
     return response.thenApply(ListUsersResponse::getUsersList);
   }
 
-  /** A page of the node's journal of conflicts. */
+  /** Returns a page of the node's conflict journal. */
   public CompletableFuture<ListConflictsResponse> conflicts(
       String address, ListConflictsRequest request, Duration limit) {
     return ask(address, limit, (stub, to) -> stub.listConflicts(request, to));
   }
 
-  /** A page of the changes that the node has merged. */
+  /** Returns a page of the node's merge feed. */
   public CompletableFuture<ReadMergesResponse> merges(
       String address, ReadMergesRequest request, Duration limit) {
     return ask(address, limit, (stub, to) -> stub.readMerges(request, to));
   }
 
-  /** Names one digest over all nodes. */
+  /** Returns a random id that identifies one digest across all nodes. */
   public long newNonce() {
     return random.nextLong();
   }
 
-  /** Arms a node; its hashes come once every shard it holds was marked. */
+  /**
+   * Arms a node for a digest. It sends its hashes once every shard that it holds has been marked.
+   */
   public DigestStream digest(String address, long nonce, Duration limit) {
     DigestStream stream = new DigestStream();
     stub(address, limit).digest(DigestRequest.newBuilder().setNonce(nonce).build(), stream);
     return stream;
   }
 
-  /** Answers with the shards that the node leads and has marked. */
+  /** Makes a node mark the shards that it leads, and returns their ids. */
   public CompletableFuture<List<Integer>> mark(String address, long nonce, Duration limit) {
     CompletableFuture<MarkResponse> response =
         ask(

@@ -16,10 +16,10 @@ import java.util.concurrent.TimeUnit;
 import java.util.function.BiConsumer;
 
 /**
- * The Backup service of one node at a time. Futures fail with a {@link
+ * Calls to the Backup gRPC service of individual nodes. Futures fail with a {@link
  * io.capstan.error.CapstanException}.
  *
- * <p>Thread safety: safe for use by several threads.
+ * <p>Thread safety: safe for concurrent use.
  */
 public final class BackupCalls {
   private final Nodes nodes;

@@ -15,34 +15,37 @@ import java.util.concurrent.CompletableFuture;
 import org.jspecify.annotations.Nullable;
 
 /**
- * One node's part of a digest: first that it is armed, then the hashes of its replicas.
+ * One node's response stream for a digest: a confirmation that it is armed, then the hashes of its
+ * replicas.
  *
- * <p>Thread safety: the futures are; gRPC calls the observer's methods one at a time.
+ * <p>Thread safety: the futures are thread-safe, and gRPC calls the observer methods one at a time.
  */
 public final class DigestStream implements ClientResponseObserver<DigestRequest, DigestResponse> {
   private final CompletableFuture<Boolean> armed = new CompletableFuture<>();
   private final CompletableFuture<Digests> digests = new CompletableFuture<>();
   private final List<ShardDigest> arrived = new ArrayList<>();
   private final List<SliceDigest> slices = new ArrayList<>();
-  // Set before the call begins, so before any other thread knows this object.
+  // Set before the call starts, and so before this object is visible to other threads.
   private @Nullable ClientCallStreamObserver<DigestRequest> call;
 
-  /** What the replicas of one node hash to. */
+  /** The digests of one node's replicas. */
   public record Digests(List<ShardDigest> shards, List<SliceDigest> slices) {}
 
   DigestStream() {}
 
-  /** Completes when a mark written from now on will be seen by the node. */
+  /**
+   * Returns a future that completes once the node is guaranteed to see any mark written afterward.
+   */
   public CompletableFuture<Boolean> armed() {
     return armed;
   }
 
-  /** Completes when the node has hashed all its replicas. */
+  /** Returns a future that completes when the node has hashed all its replicas. */
   public CompletableFuture<Digests> digests() {
     return digests;
   }
 
-  /** Nobody waits for the hashes any more: the node gives up what it armed. */
+  /** Cancels the call, which disarms the node. */
   public void cancel() {
     if (call != null) {
       call.cancel("the digest is no longer wanted", null);

@@ -9,11 +9,11 @@ import java.util.concurrent.atomic.AtomicReference;
 import org.jspecify.annotations.Nullable;
 
 /**
- * One operation on its way to one node and back. It ends exactly once: answered, lost, or cancelled
- * by its owner, whichever comes first.
+ * One attempt to send an operation to a node and receive the response. It ends exactly once:
+ * answered, lost, or canceled by its owner, whichever comes first.
  *
- * <p>Thread safety: safe for use by several threads; the listener is called by whoever ends it, and
- * holds no lock of this package then.
+ * <p>Thread safety: safe for concurrent use. The thread that ends the exchange calls the listener,
+ * with no lock of this package held.
  */
 public final class Exchange {
   private final OperationHeader header;
@@ -28,24 +28,24 @@ public final class Exchange {
     this.listener = listener;
   }
 
-  /** Who waits for the end. Must not block. */
+  /** The callback for the end of an exchange. Must not block. */
   public interface Listener {
     void answered(ResponseFrame.Item answer);
 
     /**
-     * No answer will come.
+     * Called if no response will arrive.
      *
      * @param sent whether the operation may have reached the node
      */
     void lost(boolean sent, CapstanException cause);
   }
 
-  /** What a cancellation found. */
+  /** The state of the exchange when it was canceled. */
   public enum Cancelled {
-    /** It will never be sent. */
+    /** The operation will never be sent. */
     BEFORE_IT_WAS_SENT,
     AFTER_IT_WAS_SENT,
-    /** The listener was, or is about to be, called. */
+    /** The listener has been, or is about to be, called. */
     TOO_LATE
   }
 
@@ -55,7 +55,7 @@ public final class Exchange {
     ENDED
   }
 
-  /** Ends it without calling the listener. An answer that comes later is ignored. */
+  /** Ends the exchange without calling the listener. A later response is ignored. */
   public Cancelled cancel() {
     State before = state.getAndSet(State.ENDED);
     if (before == State.ENDED) {
@@ -76,7 +76,7 @@ public final class Exchange {
     onCancel = cleanUp;
   }
 
-  /** Claims it for a frame; false: it ended in the queue and must not be sent any more. */
+  /** Marks the exchange as sent. Returns false if it ended while queued and must not be sent. */
   boolean startSending() {
     return state.compareAndSet(State.QUEUED, State.SENT);
   }

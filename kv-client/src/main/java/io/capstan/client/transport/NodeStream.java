@@ -14,22 +14,22 @@ import java.util.concurrent.atomic.AtomicInteger;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The operations of one client for one node: a queue, and the pipeline that empties it.
+ * A client's send queue and pipelined stream to one node.
  *
- * <p>Many threads put operations into the queue; one at a time, whichever finds nobody at it, packs
- * them into frames and writes those while the pipeline is ready. The count {@code work} elects it:
- * who raises it from 0 drains, and goes round again for everybody who raised it meanwhile. While a
- * response frame is handed out its thread holds that office without draining, so that the requests
- * which the answers give rise to leave together in one frame.
+ * <p>Any thread may enqueue operations. One thread at a time, the drainer, packs them into frames
+ * and writes them while the pipeline is ready. The thread that raises the {@code work} counter from
+ * 0 becomes the drainer, and loops again if others raised it in the meantime. A thread that
+ * delivers a response frame takes that role but defers draining, so that the requests triggered by
+ * the responses share one frame.
  *
- * <p>A sender leaves that to the channels' own thread, so that operations which are sent in quick
- * succession share a frame too.
+ * <p>Senders delegate draining to the channel's own thread, so that operations sent in quick
+ * succession also share a frame.
  *
- * <p>A pipeline that breaks takes what was sent and what is queued with it; the next operation
- * opens another.
+ * <p>When a pipeline breaks, all sent and queued operations are lost. The next operation opens a
+ * new pipeline.
  *
- * <p>Thread safety: safe for use by several threads; no lock is held while a frame is written or a
- * listener called.
+ * <p>Thread safety: safe for concurrent use. No lock is held while writing a frame or calling a
+ * listener.
  */
 public final class NodeStream {
   private final ManagedChannel channel;
@@ -37,7 +37,9 @@ public final class NodeStream {
   private final StreamEvents events;
   private final AtomicBoolean writerCalled = new AtomicBoolean();
 
-  /** Taken from by the drainer only; what is cancelled stays in it until the drainer comes by. */
+  /**
+   * Consumed only by the drainer. Canceled exchanges stay queued until the drainer reaches them.
+   */
   private final Queue<Exchange> queue = new ConcurrentLinkedQueue<>();
 
   private final AtomicInteger inFlight = new AtomicInteger();
@@ -73,18 +75,18 @@ public final class NodeStream {
     drain();
   }
 
-  /** Operations sent and not answered, about. */
+  /** Returns the approximate number of operations awaiting a response. */
   public int inFlight() {
     return inFlight.get();
   }
 
-  /** Loses everything, now and from now on. */
+  /** Fails all current and future operations. */
   void close() {
     closed = true;
     drain();
   }
 
-  /** Hands out one response frame, and only then writes what came of it. */
+  /** Delivers a response frame, and only then writes the requests that it triggered. */
   void deliver(ResponseFrame frame, Pipeline from) {
     boolean elected = work.getAndIncrement() == 0;
     try {
@@ -97,7 +99,7 @@ public final class NodeStream {
     }
   }
 
-  /** Writes what is queued, unless somebody is at it, who then does. */
+  /** Writes the queued operations, or leaves them to the current drainer. */
   void drain() {
     if (work.getAndIncrement() == 0) {
       drainForAll();
@@ -136,7 +138,10 @@ public final class NodeStream {
     }
   }
 
-  /** Those at the head: what is cancelled behind one that still waits goes when that one goes. */
+  /**
+   * Removes canceled exchanges from the head of the queue. Those behind a live exchange are removed
+   * later.
+   */
   private void dropTheCancelled() {
     for (Exchange head = queue.peek(); head != null && head.isEnded(); head = queue.peek()) {
       queue.remove();
@@ -147,7 +152,7 @@ public final class NodeStream {
     if (lost != null) {
       lost.abandon(cause);
     }
-    // Only what is there now: a listener may queue again.
+    // Fail only the exchanges queued now, because a listener may enqueue a retry.
     for (int left = queue.size(); left > 0; left--) {
       Exchange exchange = queue.poll();
       if (exchange != null) {
@@ -157,7 +162,7 @@ public final class NodeStream {
   }
 
   private Pipeline open() {
-    // A channel that failed to connect waits longer each time; the wish to send is a reason not to.
+    // Skip gRPC's growing reconnect backoff, because there is an operation to send.
     channel.resetConnectBackoff();
     Pipeline opened = new Pipeline(this, events, inFlight);
     pipeline = opened;

@@ -7,10 +7,10 @@ import java.util.concurrent.ConcurrentHashMap;
 import java.util.function.Function;
 
 /**
- * The connections of one client: for each address one channel and one stream on it, made at the
- * first use and kept until the client closes.
+ * A client's connections: one channel and one stream per address, opened on first use and kept
+ * until the client closes.
  *
- * <p>Thread safety: safe for use by several threads.
+ * <p>Thread safety: safe for concurrent use.
  */
 public final class Nodes implements AutoCloseable {
   private final ChannelFactory channels;
@@ -19,10 +19,10 @@ public final class Nodes implements AutoCloseable {
   private volatile boolean closed;
 
   /**
-   * Connects to nothing before the first use.
+   * Creates an instance with no connections.
    *
-   * @param channels not closed by this class
-   * @param events what the stream to an address reports to
+   * @param channels the channel factory, which this class does not close
+   * @param events returns the callbacks for the stream to an address
    */
   public Nodes(ChannelFactory channels, Function<String, StreamEvents> events) {
     this.channels = channels;
@@ -36,7 +36,10 @@ public final class Nodes implements AutoCloseable {
     }
   }
 
-  /** The stream to host:port; what is sent on it after {@link #close} is lost at once. */
+  /**
+   * Returns the stream to a {@code host:port}. After {@link #close}, operations sent on it fail
+   * immediately.
+   */
   public NodeStream stream(String address) {
     return link(address).stream();
   }
@@ -45,12 +48,12 @@ public final class Nodes implements AutoCloseable {
     return link(address).channel();
   }
 
-  /** Ends the pause before the next attempt to connect, which gRPC lets grow to two minutes. */
+  /** Resets gRPC's reconnect backoff, which can grow to two minutes. */
   public void reconnectNow(String address) {
     channel(address).resetConnectBackoff();
   }
 
-  /** Loses every operation under way and closes every channel. */
+  /** Fails all operations in flight and closes all channels. */
   @Override
   public void close() {
     closed = true;
@@ -61,7 +64,7 @@ public final class Nodes implements AutoCloseable {
     Link link = links.get(address);
     if (link == null) {
       link = links.computeIfAbsent(address, this::open);
-      // Checked after it was put: either this sees the flag, or close() sees the link.
+      // Checked after the insertion: either this thread sees the flag, or close() sees the link.
       if (closed) {
         link.close();
       }

@@ -15,7 +15,8 @@ import java.util.concurrent.atomic.AtomicInteger;
 import org.jspecify.annotations.Nullable;
 
 /**
- * One life of the stream to a node: frames out, answers matched by id. Once broken it stays so.
+ * One bidirectional gRPC stream to a node. It writes request frames and matches responses by id. A
+ * broken pipeline never recovers.
  *
  * <p>Thread safety: {@link #write}, {@link #isReady} and {@link #abandon} are confined to the
  * stream's drainer; gRPC calls the observer's methods one at a time.
@@ -75,8 +76,8 @@ final class Pipeline implements ClientResponseObserver<RequestFrame, ResponseFra
   }
 
   /**
-   * Writes one frame of what is queued; what was cancelled in the queue is left out. An item that
-   * would take the frame past its limit begins the next one.
+   * Writes one frame from the queue, skipping canceled exchanges. An item that would exceed the
+   * frame size limit is left for the next frame.
    */
   void write(Queue<Exchange> queue) {
     RequestFrame.Builder frame =
@@ -115,7 +116,7 @@ final class Pipeline implements ClientResponseObserver<RequestFrame, ResponseFra
     return false;
   }
 
-  /** An id that nobody waits for is a duplicate, or an answer that came too late. */
+  /** Delivers a response to its exchange. Duplicate and late responses are ignored. */
   void answer(ResponseFrame.Item item) {
     Exchange exchange = take(item.getId());
     if (exchange != null) {
@@ -124,7 +125,8 @@ final class Pipeline implements ClientResponseObserver<RequestFrame, ResponseFra
   }
 
   /**
-   * Loses all that is unanswered. Its entries were made by the drainer, which is who calls this.
+   * Fails all exchanges awaiting a response. Only the drainer adds them and calls this, so none can
+   * be missed.
    */
   void abandon(CapstanException cause) {
     ClientCallStreamObserver<RequestFrame> stream = requests;

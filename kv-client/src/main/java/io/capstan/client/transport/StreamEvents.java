@@ -3,11 +3,11 @@ package io.capstan.client.transport;
 import io.capstan.v1.RequestContext;
 import io.capstan.v1.ResponseFrame;
 
-/** What the stream to one node tells and asks of the rest of the client. Must not block. */
+/** The callbacks from a node's stream to the rest of the client. Must not block. */
 public interface StreamEvents {
-  /** What every request frame says about the cluster. */
+  /** Returns the cluster identity and epoch to send with each request frame. */
   RequestContext context();
 
-  /** The node makes progress; the frame's answers are handed out next. */
+  /** Called when a response frame arrives, before its responses are delivered. */
   void frameArrived(ResponseFrame frame);
 }

@@ -6,7 +6,10 @@ import io.capstan.error.GrpcErrors;
 import io.grpc.stub.StreamObserver;
 import java.util.concurrent.CompletableFuture;
 
-/** The answer of a unary call as a future, which fails with a {@link CapstanException}. */
+/**
+ * Adapts the response of a unary gRPC call to a future, which fails with a {@link
+ * CapstanException}.
+ */
 final class UnaryAnswer<T> implements StreamObserver<T> {
   final CompletableFuture<T> future = new CompletableFuture<>();
 

@@ -1,6 +1,6 @@
 /**
- * The wire: one pipelined stream to each node, and the unary calls of administration. The only
- * package of the client that deals with gRPC stubs and streams.
+ * The network layer: one pipelined stream per node, and unary administrative calls. This is the
+ * only client package that uses gRPC stubs and streams.
  */
 @NullMarked
 package io.capstan.client.transport;

@@ -7,9 +7,9 @@ import io.micrometer.core.instrument.Timer;
 import java.util.Optional;
 
 /**
- * Times every request: {@code capstan.client.requests}, by {@code verb}, {@code keyspace} and
- * {@code outcome}, which is {@code OK}, the name of the failure, or the class of what a codec
- * threw.
+ * A listener that records every request in the Micrometer timer {@code capstan.client.requests},
+ * tagged with {@code verb}, {@code keyspace} and {@code outcome}. The outcome is {@code OK}, the
+ * error code, or the class name of another exception, such as a codec's.
  */
 public final class MicrometerListener implements RequestListener {
   private static final String NAME = "capstan.client.requests";

@@ -11,9 +11,9 @@ import io.opentelemetry.api.trace.Tracer;
 import java.util.Optional;
 
 /**
- * A client span for every request, inside of the span that is current where it is made. Attributes
- * are those of the semantic conventions for databases. Nodes that have a {@code trace-endpoint}
- * show what they do for the request under it.
+ * A listener that creates an OpenTelemetry client span for every request, as a child of the
+ * caller's current span. Attributes follow the semantic conventions for databases. Nodes configured
+ * with a {@code trace-endpoint} add their own spans as its children.
  */
 public final class OpenTelemetryListener implements RequestListener {
   private final Tracer tracer;
@@ -35,7 +35,7 @@ public final class OpenTelemetryListener implements RequestListener {
     return new Request(span);
   }
 
-  /** One span, until its request has ended. */
+  /** The span of one request. */
   private record Request(Span span) implements Ending {
     @Override
     public Optional<String> traceparent() {

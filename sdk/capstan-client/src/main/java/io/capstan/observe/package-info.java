@@ -1,6 +1,6 @@
 /**
- * Listeners for {@link io.capstan.Capstan.Builder#listener}. Each needs the library that it is
- * named after, which the program must have on its class path.
+ * Metrics and tracing listeners for {@link io.capstan.Capstan.Builder#listener}. Each requires the
+ * library it is named after on the class path.
  */
 @NullMarked
 package io.capstan.observe;

@@ -32,10 +32,10 @@ import site.ycsb.DBException;
 import site.ycsb.Status;
 
 /**
- * The binding. A YCSB table is a keyspace, which must exist, and a record is one row. Its
- * properties are in docs/performance.md.
+ * The YCSB binding for Capstan. A YCSB table maps to an existing keyspace, and a record to one row.
+ * The binding's properties are described in docs/performance.md.
  *
- * <p>Thread safety: YCSB makes one for each of its threads. All share one client.
+ * <p>Thread safety: YCSB creates one instance per thread. All instances share one client.
  */
 public final class CapstanDb extends DB {
   private static final Object LOCK = new Object();
@@ -126,7 +126,7 @@ public final class CapstanDb extends DB {
   }
 
   @Override
-  @SuppressWarnings({"JdkObsolete", "NonApiType"}) // YCSB's own type
+  @SuppressWarnings({"JdkObsolete", "NonApiType"}) // required by the YCSB API
   public Status scan(
       String table,
       String start,
@@ -142,7 +142,7 @@ public final class CapstanDb extends DB {
         });
   }
 
-  /** Reads the record, and writes it with the new fields: where that is possible, atomically. */
+  /** Updates fields with a read-modify-write, which is atomic except in an EVENTUAL keyspace. */
   @Override
   public Status update(String table, String key, Map<String, ByteIterator> values) {
     if (Boolean.parseBoolean(getProperties().getProperty("writeallfields"))) {
@@ -191,7 +191,10 @@ public final class CapstanDb extends DB {
         });
   }
 
-  /** YCSB counts failures by their name; the first of each is printed with its reason. */
+  /**
+   * Runs an operation on a table. A failure becomes a status named after its error code, which YCSB
+   * counts; the first failure with each code is printed.
+   */
   private Status in(String table, Function<Keyspace, Status> work) {
     try {
       return work.apply(

@@ -8,7 +8,9 @@ import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 
-/** The fields of a YCSB record as one value: each name and each value follows its length. */
+/**
+ * The encoding of a YCSB record as one value: a sequence of length-prefixed field names and values.
+ */
 final class Fields {
   private Fields() {}
 
@@ -26,9 +28,9 @@ final class Fields {
   }
 
   /**
-   * The inverse of {@link #encode}.
+   * Decodes the output of {@link #encode}.
    *
-   * @throws IllegalArgumentException for a value that somebody else has written
+   * @throws IllegalArgumentException if the value is not in that format
    */
   static Map<String, byte[]> decode(byte[] value) {
     Map<String, byte[]> fields = new HashMap<>();

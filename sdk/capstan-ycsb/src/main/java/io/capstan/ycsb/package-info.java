@@ -1,4 +1,4 @@
-/** Capstan as a database for the Yahoo! Cloud Serving Benchmark. */
+/** The Capstan binding for the Yahoo! Cloud Serving Benchmark (YCSB). */
 @NullMarked
 package io.capstan.ycsb;
 
