@@ -188,7 +188,9 @@ final class ExploredNode implements PurgeLimits, LogHolds.Progress {
               ? host.openToJoin(explorer.lineage)
               : host.open(new GroupSpec(explorer.lineage, explorer.specs(shard.getReplicasList())));
     }
-    placed.run(state);
+    if (!explorer.cutOff.contains(id())) {
+      placed.run(state);
+    }
     if (explorer.moving && explorer.fixed) {
       moves.run();
     } else if (explorer.moving) {

@@ -44,7 +44,6 @@ import java.util.concurrent.ExecutorService;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.concurrent.atomic.AtomicReference;
-import java.util.concurrent.locks.LockSupport;
 import java.util.function.BooleanSupplier;
 import java.util.function.Predicate;
 import java.util.stream.Stream;
@@ -60,8 +59,12 @@ import java.util.stream.Stream;
 final class MoveExplorer implements MetadataGroup.Log, AutoCloseable {
   private static final String CLUSTER = "explored";
   private static final List<String> NODES = List.of("n1", "n2", "n3", "n4");
+  private static final Duration FIRST_STEP_MAX = Duration.ofSeconds(20);
   private static final Duration NEXT_STEP_MAX = Duration.ofSeconds(3);
   private static final Duration FAULTS_LAST = Duration.ofMillis(1500);
+
+  /** Long enough for each side to elect a leader and commit. */
+  private static final Duration PARTITION_LASTS = Duration.ofSeconds(4);
 
   /** The properties that a run can find violated. */
   enum Property {
@@ -94,6 +97,9 @@ final class MoveExplorer implements MetadataGroup.Log, AutoCloseable {
   volatile boolean writing = true;
   volatile boolean purging;
 
+  /** The victims of the current partition, which do not learn of changes to the metadata. */
+  volatile List<String> cutOff = List.of();
+
   private final Map<String, ExploredNode> nodes = new TreeMap<>();
   private final MetadataApplier metadata =
       new MetadataApplier(
@@ -105,6 +111,7 @@ final class MoveExplorer implements MetadataGroup.Log, AutoCloseable {
   private final long startNanos = System.nanoTime();
   private final Duration quorumServesWithin;
   private long metadataIndex;
+  private volatile String lastLeader = "n1";
 
   private final Object faults = new Object();
 
@@ -258,9 +265,15 @@ final class MoveExplorer implements MetadataGroup.Log, AutoCloseable {
   }
 
   private void configurationSent(String leader) {
+    lastLeader = leader;
     List<Configuration> sent = network.configurations();
     trace(leader + " sends " + sent.get(sent.size() - 1));
     synchronized (faults) {
+      if (!struck
+          && sent.size() > 1
+          && sent.get(sent.size() - 1).repeats(sent.get(sent.size() - 2))) {
+        return; // the first entry of a new leader is not a step of the move
+      }
       List<Step> steps = List.of(Step.values());
       int step = steps.indexOf(Step.FIRST_CONFIGURATION) + configurationsSent++;
       reached(steps.get(Math.min(step, steps.size() - 1)), leader);
@@ -272,31 +285,45 @@ final class MoveExplorer implements MetadataGroup.Log, AutoCloseable {
       if (!pending.isEmpty() && (struck || step.compareTo(firstStep) >= 0)) {
         struck = true;
         strike(pending.remove(), leader);
-        faults.notifyAll();
       }
     }
   }
 
   /** Blocks until all faults have struck. One whose step does not come strikes anyway. */
-  private void awaitFaults() throws InterruptedException {
-    synchronized (faults) {
-      while (!pending.isEmpty()) {
-        int left = pending.size();
-        faults.wait(
-            (struck || !shard().getPlannedReplicasList().isEmpty() ? NEXT_STEP_MAX : FAULTS_LAST)
-                .toMillis());
-        if (pending.size() == left) {
-          reached(Step.FOURTH_CONFIGURATION, leader().isEmpty() ? before.get(0) : leader());
-        }
+  private void awaitFaults() throws Exception {
+    var unused =
+        Poll.system()
+            .until(FIRST_STEP_MAX, () -> hasStruck() || shard().getPlannedReplicasCount() == 0);
+    for (int left = pendingFaults(); left > 0; left = pendingFaults()) {
+      restarts.submit(() -> {}).get(); // a slow restart must not use up the time for the next step
+      int waiting = left;
+      if (!hasStruck() || !Poll.system().until(NEXT_STEP_MAX, () -> pendingFaults() < waiting)) {
+        reached(Step.FOURTH_CONFIGURATION, leader().isEmpty() ? lastLeader : leader());
       }
     }
-    LockSupport.parkNanos(FAULTS_LAST.toNanos());
+    unused =
+        Poll.system()
+            .until(
+                cutOff.isEmpty() ? FAULTS_LAST : PARTITION_LASTS, () -> !log.conflicts().isEmpty());
+  }
+
+  private boolean hasStruck() {
+    synchronized (faults) {
+      return struck;
+    }
+  }
+
+  private int pendingFaults() {
+    synchronized (faults) {
+      return pending.size();
+    }
   }
 
   private void strike(Fault fault, String leader) {
     List<String> victims =
         NODES.stream().filter(id -> !id.equals(leader) && isVictim(fault.victims(), id)).toList();
     trace("%s with leader %s and victims %s".formatted(fault, leader, victims));
+    cutOff = fault.network() == MoveSchedule.Network.PARTITION ? victims : List.of();
     List<Predicate<Message>> earlier = List.copyOf(rules);
     Predicate<Message> entries =
         message ->
@@ -389,6 +416,7 @@ final class MoveExplorer implements MetadataGroup.Log, AutoCloseable {
     restarts.submit(() -> {}).get();
     rules.forEach(network::restore);
     network.delay(message -> 0);
+    cutOff = List.of();
     for (String id : up) {
       node(id).start();
     }

@@ -63,7 +63,8 @@ class MoveExplorerTest {
         schedule ->
             schedule.faults().get(0).victims() == Victims.OLD_FOLLOWERS
                 && schedule.faults().get(0).network()
-                    == MoveSchedule.Network.DROP_APPENDS_AND_RIVALS);
+                    == MoveSchedule.Network.DROP_APPENDS_AND_RIVALS
+                && schedule.faults().size() > 1);
   }
 
   @Test

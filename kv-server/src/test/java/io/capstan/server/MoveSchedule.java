@@ -68,7 +68,8 @@ record MoveSchedule(
     List<Fault> faults = new ArrayList<>();
     if (random.nextInt(3) == 0) {
       // An entry stays uncommitted across an election, and its holders are then split from the
-      // rest.
+      // rest. That is most dangerous if the rest is a quorum of the old configuration.
+      victims = random.nextBoolean() ? Victims.OLD_FOLLOWERS : victims;
       faults.add(
           new Fault(
               Network.DROP_APPENDS_AND_RIVALS,

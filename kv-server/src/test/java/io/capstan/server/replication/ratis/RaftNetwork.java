@@ -37,6 +37,11 @@ import org.jspecify.annotations.Nullable;
 public final class RaftNetwork {
   /** A configuration entry, with node ids. {@code previous} is empty unless the entry is joint. */
   public record Configuration(long term, long index, Set<String> voters, Set<String> previous) {
+    /** Returns whether this entry has the same voters as another. */
+    public boolean repeats(Configuration other) {
+      return voters.equals(other.voters) && previous.equals(other.previous);
+    }
+
     /** Returns whether the nodes are a quorum under this configuration. */
     public boolean isQuorum(Set<String> nodes) {
       return Stream.of(voters, previous)
