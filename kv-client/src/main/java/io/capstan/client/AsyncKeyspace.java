@@ -330,7 +330,8 @@ public final class AsyncKeyspace {
                   && view.hashedPart(name, bytes).length == prefix.length) {
                 throw CapstanException.of(
                     Failure.CROSS_SHARD,
-                    "the keys lie in several shards; they need the same {tag}, in a keyspace made with --history and --hash-tags");
+                    "the keys span several shards; give them the same {tag} in a keyspace created"
+                        + " with --history and --hash-tags");
               }
               return history;
             });

@@ -264,7 +264,8 @@ public final class CapstanClient implements AutoCloseable {
      */
     public Builder callsUnderWayMax(int calls) {
       if (calls < 1) {
-        throw new IllegalArgumentException(calls + " calls under way are fewer than 1");
+        throw new IllegalArgumentException(
+            calls + " is not a valid limit on calls in flight; it must be at least 1");
       }
       this.callsUnderWayMax = calls;
       return this;
@@ -285,7 +286,7 @@ public final class CapstanClient implements AutoCloseable {
     public Builder token(String secret) {
       String stripped = secret.strip();
       if (!TOKEN.matcher(stripped).matches()) {
-        throw new IllegalArgumentException("this is no token; kv user token NAME makes one");
+        throw new IllegalArgumentException("malformed token; create one with kv user token NAME");
       }
       this.token = Optional.of(stripped);
       return this;
@@ -341,7 +342,7 @@ public final class CapstanClient implements AutoCloseable {
     private ChannelFactory ownChannels() {
       if (token.isPresent() && tls.isEmpty()) {
         throw new IllegalArgumentException(
-            "a token is sent over TLS alone; name the certificate of the cluster's authority");
+            "a token can only be sent over TLS; specify the cluster's CA certificate");
       }
       return tls.<ChannelFactory>map(files -> new TlsChannels(1, files, token))
           .orElseGet(() -> new PlaintextChannels(1));

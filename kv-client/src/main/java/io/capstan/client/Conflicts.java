@@ -99,7 +99,7 @@ public final class Conflicts {
   public CompletionStage<Answer<WriteResult.Put>> restore(Conflict conflict) {
     ConflictingWrite lost = conflict.getLost();
     if (lost.getValue().size() != lost.getValueBytes()) {
-      throw new IllegalArgumentException("only a part of the lost value is there");
+      throw new IllegalArgumentException("cannot restore a lost value that is truncated");
     }
     // Read first, so that the session sees the current version and stamps the write later.
     return rows.get(conflict.getKey().toByteArray())
@@ -145,7 +145,7 @@ public final class Conflicts {
       return CompletableFuture.failedFuture(
           CapstanException.of(
               Failure.INVALID_ARGUMENT,
-              "the lost value has expired, at %s".formatted(Instant.ofEpochMilli(expiry))));
+              "the lost value expired at %s".formatted(Instant.ofEpochMilli(expiry))));
     }
     return own.put(key, lost.getValue().toByteArray(), left);
   }

@@ -81,7 +81,7 @@ final class DigestRun {
               if (!unmarked.isEmpty()) {
                 throw CapstanException.of(
                     Failure.UNAVAILABLE,
-                    "no node leads shards %s now; try again".formatted(unmarked));
+                    "shards %s currently have no leader; try again".formatted(unmarked));
               }
               return true;
             });

@@ -40,7 +40,7 @@ final class FreshViews {
         new AtomicReference<>(
             CapstanException.of(
                 Failure.UNAVAILABLE,
-                "no node has described the cluster within " + limit.toMillis() + " ms"));
+                "no node returned the cluster view within " + limit.toMillis() + " ms"));
     return until(ticker.nanos() + limit.toNanos(), last)
         .orTimeout(limit.toNanos(), TimeUnit.NANOSECONDS)
         .exceptionallyCompose(

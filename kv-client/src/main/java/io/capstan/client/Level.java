@@ -43,7 +43,9 @@ public record Level(Kind kind, Optional<Duration> maxStaleness) {
   public Level {
     if ((kind == Kind.BOUNDED) != maxStaleness.isPresent()) {
       throw new IllegalArgumentException(
-          "a staleness bound goes with BOUNDED and only with it, not with " + kind);
+          "a staleness bound is required for BOUNDED and not allowed for other levels; the level is"
+              + " "
+              + kind);
     }
   }
 
@@ -56,7 +58,7 @@ public record Level(Kind kind, Optional<Duration> maxStaleness) {
   public static Level bounded(Duration maxStaleness) {
     if (maxStaleness.toMillis() < 1 || maxStaleness.toMillis() > Integer.MAX_VALUE) {
       throw new IllegalArgumentException(
-          "the staleness bound must lie between 1 ms and 24 days, not " + maxStaleness);
+          "the staleness bound must be between 1 ms and 24 days, not " + maxStaleness);
     }
     return new Level(Kind.BOUNDED, Optional.of(maxStaleness));
   }

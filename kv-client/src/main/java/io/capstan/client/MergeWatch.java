@@ -76,7 +76,7 @@ final class MergeWatch {
     ReadMergesRequest request = request(keyspace, keys, position.getKeyspaceIncarnation());
     Map<String, FeedPosition> ends = new ConcurrentHashMap<>();
     AtomicReference<CapstanException> reason =
-        new AtomicReference<>(CapstanException.of(Failure.UNAVAILABLE, "no replica answers"));
+        new AtomicReference<>(CapstanException.of(Failure.UNAVAILABLE, "no replica responded"));
     List<CompletableFuture<Boolean>> asked = new ArrayList<>();
     for (String id : replicas(keyspace, view, keys)) {
       Node node = view.node(id).orElseThrow();
@@ -224,7 +224,8 @@ final class MergeWatch {
         .anyMatch(this::mayHaveMissed)) {
       throw CapstanException.of(
           Failure.REVISION_COMPACTED,
-          "the watch may have missed changes: it fell behind, or all replicas of some keys were restarted or replaced; read the rows again, and watch from now on");
+          "the watch may have missed changes: it fell behind, or all replicas of some keys were"
+              + " restarted or replaced; read the rows again, and watch from now on");
     }
   }
 

@@ -123,10 +123,10 @@ final class Operations {
           Failure.CROSS_SHARD,
           "the batch's "
               + keys.size()
-              + " keys live in "
+              + " keys span "
               + shards.size()
-              + " shards, and a batch is atomic in one shard only; give the keys one hash tag, in a"
-              + " keyspace that has them, or send one batch for each shard");
+              + " shards, but a batch is atomic only within one shard; give the keys the same hash"
+              + " tag in a keyspace with hash tags, or send one batch per shard");
     }
     return shards.get(0);
   }

@@ -29,11 +29,11 @@ public final class RangeDeletion {
 
   RangeDeletion(AsyncKeyspace rows, ScanRange range) {
     if (range.limit() != 0) {
-      throw new IllegalArgumentException("a deletion has no limit");
+      throw new IllegalArgumentException("a range deletion cannot have a limit");
     }
     if (range.prefix().isEmpty() && range.start().isEmpty() && range.end().isEmpty()) {
       throw new IllegalArgumentException(
-          "a range without a prefix, start or end is every row; to delete them all, drop the"
+          "a range without a prefix, start or end matches every row; to delete all rows, drop the"
               + " keyspace");
     }
     this.rows = rows;

@@ -117,7 +117,7 @@ final class Results {
       case DELETE -> deleted(result.getDelete());
       case COMPARE_AND_SET -> new WriteResult.CompareAndSet(cas(result.getCompareAndSet()));
       case INCREMENT -> incremented(result.getIncrement());
-      case KIND_NOT_SET -> throw new AssertionError("a result of a batch names no kind");
+      case KIND_NOT_SET -> throw new AssertionError("a batch result has no kind set");
     };
   }
 }

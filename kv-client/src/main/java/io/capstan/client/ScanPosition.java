@@ -103,6 +103,6 @@ public record ScanPosition(int range, ByteString key) {
   private static CapstanException malformed() {
     return CapstanException.of(
         Failure.TOKEN_MALFORMED,
-        "this is no position of a scan, or a damaged one; take the whole text that a scan gave");
+        "the scan position is invalid or corrupt; pass the complete text that the scan returned");
   }
 }

@@ -35,7 +35,7 @@ public record ScanRange(
     }
     if (pageRows < 1 || pageRows > Limits.SCAN_ROWS_MAX) {
       throw new IllegalArgumentException(
-          "a page has 1 to " + Limits.SCAN_ROWS_MAX + " rows, not " + pageRows);
+          "a page must have 1 to " + Limits.SCAN_ROWS_MAX + " rows, not " + pageRows);
     }
   }
 
@@ -79,7 +79,7 @@ public record ScanRange(
     if (!position.isOf(this)) {
       throw CapstanException.of(
           Failure.INVALID_ARGUMENT,
-          "the position is of a scan of another prefix, %s or order; give the same ones"
+          "the position comes from a scan with a different prefix, %s or order; use the same ones as that scan"
               .formatted(reverse ? "start" : "end"));
     }
     ByteString key = position.key();

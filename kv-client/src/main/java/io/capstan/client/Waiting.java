@@ -27,9 +27,9 @@ final class Waiting {
   private static <T> T on(Supplier<CompletionStage<T>> request, Failure interrupted) {
     if (!Threads.mayBlock()) { // checked before anything is sent
       throw new IllegalStateException(
-          "a blocking call on the client's own thread "
+          "a blocking call on client thread "
               + Thread.currentThread().getName()
-              + " would wait for itself; use the asynchronous keyspace there");
+              + " would deadlock; use the asynchronous keyspace on this thread");
     }
     try {
       return request.get().toCompletableFuture().get();
@@ -41,7 +41,7 @@ final class Waiting {
     } catch (InterruptedException e) {
       Thread.currentThread().interrupt();
       throw CapstanException.of(
-          interrupted, "interrupted while waiting; the request goes on without us");
+          interrupted, "interrupted while waiting; the request is still in flight");
     }
   }
 }

@@ -88,7 +88,7 @@ final class Watch<T> implements Flow.Subscription {
   public void request(long pages) {
     synchronized (this) {
       if (pages <= 0) {
-        fail(new IllegalArgumentException("a subscriber asks for at least one page"));
+        fail(new IllegalArgumentException("a subscriber must request at least one page"));
       } else {
         demand = demand + pages < 0 ? Long.MAX_VALUE : demand + pages;
       }

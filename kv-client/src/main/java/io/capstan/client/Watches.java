@@ -129,7 +129,8 @@ public final class Watches {
   private List<Watch.Source<Page>> sources(ClusterView view, KeyRange keys, WatchPosition from) {
     if (!from.toBuilder().clearShards().clearNodes().build().equals(origin(view).build())) {
       throw invalid(
-          "the position is of another keyspace or cluster; read the rows, and watch from now on");
+          "the position belongs to another keyspace or cluster; read the rows and start a new"
+              + " watch");
     }
     if (view.isEventual(keyspace.name())) {
       return new MergeWatch(keyspace, keys, from).sources(view);
@@ -141,7 +142,7 @@ public final class Watches {
   private static Watch.Source<Page> source(
       ShardHistory shard, KeyRange keys, WatchPosition.Builder reached) {
     if (!reached.containsShards(shard.shard())) {
-      throw invalid("the position is of a watch of other keys");
+      throw invalid("the position belongs to a watch of different keys");
     }
     return shard.source(
         ReadChanges.newBuilder()

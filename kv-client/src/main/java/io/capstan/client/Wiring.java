@@ -209,7 +209,7 @@ final class Wiring implements AutoCloseable {
     if (!view.clusterId().equals(meant)) {
       throw CapstanException.of(
           Failure.WRONG_CLUSTER,
-          "cluster " + view.clusterId() + " answers there, and " + meant + " is meant");
+          "cluster " + view.clusterId() + " responded, but cluster " + meant + " was expected");
     }
     token.bindTo(view.newSession());
     leaders.viewChanged();

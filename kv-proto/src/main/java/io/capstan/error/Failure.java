@@ -98,28 +98,28 @@ public enum Failure {
       NEVER_HAPPENS,
       FINAL,
       Exit.REFUSED,
-      "The value to answer with is too large for a get-and-set; get it, then compare-and-set."),
+      "The previous value is too large for a get-and-set; use a get and a compare-and-set."),
   REVISION_COMPACTED(
       ErrorCode.ERROR_CODE_REVISION_COMPACTED,
       Status.Code.OUT_OF_RANGE,
       NEVER_HAPPENS,
       FINAL,
       Exit.REFUSED,
-      "The history no longer has this revision; read the rows again, and go on from there."),
+      "The revision has been compacted; read the rows again and continue from their revision."),
   REVISION_AHEAD(
       ErrorCode.ERROR_CODE_REVISION_AHEAD,
       Status.Code.OUT_OF_RANGE,
       NEVER_HAPPENS,
       FINAL,
       Exit.REFUSED,
-      "The replica that was asked has not reached this revision."),
+      "The replica has not reached this revision yet."),
   LEASE_UNKNOWN(
       ErrorCode.ERROR_CODE_LEASE_UNKNOWN,
       Status.Code.NOT_FOUND,
       NEVER_HAPPENS,
       FINAL,
       Exit.REFUSED,
-      "The lease has ended, or was not granted in this shard."),
+      "The lease has expired, was revoked, or was not granted in this shard."),
   LEASE_EXISTS(
       ErrorCode.ERROR_CODE_LEASE_EXISTS,
       Status.Code.ALREADY_EXISTS,
@@ -133,7 +133,7 @@ public enum Failure {
       NEVER_HAPPENS,
       FINAL,
       Exit.REFUSED,
-      "A put was to keep the value or the lease of a row that does not exist."),
+      "A put tried to keep the value or the lease of a row that does not exist."),
   NOT_LEADER(
       ErrorCode.ERROR_CODE_NOT_LEADER,
       Status.Code.UNAVAILABLE,
@@ -217,7 +217,7 @@ public enum Failure {
       NEVER_HAPPENS,
       FINAL,
       Exit.REFUSED,
-      "The row is damaged on this replica, or cannot be read from its disk."),
+      "The row is corrupt on this replica, or cannot be read from its disk."),
   OUTCOME_UNKNOWN(
       ErrorCode.ERROR_CODE_OUTCOME_UNKNOWN,
       Status.Code.UNKNOWN,
@@ -294,7 +294,7 @@ public enum Failure {
       NEVER_HAPPENS,
       FINAL,
       Exit.REFUSED,
-      "Somebody asked for the outcome of this write before it had happened, so it never will."),
+      "The write was fenced by a lookup of its outcome; it was not applied and never will be."),
   NODE_ID_TAKEN(
       ErrorCode.ERROR_CODE_NODE_ID_TAKEN,
       Status.Code.ALREADY_EXISTS,
@@ -315,8 +315,8 @@ public enum Failure {
       NEVER_HAPPENS,
       FINAL,
       Exit.REFUSED,
-      "The node does not know who asks: there is no certificate and no token, or the token has"
-          + " expired or is wrong."),
+      "The caller is not authenticated: there is no certificate or token, or the token is expired"
+          + " or invalid."),
   PERMISSION_DENIED(
       ErrorCode.ERROR_CODE_PERMISSION_DENIED,
       Status.Code.PERMISSION_DENIED,

@@ -82,7 +82,8 @@ public final class Limits {
   /** Checks a row's TTL in milliseconds. 0 means no expiry. */
   public static void checkTtl(long millis) {
     if (millis < 0) {
-      throw invalid("the ttl is " + millis + " ms; it is 0 (for ever) to " + TTL_MILLIS_MAX);
+      throw invalid(
+          "the ttl is " + millis + " ms; it must be from 0 (no expiry) to " + TTL_MILLIS_MAX);
     }
     checkAtMost("ttl milliseconds", millis, "TTL_MILLIS_MAX", TTL_MILLIS_MAX);
   }
@@ -99,7 +100,7 @@ public final class Limits {
     if (bytes > FRAME_BYTES_MAX) {
       throw CapstanException.of(
           Failure.LIMIT_EXCEEDED,
-          "batch answer bytes: more than FRAME_BYTES_MAX = %d; get fewer keys at once"
+          "batch response bytes: more than FRAME_BYTES_MAX = %d; get fewer keys at once"
               .formatted(FRAME_BYTES_MAX));
     }
   }
@@ -110,7 +111,7 @@ public final class Limits {
     if (bytes > max) {
       throw CapstanException.of(
           Failure.LIMIT_EXCEEDED,
-          "answer bytes: more than %d; get fewer keys at once".formatted(max));
+          "response bytes: more than %d; get fewer keys at once".formatted(max));
     }
   }
 
@@ -149,7 +150,7 @@ public final class Limits {
       throw invalid(
           "the keyspace name \""
               + name
-              + "\" does not start with a-z or has other characters than a-z, 0-9, '-', '_'");
+              + "\" must start with a-z and contain only a-z, 0-9, '-' and '_'");
     }
   }
 

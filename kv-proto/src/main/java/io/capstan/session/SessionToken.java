@@ -237,8 +237,9 @@ public final class SessionToken {
       throw CapstanException.of(
           Failure.TOKEN_FOREIGN,
           other.clusterFingerprint == clusterFingerprint
-              ? "the session token is of another cluster of the same name; start a new session"
-              : "the session token is of another cluster; start a new session");
+              ? "the session token belongs to another cluster with the same name; start a new"
+                    + " session"
+              : "the session token belongs to another cluster; start a new session");
     }
   }
 

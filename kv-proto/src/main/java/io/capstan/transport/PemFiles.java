@@ -69,7 +69,9 @@ final class PemFiles {
   static void checkIdentity(TlsFiles.Identity files, X509Certificate certificate, PrivateKey key) {
     if (!isValid(certificate)) {
       throw new CertificateFileException(
-          files.certificate(), "the certificate holds until " + certificate.getNotAfter());
+          files.certificate(),
+          "the certificate has expired or is not yet valid; its expiry date is "
+              + certificate.getNotAfter());
     }
     String type = key.getAlgorithm().equals("EC") ? "ECDSA" : key.getAlgorithm();
     byte[] message = files.toString().getBytes(StandardCharsets.UTF_8);
@@ -88,7 +90,7 @@ final class PemFiles {
           files.key(), "its key cannot be used: " + e.getMessage(), e);
     }
     throw new CertificateFileException(
-        files.key(), "the key is not that of the certificate in " + files.certificate());
+        files.key(), "the key does not match the certificate in " + files.certificate());
   }
 
   static X509Certificate[] certificates(Path file, String text) {

@@ -145,7 +145,7 @@ final class SystemHosts extends NameResolverProvider {
                 .toList());
       } catch (UnknownHostException | IllegalArgumentException e) {
         return StatusOr.fromStatus(
-            Status.UNAVAILABLE.withDescription("no address is known of " + hostPort).withCause(e));
+            Status.UNAVAILABLE.withDescription("cannot resolve " + hostPort).withCause(e));
       }
     }
 

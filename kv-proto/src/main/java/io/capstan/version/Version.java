@@ -27,6 +27,10 @@ public sealed interface Version permits LogVersion, Stamp {
     }
     String kind = bytes.length == 0 ? "no kind" : "kind " + bytes[0];
     throw new IllegalArgumentException(
-        "not a version: " + bytes.length + " bytes of " + kind + "; send one back unchanged");
+        "not a version: "
+            + bytes.length
+            + " bytes of "
+            + kind
+            + "; pass a version exactly as it was returned");
   }
 }

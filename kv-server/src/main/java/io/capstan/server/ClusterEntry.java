@@ -118,7 +118,7 @@ final class ClusterEntry {
   static CapstanException removed(String self) {
     return CapstanException.of(
         Failure.INVALID_ARGUMENT,
-        "node '%s' was removed from the cluster; started again it joins as a new one that holds nothing"
+        "node '%s' was removed from the cluster; if restarted, it joins as a new node without data"
             .formatted(self));
   }
 
@@ -137,7 +137,7 @@ final class ClusterEntry {
                   CompletableFuture.failedFuture(
                       CapstanException.of(
                           Failure.NOT_A_REPLICA,
-                          "this node holds no replica of the metadata group that runs")));
+                          "this node has no running replica of the metadata group")));
     }
 
     @Override
@@ -167,7 +167,7 @@ final class ClusterEntry {
   private void formed(List<Node> first, int format) {
     List<Node> holders = first.subList(0, MetadataGroup.replicas(first.size()));
     if (holders.stream().noneMatch(node -> node.getId().equals(self.getId()))) {
-      LOG.info("the cluster forms; the metadata are with {}", ids(holders));
+      LOG.info("Forming the cluster; the metadata replicas are on {}", ids(holders));
       view.introduce(holders);
       return;
     }
@@ -205,7 +205,9 @@ final class ClusterEntry {
             .whenComplete(
                 (done, failure) -> {
                   if (failure != null) {
-                    LOG.debug("not the one to form the cluster, or not yet", failure);
+                    LOG.debug(
+                        "Bootstrap proposal failed; retrying until the cluster has formed",
+                        failure);
                   }
                   bootstrapLater(command);
                 });
@@ -253,7 +255,8 @@ final class ClusterEntry {
 
   private void joined(List<Node> members) {
     if (!view.get().formed() && Joining.hasRejoined(members, self)) {
-      LOG.warn("This node has rejoined with an empty disk, and fetches its data from the others");
+      LOG.warn(
+          "This node has rejoined with an empty disk and will fetch its data from the other nodes");
       rowsLost.run(); // Must come first: the node starts serving as soon as it knows the cluster.
     }
     view.introduce(members);

@@ -96,7 +96,7 @@ final class Connections {
             context.init(new KeyManager[] {identity(own)}, new TrustManager[] {own.hosts()}, null);
             return context;
           } catch (GeneralSecurityException e) {
-            throw new IllegalStateException("this Java has no TLS", e);
+            throw new IllegalStateException("cannot initialize TLS in this JVM", e);
           }
         });
   }
@@ -105,10 +105,10 @@ final class Connections {
   void refresh() {
     try {
       if (certificates.isPresent() && certificates.get().refresh()) {
-        LOG.info("New certificates are used from now on");
+        LOG.info("Reloaded the TLS certificates");
       }
     } catch (CertificateFileException e) {
-      LOG.warn("The certificates cannot be renewed; those before stay: {}", e.getMessage());
+      LOG.warn("Cannot reload the TLS certificates; keeping the previous ones: {}", e.getMessage());
     }
   }
 

@@ -110,8 +110,8 @@ final class EventualPurges implements AutoCloseable {
       warnAtSeconds = WARNING_SECONDS;
     } else if (seconds >= warnAtSeconds && !rounds.obstacle().isEmpty()) {
       LOG.warn(
-          "Deleted rows of EVENTUAL keyspaces have stayed on the disks for {} h longer than they"
-              + " must: {}. They go once all nodes are up and have the same rows",
+          "Tombstone GC in EVENTUAL keyspaces is {} h overdue: {}. It resumes once all nodes are up"
+              + " and have the same rows",
           Math.round(seconds / WARNING_SECONDS),
           rounds.obstacle());
       warnAtSeconds = seconds + WARNING_SECONDS;
@@ -128,7 +128,7 @@ final class EventualPurges implements AutoCloseable {
         }
       }
     } catch (IOException e) {
-      LOG.warn("What was deleted is removed later: the decision cannot be noted", e);
+      LOG.warn("Cannot record a GC decision; tombstone GC is delayed", e);
     }
   }
 

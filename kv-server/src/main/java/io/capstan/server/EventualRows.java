@@ -59,7 +59,8 @@ final class EventualRows {
     RowStore rows = openWhatIsLeft(opener, options);
     if (completeness.loss().filter(loss -> accepted.contains(loss.id())).isPresent()) {
       LOG.warn(
-          "Rows of EVENTUAL keyspaces that this node has lost are given up, as it was told to");
+          "Accepting the loss of rows of EVENTUAL keyspaces, as configured by"
+              + " eventual-accept-loss");
       closed.unbind(); // Accept old rows again from any replica that has them.
       completeness.regained();
     }
@@ -78,7 +79,7 @@ final class EventualRows {
         return left;
       } catch (StoreCorruptException e) {
         throw new StoreException(
-            "The rows of EVENTUAL keyspaces in %s cannot be opened: %s. Move that directory away and start this node again: it takes the rows from the other replicas, and counts in no quorum until it has them."
+            "The rows of EVENTUAL keyspaces in %s cannot be opened: %s. Move that directory away and restart this node: it will rebuild the rows from the other replicas, and does not count toward quorums until then."
                 .formatted(directory.eventual(), e.found()),
             e);
       }

@@ -345,7 +345,7 @@ final class EventualShards implements AutoCloseable {
         () -> purges.bind(view.get()),
         patience,
         strain,
-        substitutes,
+        substitutes::arrivingSlices,
         ticker,
         threads.transferring(),
         threads.merging());
@@ -395,7 +395,7 @@ final class EventualShards implements AutoCloseable {
         .loss()
         .map(
             loss ->
-                "the node has lost rows of EVENTUAL keyspaces (%s) and counts in no quorum until it has merged them from the other replicas%s. If these have lost them too, or there are none, start it with eventual-accept-loss=%s to go on with what is left"
+                "the node has lost rows of EVENTUAL keyspaces (%s) and does not count toward quorums until it has rebuilt them from the other replicas%s. If they have lost the rows too, or there are no other replicas, start the node with eventual-accept-loss=%s to continue with the remaining rows"
                     .formatted(
                         loss.found(),
                         rebuild.obstacle().map(why -> " (" + why + ")").orElse(""),
@@ -408,11 +408,11 @@ final class EventualShards implements AutoCloseable {
    */
   Optional<String> notReady() {
     if (!clocks.hasTried() && reachable() < others().size()) {
-      return Optional.of("the node has not reached the replicas of all others yet");
+      return Optional.of("the node has not connected to all other replicas yet");
     }
     return clocks.isSettled()
         ? Optional.empty()
-        : Optional.of("the node has not compared its clock with all others' yet");
+        : Optional.of("the node has not compared its clock with all other nodes yet");
   }
 
   /** Computes a digest of each slice that this node holds, over all EVENTUAL keyspaces. */

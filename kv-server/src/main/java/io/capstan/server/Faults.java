@@ -30,7 +30,7 @@ final class Faults {
       }
     }
     throw new ConfigException(
-        "This program cannot make the fault \"%s\". Faults are for tests of Capstan itself, and come in a jar that no release has; remove the setting faults."
+        "Cannot inject the fault \"%s\". Faults are for Capstan's own tests and need a jar that is not part of any release; remove the setting faults."
             .formatted(fault.name()));
   }
 }

@@ -189,7 +189,7 @@ final class GroupMoves {
               }
               String obstacle = CapstanException.from(failure).toString();
               if (!obstacle.equals(obstacles.put(group.getLineage(), obstacle))) {
-                LOG.info("The move of {} is tried again: {}", name(group), obstacle);
+                LOG.info("Retrying the move of {}: {}", name(group), obstacle);
               }
             });
   }
@@ -243,7 +243,7 @@ final class GroupMoves {
     if (lagging.isPresent()) {
       throw CapstanException.of(
           Failure.UNAVAILABLE,
-          "node %s keeps its replica, and does not answer or is behind; start it, or have another node take its place"
+          "node %s keeps its replica but is unresponsive or lagging; start it, or replace it with another node"
               .formatted(RaftPeerSpec.nodeIdOf(lagging.get())));
     }
   }

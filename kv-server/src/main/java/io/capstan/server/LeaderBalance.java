@@ -101,7 +101,7 @@ final class LeaderBalance {
     gift(self, state, lineages, hellos, current)
         .ifPresent(
             gift -> {
-              LOG.info("{} leads less than this node, and gets a shard to lead", gift.node());
+              LOG.info("Transferring leadership of a shard to {} to balance leaders", gift.node());
               led.stream()
                   .filter(group -> group.lineage() == gift.lineage())
                   .forEach(group -> group.handOver(gift.node()::equals));

@@ -188,8 +188,7 @@ final class LocalShards implements AutoCloseable {
   private void notOpened(Shard shard, Exception failure) {
     String reason = String.valueOf(failure.getMessage());
     if (!reason.equals(unopened.put(shard.getId(), reason))) {
-      LOG.error(
-          "shard {} cannot be opened on this node; it is tried again", shard.getId(), failure);
+      LOG.error("Cannot open shard {} on this node; will retry", shard.getId(), failure);
     }
   }
 
@@ -476,7 +475,11 @@ final class LocalShards implements AutoCloseable {
                 (written, failure) -> {
                   local.dropping().remove(incarnation);
                   if (failure != null) {
-                    LOG.info("shard {} has yet to drop keyspace {}", shard, incarnation, failure);
+                    LOG.info(
+                        "Shard {} has not dropped keyspace {} yet; will retry",
+                        shard,
+                        incarnation,
+                        failure);
                   }
                 });
   }

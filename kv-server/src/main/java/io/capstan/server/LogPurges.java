@@ -65,7 +65,7 @@ final class LogPurges implements PurgeLimits, LogHolds.Progress {
       snapshots.holds().follow(this);
       host.purgeLogs(this);
     } catch (StoreException e) {
-      LOG.warn("The rows cannot be written to the disk now; the Raft logs grow until they are", e);
+      LOG.warn("Cannot flush the rows to disk; the Raft logs will grow until a flush succeeds", e);
     }
   }
 

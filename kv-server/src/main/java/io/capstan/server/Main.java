@@ -73,12 +73,13 @@ public final class Main {
 
   /** Logs an uncaught exception. */
   private static void log(Thread thread, Throwable failure) {
-    LoggerFactory.getLogger(Main.class).error("a task of {} failed", thread.getName(), failure);
+    LoggerFactory.getLogger(Main.class)
+        .error("Uncaught exception in thread {}", thread.getName(), failure);
   }
 
   private static void warnOf(Fault fault) {
     LoggerFactory.getLogger(Main.class)
-        .warn("this node serves with the fault {}: for tests alone", fault);
+        .warn("This node is running with the injected fault {}; use it only for tests", fault);
   }
 
   private static int serve(Node node) throws IOException {
@@ -96,7 +97,7 @@ public final class Main {
   }
 
   private static int fail(int exitCode, String message) {
-    LoggerFactory.getLogger(Main.class).error("this node stops: {}", message);
+    LoggerFactory.getLogger(Main.class).error("Stopping this node: {}", message);
     System.err.println("capstan: " + message);
     return exitCode;
   }

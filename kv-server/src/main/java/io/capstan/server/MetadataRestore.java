@@ -74,7 +74,8 @@ final class MetadataRestore {
             .whenComplete(
                 (done, failure) -> {
                   if (failure != null) {
-                    LOG.warn("The metadata cannot be copied from node {}", from, failure);
+                    LOG.warn(
+                        "Cannot restore the metadata from a snapshot of node {}", from, failure);
                     pausedUntilNanos = ticker.nanos() + PAUSE_AFTER_FAILURE.toNanos();
                     group.copyFailed();
                   }
@@ -110,6 +111,6 @@ final class MetadataRestore {
     } catch (IOException e) {
       throw new UncheckedIOException(e);
     }
-    LOG.info("The metadata go on from log entry {}, copied from another node", last.index());
+    LOG.info("Installed a metadata snapshot from another node at log index {}", last.index());
   }
 }

@@ -532,7 +532,7 @@ public final class Node implements AutoCloseable {
     if (!closing.compareAndSet(false, true)) {
       return;
     }
-    LOG.info("node {} stops", self.getId());
+    LOG.info("Stopping node {}", self.getId());
     close(strong.raft()::handOver);
     closeListeners();
     strong.freshness().close();
@@ -583,7 +583,7 @@ public final class Node implements AutoCloseable {
     try {
       part.close();
     } catch (Exception e) {
-      LOG.error("{} did not close", part.getClass().getSimpleName(), e);
+      LOG.error("Failed to close {}", part.getClass().getSimpleName(), e);
     }
   }
 }

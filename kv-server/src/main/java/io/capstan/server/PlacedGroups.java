@@ -70,7 +70,10 @@ final class PlacedGroups {
                     (done, failure) -> {
                       asked.remove(group.getLineage());
                       if (failure != null) {
-                        LOG.info("Group {} is left a little later", group.getLineage(), failure);
+                        LOG.info(
+                            "Cannot remove the local replica of group {} yet; will retry",
+                            group.getLineage(),
+                            failure);
                       }
                     });
       }
@@ -83,7 +86,7 @@ final class PlacedGroups {
       try {
         var unused = host.openToJoin(group.getLineage());
       } catch (IOException | RuntimeException e) {
-        LOG.warn("The metadata group cannot be opened on this node; it is tried again", e);
+        LOG.warn("Cannot open the metadata group on this node; will retry", e);
       }
     }
   }

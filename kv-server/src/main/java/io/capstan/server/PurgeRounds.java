@@ -134,7 +134,9 @@ final class PurgeRounds {
       }
     } catch (ReplicaLostException | CapstanException e) {
       LOG.warn(
-          "Old rows are refused until a purge is given up that was interrupted; again soon", e);
+          "Cannot abandon an interrupted tombstone GC round; old rows are rejected until a retry"
+              + " succeeds",
+          e);
     }
   }
 
@@ -164,7 +166,7 @@ final class PurgeRounds {
   }
 
   private void failed(@Nullable String why) {
-    LOG.debug("deleted rows cannot be removed for good now: {}", why);
+    LOG.debug("Tombstone GC cannot proceed: {}", why);
     obstacle = "" + why;
   }
 
@@ -314,7 +316,7 @@ final class PurgeRounds {
         closed.addAll(same);
       } else if (same.stream()
           .anyMatch(each -> view.get().purge(each).getThroughMillis() < throughMillis)) {
-        failed("the round was given up, because it took too long");
+        failed("the round timed out and was abandoned");
       }
     }
   }

@@ -127,7 +127,7 @@ final class Replacements {
         .thenAccept(
             planned ->
                 LOG.warn(
-                    "Node {} has not answered for {} s: {} takes its place",
+                    "Node {} has been unresponsive for {} s; replacing it with {}",
                     from,
                     after.toSeconds(),
                     to));

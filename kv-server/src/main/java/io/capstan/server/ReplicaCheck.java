@@ -143,8 +143,8 @@ final class ReplicaCheck {
     if (right.isPresent()) {
       differences.increment();
       LOG.error(
-          "REPLICA_DIFFERS: the replica of shard {} here differs from the others after log entry {}."
-              + " It is replaced by a copy of that on node {}",
+          "REPLICA_DIFFERS: the local replica of shard {} differs from the others after log entry"
+              + " {}. Replacing it with a snapshot from node {}",
           shard.getId(),
           own.digest().position().index(),
           right.get());

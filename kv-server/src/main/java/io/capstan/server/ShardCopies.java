@@ -77,7 +77,7 @@ final class ShardCopies {
     /** Durably marks the snapshot complete and returns its last log position. */
     LogPosition complete() throws IOException {
       if (last.equals(LogPosition.NOTHING)) {
-        throw new IOException("the other node has nothing of the shard");
+        throw new IOException("the source node has no data for the shard");
       }
       rows.finish();
       byte[] position = (last.term() + " " + last.index()).getBytes(US_ASCII);

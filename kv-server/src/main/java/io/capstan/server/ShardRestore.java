@@ -203,7 +203,7 @@ final class ShardRestore {
     if (!begin(group, shard, from)) {
       throw CapstanException.of(
           Failure.UNAVAILABLE,
-          "shard " + shard + " is being copied already; see kv admin node list");
+          "shard " + shard + " is already being restored from a snapshot; see kv admin node list");
     }
     return from;
   }
@@ -236,12 +236,12 @@ final class ShardRestore {
         .findFirst()
         .map(
             each ->
-                "shard %d is copied from another node, %d MiB so far"
+                "shard %d is receiving a snapshot from another node, %d MiB so far"
                     .formatted(each.getKey(), each.getValue() >> 20));
   }
 
   private void restore(RaftGroup group, int shard, String from) {
-    LOG.info("Shard {} is copied from node {}", shard, from);
+    LOG.info("Fetching a snapshot of shard {} from node {}", shard, from);
     try {
       // Reuse a snapshot that failed to install: it may be the shard's only data left on this node.
       Optional<LogPosition> ready = copies.complete(shard);
@@ -249,9 +249,10 @@ final class ShardRestore {
           ready.isPresent() ? ready.get() : copy(shard, from, group.copyWantedFrom().isPresent());
       host.install(group.lineage());
       failures.remove(shard);
-      LOG.info("Shard {} goes on from log entry {}, copied from {}", shard, last.index(), from);
+      LOG.info(
+          "Installed a snapshot of shard {} at log index {} from {}", shard, last.index(), from);
     } catch (IOException | RuntimeException e) {
-      LOG.warn("Shard {} cannot be copied from node {}", shard, from, e);
+      LOG.warn("Cannot restore shard {} from a snapshot of node {}", shard, from, e);
       Failed earlier = failures.get(shard);
       int before = earlier == null || !earlier.source().equals(from) ? 0 : earlier.before() + 1;
       failures.put(shard, new Failed(from, String.valueOf(e.getMessage()), ticker.nanos(), before));
@@ -280,10 +281,10 @@ final class ShardRestore {
         long asked = ticker.nanos();
         CopyShardResponse part = ask(from, request.build());
         if (part.getSnapshot() == 0) {
-          throw new IOException("its snapshot has ended");
+          throw new IOException("the snapshot is no longer available on the source node");
         }
         if (!diskHasRoom.getAsBoolean()) {
-          throw new IOException("the disk of this node is too full for a copy");
+          throw new IOException("this node does not have enough disk space for the snapshot");
         }
         for (CopyShardResponse.Entry entry : part.getEntriesList()) {
           copy.add(entry.getKey().toByteArray(), entry.getValue().toByteArray());
@@ -319,7 +320,7 @@ final class ShardRestore {
     long ahead = due - ticker.nanos();
     boolean goesOn = ahead <= 0 || new Poll(ticker, Duration.ofNanos(ahead)).pause();
     if (!goesOn) {
-      throw new IOException("the node stops");
+      throw new IOException("the node is shutting down");
     }
   }
 
@@ -327,7 +328,7 @@ final class ShardRestore {
   private void makeWay(boolean otherIsBusy, long askedNanos) throws IOException {
     boolean goesOn = !otherIsBusy || new Poll(ticker, MAKES_WAY_MAX).pause();
     if (!goesOn || !strain.makeWay(askedNanos, MAKES_WAY_MAX)) {
-      throw new IOException("the node stops");
+      throw new IOException("the node is shutting down");
     }
   }
 }

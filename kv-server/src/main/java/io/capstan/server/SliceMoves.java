@@ -86,7 +86,7 @@ final class SliceMoves {
                 (advanced, failure) -> {
                   busy.set(false);
                   if (failure != null) {
-                    LOG.info("Slices move on a little later: {}", failure.getMessage());
+                    LOG.info("Cannot advance slice moves; will retry: {}", failure.getMessage());
                   } else if (advanced) {
                     run(); // More steps may be due.
                   }

@@ -37,7 +37,7 @@ final class SlicePace implements SliceComparison.Pace {
   public void afterPage() throws InterruptedException {
     if (ticker.nanos() - begunNanos < PATIENT_NANOS
         && !strain.makeWay(resumedNanos, AFTER_PAGE_MAX)) {
-      throw new InterruptedException("the node stops");
+      throw new InterruptedException("the node is shutting down");
     }
     resumedNanos = ticker.nanos();
   }

@@ -28,6 +28,7 @@ import java.util.concurrent.Executor;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.function.Function;
 import java.util.function.IntPredicate;
+import java.util.function.UnaryOperator;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -57,7 +58,7 @@ final class SliceTransfers {
   private final Runnable gotSlices;
   private final Patience patience;
   private final Strain strain;
-  private final Substitutes substitutes;
+  private final UnaryOperator<IntPredicate> aroundMerge;
   private final Ticker ticker;
   private final Executor blocking;
   private final Executor merging;
@@ -99,7 +100,7 @@ final class SliceTransfers {
       Runnable gotSlices,
       Patience patience,
       Strain strain,
-      Substitutes substitutes,
+      UnaryOperator<IntPredicate> aroundMerge,
       Ticker ticker,
       Executor blocking,
       Executor merging) {
@@ -114,7 +115,7 @@ final class SliceTransfers {
     this.gotSlices = gotSlices;
     this.patience = patience;
     this.strain = strain;
-    this.substitutes = substitutes;
+    this.aroundMerge = aroundMerge;
     this.ticker = ticker;
     this.silent = new SilentNodes(SilentNodes.LOST_AFTER, ticker);
     this.blocking = blocking;
@@ -146,7 +147,7 @@ final class SliceTransfers {
     } catch (InterruptedException e) {
       Thread.currentThread().interrupt(); // The node is shutting down.
     } catch (ExecutionException | RuntimeException e) {
-      LOG.warn("Slices cannot be transferred now; again soon", e);
+      LOG.warn("Slice transfer failed; will retry", e);
     }
   }
 
@@ -218,7 +219,7 @@ final class SliceTransfers {
     Map<String, Long> known = patience.awaitEnd(epochs.of(state.nodes()));
     silent.note(state.nodes(), known.keySet());
     damaged.clear();
-    IntPredicate merge = substitutes.arrivingSlices(slice -> take(state, slice, known));
+    IntPredicate merge = aroundMerge.apply(slice -> take(state, slice, known));
     Map<Integer, CompletableFuture<Boolean>> taken = new TreeMap<>();
     for (int slice : wanted) {
       taken.put(slice, CompletableFuture.supplyAsync(() -> merge.test(slice), merging));
@@ -232,7 +233,7 @@ final class SliceTransfers {
     if (!complete.isEmpty()) {
       gotSlices.run();
       var unused = patience.awaitEnd(decisions.propose(SliceMoves.command(state, complete, false)));
-      LOG.info("{} slices have come to this node", complete.size());
+      LOG.info("Received {} slices", complete.size());
     }
   }
 

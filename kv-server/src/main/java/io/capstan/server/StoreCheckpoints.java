@@ -110,7 +110,7 @@ final class StoreCheckpoints implements BackupService.Checkpoints, AutoCloseable
   public BeginCheckpointResponse begin(BeginCheckpointRequest request) {
     if (request.getStore() != Store.STORE_STRONG && request.getStore() != Store.STORE_EVENTUAL) {
       throw CapstanException.of(
-          Failure.INVALID_ARGUMENT, "a checkpoint is of one store: STRONG or EVENTUAL");
+          Failure.INVALID_ARGUMENT, "a checkpoint must name one store: STRONG or EVENTUAL");
     }
     if (open.size() >= OPEN_MAX) {
       throw CapstanException.of(
@@ -118,7 +118,7 @@ final class StoreCheckpoints implements BackupService.Checkpoints, AutoCloseable
     }
     if (!diskHasRoom.getAsBoolean()) {
       throw CapstanException.of(
-          Failure.DISK_FULL, "the disk is too full to keep what a backup reads");
+          Failure.DISK_FULL, "not enough free disk space for a backup checkpoint");
     }
     List<Integer> wanted = request.getShardsList();
     return request.getStore() == Store.STORE_STRONG
@@ -185,11 +185,11 @@ final class StoreCheckpoints implements BackupService.Checkpoints, AutoCloseable
       store.checkpoint(own);
       List<CheckpointFile> files = CheckpointFiles.list(own);
       open.put(id, new Open(own, files, ticker.nanos()));
-      LOG.info("A backup reads {}", own);
+      LOG.info("Created checkpoint {} for a backup", own);
       return BeginCheckpointResponse.newBuilder().setCheckpoint(id).addAllFiles(files);
     } catch (IOException | RuntimeException e) {
       StagedRows.delete(own);
-      throw CapstanException.of(Failure.UNAVAILABLE, "no checkpoint can be made: " + e);
+      throw CapstanException.of(Failure.UNAVAILABLE, "cannot create a checkpoint: " + e);
     }
   }
 
@@ -242,9 +242,9 @@ final class StoreCheckpoints implements BackupService.Checkpoints, AutoCloseable
         (id, checkpoint) -> {
           if (full || now - checkpoint.usedNanos > IDLE_MAX.toNanos()) {
             LOG.warn(
-                "The checkpoint {} ends before its backup has: {}",
+                "Releasing checkpoint {} before its backup has finished: {}",
                 checkpoint.directory,
-                full ? "the disk gets full" : "nobody reads it");
+                full ? "disk space is low" : "it has been idle for too long");
             end(id);
           }
         });

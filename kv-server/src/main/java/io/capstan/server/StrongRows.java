@@ -47,7 +47,7 @@ final class StrongRows implements Supplier<RowStore>, AutoCloseable {
     try {
       store.close();
     } catch (StoreException e) {
-      LOG.warn("The last rows were not written out; they are in the Raft logs", e);
+      LOG.warn("Cannot flush the latest rows; they will be replayed from the Raft logs", e);
     }
   }
 }

@@ -20,6 +20,7 @@ import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 import java.util.concurrent.atomic.AtomicLong;
+import java.util.function.UnaryOperator;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
 
@@ -46,7 +47,7 @@ class SliceTransfersTest {
           () -> {},
           Patience.of(Duration.ofSeconds(10)),
           new Strain(Runnable::run, now::get),
-          Substitutes.NONE,
+          UnaryOperator.identity(),
           now::get,
           Runnable::run,
           Runnable::run);

@@ -511,10 +511,10 @@ public final class AsyncKeyspace<K, V> {
 
   <T> T decoded(Codec<T> codec, byte[] bytes, String what) {
     try {
-      return Objects.requireNonNull(codec.decode(bytes), "it is null");
+      return Objects.requireNonNull(codec.decode(bytes), "the codec returned null");
     } catch (RuntimeException e) {
       throw new CodecException(
-          "%s in keyspace %s, of %d bytes, cannot be read by its codec: %s"
+          "Cannot decode %s in keyspace %s (%d bytes): %s"
               .formatted(what, name(), bytes.length, e.getMessage()),
           e);
     }

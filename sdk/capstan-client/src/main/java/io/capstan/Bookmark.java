@@ -29,9 +29,9 @@ public final class Bookmark {
         return new Bookmark(position);
       }
     } catch (InvalidProtocolBufferException | IllegalArgumentException e) {
-      throw new IllegalArgumentException(Failures.printed(text) + " is no bookmark", e);
+      throw new IllegalArgumentException(Failures.printed(text) + " is not a valid bookmark", e);
     }
-    throw new IllegalArgumentException(Failures.printed(text) + " is no bookmark");
+    throw new IllegalArgumentException(Failures.printed(text) + " is not a valid bookmark");
   }
 
   WatchPosition position() {

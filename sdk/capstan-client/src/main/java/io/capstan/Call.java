@@ -38,9 +38,9 @@ final class Call<T> extends CompletableFuture<T> {
   static void checkMayBlock() {
     if (!Threads.mayBlock()) {
       throw new IllegalStateException(
-          "a blocking call on the client's own thread "
+          "a blocking call on client thread "
               + Thread.currentThread().getName()
-              + " would wait for itself; use async(), or Capstan.builder().callbacks(executor)");
+              + " would deadlock; use async(), or Capstan.builder().callbacks(executor)");
     }
   }
 
@@ -81,7 +81,9 @@ final class Call<T> extends CompletableFuture<T> {
     } catch (InterruptedException e) {
       Thread.currentThread().interrupt();
       throw new InterruptedRequestException(
-          request + ": interrupted while waiting; the request goes on", e, pending.apply(this));
+          request + ": interrupted while waiting; the request is still in flight",
+          e,
+          pending.apply(this));
     }
   }
 }

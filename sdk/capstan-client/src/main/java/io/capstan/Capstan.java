@@ -39,11 +39,11 @@ public final class Capstan implements AutoCloseable {
   private static void log(String address, boolean answers) {
     System.Logger logger = System.getLogger("io.capstan");
     if (answers) {
-      logger.log(System.Logger.Level.INFO, "node {0} answers again", address);
+      logger.log(System.Logger.Level.INFO, "node {0} is responding again", address);
     } else {
       logger.log(
           System.Logger.Level.WARNING,
-          "node {0} does not answer; others are asked while it is away",
+          "node {0} is not responding; trying other nodes first",
           address);
     }
   }

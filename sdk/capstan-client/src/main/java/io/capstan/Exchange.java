@@ -84,8 +84,8 @@ final class Exchange {
     return Failures.isFor(io.capstan.error.Failure.LEVEL_UNSUPPORTED, thrown)
         ? CapstanException.of(
             io.capstan.error.Failure.OPERATION_UNSUPPORTED,
-            "the keyspace is EVENTUAL, and update needs a STRONG one; here, get the row and then put"
-                + " it, as others may do meanwhile")
+            "update requires a STRONG keyspace, but this one is EVENTUAL; use get and then put,"
+                + " which is not atomic")
         : thrown;
   }
 
@@ -123,7 +123,7 @@ final class Exchange {
     if (left < Duration.ofMillis(1).toNanos()) {
       throw CapstanException.of(
           io.capstan.error.Failure.UNAVAILABLE,
-          "others changed the row before each attempt, for " + limit.toMillis() + " ms");
+          "every attempt conflicted with a concurrent write for " + limit.toMillis() + " ms");
     }
     io.capstan.client.AsyncKeyspace keyspace = caller.keyspace();
     return keyspace.with(

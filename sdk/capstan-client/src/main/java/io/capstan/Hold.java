@@ -74,7 +74,8 @@ public final class Hold implements AutoCloseable {
 
   private static RuntimeException leaseEnded() {
     return io.capstan.error.CapstanException.of(
-        io.capstan.error.Failure.UNAVAILABLE, "the lease could not be kept alive while it waited");
+        io.capstan.error.Failure.UNAVAILABLE,
+        "the lease expired while waiting because it could not be renewed");
   }
 
   /** Returns the fencing token, which is higher than that of every previous holder. */

@@ -55,7 +55,7 @@ public final class Lease implements AutoCloseable {
 
   static void checkTtl(Duration ttl) {
     if (ttl.compareTo(TTL_MIN) < 0) {
-      throw new IllegalArgumentException("a lease lasts a second or longer, not " + ttl);
+      throw new IllegalArgumentException("the lease TTL must be at least 1 second, not " + ttl);
     }
   }
 

@@ -132,7 +132,7 @@ public final class PendingWrite {
     }
     return cause instanceof TimeoutException
         ? new OutcomeUnknownException(
-            Failure.OUTCOME_UNKNOWN, request + ": still under way", cause, this)
+            Failure.OUTCOME_UNKNOWN, request + ": still in flight", cause, this)
         : cause;
   }
 

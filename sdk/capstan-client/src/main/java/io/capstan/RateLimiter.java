@@ -33,7 +33,8 @@ public final class RateLimiter {
       InstantSource clock) {
     if (permits < 1 || period.toDays() > 366 || period.toNanos() < permits) {
       throw new IllegalArgumentException(
-          "%d permits in %s: at least one, in a year at most".formatted(permits, period));
+          "invalid rate of %d permits per %s: permits must be at least 1, and the period at most a year and at least 1 ns per permit"
+              .formatted(permits, period));
     }
     this.keyspace = keyspace;
     this.recipe = new Recipe(keyspace.caller(), name, "rate");
@@ -56,7 +57,8 @@ public final class RateLimiter {
    */
   public boolean tryAcquire(int permits) {
     if (permits < 1 || permits > permitsMax) {
-      throw new IllegalArgumentException(permits + " permits are not from 1 to " + permitsMax);
+      throw new IllegalArgumentException(
+          permits + " permits requested; the number must be from 1 to " + permitsMax);
     }
     Call.checkMayBlock();
     AtomicBoolean given = new AtomicBoolean();

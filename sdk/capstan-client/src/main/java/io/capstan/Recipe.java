@@ -21,7 +21,7 @@ record Recipe(Caller caller, String name, String kind) {
   Recipe {
     if (name.isEmpty() || name.contains("}")) {
       throw new IllegalArgumentException(
-          "the name of a %s is not empty, and has no }: '%s'"
+          "the %s name must be non-empty and must not contain '}': '%s'"
               .formatted(kind, Failures.printed(name)));
     }
   }
@@ -59,7 +59,7 @@ record Recipe(Caller caller, String name, String kind) {
                     Failures.isFor(io.capstan.error.Failure.OUTCOME_UNKNOWN, failure)
                         ? io.capstan.error.CapstanException.of(
                             io.capstan.error.Failure.UNAVAILABLE,
-                            "the cluster has not answered in time; ask again")
+                            "the cluster did not respond in time; try again")
                         : failure));
   }
 

@@ -24,7 +24,7 @@ final class TextCodec implements Codec<String> {
       bytes.get(exact);
       return exact;
     } catch (CharacterCodingException e) {
-      throw new IllegalArgumentException("the text has half a surrogate pair", e);
+      throw new IllegalArgumentException("the text contains an unpaired surrogate", e);
     }
   }
 

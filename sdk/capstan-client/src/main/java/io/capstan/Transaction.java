@@ -226,7 +226,7 @@ public final class Transaction<K, V> {
     if (!one.isSameAs(other)) {
       throw io.capstan.error.CapstanException.of(
           io.capstan.error.Failure.CROSS_SHARD,
-          "a prefix or a lease is of another shard than the first key; give them the same {tag}");
+          "a prefix or lease is in a different shard than the first key; give them the same {tag}");
     }
     return one;
   }
@@ -254,6 +254,6 @@ public final class Transaction<K, V> {
   private static RuntimeException readsFailed(String reason) {
     return io.capstan.error.CapstanException.of(
         io.capstan.error.Failure.OUTCOME_UNKNOWN,
-        "the transaction has happened, but its rows cannot be read: " + reason);
+        "the transaction was applied, but its rows could not be read: " + reason);
   }
 }

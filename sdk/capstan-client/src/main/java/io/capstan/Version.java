@@ -41,7 +41,8 @@ public final class Version implements Comparable<Version> {
       return version.number();
     }
     throw new IllegalStateException(
-        "a version in an EVENTUAL keyspace is no fencing number; keep locks in a STRONG one");
+        "a version from an EVENTUAL keyspace cannot be used as a fencing token; keep locks in a"
+            + " STRONG keyspace");
   }
 
   /**
@@ -54,7 +55,7 @@ public final class Version implements Comparable<Version> {
   @Override
   public int compareTo(Version other) {
     if (bytes.length != other.bytes.length) {
-      throw new IllegalArgumentException(this + " and " + other + " are not of one keyspace");
+      throw new IllegalArgumentException(this + " and " + other + " are from different keyspaces");
     }
     return Arrays.compareUnsigned(bytes, other.bytes);
   }

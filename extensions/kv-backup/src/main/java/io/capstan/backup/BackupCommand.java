@@ -12,19 +12,20 @@ import picocli.CommandLine.Spec;
 @Command(
     name = "backup",
     description = {
-      "Backs up a cluster while it serves, and restores a backup to any cluster.",
+      "Backs up a running cluster, and restores a backup to any cluster.",
       "",
-      "All backups of a cluster go to one directory. Each is whole by itself, and takes only the",
-      "room for what has changed since the one before. Copy the directory as it is, with any tool."
+      "All backups of a cluster go to one directory. Each backup is complete, but uses space only"
+          + " for",
+      "what has changed since the previous one. The directory can be copied with any tool."
     },
     synopsisSubcommandLabel = "COMMAND",
     footer = {
       "%nExamples:",
-      "  kv backup create /mnt/backups --keep 7    one more; the oldest above 7 go",
+      "  kv backup create /mnt/backups --keep 7    back up, and keep the latest 7",
       "  kv backup list /mnt/backups",
-      "  kv backup verify /mnt/backups             is any file damaged?",
+      "  kv backup verify /mnt/backups             check for corrupt files",
       "  kv backup restore /mnt/backups            the latest one, to an empty cluster",
-      "  kv backup restore /mnt/backups --replace  returns a live cluster's keyspaces to it"
+      "  kv backup restore /mnt/backups --replace  roll back a live cluster's keyspaces"
     })
 final class BackupCommand implements Callable<Integer> {
   @Spec private CommandSpec spec;

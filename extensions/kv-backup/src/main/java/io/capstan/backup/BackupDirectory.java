@@ -53,7 +53,7 @@ final class BackupDirectory {
   static BackupDirectory open(Path root) {
     if (!Files.isDirectory(root)) {
       throw CommandFailed.usage(
-          root + (Files.exists(root) ? " is no directory" : " does not exist"),
+          root + (Files.exists(root) ? " is not a directory" : " does not exist"),
           "name the directory that was given to kv backup create");
     }
     return new BackupDirectory(root);
@@ -74,7 +74,8 @@ final class BackupDirectory {
       }
       if (!Files.isDirectory(root.resolve(FILES)) && !isEmpty(root)) {
         throw CommandFailed.usage(
-            root + " has files, and none of a backup", "name a new directory, or an empty one");
+            root + " is not empty and is not a backup directory",
+            "name a new directory, or an empty one");
       }
       Files.createDirectories(root.resolve(FILES), PrivateFiles.directory(root));
       return new BackupDirectory(root);
@@ -95,7 +96,7 @@ final class BackupDirectory {
    */
   static CommandFailed failure(IOException e) {
     String message = "the backup directory cannot be used: " + FileErrors.reason(e);
-    String hint = "see that it can be written to and has room, and run the same command again";
+    String hint = "check that it is writable and has free space, then run the same command again";
     boolean wrongPath =
         e instanceof AccessDeniedException
             || e instanceof NoSuchFileException
@@ -132,7 +133,7 @@ final class BackupDirectory {
       if (lock == null) {
         file.close();
         throw CommandFailed.unavailable(
-            "another kv backup works on " + root, "run this one when that has ended");
+            "another kv backup command is using " + root, "retry when that command has finished");
       }
       return file;
     } catch (IOException e) {

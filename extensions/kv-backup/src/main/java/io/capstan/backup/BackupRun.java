@@ -127,7 +127,7 @@ final class BackupRun {
         .addAllWithout(new TreeSet<>(without));
     if (directory.ids().contains(manifest.getId())) {
       throw CommandFailed.unavailable(
-          "there is a backup of this very second", "run the same command again");
+          "a backup was already started in this second", "run the same command again");
     }
     manifest.addAllUsers(users());
     BackupManifest done;
@@ -201,7 +201,7 @@ final class BackupRun {
         throw CommandFailed.usage(
             "%s has backups of cluster %s, and this is cluster %s"
                 .formatted(directory, backup.getCluster().getClusterId(), cluster.clusterId()),
-            "give each cluster a directory of its own");
+            "use a separate directory for each cluster");
       }
       if (backup.getEnded().isEmpty()
           && Manifests.cluster(backup).equals(Manifests.cluster(cluster))) {
@@ -231,7 +231,7 @@ final class BackupRun {
     Set<String> lost = new HashSet<>(without);
     while (!left.isEmpty()) {
       Map.Entry<String, List<Integer>> next = ShardCover.next(left.values(), lost);
-      String reason = "it has no replica that is up to date";
+      String reason = "it has no up-to-date replica";
       try {
         StoredCheckpoint copied =
             copy(cluster, next.getKey(), Store.STORE_STRONG, next.getValue()).build();
@@ -265,8 +265,8 @@ final class BackupRun {
       wanted.values().forEach(left::addAll);
       if (pass > PASSES) {
         throw CommandFailed.unavailable(
-            left.size() + " slices of EVENTUAL keyspaces move all the time",
-            "run the same command again when nothing moves; see: kv admin node list");
+            left.size() + " slices of EVENTUAL keyspaces keep moving",
+            "run the same command again when rebalancing has finished; see: kv admin node list");
       }
       Set<Integer> moved = new HashSet<>();
       for (Map.Entry<String, List<Integer>> node : wanted.entrySet()) {
@@ -306,13 +306,12 @@ final class BackupRun {
       boolean silent =
           e.failure() == Failure.UNAVAILABLE || e.failure() == Failure.DEADLINE_EXCEEDED;
       throw CommandFailed.unavailable(
-          "node %s does not give its rows of EVENTUAL keyspaces: %s"
-              .formatted(node, e.getMessage()),
+          "cannot read the EVENTUAL keyspaces from node %s: %s".formatted(node, e.getMessage()),
           silent
-              ? ("start it, or wait until it serves; or add --without %s: what only that node has"
-                      + " is missing then")
+              ? ("start it, or wait until it is ready; or add --without %s, which omits rows that"
+                     + " only that node has")
                   .formatted(node)
-              : "see to that, and run the same command again");
+              : "fix the cause and run the same command again");
     }
   }
 
@@ -415,7 +414,7 @@ final class BackupRun {
     } catch (StoreException e) {
       throw CapstanException.of(
           Failure.CORRUPT_ROW,
-          "%s is damaged on the disk of node %s".formatted(file.getName(), node));
+          "%s is corrupt on the disk of node %s".formatted(file.getName(), node));
     } catch (CompletionException e) {
       throw CapstanException.from(e);
     }

@@ -55,7 +55,7 @@ final class Copy {
       while (offset < file.getSize()) {
         ByteString part = next.join();
         if (part.isEmpty()) {
-          throw new IOException(file.getName() + " ends early");
+          throw new IOException(file.getName() + " is truncated");
         }
         offset += part.size();
         if (offset < file.getSize()) {

@@ -29,37 +29,40 @@ import picocli.CommandLine.Parameters;
 @Command(
     name = "create",
     description = {
-      "Backs up all keyspaces and users while the cluster serves.",
+      "Backs up all keyspaces and users of a running cluster.",
       "",
-      "Every write that was acknowledged before the command began is in the backup. Rows of one",
-      "shard are of one moment; those of different shards may be of different ones. Interrupted, it",
-      "leaves what it has copied to the next one."
+      "The backup contains every write that was acknowledged before the command started. Each"
+          + " shard",
+      "is captured at one point in time, which may differ between shards. If the command is",
+      "interrupted, the next backup reuses the files that were already copied."
     },
     footer = {
       "%nExamples:",
       "  kv backup create /mnt/backups",
       "  kv backup create /mnt/backups --keep 7      from cron, each night",
-      "  kv backup create /mnt/backups --without n3  n3 is lost for good"
+      "  kv backup create /mnt/backups --without n3  n3 is permanently lost"
     })
 final class CreateCommand implements Callable<Integer> {
   @Mixin private ConnectionFlags connection = new ConnectionFlags();
 
-  @Parameters(paramLabel = "DIR", description = "Where the cluster's backups are, or will be.")
+  @Parameters(
+      paramLabel = "DIR",
+      description = "The backup directory; created if it does not exist.")
   private Path directory = Path.of("");
 
   @Option(
       names = "--keep",
       paramLabel = "N",
-      description = "Afterwards removes this cluster's oldest backups above this number.")
+      description = "Afterward, removes all but this cluster's latest N backups.")
   private @Nullable Integer keep;
 
   @Option(
       names = "--without",
       paramLabel = "NODE",
-      description = "Goes on without this node: rows of EVENTUAL keyspaces that only it has miss.")
+      description = "Skips this node; rows of EVENTUAL keyspaces that only it has are omitted.")
   private Set<String> without = new LinkedHashSet<>();
 
-  @Option(names = "--json", description = "Prints JSON, one object a line.")
+  @Option(names = "--json", description = "Prints JSON, one object per line.")
   private boolean json;
 
   private final Terminal terminal;

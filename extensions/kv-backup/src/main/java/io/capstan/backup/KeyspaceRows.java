@@ -143,7 +143,7 @@ final class KeyspaceRows implements RowLoad.Rows {
 
     Entry entry() {
       if (at == null) {
-        throw new IllegalStateException("the cursor is at no row");
+        throw new IllegalStateException("the cursor is not positioned on a row");
       }
       return at;
     }

@@ -24,10 +24,10 @@ import picocli.CommandLine.Parameters;
     description = "Lists the backups in a directory, the oldest first.",
     footer = {"%nExamples:", "  kv backup list /mnt/backups"})
 final class ListCommand implements Callable<Integer> {
-  @Parameters(paramLabel = "DIR", description = "Where the backups are.")
+  @Parameters(paramLabel = "DIR", description = "The backup directory.")
   private Path directory = Path.of("");
 
-  @Option(names = "--json", description = "Prints JSON, one object a line.")
+  @Option(names = "--json", description = "Prints JSON, one object per line.")
   private boolean json;
 
   private final Terminal terminal;

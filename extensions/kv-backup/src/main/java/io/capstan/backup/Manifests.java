@@ -54,12 +54,12 @@ final class Manifests {
     String all = new String(bytes, UTF_8);
     int last = all.lastIndexOf(HASH);
     if (last < 0) {
-      throw new IOException("it has no hash at its end");
+      throw new IOException("its trailing checksum is missing");
     }
     String text = all.substring(0, last);
     String hash = Hashes.hex(Sha256.begin().digest(text.getBytes(UTF_8)));
     if (!all.substring(last).strip().equals(HASH + hash)) {
-      throw new IOException("its content does not fit the hash at its end");
+      throw new IOException("its content does not match its checksum");
     }
     BackupManifest.Builder manifest = BackupManifest.newBuilder();
     TextFormat.Parser.newBuilder().setAllowUnknownFields(true).build().merge(text, manifest);
@@ -78,7 +78,7 @@ final class Manifests {
       for (StoredFile file : checkpoint.getFilesList()) {
         if (!PLAIN_NAME.matcher(file.getName()).matches()
             || !PLAIN_NAME.matcher(file.getSha256()).matches()) {
-          throw new IOException("it names a file that no backup has: \"" + file.getName() + "\"");
+          throw new IOException("it contains an invalid file name: \"" + file.getName() + "\"");
         }
       }
     }

@@ -55,7 +55,7 @@ final class Progress implements BackupRun.Watcher, AutoCloseable {
   @Override
   public void lost(String node, String reason) {
     line.close();
-    terminal.warn(node + " is left out, others have its STRONG rows: " + reason);
+    terminal.warn(node + " is skipped; other nodes have its STRONG rows: " + reason);
   }
 
   @Override

@@ -13,17 +13,17 @@ import picocli.CommandLine.Parameters;
 /** The {@code kv backup remove} command. */
 @Command(
     name = "remove",
-    description = "Removes backups, and the files that no other backup has.",
+    description = "Removes backups, and the files that no other backup uses.",
     footer = {"%nExamples:", "  kv backup remove /mnt/backups 20261224T010000Z"})
 final class RemoveCommand implements Callable<Integer> {
-  @Parameters(index = "0", paramLabel = "DIR", description = "Where the backups are.")
+  @Parameters(index = "0", paramLabel = "DIR", description = "The backup directory.")
   private Path directory = Path.of("");
 
   @Parameters(
       index = "1..*",
       arity = "1..*",
       paramLabel = "BACKUP",
-      description = "Which; see kv backup list.")
+      description = "The backups to remove; see kv backup list.")
   private List<String> chosen = new ArrayList<>();
 
   private final Terminal terminal;
@@ -53,7 +53,7 @@ final class RemoveCommand implements Callable<Integer> {
     }
     if (!unreadable.isEmpty()) {
       terminal.warn(
-          "no file was removed, because the manifest of %s is damaged: remove that backup too"
+          "no file was removed, because the manifest of %s is corrupt: remove that backup too"
               .formatted(String.join(", ", unreadable)));
     }
   }

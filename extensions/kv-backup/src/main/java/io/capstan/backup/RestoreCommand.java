@@ -48,58 +48,68 @@ import picocli.CommandLine.Parameters;
     description = {
       "Restores the keyspaces of a backup, and in a new cluster its users too.",
       "",
-      "After a disaster, start a new cluster, with as many nodes as you like, and restore to it. To",
-      "return a live keyspace to the backup's state, add --replace. Files are checked first: of a damaged",
-      "backup nothing is written. Versions, revisions and fencing tokens continue above all earlier ones,",
-      "and watchers get a compaction error. Rows that expire still do at the same time."
+      "After a disaster, start a new cluster of any size and restore to it. To roll a live"
+          + " keyspace",
+      "back to the backup's state, add --replace. Files are verified first: nothing is written from"
+          + " a corrupt",
+      "backup. Versions, revisions and fencing tokens continue above all earlier ones,",
+      "and watchers get a compaction error. Rows keep their original expiry times."
     },
     footer = {
       "%nExamples:",
-      "  kv backup restore /mnt/backups                         the latest, all of it",
+      "  kv backup restore /mnt/backups                         the whole latest backup",
       "  kv backup restore /mnt/backups --keyspace orders --replace",
-      "                                                         discards all later changes of orders",
+      "                                                         discards all later changes to"
+          + " orders",
       "  kv backup restore /mnt/backups --keyspace orders --as orders_old",
-      "                                                         to look at, beside the present one"
+      "                                                         a copy next to the current keyspace"
     })
 final class RestoreCommand implements Callable<Integer> {
   @Mixin private ConnectionFlags connection = new ConnectionFlags();
 
-  @Parameters(index = "0", paramLabel = "DIR", description = "Where the backups are.")
+  @Parameters(index = "0", paramLabel = "DIR", description = "The backup directory.")
   private Path directory = Path.of("");
 
   @Parameters(
       index = "1",
       arity = "0..1",
       paramLabel = "BACKUP",
-      description = "Which; without it the latest that is complete. See kv backup list.")
+      description = "The backup to restore; default: the latest complete one. See kv backup list.")
   private @Nullable String id;
 
   @Option(
       names = {"-k", "--keyspace"},
       paramLabel = "NAME",
-      description = "Only this keyspace; may be given again.")
+      description = "Restores only this keyspace; may be repeated.")
   private Set<String> wanted = new LinkedHashSet<>();
 
-  @Option(names = "--as", paramLabel = "NAME", description = "Another name for the one keyspace.")
+  @Option(
+      names = "--as",
+      paramLabel = "NAME",
+      description = "Restores a single keyspace under this name.")
   private @Nullable String as;
 
   @Option(
       names = "--overwrite",
       description =
-          "Merges the backup into keyspaces that have rows: rows that it does not have stay, and so may newer siblings and counts. Use it to continue after an interruption.")
+          "Merges the backup into keyspaces that have rows: rows that it does not have stay, and so"
+              + " may newer siblings and counts. Use it to continue after an interruption.")
   private boolean overwrite;
 
   @Option(
       names = "--replace",
       description =
-          "Returns keyspaces to the backup's state. Each is loaded under a temporary name, and then swapped in atomically. All writes until then are lost.")
+          "Returns keyspaces to the backup's state. Each is loaded under a temporary name, and then"
+              + " swapped in atomically. All writes until then are lost.")
   private boolean replace;
 
   @Option(
       names = "--users",
       negatable = true,
       description =
-          "Creates the backup's users that the cluster lacks, with their grants and tokens. Default: only when a whole backup is restored, without --replace, to another cluster that has none of them.")
+          "Creates the backup's users that the cluster lacks, with their grants and tokens."
+              + " Default: only when a whole backup is restored, without --replace, to another"
+              + " cluster that has none of them.")
   private @Nullable Boolean users;
 
   @Option(
@@ -107,10 +117,10 @@ final class RestoreCommand implements Callable<Integer> {
       paramLabel = "TIME",
       converter = Durations.class,
       defaultValue = "60s",
-      description = "How long a row that cannot be written is tried again: ${DEFAULT-VALUE}.")
+      description = "How long to retry a row that cannot be written: ${DEFAULT-VALUE}.")
   private Duration patience = Duration.ofMinutes(1);
 
-  @Option(names = "--json", description = "Prints JSON, one object a line.")
+  @Option(names = "--json", description = "Prints JSON, one object per line.")
   private boolean json;
 
   private final Terminal terminal;
@@ -153,7 +163,7 @@ final class RestoreCommand implements Callable<Integer> {
       throw CommandFailed.usage(
           "the backup cannot be opened in %s: %s"
               .formatted(System.getProperty("java.io.tmpdir"), e.getMessage()),
-          "make room there, or name another place: KV_JAVA_OPTS=-Djava.io.tmpdir=DIR");
+          "free up space there, or choose another directory: KV_JAVA_OPTS=-Djava.io.tmpdir=DIR");
     }
   }
 
@@ -201,8 +211,8 @@ final class RestoreCommand implements Callable<Integer> {
     if (renamed != null) {
       if (names.size() != 1) {
         throw CommandFailed.usage(
-            "--as names one keyspace, and %d are restored".formatted(names.size()),
-            "say which with --keyspace");
+            "--as requires a single keyspace, but %d are selected".formatted(names.size()),
+            "select one with --keyspace");
       }
       names.replaceAll((keyspace, before) -> renamed);
     }
@@ -212,7 +222,7 @@ final class RestoreCommand implements Callable<Integer> {
   private void requireComplete(BackupManifest backup) {
     if (backup.getEnded().isEmpty()) {
       throw CommandFailed.usage(
-          "backup " + backup.getId() + " was interrupted, and has only a part",
+          "backup " + backup.getId() + " was interrupted and is incomplete",
           "restore another one; see: kv backup list " + directory);
     }
     if (backup.getWithoutCount() > 0) {
@@ -241,7 +251,8 @@ final class RestoreCommand implements Callable<Integer> {
     if (!overwrite && TargetKeyspaces.hasRows(client, name)) {
       throw CommandFailed.usage(
           "the cluster has a keyspace \"%s\" with rows".formatted(name),
-          "to discard them, add --replace; or restore to another name with --as; or to go on after an interruption, add --overwrite");
+          "to discard them, add --replace; to restore to another name, use --as; to resume after an"
+              + " interruption, add --overwrite");
     }
   }
 
@@ -252,7 +263,7 @@ final class RestoreCommand implements Callable<Integer> {
         progress.close();
         problems.forEach(terminal::say);
         throw CommandFailed.usage(
-            "backup %s is damaged; nothing was restored".formatted(backup.getId()),
+            "backup %s is corrupt; nothing was restored".formatted(backup.getId()),
             "restore another one; see: kv backup verify " + directory);
       }
     }
@@ -285,7 +296,7 @@ final class RestoreCommand implements Callable<Integer> {
       terminal.say("restoring " + name);
       Optional<Restored> restored = load(client, open, each.getKey(), name, retry);
       if (restored.isEmpty()) {
-        terminal.say("kv: interrupted: keyspace \"%s\" has a part of its rows".formatted(name));
+        terminal.say("kv: interrupted: keyspace \"%s\" is partially restored".formatted(name));
         terminal.say("    " + retry);
         return false;
       }
@@ -417,7 +428,7 @@ final class RestoreCommand implements Callable<Integer> {
     }
     if (users == null && missing.size() < backup.getUsersCount()) {
       terminal.warn(
-          "users of the backup were not restored, because the cluster has others of them; to create %s, add --users"
+          "the backup's users were not restored, because some of them already exist; to create %s, add --users"
               .formatted(names));
       return;
     }

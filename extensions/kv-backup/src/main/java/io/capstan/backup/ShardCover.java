@@ -28,7 +28,8 @@ final class ShardCover {
           shard.getReplicasList().stream().filter(node -> !lost.contains(node)).toList();
       if (able.isEmpty()) {
         throw CommandFailed.unavailable(
-            "no node that has shard " + shard.getId() + " answers", "see: kv admin node list");
+            "no node that holds shard " + shard.getId() + " is available",
+            "see: kv admin node list");
       }
       able.forEach(node -> byNode.computeIfAbsent(node, n -> new ArrayList<>()).add(shard.getId()));
     }

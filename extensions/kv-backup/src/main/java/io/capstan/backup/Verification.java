@@ -75,6 +75,6 @@ final class Verification {
     } catch (IOException readOnly) {
       // The file stays in place and is reported again next time.
     }
-    return "is damaged";
+    return "is corrupt";
   }
 }

@@ -18,10 +18,11 @@ import picocli.CommandLine.Parameters;
 @Command(
     name = "verify",
     description = {
-      "Reads the files of backups, and names those that are damaged or missing.",
+      "Reads the files of backups, and lists those that are corrupt or missing.",
       "",
-      "It ends with 3 when there is one, or when no backup is complete. A damaged file gets the",
-      "ending .damaged, so that the next kv backup create copies it again if the node still has it."
+      "Exits with 3 if there are any, or if no backup is complete. A corrupt file is renamed with"
+          + " the",
+      "suffix .damaged, so that the next kv backup create copies it again if the node still has it."
     },
     footer = {
       "%nExamples:",
@@ -29,17 +30,17 @@ import picocli.CommandLine.Parameters;
       "  kv backup verify /mnt/backups 20261224T010000Z"
     })
 final class VerifyCommand implements Callable<Integer> {
-  @Parameters(index = "0", paramLabel = "DIR", description = "Where the backups are.")
+  @Parameters(index = "0", paramLabel = "DIR", description = "The backup directory.")
   private Path directory = Path.of("");
 
   @Parameters(
       index = "1..*",
       arity = "0..*",
       paramLabel = "BACKUP",
-      description = "Only these; see kv backup list.")
+      description = "Verifies only these backups; see kv backup list.")
   private List<String> chosen = new ArrayList<>();
 
-  @Option(names = "--json", description = "Prints JSON, one object a line.")
+  @Option(names = "--json", description = "Prints JSON, one object per line.")
   private boolean json;
 
   private final Terminal terminal;
@@ -89,8 +90,7 @@ final class VerifyCommand implements Callable<Integer> {
     }
     return backup.getEnded().isEmpty()
         ? new Findings(
-            true,
-            List.of("it was interrupted, and has only a part; the next one takes its files over"))
+            true, List.of("it was interrupted and is incomplete; the next backup reuses its files"))
         : new Findings(false, verification.problems(backup));
   }
 
@@ -111,7 +111,7 @@ final class VerifyCommand implements Callable<Integer> {
     }
     terminal
         .out()
-        .println("backup " + id + (problems.isEmpty() ? " is whole" : " cannot be restored:"));
+        .println("backup " + id + (problems.isEmpty() ? " is intact" : " cannot be restored:"));
     problems.forEach(problem -> terminal.out().println("  " + problem));
   }
 }

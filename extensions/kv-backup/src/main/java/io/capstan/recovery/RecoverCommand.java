@@ -40,33 +40,37 @@ import picocli.CommandLine.Parameters;
 @Command(
     name = "recover",
     description = {
-      "Makes a new cluster from one surviving node, when most nodes are lost for good.",
+      "Forms a new cluster from one surviving node, when most nodes are permanently lost.",
       "",
-      "Without --unsafe it only shows what the node has. Run it on each surviving node, and continue",
-      "with the one that has all shards and the highest TERM, then the highest LAST ENTRY. Stop the",
+      "Without --unsafe it only shows what the node has. Run it on each surviving node, and"
+          + " continue",
+      "with the one that has all shards and the highest TERM, then the highest LAST ENTRY. Stop"
+          + " the",
       "nodes first, and copy their directories.",
       "",
-      "What only other nodes had is lost. The result is a new cluster under the old name: it refuses",
-      "the sessions of the old one, and kv admin node list tells of the recovery from then on. Start",
-      "the node as always, then new ones with --join, and add them. Never start any other node with",
+      "Writes that only other nodes had are lost. The result is a new cluster with the old name:"
+          + " it",
+      "rejects the old cluster's sessions, and kv admin node list reports the recovery. Start",
+      "the node as usual, then start new ones with --join and add them. Never start any other node"
+          + " with",
       "its old directory."
     },
     footer = {
       "%nExamples:",
-      "  kv admin recover /var/lib/capstan            what does this node have?",
-      "  kv admin recover /var/lib/capstan --unsafe   asks, and goes on from it"
+      "  kv admin recover /var/lib/capstan            show what this node has",
+      "  kv admin recover /var/lib/capstan --unsafe   confirm, then recover from it"
     })
 final class RecoverCommand implements Callable<Integer> {
-  @Parameters(paramLabel = "DIR", description = "The data directory of a node that is stopped.")
+  @Parameters(paramLabel = "DIR", description = "The data directory of a stopped node.")
   private Path directory = Path.of("");
 
-  @Option(names = "--unsafe", description = "Does it, although writes may be lost.")
+  @Option(names = "--unsafe", description = "Performs the recovery, although writes may be lost.")
   private boolean unsafe;
 
-  @Option(names = "--yes", description = "Does not ask.")
+  @Option(names = "--yes", description = "Skips the confirmation.")
   private boolean confirmed;
 
-  @Option(names = "--json", description = "Prints the table as JSON, one object a shard.")
+  @Option(names = "--json", description = "Prints the table as JSON, one object per shard.")
   private boolean json;
 
   private final Terminal terminal;
@@ -99,10 +103,10 @@ final class RecoverCommand implements Callable<Integer> {
     if (recovery.hasBegun() && !unsafe) {
       throw CommandFailed.usage(
           "a recovery of this node was interrupted",
-          "to go on with it, add --unsafe; or put back the copy of the directory");
+          "to resume it, add --unsafe; or restore your copy of the directory");
     }
     if (recovery.hasBegun()) {
-      terminal.say("an earlier recovery was interrupted; this one goes on");
+      terminal.say("resuming an interrupted recovery");
     } else {
       Recovery losses = recovery.losses(Clocks.system());
       show(cluster, recovery.logEnds());
@@ -112,12 +116,13 @@ final class RecoverCommand implements Callable<Integer> {
             "a recovery also finishes the upgrade: earlier releases cannot open the result");
       }
       if (!unsafe) {
-        terminal.say("nothing was changed; to go on from this node alone, add --unsafe");
+        terminal.say("nothing was changed; to recover from this node alone, add --unsafe");
         return Exit.OK;
       }
       String consequence =
           "writes that only %s had would be lost".formatted(String.join(", ", others(recovery)));
-      if (!confirmed && !Confirmation.given(terminal, consequence, "Go on from this node alone?")) {
+      if (!confirmed
+          && !Confirmation.given(terminal, consequence, "Recover from this node alone?")) {
         terminal.say("nothing was changed");
         return Exit.REFUSED;
       }
@@ -126,7 +131,7 @@ final class RecoverCommand implements Callable<Integer> {
     terminal
         .out()
         .println(
-            "node %s is a cluster of its own now; start it, then add new nodes"
+            "node %s is now a single-node cluster; start it, then add new nodes"
                 .formatted(recovery.identity().nodeId()));
     return Exit.OK;
   }

@@ -82,7 +82,7 @@ final class MaintenanceService extends MaintenanceGrpc.MaintenanceImplBase {
   @Override
   public void alarm(AlarmRequest request, StreamObserver<AlarmResponse> answer) {
     if (request.getAction() != AlarmRequest.AlarmAction.GET) {
-      Calls.refuse(answer, "alarms that are set by hand", "NOSPACE ends when the disk has room");
+      Calls.refuse(answer, "manual alarm changes", "NOSPACE clears when the disk has free space");
       return;
     }
     stores.answer(
@@ -176,6 +176,7 @@ final class MaintenanceService extends MaintenanceGrpc.MaintenanceImplBase {
 
   @Override
   public void moveLeader(MoveLeaderRequest request, StreamObserver<MoveLeaderResponse> answer) {
-    Calls.refuse(answer, "MoveLeader", "a node that is stopped hands over by itself");
+    Calls.refuse(
+        answer, "MoveLeader", "a node transfers leadership automatically when it is stopped");
   }
 }

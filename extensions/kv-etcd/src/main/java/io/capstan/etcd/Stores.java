@@ -99,7 +99,7 @@ final class Stores {
                     : CompletableFuture.failedFuture(
                         Status.UNAVAILABLE
                             .withDescription(
-                                "capstan: keyspace '%s' cannot be made now: %s"
+                                "capstan: keyspace '%s' cannot be created now: %s"
                                     .formatted(name, CapstanException.from(failure).getMessage()))
                             .asRuntimeException()));
   }
@@ -108,7 +108,7 @@ final class Stores {
     if (!keyspace.hasHistory() || (view.shards().size() > 1 && !keyspace.getHashTags())) {
       throw Status.FAILED_PRECONDITION
           .withDescription(
-              "capstan: keyspace '%s' needs history, and with several shards hash tags; name another one in etcd-keyspace"
+              "capstan: keyspace '%s' needs history, and hash tags if there are several shards; set etcd-keyspace to another one"
                   .formatted(keyspace.getName()))
           .asRuntimeException();
     }

@@ -52,7 +52,7 @@ record Analysis(History history, Format format, String model, List<KeyFinding> k
 
   private void print(PrintStream out, KeyFinding.Witness witness) {
     out.printf(
-        "  fails from event %d on, which ends at %s%s; in conflict:%n",
+        "  fails at event %d, which ends at %s%s; conflicting operations:%n",
         witness.failingEvents(),
         history.positions().get(witness.failingEvents() - 1),
         witness.shortest() ? "" : " or earlier");

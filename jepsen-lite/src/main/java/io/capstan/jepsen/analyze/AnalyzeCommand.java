@@ -32,33 +32,34 @@ import picocli.CommandLine.Parameters;
 @Command(
     name = "analyze",
     description = {
-      "Judges a run of kv jepsen run once more, as the run did; or whether each key of any other",
+      "Repeats the checks of a stored kv jepsen run, or checks whether each key of any other",
       "recorded history is linearizable."
     },
     exitCodeListHeading = "%nExit codes:%n",
     exitCodeList = {
-      "0:VALID: every promise held; every key can be brought into an order",
-      "1:INVALID: one did not; a key cannot",
-      "2:the command line, or what is to be judged, is wrong",
-      "4:UNKNOWN: too little happened, or a bound was hit, to tell",
+      "0:VALID: every guarantee held, or every key is linearizable",
+      "1:INVALID: a guarantee was violated, or a key is not linearizable",
+      "2:invalid command line or input",
+      "4:UNKNOWN: too few operations, or a checker limit was reached",
     },
     footer = {
       "%nExamples:",
       "  kv jepsen analyze jepsen-runs/latest",
       "  kv jepsen analyze history.jsonl",
       "  kv jepsen analyze etcd.log --model cas-register --json",
-      "%nA run's directory says itself how it is judged, and so does its history.jsonl for as long as",
-      "it lies there. By itself, such as of a run that was killed, a history of several lanes is",
-      "judged lane by lane: whether it is linearizable, whatever the lane promises.",
-      "%nFormats: capstan (what kv jepsen records), edn and json (Jepsen, Knossos, Porcupine's",
-      "key-value tests, jepsen-in-java), log (jepsen.util). Without --format the file's beginning",
-      "tells, and without --model the operations do.",
-      "%nA read that was told nil tells nothing, unless keys hold nil at first."
+      "%nA run directory, or the history.jsonl inside it, is checked against the guarantees of the",
+      "run. A standalone history with several lanes, such as that of a killed run, is checked",
+      "lane by lane for linearizability, regardless of what each lane guarantees.",
+      "%nFormats: capstan (recorded by kv jepsen), edn and json (Jepsen, Knossos, Porcupine's",
+      "key-value tests, jepsen-in-java), log (jepsen.util). By default, the format is detected"
+          + " from",
+      "the start of the file, and the model from the operations.",
+      "%nA read that returned nil is ignored, unless the initial value is nil."
     })
 final class AnalyzeCommand implements Callable<Integer> {
   private final Terminal terminal;
 
-  @Parameters(paramLabel = "RUN|HISTORY", description = "The directory of a run, or a file.")
+  @Parameters(paramLabel = "RUN|HISTORY", description = "A run directory or a history file.")
   private Path file = Path.of("");
 
   @Option(
@@ -74,8 +75,8 @@ final class AnalyzeCommand implements Callable<Integer> {
       names = "--initial",
       paramLabel = "VALUE",
       description =
-          "What registers and keys hold at first; nil: nothing. Without it 0, for kv the empty text,"
-              + " and in the formats capstan and log nothing.")
+          "Initial value of registers and keys, or nil for none. Default: 0; the empty string for"
+              + " kv; nil for the capstan and log formats.")
   private @Nullable String initial;
 
   @Option(
@@ -83,7 +84,7 @@ final class AnalyzeCommand implements Callable<Integer> {
       paramLabel = "TIME",
       converter = Durations.class,
       defaultValue = "60s",
-      description = "Gives up after this time: ${DEFAULT-VALUE}.")
+      description = "Time limit for the check. Default: ${DEFAULT-VALUE}.")
   private Duration time = Duration.ofMinutes(1);
 
   @Option(names = "--json", description = "Prints one JSON object.")
@@ -98,7 +99,7 @@ final class AnalyzeCommand implements Callable<Integer> {
     if (isOfRun()) {
       return run(RunFiles.directory(Files.isDirectory(file) ? file : file.resolveSibling("")));
     }
-    Found found = InputFile.read(file, "judge a whole, readable history", this::analyze);
+    Found found = InputFile.read(file, "specify a complete, readable history", this::analyze);
     if (json) {
       Json.print(terminal.out(), found::write);
     } else {
@@ -112,8 +113,8 @@ final class AnalyzeCommand implements Callable<Integer> {
     if (Files.isDirectory(file)) {
       if (foreign) {
         throw CommandFailed.usage(
-            file + " is a run, which says by itself how it is judged",
-            "leave out --model, --format and --initial");
+            file + " is a run directory, which defines its own checks",
+            "omit --model, --format and --initial");
       }
       return true;
     }

@@ -13,7 +13,7 @@ import picocli.CommandLine.Option;
 /** The {@code kv jepsen faults} command, which lists the available faults and workloads. */
 @Command(
     name = "faults",
-    description = "Lists the faults that --nemesis takes, and the workloads.",
+    description = "Lists the faults that --nemesis accepts, and the workloads.",
     footer = {"%nExamples:", "  kv jepsen faults", "  kv jepsen faults --json"})
 final class FaultsCommand implements Callable<Integer> {
   private final Terminal terminal;

@@ -32,9 +32,9 @@ final class InputFile {
     } catch (MalformedHistoryException e) {
       throw CommandFailed.usage(file + ": " + e.getMessage(), hint);
     } catch (NoSuchFileException e) {
-      throw unreadable(file, "there is no such file", hint);
+      throw unreadable(file, "no such file", hint);
     } catch (CharacterCodingException e) {
-      throw unreadable(file, "it is not UTF-8", hint);
+      throw unreadable(file, "not valid UTF-8", hint);
     } catch (IOException e) {
       throw unreadable(file, e.toString(), hint);
     }

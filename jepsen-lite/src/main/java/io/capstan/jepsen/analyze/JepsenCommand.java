@@ -11,7 +11,7 @@ import picocli.CommandLine.Spec;
 /** The {@code kv jepsen} command group, which tests stores by checking client histories. */
 @Command(
     name = "jepsen",
-    description = "Tests stores under faults, and judges them by what clients were told.",
+    description = "Tests stores under faults and checks the histories that clients observed.",
     synopsisSubcommandLabel = "COMMAND",
     footer = {
       "%nExamples:",

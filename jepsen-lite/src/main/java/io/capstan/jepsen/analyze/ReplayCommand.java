@@ -12,23 +12,23 @@ import picocli.CommandLine.Parameters;
 @Command(
     name = "replay",
     description = {
-      "Carries out a plan once more, and judges what clients were told this time.",
-      "A seed stands for the plan of the newest run under --out that had it."
+      "Runs a plan again and checks the new history.",
+      "A seed selects the plan of the latest run under --out with that seed."
     },
     exitCodeListHeading = "%nExit codes:%n",
     exitCodeList = {
-      "0:VALID: every promise held",
-      "1:INVALID: one did not",
-      "2:the command line or the plan is wrong, or a fault cannot be done here",
-      "4:UNKNOWN: too little happened, or a bound was hit, to tell",
+      "0:VALID: every guarantee held",
+      "1:INVALID: a guarantee was violated",
+      "2:invalid command line or plan, or a fault is not supported here",
+      "4:UNKNOWN: too few operations, or a checker limit was reached",
     },
     footer = {
       "%nExamples:",
-      "  kv jepsen replay jepsen-runs/latest/plan.json   draws again whom faults hit",
-      "  kv jepsen replay jepsen-runs/latest/done.json   hits the same nodes and links again",
-      "  kv jepsen replay 1                              the newest run of seed 1",
-      "%nProcesses and networks have a timing of their own:",
-      "the same plan asks the same requests, and need not get the same answers."
+      "  kv jepsen replay jepsen-runs/latest/plan.json   chooses the fault targets again",
+      "  kv jepsen replay jepsen-runs/latest/done.json   targets the same nodes and links",
+      "  kv jepsen replay 1                              the latest run with seed 1",
+      "%nProcess and network timing is not deterministic:",
+      "the same plan sends the same requests, but may get different responses."
     })
 final class ReplayCommand implements Callable<Integer> {
   private final Terminal terminal;

@@ -56,7 +56,7 @@ final class Rerun implements Predicate<List<Plan.Step>> {
                 /* needsVerdict= */ false)
             .result();
     boolean again = broken.isBrokenIn(result);
-    terminal.say(again ? "it failed again: " + broken : "it did not fail again: " + broken);
+    terminal.say(again ? "reproduced: " + broken : "not reproduced: " + broken);
     return again;
   }
 

@@ -25,13 +25,13 @@ import picocli.CommandLine.Option;
  */
 @Command(
     name = "run",
-    description = "Starts a store, uses it under faults, and judges what its clients were told.",
+    description = "Starts a store, runs a workload under faults, and checks the client history.",
     exitCodeListHeading = "%nExit codes:%n",
     exitCodeList = {
-      "0:VALID: every promise held",
-      "1:INVALID: one did not",
-      "2:the command line is wrong, or a fault cannot be done here",
-      "4:UNKNOWN: too little happened, or a bound was hit, to tell",
+      "0:VALID: every guarantee held",
+      "1:INVALID: a guarantee was violated",
+      "2:invalid command line, or a fault is not supported here",
+      "4:UNKNOWN: too few operations, or a checker limit was reached",
     },
     footer = {
       "%nExamples:",
@@ -50,7 +50,7 @@ final class RunCommand implements Callable<Integer> {
       names = "--workload",
       paramLabel = "W",
       defaultValue = "register",
-      description = "What clients ask: one of ${COMPLETION-CANDIDATES}.",
+      description = "The workload: one of ${COMPLETION-CANDIDATES}.",
       completionCandidates = Names.WorkloadNames.class)
   private String workload = "register";
 
@@ -58,56 +58,57 @@ final class RunCommand implements Callable<Integer> {
       names = "--nemesis",
       split = ",",
       paramLabel = "FAULT",
-      description = "Faults, done in turn; none: nothing is disturbed. See kv jepsen faults.")
+      description = "Faults to inject in turn, or none. See kv jepsen faults.")
   private List<String> nemesis = new ArrayList<>();
 
   @Option(
       names = "--lanes",
       split = ",",
       paramLabel = "LANE",
-      description = "Only these ways to use the store; all unless told.")
+      description = "The lanes (ways of using the store) to test. Default: all.")
   private List<String> lanes = new ArrayList<>();
 
   @Option(
       names = "--target",
       defaultValue = "capstan",
-      description = "The store: ${COMPLETION-CANDIDATES}. Unless told ${DEFAULT-VALUE}.",
+      description = "The store: ${COMPLETION-CANDIDATES}. Default: ${DEFAULT-VALUE}.",
       completionCandidates = Names.Targets.class)
   private String target = "capstan";
 
   @Option(
       names = "--backend",
       description =
-          "What disturbs links: ${COMPLETION-CANDIDATES}. Unless told proxy; for etcd netns.",
+          "Network fault backend: ${COMPLETION-CANDIDATES}. Default: proxy; netns for etcd.",
       completionCandidates = Names.Backends.class)
   private @Nullable String backend;
 
   @Option(
       names = "--nodes",
-      description = "How many nodes: 5, or 3 with fewer than four CPUs if the faults allow it.")
+      description =
+          "Number of nodes. Default: 5, or 3 with fewer than four CPUs if the faults allow it.")
   private @Nullable Integer nodes;
 
   @Option(
       names = "--processes",
-      description = "Clients of each lane: 20, or as few as 5 with few CPUs and many lanes.")
+      description = "Clients per lane. Default: 20, or as few as 5 with few CPUs and many lanes.")
   private @Nullable Integer processes;
 
   @Option(
       names = "--rate",
       defaultValue = "150",
-      description = "Requests a second on each lane, at most: ${DEFAULT-VALUE}.")
+      description = "Maximum requests per second per lane. Default: ${DEFAULT-VALUE}.")
   private int rate = 150;
 
   @Option(
       names = "--seconds",
       paramLabel = "S",
       defaultValue = "30",
-      description = "How long clients ask, at least: ${DEFAULT-VALUE}.")
+      description = "Minimum duration of the workload. Default: ${DEFAULT-VALUE}.")
   private int seconds = 30;
 
   @Option(
       names = "--seed",
-      description = "Of all that is drawn; a new one, which is printed, unless told.")
+      description = "Seed for all random choices. Default: a new seed, which is printed.")
   private @Nullable Long seed;
 
   RunCommand(Terminal terminal) {
@@ -127,12 +128,12 @@ final class RunCommand implements Callable<Integer> {
             .orElseThrow(
                 () ->
                     CommandFailed.usage(
-                        "%d s at %d requests per second are too few for a verdict"
+                        "%d s at %d requests per second is too short for a verdict"
                             .formatted(seconds, rate),
-                        "give a higher --rate or more --seconds"));
+                        "increase --rate or --seconds"));
     if (!fitted.equals(plan)) {
       terminal.say(
-          "%d s are too short for a verdict at this rate: the run takes %d s"
+          "%d s is too short for a verdict at this rate; extending the run to %d s"
               .formatted(seconds, fitted.length().toSeconds()));
     }
     return fitted;
@@ -200,9 +201,9 @@ final class RunCommand implements Callable<Integer> {
     int room = Schedule.room(length);
     if (faults.size() > room) {
       throw CommandFailed.usage(
-          "%d s have room for %d of the %d faults"
+          "%d s is only long enough for %d of the %d faults"
               .formatted(length.toSeconds(), room, faults.size()),
-          "give more --seconds, or fewer faults");
+          "increase --seconds or specify fewer faults");
     }
   }
 
@@ -214,7 +215,8 @@ final class RunCommand implements Callable<Integer> {
   private static void requireWithin(String option, int value, int min, int max) {
     if (value < min || value > max) {
       throw CommandFailed.usage(
-          "%s is %d".formatted(option, value), "give a number from %d to %d".formatted(min, max));
+          "%s is %d".formatted(option, value),
+          "specify a number from %d to %d".formatted(min, max));
     }
   }
 }

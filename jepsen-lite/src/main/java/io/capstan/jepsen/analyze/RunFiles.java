@@ -22,7 +22,7 @@ import java.util.List;
 
 /** A reader of the files that {@code kv jepsen run} writes to a run directory. */
 final class RunFiles {
-  private static final String PLAN_HINT = "give a plan.json of a run";
+  private static final String PLAN_HINT = "specify the plan.json of a run";
 
   private RunFiles() {}
 
@@ -33,8 +33,8 @@ final class RunFiles {
    */
   static RunDirectory directory(Path path) {
     if (!Files.isDirectory(path)) {
-      String problem = Files.exists(path) ? " is no directory" : " does not exist";
-      throw CommandFailed.usage(path + problem, "name the directory of a run");
+      String problem = Files.exists(path) ? " is not a directory" : " does not exist";
+      throw CommandFailed.usage(path + problem, "specify a run directory");
     }
     return new RunDirectory(path);
   }
@@ -51,10 +51,10 @@ final class RunFiles {
           .orElseThrow(
               () ->
                   CommandFailed.usage(
-                      "no run of seed %d is under %s".formatted(seed, out),
-                      "name its plan, or do: kv jepsen run --seed " + seed));
+                      "no run with seed %d found under %s".formatted(seed, out),
+                      "specify its plan, or run: kv jepsen run --seed " + seed));
     } catch (IOException e) {
-      throw CommandFailed.usage("cannot look into " + out + ": " + e, "give another --out");
+      throw CommandFailed.usage("cannot list " + out + ": " + e, "specify another --out");
     }
   }
 
@@ -67,12 +67,13 @@ final class RunFiles {
     Plan plan = plan(directory.plan());
     if (!Files.exists(directory.facts())) {
       throw CommandFailed.usage(
-          "there is no %s: the run did not come to its end".formatted(directory.facts()),
-          "judge its history by itself: kv jepsen analyze " + directory.history());
+          "%s does not exist: the run did not finish".formatted(directory.facts()),
+          "check its history alone: kv jepsen analyze " + directory.history());
     }
     Facts facts = InputFile.read(directory.facts(), "restore the file", FactsFile::read);
     History history =
-        InputFile.read(directory.history(), "judge a whole, readable history", RunFiles::history);
+        InputFile.read(
+            directory.history(), "specify a complete, readable history", RunFiles::history);
     return new StoredRun(plan, facts, facts.recorded(history.events()));
   }
 

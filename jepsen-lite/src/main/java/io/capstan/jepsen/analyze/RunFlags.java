@@ -24,21 +24,22 @@ final class RunFlags {
       names = "--promise",
       split = ",",
       paramLabel = "GUARANTEE",
-      description = "Takes just these for promised, such as linearizable.")
+      description = "Overrides the promised guarantees, for example linearizable.")
   private List<String> promised = new ArrayList<>();
 
   @Option(
       names = "--min-ok",
       paramLabel = "N",
       defaultValue = "2000",
-      description = "Fewer served requests on a lane are UNKNOWN: ${DEFAULT-VALUE}.")
+      description = "A lane with fewer served requests is UNKNOWN. Default: ${DEFAULT-VALUE}.")
   private int minOk = 2000;
 
   @Option(
       names = "--min-ok-under-fault",
       paramLabel = "N",
       defaultValue = "200",
-      description = "The same of those under way while a fault bit: ${DEFAULT-VALUE}.")
+      description =
+          "Like --min-ok, for requests in flight during a fault. Default: ${DEFAULT-VALUE}.")
   private int minOkUnderFault = 200;
 
   @Option(names = "--json", description = "Prints the result as one JSON object.")

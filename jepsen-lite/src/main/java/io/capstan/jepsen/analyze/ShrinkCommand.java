@@ -29,25 +29,27 @@ import picocli.CommandLine.Parameters;
 @Command(
     name = "shrink",
     description = {
-      "Takes away from an INVALID run whatever a broken promise does not need: operations of its",
-      "history, and, with --runs, faults of its schedule."
+      "Minimizes an INVALID run by removing what is not needed to violate the guarantee:"
+          + " operations",
+      "from its history and, with --runs, faults from its schedule."
     },
     exitCodeListHeading = "%nExit codes:%n",
     exitCodeList = {
-      "1:the run is INVALID, and this is what is left of it",
-      "2:the command line or the run's files are wrong, or the run is not INVALID",
+      "1:the run is INVALID, and the minimized result was printed",
+      "2:invalid command line or run files, or the run is not INVALID",
     },
     footer = {
       "%nExamples:",
       "  kv jepsen shrink jepsen-runs/latest",
       "  kv jepsen shrink jepsen-runs/latest --lane eventual-one --guarantee monotonic-reads",
       "  kv jepsen shrink jepsen-runs/latest --runs 10",
-      "%nThe operations that are left are printed, and stored in the run's directory as",
-      "witness.jsonl, or under the next free name. With --runs the plan is carried out again with",
-      "fewer faults, then with shorter ones, each time in a directory of its own under --out; what",
-      "breaks the same promise on the same lane is kept, and stored as shrunk-plan.json. Give the",
-      "same --timeout and --server-faults as the run had. No two runs are alike: that a smaller",
-      "schedule did not fail does not say that it cannot.",
+      "%nThe remaining operations are printed and saved in the run directory as witness.jsonl, or",
+      "under the next free name. With --runs, the plan is rerun with fewer faults, then with"
+          + " shorter",
+      "ones, each time in a new directory under --out. The smallest plan that violates the same",
+      "guarantee on the same lane is saved as shrunk-plan.json. Use the same --timeout and",
+      "--server-faults as the original run. Runs are not deterministic: a smaller schedule that",
+      "passed once may still fail.",
     })
 final class ShrinkCommand implements Callable<Integer> {
   private static final int TRIES_MAX = 5_000;
@@ -56,24 +58,23 @@ final class ShrinkCommand implements Callable<Integer> {
 
   @Mixin private StoreFlags store = new StoreFlags();
 
-  @Parameters(paramLabel = "RUN", description = "The directory of a run.")
+  @Parameters(paramLabel = "RUN", description = "A run directory.")
   private Path directory = Path.of("");
 
-  @Option(
-      names = "--lane",
-      description = "The lane; the first on which a promise is broken, unless told.")
+  @Option(names = "--lane", description = "The lane. Default: the first with a violation.")
   private @Nullable String lane;
 
   @Option(
       names = "--guarantee",
-      description = "The promise, such as linearizable; the strongest that is broken, unless told.")
+      description = "The guarantee, such as linearizable. Default: the strongest one violated.")
   private @Nullable String guarantee;
 
   @Option(
       names = "--runs",
       paramLabel = "N",
       defaultValue = "0",
-      description = "Makes up to so many runs to shrink the schedule too: ${DEFAULT-VALUE}.")
+      description =
+          "Maximum number of reruns to shrink the fault schedule. Default: ${DEFAULT-VALUE}.")
   private int runs;
 
   ShrinkCommand(Terminal terminal) {
@@ -83,7 +84,7 @@ final class ShrinkCommand implements Callable<Integer> {
   @Override
   public Integer call() {
     if (runs < 0) {
-      throw CommandFailed.usage("--runs is " + runs, "give 0 or more");
+      throw CommandFailed.usage("--runs is " + runs, "specify 0 or more");
     }
     // Resolve symbolic links now, because a new run would redirect a link such as "latest".
     RunDirectory files = new RunDirectory(real(RunFiles.directory(directory).root()));
@@ -99,7 +100,7 @@ final class ShrinkCommand implements Callable<Integer> {
       }
     } catch (IOException e) {
       throw CommandFailed.usage(
-          "cannot keep what is left: " + e, "make " + files.root() + " writable");
+          "cannot save the result: " + e, "make " + files.root() + " writable");
     }
     return Exits.of(Verdict.Kind.INVALID);
   }
@@ -108,7 +109,7 @@ final class ShrinkCommand implements Callable<Integer> {
     try {
       return path.toRealPath();
     } catch (IOException e) {
-      throw CommandFailed.usage("cannot read " + path + ": " + e, "name the directory of a run");
+      throw CommandFailed.usage("cannot read " + path + ": " + e, "specify a run directory");
     }
   }
 
@@ -116,7 +117,7 @@ final class ShrinkCommand implements Callable<Integer> {
     List<BrokenPromise> all = BrokenPromise.of(result);
     if (all.isEmpty()) {
       throw CommandFailed.usage(
-          "the run is %s: no promise is broken, so there is nothing to shrink"
+          "the run is %s: no guarantee was violated, so there is nothing to shrink"
               .formatted(result.verdict().kind()),
           "shrink a run that is INVALID");
     }
@@ -128,8 +129,8 @@ final class ShrinkCommand implements Callable<Integer> {
         .orElseThrow(
             () ->
                 CommandFailed.usage(
-                    "that promise is not broken",
-                    "broken are "
+                    "no violation matches --lane and --guarantee",
+                    "the violations are: "
                         + all.stream()
                             .map(BrokenPromise::toString)
                             .collect(Collectors.joining("; "))));
@@ -142,18 +143,18 @@ final class ShrinkCommand implements Callable<Integer> {
     terminal.say("shrinking %d operations; %s".formatted(all, broken));
     Shrink.Witness witness = broken.witness(run, bounds, TRIES_MAX);
     Path file = files.writeWitness(witness.history().events());
-    terminal.out().println(broken + " is INVALID by these operations:");
+    terminal.out().println(broken + " is INVALID because of these operations:");
     WitnessText.print(witness.history().operations(), result, terminal.out());
     terminal
         .out()
         .printf(
-            "%d of %d operations are left after %d tries; %s%n",
+            "%d of %d operations remain after %d attempts; %s%n",
             witness.operations(),
             all,
             witness.tries(),
             witness.minimal()
-                ? "none of them can be taken away alone"
-                : "more might be taken away with more tries");
+                ? "no single operation can be removed"
+                : "more attempts might remove more");
     terminal.out().println("Witness: " + file);
   }
 
@@ -163,12 +164,15 @@ final class ShrinkCommand implements Callable<Integer> {
     Rerun rerun = new Rerun(terminal, store, plan, broken, run.facts().enough(), runs);
     ScheduleShrink.Shrunk shrunk = ScheduleShrink.of(plan.steps(), rerun, runs);
     String tried =
-        shrunk.ended() ? "all smaller ones were tried" : "not all smaller ones were tried";
+        shrunk.ended()
+            ? "all smaller schedules were tried"
+            : "not all smaller schedules were tried";
     if (shrunk.steps().equals(plan.steps())) {
       terminal
           .out()
           .printf(
-              "Nothing smaller than the %d faults failed again within %d runs; %s%n",
+              "No schedule smaller than the original %d faults reproduced the violation in %d runs;"
+                  + " %s%n",
               plan.steps().size(), shrunk.runs(), tried);
       return;
     }
@@ -176,7 +180,7 @@ final class ShrinkCommand implements Callable<Integer> {
     terminal
         .out()
         .printf(
-            "With these faults it failed again: %s (%d of %d are left after %d runs; %s)%n",
+            "Reproduced with these faults: %s (%d of %d remain after %d runs; %s)%n",
             Rerun.words(shrunk.steps()),
             shrunk.steps().size(),
             plan.steps().size(),

@@ -32,7 +32,7 @@ final class StoreFlags {
       names = "--out",
       paramLabel = "DIR",
       defaultValue = "jepsen-runs",
-      description = "Where each run gets a directory of its own: ${DEFAULT-VALUE}.")
+      description = "Parent directory of the run directories. Default: ${DEFAULT-VALUE}.")
   private Path out = Path.of("jepsen-runs");
 
   @Option(
@@ -40,7 +40,8 @@ final class StoreFlags {
       paramLabel = "TIME",
       converter = Durations.class,
       defaultValue = "2s",
-      description = "Of each request: ${DEFAULT-VALUE}. A write that takes longer is unknown.")
+      description =
+          "Request timeout. Default: ${DEFAULT-VALUE}. A timed-out write has an unknown outcome.")
   private Duration timeout = Duration.ofSeconds(2);
 
   @Option(
@@ -48,13 +49,13 @@ final class StoreFlags {
       split = ",",
       paramLabel = "NAME",
       description =
-          "Serves with this fault of Capstan, for tests of the harness; a release has none.")
+          "Enables this injected bug in Capstan, to test the harness. Not included in releases.")
   private List<String> serverFaults = new ArrayList<>();
 
   @Option(
       names = "--faults-jar",
       paramLabel = "FILE",
-      description = "Where the servers' faults are; that of the checkout unless told.")
+      description = "The jar with the injected bugs. Default: the one in the checkout.")
   private @Nullable Path faultsJar;
 
   Path out() {
@@ -107,9 +108,9 @@ final class StoreFlags {
       throw CommandFailed.usage(String.valueOf(e.getMessage()), "see: kv jepsen run --help");
     } catch (NotDirectoryException e) {
       throw CommandFailed.usage(
-          "--out is " + out + ", which is a file", "give a directory, or a new name");
+          "--out is " + out + ", which is a file", "specify a directory or a new name");
     } catch (IOException e) {
-      throw CommandFailed.usage("cannot keep the run: " + e, "give another --out");
+      throw CommandFailed.usage("cannot save the run: " + e, "specify another --out");
     }
   }
 }

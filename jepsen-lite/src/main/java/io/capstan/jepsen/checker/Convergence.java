@@ -31,7 +31,7 @@ public final class Convergence {
           .computeIfAbsent(read.invoke().key(), added -> new TreeMap<>())
           .put(read.invoke().node(), read.end().value());
     }
-    Tally keys = new Tally("keys that several nodes were asked for");
+    Tally keys = new Tally("keys read from several nodes");
     valuesByKey.forEach(
         (key, byNode) -> {
           if (byNode.size() > 1) {

@@ -29,7 +29,7 @@ public final class Elements {
       return List.of();
     }
     if (!(EdnReader.parse(value) instanceof Datum.Items items)) {
-      throw new IllegalArgumentException("a list or set is a sequence, not " + value);
+      throw new IllegalArgumentException("a list or set must be a sequence, not " + value);
     }
     return items.items().stream().map(item -> String.valueOf(item.plain())).toList();
   }

@@ -31,7 +31,7 @@ public record Await(Ticker ticker, Duration pause) {
     while (!condition.getAsBoolean()) {
       if (ticker.nanos() - start >= limit.toNanos()) {
         throw new IllegalStateException(
-            "still not so after %d ms: %s".formatted(limit.toMillis(), what.get()));
+            "timed out after %d ms waiting until: %s".formatted(limit.toMillis(), what.get()));
       }
       pauseOnce();
     }

@@ -30,10 +30,10 @@ record KvProcess(ServerJvm jvm, NodePlan plan) {
                   .redirectOutput(log.toFile()));
       if (!process.waitFor(MINUTES_MAX, TimeUnit.MINUTES)) {
         process.destroyForcibly();
-        throw failure(words, "takes longer than " + MINUTES_MAX + " minutes", log);
+        throw failure(words, "timed out after " + MINUTES_MAX + " minutes", log);
       }
       if (process.exitValue() != 0) {
-        throw failure(words, "ended with code " + process.exitValue(), log);
+        throw failure(words, "exited with code " + process.exitValue(), log);
       }
     } catch (IOException e) {
       throw new UncheckedIOException(e);

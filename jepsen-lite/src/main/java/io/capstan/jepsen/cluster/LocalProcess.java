@@ -45,7 +45,8 @@ public final class LocalProcess implements ServerProcess {
   @Override
   public void start() {
     if (isAlive()) {
-      throw new IllegalStateException(plan.id() + " runs already, as process " + running().pid());
+      throw new IllegalStateException(
+          plan.id() + " is already running as process " + running().pid());
     }
     try {
       Files.createDirectories(plan.directory());
@@ -63,7 +64,7 @@ public final class LocalProcess implements ServerProcess {
     // A concurrent retire() either sees the new process or is detected here.
     if (retired) {
       killAtOnce();
-      throw new IllegalStateException(plan.id() + " is started when all is over");
+      throw new IllegalStateException(plan.id() + " cannot start: the cluster is shutting down");
     }
   }
 
@@ -136,7 +137,7 @@ public final class LocalProcess implements ServerProcess {
     Process current = running();
     try {
       if (!current.waitFor(30, TimeUnit.SECONDS)) {
-        throw new IllegalStateException(plan.id() + " does not end; its log ends so:\n" + tail(30));
+        throw new IllegalStateException(plan.id() + " did not exit; end of its log:\n" + tail(30));
       }
       return current.exitValue();
     } catch (InterruptedException e) {

@@ -90,10 +90,10 @@ public final class Members {
     var unused =
         new Await(Ticker.system(), LOOK_EVERY)
             .until(
-                () -> "the moves have ended: " + seen.get(),
+                () -> "all replica moves have finished: " + seen.get(),
                 MOVES_MAX,
                 () -> {
-                  ClusterView view = tried("the cluster is shown", client::cluster);
+                  ClusterView view = tried("the cluster view is available", client::cluster);
                   seen.set(view.movesLeft().toString());
                   if (view.epoch() < epoch) {
                     return false;

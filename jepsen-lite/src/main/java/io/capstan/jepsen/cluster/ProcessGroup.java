@@ -35,7 +35,8 @@ public final class ProcessGroup implements AutoCloseable {
   public ServerProcess add(ServerProcess process) {
     synchronized (members) {
       if (closed) {
-        throw new IllegalStateException(process.id() + " is added when all is over");
+        throw new IllegalStateException(
+            process.id() + " cannot be added: the cluster is shutting down");
       }
       members.put(process.id(), process);
     }

@@ -72,8 +72,7 @@ final class Readiness {
         throw CommandFailed.unavailable(
             "%s is not ready after %d s: %s\n%s"
                 .formatted(node.id(), secondsSince(begun), reason.get(), node.tail(TAIL_LINES)),
-            "if the machine is busy, try again when less runs on it, or with fewer nodes; "
-                + logOf(node));
+            "if the machine is busy, retry under less load or with fewer nodes; " + logOf(node));
       }
     } finally {
       channel.shutdownNow();
@@ -87,7 +86,7 @@ final class Readiness {
   private static void requireAlive(ServerProcess node) {
     if (!node.isAlive()) {
       throw CommandFailed.unavailable(
-          "%s ended with code %d before it served; its log ends so:\n%s"
+          "%s exited with code %d before it was ready; end of its log:\n%s"
               .formatted(node.id(), node.awaitEnd(), node.tail(TAIL_LINES)),
           logOf(node));
     }

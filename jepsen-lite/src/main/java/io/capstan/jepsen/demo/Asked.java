@@ -77,16 +77,19 @@ record Asked(Scene scene, Question question, Result result, Duration took) imple
     if (result instanceof Result.Served served) {
       return scene.stage().serves(question)
           ? contradiction(served).map(what -> question + where + what)
-          : Optional.of(question + where + " was not to be served, but was");
+          : Optional.of(question + where + " should have failed, but was served");
     }
     Result.Failed failed = (Result.Failed) result;
     if (scene.stage().serves(question)) {
-      return Optional.of(question + where + " was to be served, but was not: " + outcome());
+      return Optional.of(question + where + " should have been served, but was not: " + outcome());
     }
     return failed.isOfPartition()
         ? Optional.empty()
         : Optional.of(
-            question + where + " was to fail for want of replicas, but did by " + failed.failure());
+            question
+                + where
+                + " should have failed for lack of replicas, but failed with "
+                + failed.failure());
   }
 
   private Optional<String> contradiction(Result.Served served) {
@@ -96,21 +99,23 @@ record Asked(Scene scene, Question question, Result result, Duration took) imple
     involved.retainAll(scene.unreachable());
     if (!involved.isEmpty()) {
       return Optional.of(
-          " was to do without " + String.join(", ", involved) + ", but the receipt names it");
+          " should not have involved "
+              + String.join(", ", involved)
+              + ", but its receipt says it did");
     }
     if (question.isPut()) {
       return Optional.empty();
     }
     if (receipt.getLevelGiven() != question.level().orElseThrow().kind().proto()) {
-      return Optional.of(" was served at another level: " + receipt.getLevelGiven());
+      return Optional.of(" was served at a different level: " + receipt.getLevelGiven());
     }
     Set<Optional<String>> allowed = scene.stage().mayShow(question);
     return allowed.contains(served.value())
         ? Optional.empty()
         : Optional.of(
-            " was to give "
+            " should have returned "
                 + String.join(" or ", allowed.stream().map(Asked::shown).sorted().toList())
-                + ", but gave "
+                + ", but returned "
                 + shown());
   }
 

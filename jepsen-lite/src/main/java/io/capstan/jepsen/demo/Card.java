@@ -37,15 +37,16 @@ record Card(Terminal terminal, Telling telling, Path out) {
   private static final Duration TIMEOUT = Duration.ofSeconds(2);
 
   void show() throws IOException {
-    telling.begin(4, "The same under load: the report card of a short run");
+    telling.begin(4, "The same test under load: the report card of a short run");
     telling.note(
-        "   So few requests tell little: UNKNOWN is a lane with fewer than %d of them served, or %d"
+        "   This is a small sample: a lane is UNKNOWN if fewer than %d requests are served, or %d"
                 .formatted(ENOUGH.acknowledgedMin(), ENOUGH.underFaultMin())
             + " under the fault (kv jepsen run: 2,000 and 200).");
     Shown shown = run();
     if (shown.verdict().kind() == Verdict.Kind.UNKNOWN) {
       telling.note("");
-      telling.note("   That run showed too little, as happens on a busy machine. Here is another.");
+      telling.note(
+          "   That run was inconclusive, which can happen on a busy machine. Running it again.");
       shown = run();
     }
     Verdict verdict = shown.verdict();

@@ -80,7 +80,7 @@ final class DemoCluster implements AutoCloseable {
     } catch (IllegalStateException e) {
       demo.close();
       throw CommandFailed.unavailable(
-          "the demo's cluster does not serve: " + e.getMessage(), "see: kv doctor");
+          "the demo cluster did not become ready: " + e.getMessage(), "see: kv doctor");
     }
   }
 
@@ -137,7 +137,7 @@ final class DemoCluster implements AutoCloseable {
   }
 
   private void end() {
-    terminal.say("kv: the demo is ended; its nodes are killed and their directory is removed");
+    terminal.say("kv: demo interrupted; killing its nodes and removing their directory");
     cluster.killAll();
     remove();
   }
@@ -150,7 +150,7 @@ final class DemoCluster implements AutoCloseable {
       } catch (IOException e) {
         cluster.killAll();
         if (attempt == REMOVALS_MAX) {
-          terminal.warn(directory + " is still there: " + e);
+          terminal.warn(directory + " could not be removed: " + e);
           return;
         }
       }

@@ -13,22 +13,23 @@ import picocli.CommandLine.Option;
 /** The {@code kv demo} command, which demonstrates the CAP trade-off on a temporary cluster. */
 @Command(
     name = "demo",
-    description = "Shows what each level answers while the leader is cut off from the others.",
+    description = "Shows how each consistency level behaves while the leader is partitioned away.",
     exitCodeListHeading = "%nExit codes:%n",
     exitCodeList = {
-      "0:all was as docs/guarantees.md promises",
-      "2:the command line is wrong",
-      "3:something did not happen that should have",
-      "5:the demo's cluster does not serve",
+      "0:all results matched docs/guarantees.md",
+      "2:invalid command line",
+      "3:an expected result was not observed",
+      "5:the demo cluster is unavailable",
     },
     footer = {
       "%nExamples:",
-      "  kv demo                  in about a minute",
-      "  kv demo --no-partition   cuts no link, so that it must fail",
-      "  kv demo --console        for you to cut links, from a page in your browser; until Ctrl-C",
-      "%nIt starts three nodes in a temporary directory, cuts links between them, and removes all of",
-      "it at its end, however it ends; other clusters are not touched. Every answer and time that it",
-      "prints was observed. What stays is the report of its last act, in --out."
+      "  kv demo                  takes about a minute",
+      "  kv demo --no-partition   cuts no links, so the demo must fail",
+      "  kv demo --console        cut links yourself from a browser; runs until Ctrl-C",
+      "%nStarts three nodes in a temporary directory, cuts links between them, and cleans up on",
+      "exit. Other clusters are not affected. Every response and time printed was actually"
+          + " observed.",
+      "Only the report of the last act is kept, in --out."
     })
 final class DemoCommand implements Callable<Integer> {
   private static final Path RUNS = Path.of("jepsen-runs");
@@ -39,13 +40,13 @@ final class DemoCommand implements Callable<Integer> {
 
   @Option(
       names = "--no-partition",
-      description = "Leaves all links alone, to see that the demo notices.")
+      description = "Cuts no links, to verify that the demo detects this.")
   private boolean noPartition;
 
   @Option(
       names = "--out",
       paramLabel = "DIR",
-      description = "Where the report of the last act goes: jepsen-runs.")
+      description = "Directory for the report of the last act. Default: jepsen-runs.")
   private @Nullable Path out;
 
   @Option(names = "--json", description = "Prints one JSON object for each observation.")
@@ -54,14 +55,14 @@ final class DemoCommand implements Callable<Integer> {
   @Option(
       names = "--console",
       description =
-          "Keeps the cluster open for a browser instead: its console cuts nodes off, and puts and"
-              + " gets rows on both sides.")
+          "Keeps the cluster running instead, so you can isolate nodes and put and get rows on both"
+              + " sides from a browser.")
   private boolean console;
 
   @Option(
       names = "--nodes",
       paramLabel = "N",
-      description = "With --console, how many nodes, from 3 to 7: 3.")
+      description = "Number of nodes for --console, from 3 to 7. Default: 3.")
   private @Nullable Integer nodes;
 
   private final Terminal terminal;
@@ -74,11 +75,11 @@ final class DemoCommand implements Callable<Integer> {
   public Integer call() {
     if (console && (json || noPartition || out != null)) {
       throw CommandFailed.usage(
-          "--json, --no-partition and --out mean nothing with --console", "leave them out");
+          "--json, --no-partition and --out cannot be used with --console", "omit them");
     }
     if (!console && nodes != null) {
       throw CommandFailed.usage(
-          "--nodes needs --console: the demo has three nodes", "leave it out, or add --console");
+          "--nodes requires --console: the demo has three nodes", "omit --nodes or add --console");
     }
     return console ? open(nodes == null ? NODES_MIN : nodes) : tell();
   }
@@ -86,14 +87,14 @@ final class DemoCommand implements Callable<Integer> {
   private int open(int count) {
     if (count < NODES_MIN || count > NODES_MAX) {
       throw CommandFailed.usage(
-          "--nodes %d is not from %d to %d".formatted(count, NODES_MIN, NODES_MAX),
-          "leave it out for three");
+          "--nodes %d is not between %d and %d".formatted(count, NODES_MIN, NODES_MAX),
+          "omit it to use three nodes");
     }
     try {
       new OpenCluster(terminal, count).run();
       return Exit.OK.code();
     } catch (IOException e) {
-      throw CommandFailed.unavailable("the cluster cannot be opened: " + e, "see: kv doctor");
+      throw CommandFailed.unavailable("cannot start the cluster: " + e, "see: kv doctor");
     }
   }
 
@@ -106,15 +107,15 @@ final class DemoCommand implements Callable<Integer> {
       }
       return telling.close().code();
     } catch (IOException e) {
-      throw CommandFailed.usage("cannot write: " + e, "give another --out, or make room");
+      throw CommandFailed.usage("cannot write: " + e, "specify another --out, or free disk space");
     }
   }
 
   private void tour(Telling telling) throws IOException {
-    telling.note("Three nodes start in a temporary directory; their links can be cut.");
+    telling.note("Starting three nodes in a temporary directory, with links that can be cut.");
     try (DemoCluster cluster = DemoCluster.start(terminal);
         Tour tour = new Tour(cluster, telling, !noPartition)) {
-      telling.note("They serve, in " + cluster.directory() + ".");
+      telling.note("The nodes are ready, in " + cluster.directory() + ".");
       tour.run();
     }
     telling.table();

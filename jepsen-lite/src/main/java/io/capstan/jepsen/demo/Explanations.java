@@ -36,7 +36,7 @@ final class Explanations {
   private void together() {
     explain(
         served(Question.STRONG_PUT, Question.STRONG_GET_STRONG),
-        "A STRONG put is on disk at a majority, and a STRONG get has its leader confirmed by one.");
+        "A STRONG put is on disk on a majority; for a STRONG get, a majority confirms the leader.");
     explain(
         served(Question.PUT_ONE, Question.PUT_MAJORITY, Question.PUT_ALL),
         "ONE, MAJORITY and ALL say how many replicas an EVENTUAL put or get waits for.");
@@ -45,28 +45,29 @@ final class Explanations {
   private void cutOff() {
     explain(
         notServed(Question.STRONG_PUT, Question.STRONG_GET_STRONG),
-        "Consistent, not available: the old leader alone serves neither STRONG puts nor gets.");
+        "Consistent, not available: the isolated old leader serves neither STRONG puts nor gets.");
     explain(
         verdict(Question.STRONG_PUT).equals(Optional.of(Verdict.UNKNOWN)),
-        "Its STRONG put is unknown, not refused: it was sent, and may be in a log that wins later.");
+        "Its STRONG put is unknown, not refused: it was sent, and may still be committed later.");
     explain(
         served(Question.STRONG_GET_SESSION, Question.STRONG_GET_EVENTUAL),
-        "SESSION (this session has seen nothing newer) and EVENTUAL gets go on from its own rows.");
+        "It still serves SESSION gets (this session has seen nothing newer) and EVENTUAL gets"
+            + " locally.");
     explain(
         notServed(Question.STRONG_GET_CARRIED),
         "A session that has seen the majority's put is refused rather than shown older rows.");
     explain(
         served(Question.PUT_ONE, Question.GET_ONE),
-        "Available, not consistent: at ONE it serves EVENTUAL puts and gets alone.");
+        "Available, not consistent: at ONE it serves EVENTUAL puts and gets on its own.");
     explain(
         notServed(Question.PUT_MAJORITY, Question.GET_MAJORITY),
-        "At MAJORITY it does not: how much to wait for is a choice for each request.");
+        "At MAJORITY it does not: each request chooses how many replicas to wait for.");
   }
 
   private void others() {
     explain(
         served(Question.STRONG_PUT, Question.STRONG_GET_STRONG, Question.PUT_MAJORITY),
-        "A majority goes on: it elects a leader, and serves everything but ALL.");
+        "The majority stays available: it elects a leader and serves everything except ALL.");
   }
 
   private void explain(boolean observed, String line) {

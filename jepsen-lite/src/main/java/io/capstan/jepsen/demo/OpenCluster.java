@@ -17,7 +17,7 @@ final class OpenCluster {
 
   /** Runs until the process is terminated. */
   void run() throws IOException {
-    tell(nodes + " nodes start in a temporary directory.");
+    tell(nodes + " nodes are starting in a temporary directory.");
     try (LinkCutter cutter = new LinkCutter();
         DemoCluster cluster =
             DemoCluster.start(
@@ -25,10 +25,10 @@ final class OpenCluster {
                 nodes,
                 Map.of("playground", "true", "playground-links", cutter.address()))) {
       cluster.serve(cutter);
-      tell("They serve. Open the console of one of them in a browser:");
+      tell("The nodes are ready. Open one of their consoles in a browser:");
       cluster.consoles().forEach((id, address) -> tell("  %s  http://%s/".formatted(id, address)));
-      tell("Its playground puts and gets rows through any node, and cuts nodes off.");
-      tell("Ctrl-C ends the cluster and removes its directory.");
+      tell("Use its playground to put and get rows through any node, and to isolate nodes.");
+      tell("Press Ctrl-C to stop the cluster and remove its directory.");
       new CountDownLatch(1).await();
     } catch (InterruptedException e) {
       Thread.currentThread().interrupt();

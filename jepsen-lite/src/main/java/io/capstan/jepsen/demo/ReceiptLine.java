@@ -10,12 +10,12 @@ final class ReceiptLine {
 
   static String of(Receipt receipt, Question question) {
     return switch (receipt.getPath()) {
-      case PATH_LOG -> by(receipt) + ": an entry of the log, term " + receipt.getTerm();
-      case PATH_TERM_CHECK -> by(receipt) + ": its term confirmed, " + replicas(receipt);
-      case PATH_LOCAL -> by(receipt) + ": its own rows, " + bound(receipt) + waited(receipt);
+      case PATH_LOG -> by(receipt) + ": log entry in term " + receipt.getTerm();
+      case PATH_TERM_CHECK -> by(receipt) + ": leadership confirmed by " + replicas(receipt);
+      case PATH_LOCAL -> by(receipt) + ": local read, " + bound(receipt) + waited(receipt);
       case PATH_QUORUM ->
           receipt.getServedBy()
-              + (question.isPut() ? ": stored by " : ": asked ")
+              + (question.isPut() ? ": stored by " : ": read from ")
               + replicas(receipt)
               + ", "
               + receipt.getReplicasNeeded()
@@ -36,7 +36,7 @@ final class ReceiptLine {
   private static String bound(Receipt receipt) {
     return receipt.hasStalenessBoundMillis()
         ? "at most %,d ms stale".formatted(receipt.getStalenessBoundMillis())
-        : "no bound known";
+        : "staleness unknown";
   }
 
   /** Describes the time spent waiting to apply the log entries that the session has seen. */
@@ -48,6 +48,6 @@ final class ReceiptLine {
   private static String kept(Receipt receipt) {
     return receipt.getHintedCount() == 0
         ? ""
-        : ", kept for " + String.join(" ", receipt.getHintedList());
+        : ", hint stored for " + String.join(" ", receipt.getHintedList());
   }
 }

@@ -41,11 +41,11 @@ record Seen(
         2,
         "bite",
         open.isEmpty()
-            ? "%s are silent: no canary came later than %s after the cut"
+            ? "%s are cut: no canary arrived later than %s after the cut"
                 .formatted(names(links), Observation.millis(took))
-            : "canaries go on to arrive on " + names(open),
+            : "canaries still arrive on " + names(open),
         open.isEmpty(),
-        "the links %s were to be cut, but canaries go on to arrive on %s"
+        "the links %s should have been cut, but canaries still arrive on %s"
             .formatted(names(links), names(open)),
         Map.of("links", names(links), "open", names(open), "last_canary_millis", took.toMillis()));
   }
@@ -56,11 +56,12 @@ record Seen(
         3,
         "healing",
         silent.isEmpty()
-            ? "%s have healed: a canary arrived on each %s after the healing"
+            ? "%s have healed: a canary arrived on each within %s"
                 .formatted(names(links), Observation.millis(took))
             : "no canary arrives on " + names(silent),
         silent.isEmpty(),
-        "the links %s were to heal within %s".formatted(names(silent), Observation.millis(took)),
+        "the links %s should have healed within %s"
+            .formatted(names(silent), Observation.millis(took)),
         Map.of("links", names(links), "silent", names(silent), "millis", took.toMillis()));
   }
 
@@ -81,11 +82,12 @@ record Seen(
         2,
         "successor",
         put.isServed()
-            ? "%s serves a STRONG put after %s, as leader of term %d (before: %s)"
+            ? "%s serves a STRONG put after %s, as leader of term %d (previous leader: %s)"
                 .formatted(by, after, term, before)
-            : "nobody has served a STRONG put after " + after,
+            : "no node has served a STRONG put after " + after,
         put.isServed() && !by.equals(before),
-        "another node than %s was to lead, but %s served the STRONG put".formatted(before, by),
+        "a node other than %s should have become leader, but %s served the STRONG put"
+            .formatted(before, by),
         Map.of("before", before, "leader", by, "term", term, "millis", put.took().toMillis()));
   }
 
@@ -108,7 +110,7 @@ record Seen(
         "difference",
         both,
         differ,
-        "the sides were to differ in " + both,
+        "the two sides should have differed in " + both,
         Map.of("row", here.question().key(), "here", here.shown(), "there", there.shown()));
   }
 
@@ -133,9 +135,9 @@ record Seen(
                 told.scene().beside(),
                 told.verdict().word(),
                 happened ? "happened" : "not happened",
-                found.map(row -> "'" + row + "'").orElse("not there")),
+                found.map(row -> "'" + row + "'").orElse("absent")),
         known && !(happened && told.verdict() == Verdict.REFUSED),
-        "of the put of '%s', which ended as %s, the row was not to be %s"
+        "after the put of '%s', which ended as %s, the row should not be %s"
             .formatted(value, told.verdict().word(), found.orElse("missing")),
         Map.of("told", told.verdict().word(), "happened", happened));
   }
@@ -145,10 +147,10 @@ record Seen(
     return of(
         3,
         "equality",
-        "the replicas on all nodes are %s %s after the healing (digests compared)"
+        "the replicas on all nodes are %s %s after the partition healed (digests compared)"
             .formatted(equal ? "equal" : "not equal", Observation.millis(took)),
         equal,
-        "the replicas were to become equal within " + Observation.millis(took),
+        "the replicas should have converged within " + Observation.millis(took),
         Map.of("equal", equal, "millis", took.toMillis()));
   }
 
@@ -159,7 +161,7 @@ record Seen(
         "report card",
         "the run is %s; its report: %s".formatted(verdict, report),
         verdict.equals("VALID"),
-        "the run was to be VALID, but is %s: %s".formatted(verdict, reason),
+        "the run should have been VALID, but is %s: %s".formatted(verdict, reason),
         Map.of("verdict", verdict, "reason", reason, "report", report));
   }
 

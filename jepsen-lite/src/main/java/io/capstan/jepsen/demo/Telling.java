@@ -49,7 +49,7 @@ final class Telling {
     observations.add(seen);
     double seconds = (ticker.nanos() - begun) / 1e9;
     note(String.format(Locale.ROOT, "%6.1f s  %s", seconds, seen.line()));
-    seen.contradiction().ifPresent(what -> note("          DID NOT HAPPEN: " + what));
+    seen.contradiction().ifPresent(what -> note("          UNEXPECTED: " + what));
     if (json) {
       Json.print(terminal.out(), fields -> writeTo(fields, seen, seconds));
       terminal.out().flush();
@@ -93,7 +93,7 @@ final class Telling {
     if (json) {
       Json.print(terminal.out(), fields -> writeTo(fields, summary()));
     }
-    missing.forEach(what -> terminal.say("kv: did not happen: " + what));
+    missing.forEach(what -> terminal.say("kv: unexpected result: " + what));
     return missing.isEmpty() ? Exit.OK : Exit.REFUSED;
   }
 

@@ -52,7 +52,8 @@ final class Tour implements AutoCloseable {
     this.telling = telling;
     this.cutting = cutting;
     Await.system()
-        .until(() -> "a leader", SERVICE_MAX, () -> cluster.target().leader().isPresent());
+        .until(
+            () -> "a leader is elected", SERVICE_MAX, () -> cluster.target().leader().isPresent());
     this.leader = cluster.target().leader().orElseThrow();
     this.others = cluster.nodes();
     others.remove(leader);
@@ -73,7 +74,7 @@ final class Tour implements AutoCloseable {
   }
 
   private void together() {
-    telling.begin(1, "All nodes reach each other; %s leads".formatted(leader));
+    telling.begin(1, "All nodes are connected; %s is the leader".formatted(leader));
     ask(there, Stage.TOGETHER, Question.STRONG_PUT::equals);
     // second, so its session sees the other put
     ask(here, Stage.TOGETHER, Question.STRONG_PUT::equals);
@@ -84,7 +85,9 @@ final class Tour implements AutoCloseable {
   private void apart() {
     String sides = "%s | %s".formatted(leader, String.join(" ", others));
     String done =
-        cutting ? "The leader is cut off from the others, both ways: " : "No link is cut: ";
+        cutting
+            ? "The leader is cut off from the others, in both directions: "
+            : "No link is cut: ";
     telling.begin(2, done + sides);
     if (cutting) {
       cut.inject();

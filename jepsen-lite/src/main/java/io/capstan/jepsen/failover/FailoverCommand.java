@@ -19,21 +19,20 @@ import picocli.CommandLine.Option;
 @Command(
     name = "failover",
     description =
-        "Measures how long writes wait when a leader is killed, or when all nodes are restarted one"
-            + " after another.",
+        "Measures how long writes wait when the leader is killed, or during a rolling restart.",
     exitCodeListHeading = "%nExit codes:%n",
     exitCodeList = {
-      "0:every write was answered",
+      "0:every write succeeded",
       "1:a write failed",
-      "2:the command line is wrong",
-      "5:the cluster does not serve",
+      "2:invalid command line",
+      "5:the cluster is unavailable",
     },
     footer = {
       "%nExamples:",
-      "  kv lab failover                 10 leaders are killed, in about two minutes",
+      "  kv lab failover                 kill the leader 10 times, in about two minutes",
       "  kv lab failover --kills 50 --json",
-      "  kv lab failover --rolling       each node is stopped with SIGTERM and started again",
-      "%nIt starts three nodes on this machine, and puts 100 rows a second into a STRONG keyspace."
+      "  kv lab failover --rolling       stop each node with SIGTERM and restart it",
+      "%nStarts three local nodes and writes 100 rows per second to a STRONG keyspace."
     })
 public final class FailoverCommand implements Callable<Integer> {
   private static final int KILLS_MAX = 10_000;
@@ -42,19 +41,17 @@ public final class FailoverCommand implements Callable<Integer> {
       names = "--kills",
       paramLabel = "N",
       defaultValue = "10",
-      description = "How many leaders are killed: ${DEFAULT-VALUE}.")
+      description = "Number of times to kill the leader. Default: ${DEFAULT-VALUE}.")
   private int kills;
 
-  @Option(
-      names = "--rolling",
-      description = "Restarts all nodes one after another instead, with SIGTERM.")
+  @Option(names = "--rolling", description = "Performs a rolling restart with SIGTERM instead.")
   private boolean rolling;
 
   @Option(
       names = "--warm-up",
       paramLabel = "N",
       defaultValue = "20",
-      description = "Seconds of writes before: ${DEFAULT-VALUE}.")
+      description = "Seconds of writes before measuring. Default: ${DEFAULT-VALUE}.")
   private int warmUp;
 
   @Option(names = "--json", description = "Prints one JSON object.")
@@ -70,7 +67,7 @@ public final class FailoverCommand implements Callable<Integer> {
   public Integer call() throws IOException {
     requireRange("--kills", kills, 1, KILLS_MAX);
     requireRange("--warm-up", warmUp, 0, 3600);
-    terminal.say("three nodes start, and are written to for %d s".formatted(warmUp));
+    terminal.say("starting three nodes and warming up for %d s".formatted(warmUp));
     try (WrittenCluster cluster = WrittenCluster.start(Duration.ofSeconds(warmUp))) {
       return rolling ? restartAll(cluster) : killLeaders(cluster);
     }
@@ -95,7 +92,7 @@ public final class FailoverCommand implements Callable<Integer> {
       slowest.add(outage.slowestNanos());
       failed += outage.failed();
       terminal.say(
-          "kill %d of %d, %s: first answer after %s ms, slowest write %s ms"
+          "kill %d of %d, %s: first response after %s ms, slowest write %s ms"
               .formatted(
                   kill,
                   kills,

@@ -96,7 +96,7 @@ final class WrittenCluster implements AutoCloseable {
     long before = ticker.nanos();
     node.kill();
     long gone = ticker.nanos();
-    await.until(() -> "no write is answered", ANSWER_MAX, () -> firstAnswer(gone).isPresent());
+    await.until(() -> "a write is acknowledged", ANSWER_MAX, () -> firstAnswer(gone).isPresent());
     long first = firstAnswer(gone).orElseThrow();
     pause(SETTLING);
     List<Write> met = writes.since(before);

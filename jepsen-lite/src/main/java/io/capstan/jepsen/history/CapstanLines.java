@@ -54,9 +54,9 @@ final class CapstanLines {
       require(FIELDS.contains(name), number, json, "unknown field \"" + name + "\"");
       JsonToken token = json.nextToken();
       boolean plain = token.isScalarValue() && token != JsonToken.VALUE_NULL;
-      require(plain, number, json, "\"" + name + "\" is no text or number");
+      require(plain, number, json, "\"" + name + "\" is not a string or number");
       boolean first = fields.put(name, json.getText()) == null;
-      require(first, number, json, "\"" + name + "\" stands twice");
+      require(first, number, json, "\"" + name + "\" appears twice");
     }
     require(json.nextToken() == null, number, json, "more than one object");
     return fields;
@@ -96,7 +96,7 @@ final class CapstanLines {
           return type;
         }
       }
-      throw refusal("type \"" + word + "\" is none of invoke, ok, fail, info");
+      throw refusal("type \"" + word + "\" is not one of invoke, ok, fail, info");
     }
 
     private String field(String name) {

@@ -65,7 +65,7 @@ public record Event(
   /** Returns a completion event for this invocation. */
   public Event end(Type type, long nanos, @Nullable String value) {
     if (type == Type.INVOKE) {
-      throw new IllegalArgumentException("an end is OK, FAIL or INFO");
+      throw new IllegalArgumentException("a completion must be OK, FAIL or INFO");
     }
     return new Event(type, process, nanos, node, level, operation, key, value);
   }

@@ -73,7 +73,7 @@ public record History(List<Event> events, List<Position> positions, long clockSl
 
     private void begin(int place, Event event) {
       if (!open.add(event.process())) {
-        throw refusal(place, "process " + event.process() + " has a request open already");
+        throw refusal(place, "process " + event.process() + " already has a request in flight");
       }
       latest.put(event.process(), operations.size());
       operations.add(Operation.open(event, place));
@@ -83,7 +83,8 @@ public record History(List<Event> events, List<Position> positions, long clockSl
       Integer index = latest.get(event.process());
       open.remove(event.process());
       if (index == null || operations.get(index).finish() != Operation.NEVER) {
-        throw refusal(place, "process " + event.process() + " ends what it did not begin");
+        throw refusal(
+            place, "process " + event.process() + " has a completion without an invocation");
       }
       operations.set(index, operations.get(index).ended(event, place));
     }

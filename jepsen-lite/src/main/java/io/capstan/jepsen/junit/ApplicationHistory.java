@@ -78,7 +78,7 @@ public final class ApplicationHistory {
    * and the new value. The result of {@code cas} is whether the expected value matched.
    */
   public static ApplicationHistory ofRegisters() {
-    return new ApplicationHistory("cas-register", "it holds what was written last");
+    return new ApplicationHistory("cas-register", "a register must hold the last value written");
   }
 
   /**
@@ -86,7 +86,7 @@ public final class ApplicationHistory {
    * {@code add} with a number, and {@code increment} with a number, whose result is the new value.
    */
   public static ApplicationHistory ofCounters() {
-    return new ApplicationHistory("counter", "it is the sum of all that was added");
+    return new ApplicationHistory("counter", "a counter must equal the sum of all additions");
   }
 
   /**
@@ -94,7 +94,7 @@ public final class ApplicationHistory {
    * {@code add} with an element, and {@code read}, whose result is a collection of all elements.
    */
   public static ApplicationHistory ofSets() {
-    return new ApplicationHistory("set", "it has all that was added, and nothing else");
+    return new ApplicationHistory("set", "a set must contain exactly the added elements");
   }
 
   /**
@@ -102,7 +102,7 @@ public final class ApplicationHistory {
    * acquire} and {@code release}. Record a rejected operation with {@link Attempt#fail}.
    */
   public static ApplicationHistory ofMutexes() {
-    return new ApplicationHistory("mutex", "only one can hold it at a time");
+    return new ApplicationHistory("mutex", "a mutex must have at most one holder at a time");
   }
 
   /** Records the start of an operation without an argument. Call it just before the operation. */
@@ -164,7 +164,7 @@ public final class ApplicationHistory {
      */
     public void ok() {
       if (READS.contains(asked.operation())) {
-        throw new IllegalStateException("a read has an answer: use ok(answer)");
+        throw new IllegalStateException("a read must have a result: use ok(answer)");
       }
       end(Event.Type.OK, null);
     }
@@ -198,7 +198,7 @@ public final class ApplicationHistory {
 
     private void end(Event.Type type, @Nullable String answer) {
       if (ended) {
-        throw new IllegalStateException("the attempt has ended already: " + asked);
+        throw new IllegalStateException("the attempt has already ended: " + asked);
       }
       ended = true;
       var unused = recorder.end(asked, type, answer);
@@ -231,7 +231,7 @@ public final class ApplicationHistory {
     List<Event> events = recorder.events();
     if (events.stream().noneMatch(ApplicationHistory::tells)) {
       return new Verdict(
-          Verdict.Kind.UNKNOWN, "no answer says what there was, so there is nothing to judge");
+          Verdict.Kind.UNKNOWN, "no operation observed any state, so there is nothing to check");
     }
     History history = History.recorded(events);
     Bounds bounds =

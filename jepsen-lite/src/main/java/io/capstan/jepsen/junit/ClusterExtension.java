@@ -96,8 +96,8 @@ final class ClusterExtension
     TestCluster present = find(context);
     if (present == null) {
       throw new ParameterResolutionException(
-          "with freshForEachTest, only tests and what is called before or after each of them can"
-              + " have a FaultyCluster");
+          "with freshForEachTest, a FaultyCluster parameter is available only in tests and in"
+              + " @BeforeEach and @AfterEach methods");
     }
     return present.cluster();
   }

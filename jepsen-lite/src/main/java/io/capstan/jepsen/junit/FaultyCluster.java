@@ -140,7 +140,7 @@ public final class FaultyCluster implements AutoCloseable {
   public String leader(String keyspace) {
     if (view().isEventual(keyspace)) {
       throw new IllegalArgumentException(
-          keyspace + " is an EVENTUAL keyspace: all its replicas are equal, and none leads");
+          keyspace + " is an EVENTUAL keyspace, which has no leader");
     }
     List<String> found = new ArrayList<>();
     await(

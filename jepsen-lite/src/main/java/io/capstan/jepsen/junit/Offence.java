@@ -42,7 +42,7 @@ record Offence(History history, Spec<?> model, String rule, Bounds bounds) {
     List<Operation> shown = smallest.size() <= SHOWN_MAX ? smallest : witness.conflict();
     return new Verdict(
         Verdict.Kind.INVALID,
-        "\"%s\": %s. No order of these operations explains what they were told:\n%s"
+        "\"%s\": %s. No order of these operations explains their results:\n%s"
             .formatted(
                 invalid.key(), rule, shown.stream().map(Offence::line).collect(joining("\n"))));
   }

@@ -24,7 +24,7 @@ final class RecordedValue {
       return null;
     } else if (value.getClass().isArray()) {
       throw new IllegalArgumentException(
-          "an array cannot be recorded: values are compared by their texts; give a String");
+          "an array cannot be recorded: values are compared by toString(); pass a String");
     }
     String text = value.toString();
     return text.startsWith("[") ? new Datum.Text(text).edn() : text;

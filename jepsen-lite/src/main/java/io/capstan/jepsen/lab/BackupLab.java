@@ -38,7 +38,7 @@ final class BackupLab implements Lab {
 
   @Override
   public String description() {
-    return "writes go on while a backup is taken";
+    return "writes continue while a backup is taken";
   }
 
   @Override
@@ -123,7 +123,7 @@ final class BackupLab implements Lab {
     context
         .progress()
         .accept(
-            "%s: %,d writes, the slowest %d ms, no answer for %d ms"
+            "%s: %,d writes, max latency %d ms, longest stall %d ms"
                 .formatted(when, latencies.count(), slowest, stall));
     return new Noted(latencies.count(), stall);
   }

@@ -91,7 +91,7 @@ final class BrokenLab implements Lab {
 
   @Override
   public String description() {
-    return "Capstan broken on purpose is found out, in %d ways in turn".formatted(MODES.size());
+    return "the harness detects each of %d injected bugs".formatted(MODES.size());
   }
 
   @Override
@@ -180,7 +180,7 @@ final class BrokenLab implements Lab {
           long found = seeds.stream().filter(BrokenLab::foundInTime).count();
           if (found < seeds.size() - seeds.size() / 10) {
             objections.add(
-                "%s found within %d s by %d of %d"
+                "%s detected within %d s by %d of %d seeds"
                     .formatted(mode, FOUND_WITHIN.toSeconds(), found, seeds.size()));
           }
         });

@@ -33,7 +33,7 @@ record Bulk(int inFlight, Duration limit) {
     loop.stop();
     if (!inTime || loop.finalFailure().isPresent()) {
       throw new IllegalStateException(
-          "the rows are not written within %s; failures: %s".formatted(limit, tally.failures()));
+          "bulk load did not complete within %s; failures: %s".formatted(limit, tally.failures()));
     }
   }
 

@@ -28,14 +28,14 @@ record Canary(Sides sides, LabCluster cluster, ProxyNetwork network) {
   /** Checks that the majority side cannot see the row. Call before the partition heals. */
   void requireCutOff() {
     if (isSeenByLargerSide()) {
-      throw new IllegalStateException("the partition has let a write through");
+      throw new IllegalStateException("a write crossed the partition");
     }
   }
 
   /** Checks that the majority side sees the row. Call after the replicas have converged. */
   void requireArrived() {
     if (!isSeenByLargerSide()) {
-      throw new IllegalStateException("a write of the smaller side is lost");
+      throw new IllegalStateException("a write on the minority side was lost");
     }
   }
 

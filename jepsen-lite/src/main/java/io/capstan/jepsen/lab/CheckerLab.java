@@ -68,7 +68,7 @@ final class CheckerLab implements Lab {
 
   @Override
   public String description() {
-    return "zones, search and trying every order agree on random histories, right and spoilt";
+    return "the zone, search and brute-force checkers agree on valid and mutated histories";
   }
 
   @Override

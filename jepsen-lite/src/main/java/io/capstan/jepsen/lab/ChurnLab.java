@@ -28,7 +28,7 @@ final class ChurnLab extends JudgedLab {
 
   @Override
   public String description() {
-    return "what Capstan promises holds while nodes come, go and change";
+    return "Capstan's guarantees hold during membership changes";
   }
 
   @Override

@@ -49,13 +49,13 @@ final class Commit {
       throw refusal(checkout, String.valueOf(e.getMessage()));
     } catch (InterruptedException e) {
       Thread.currentThread().interrupt();
-      throw new IllegalStateException("interrupted while asking git", e);
+      throw new IllegalStateException("interrupted while waiting for git", e);
     }
   }
 
   private static CommandFailed refusal(Path checkout, String problem) {
     return CommandFailed.usage(
-        "cannot tell the commit of " + checkout + ": " + problem.replace('\n', ' '),
-        "results name the commit; make git work there");
+        "cannot determine the commit of " + checkout + ": " + problem.replace('\n', ' '),
+        "results record the commit; make sure that git works in that directory");
   }
 }

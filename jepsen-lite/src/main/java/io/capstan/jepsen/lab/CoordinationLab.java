@@ -25,7 +25,7 @@ final class CoordinationLab extends JudgedLab {
 
   @Override
   public String description() {
-    return "watches, locks and leases keep their promises under faults";
+    return "watches, locks and leases keep their guarantees under faults";
   }
 
   @Override

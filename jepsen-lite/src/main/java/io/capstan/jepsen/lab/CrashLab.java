@@ -29,7 +29,7 @@ final class CrashLab implements Lab {
 
   @Override
   public String description() {
-    return "nodes killed while logs are purged and shards copied lose nothing";
+    return "killing nodes during log purges and snapshot transfers loses no writes";
   }
 
   @Override

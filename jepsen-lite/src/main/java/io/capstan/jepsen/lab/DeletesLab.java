@@ -34,7 +34,7 @@ final class DeletesLab implements Lab {
 
   @Override
   public String description() {
-    return "deleted EVENTUAL rows stay deleted and are purged, whatever befalls the nodes";
+    return "deleted EVENTUAL rows stay deleted and tombstones are collected, under faults";
   }
 
   @Override
@@ -84,7 +84,7 @@ final class DeletesLab implements Lab {
     course.tell(
         clients, "%s: %s, %d ms".formatted(place.node(), mishap, place.length().toMillis()));
     mishap.happen(place);
-    course.tell(clients, place.node() + " is back");
+    course.tell(clients, place.node() + " has recovered");
   }
 
   /**
@@ -95,22 +95,22 @@ final class DeletesLab implements Lab {
       throws IOException {
     LabCluster cluster = restored.cluster();
     String gets = restored.node();
-    course.tell(clients, "the clients have ended");
+    course.tell(clients, "the clients have stopped");
     readAllOnceSame(cluster, clients);
-    course.tell(clients, "all replicas are the same");
+    course.tell(clients, "all replicas have converged");
 
     Tombstones tombstones = new Tombstones(cluster);
     long begun = Ticker.system().nanos();
     boolean purged = tombstones.awaitGone(PURGED_WITHIN);
     double seconds = (Ticker.system().nanos() - begun) / 1e9;
     long rows = tombstones.purged();
-    course.tell(clients, "%d deleted rows are left".formatted(tombstones.left()));
+    course.tell(clients, "%d tombstones remain".formatted(tombstones.left()));
 
     cluster.nodes().node(gets).kill();
     restored.putCopyBack(FIRST_COPY);
     var unused = cluster.start(gets);
     readAllOnceSame(cluster, clients);
-    course.tell(clients, gets + " came back with an old copy");
+    course.tell(clients, gets + " restarted from an old copy of its data");
     Map<String, String> results = new TreeMap<>();
     results.put("purged_rows", Long.toString(rows));
     results.put("purged_after_seconds", String.format(Locale.ROOT, "%.1f", seconds));

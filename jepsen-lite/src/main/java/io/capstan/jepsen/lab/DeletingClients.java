@@ -125,7 +125,9 @@ final class DeletingClients {
       acknowledged.incrementAndGet();
       tell(key, at, value, "acknowledged");
       if (superseded) {
-        note("%s: a later row than '%s' of its only writer".formatted(key.name(), value));
+        note(
+            "%s: write of '%s' was superseded, although the key has only one writer"
+                .formatted(key.name(), value));
       }
     } catch (CapstanException e) {
       if (!e.failure().definite()) {

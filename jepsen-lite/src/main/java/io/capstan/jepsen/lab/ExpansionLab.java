@@ -59,7 +59,7 @@ final class ExpansionLab implements Lab {
 
   @Override
   public String description() {
-    return "members change at half of the highest load: what clients notice";
+    return "impact of membership changes on clients at half of the maximum throughput";
   }
 
   @Override
@@ -210,7 +210,7 @@ final class ExpansionLab implements Lab {
     filling.start();
     boolean filled = filling.awaitIdle(Duration.ofMinutes(10).toMillis());
     if (!filled) {
-      throw new IllegalStateException("the rows are not written within ten minutes");
+      throw new IllegalStateException("initial load did not complete within 10 minutes");
     }
   }
 
@@ -272,14 +272,14 @@ final class ExpansionLab implements Lab {
     context
         .progress()
         .accept(
-            "%s: p99 %s ms, longest %s ms, %,d requests"
+            "%s: p99 %s ms, max %s ms, %,d requests"
                 .formatted(when, rounded(p99), rounded(max), latencies.count()));
   }
 
   private static void noteRate(
       String nodes, double rate, Map<String, String> results, LabContext context) {
     results.put("highest_rate_of_" + nodes, rounded(rate));
-    context.progress().accept(nodes + " nodes: " + rounded(rate) + " requests a second at most");
+    context.progress().accept(nodes + " nodes: " + rounded(rate) + " requests per second at most");
   }
 
   private static String rounded(double number) {

@@ -60,7 +60,7 @@ final class HonestLab extends JudgedLab {
 
   @Override
   public String description() {
-    return "Capstan under faults keeps what it promises";
+    return "Capstan's guarantees hold under faults";
   }
 
   @Override

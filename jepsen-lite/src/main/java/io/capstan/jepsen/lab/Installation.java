@@ -46,8 +46,8 @@ record Installation(Path lib) {
     Path launcher = checkout().orElseGet(() -> lib.resolveSibling("")).resolve(LAUNCHER);
     if (!Files.isExecutable(launcher)) {
       throw CommandFailed.usage(
-          "cannot start " + launcher + ", which is no program",
-          "run kv from a checkout or an unpacked distribution, or give --foreground");
+          "cannot start " + launcher + ": not an executable file",
+          "run kv from a checkout or an unpacked distribution, or use --foreground");
     }
     return launcher;
   }

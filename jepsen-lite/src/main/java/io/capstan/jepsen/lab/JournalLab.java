@@ -86,7 +86,7 @@ final class JournalLab implements Lab {
 
   @Override
   public String description() {
-    return "under faults, each write that loses is in a journal of conflicts or counted as evicted";
+    return "under faults, every overwritten write is in a conflict journal or counted as evicted";
   }
 
   @Override
@@ -110,9 +110,9 @@ final class JournalLab implements Lab {
                 context.directory(), name(), Sides.NODES.size(), plan.settings(), network)) {
       Journals journals = new Journals(cluster);
       journals.begin(plan.journal() == Journal.SMALL ? SMALL_JOURNAL : Limits.CONFLICTS_MAX);
-      context.progress().accept("the clients begin: " + new TreeMap<>(plan.described()));
+      context.progress().accept("starting clients: " + new TreeMap<>(plan.described()));
       long leastServed = write(plan, cluster, network, journals, acknowledged);
-      context.progress().accept("%,d writes are acknowledged".formatted(acknowledged.size()));
+      context.progress().accept("%,d writes acknowledged".formatted(acknowledged.size()));
       Canary canary = new Canary(plan.sides(), cluster, network);
       canary.requireCutOff();
       network.heal();
@@ -178,7 +178,7 @@ final class JournalLab implements Lab {
     context
         .progress()
         .accept(
-            "%,d writes have lost; %,d are in no journal, and %,d evictions are counted"
+            "%,d writes lost a conflict; %,d are not in any journal; %,d evictions counted"
                 .formatted(losers.count(), losers.missing().size(), losers.evicted()));
     Losers.Verdict verdict = losers.verdict(plan.journal());
     if (verdict == Losers.Verdict.LOST) {

@@ -38,7 +38,7 @@ final class Journals {
     Admin admin = cluster.client().admin();
     var unused =
         Retried.get(
-            "the journal is on",
+            "the conflict journal is enabled",
             () -> admin.alterKeyspace(request.build()).toCompletableFuture().join());
     var unusedToo = journalled(); // a node refuses to list until it knows of the journal
   }

@@ -69,7 +69,7 @@ abstract class JudgedLab implements Lab {
     long unknown = lines.stream().filter(line -> line.outcome().verdict().equals(word)).count();
     long allowed = Math.max(1, lines.size() / SEEDS_PER_UNKNOWN);
     if (unknown > allowed) {
-      objections.add("%d unknown, more than %d".formatted(unknown, allowed));
+      objections.add("%d seeds unknown, at most %d allowed".formatted(unknown, allowed));
     }
     return objections;
   }

@@ -63,7 +63,7 @@ final class KnownKey {
     if (possible.contains(read)) {
       return Optional.empty();
     }
-    String how = deleted.contains(read) && !read.equals(NONE) ? "is back" : "is there";
+    String how = deleted.contains(read) && !read.equals(NONE) ? "reappeared" : "was read";
     return Optional.of("%s: '%s' %s instead of %s".formatted(name, read, how, possible));
   }
 

@@ -83,7 +83,7 @@ final class LabCluster implements AutoCloseable {
    * @throws IllegalStateException on timeout
    */
   void awaitEqual() {
-    var unused = Await.system().until(() -> "the replicas differ", EQUAL_WITHIN, this::areEqual);
+    var unused = Await.system().until(() -> "all replicas are equal", EQUAL_WITHIN, this::areEqual);
   }
 
   private boolean areEqual() {

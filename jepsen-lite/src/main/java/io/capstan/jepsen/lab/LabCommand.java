@@ -22,23 +22,22 @@ import picocli.CommandLine.Parameters;
 /** The {@code kv lab} command, which lists the labs or runs one. */
 @Command(
     name = "lab",
-    description =
-        "Runs what takes long, seed by seed, detached from this terminal; lists the labs.",
+    description = "Runs a long test in the background, seed by seed, or lists the available labs.",
     exitCodeListHeading = "%nExit codes:%n",
     exitCodeList = {
-      "0:all was as expected; detached: it has begun",
-      "1:more seeds than the lab allows were not as expected, or one took too long",
-      "2:the command line or a file is wrong",
-      "5:another lab writes to the same results, or it did not begin",
+      "0:all seeds had the expected outcome, or the background run started",
+      "1:more seeds failed than the lab allows, or a seed timed out",
+      "2:invalid command line or file",
+      "5:another lab is writing to the same results file, or the run did not start",
     },
     footer = {
       "%nExamples:",
-      "  kv lab                              the labs",
-      "  kv lab checker --seeds 1..20        20 seeds, detached; a line each in lab-results",
+      "  kv lab                              list the labs",
+      "  kv lab checker --seeds 1..20        20 seeds in the background, saved in lab-results",
       "  kv lab status",
-      "  kv lab stop checker                 the seed under way is lost",
+      "  kv lab stop checker                 discards the seed in progress",
       "  kv lab checker --seeds 1..20 --resume",
-      "  kv lab checker --short              one seed here, within 3 minutes; no line is kept"
+      "  kv lab checker --short              one seed in at most 3 minutes; not saved"
     })
 final class LabCommand implements Callable<Integer> {
   static final int UNEXPECTED_EXIT = 1;
@@ -47,39 +46,50 @@ final class LabCommand implements Callable<Integer> {
   private final Labs labs;
   private final Installation installation;
 
-  @Parameters(arity = "0..1", paramLabel = "NAME", description = "The lab; without it: a list.")
+  @Parameters(
+      arity = "0..1",
+      paramLabel = "NAME",
+      description = "The lab to run. Omit to list the labs.")
   private @Nullable String name;
 
   @Option(
       names = "--seeds",
       paramLabel = "A..B",
-      description = "From seed A to seed B; without it what the list says.")
+      description = "Runs seeds A to B. Default: the range shown in the list of labs.")
   private @Nullable String seeds;
 
   @Option(
       names = "--resume",
-      description = "Leaves out the seeds that have a line of this commit in the results.")
+      description = "Skips seeds that already have a result for this commit.")
   private boolean resume;
 
-  @Option(names = "--foreground", description = "Runs here, and ends when it is done.")
+  @Option(names = "--foreground", description = "Runs in the foreground until done.")
   private boolean foreground;
 
-  @Option(names = "--short", description = "Runs one seed here, briefly, and keeps no line of it.")
+  @Option(
+      names = "--short",
+      description = "Runs one shortened seed in the foreground without saving the result.")
   private boolean brief;
 
   @Option(
       names = "--seed",
       paramLabel = "N",
-      description = "The seed of --short; without it the clock gives one.")
+      description = "The seed for --short. Default: derived from the clock.")
   private @Nullable Long seed;
 
-  @Option(names = "--json", description = "Prints JSON objects, one a line.")
+  @Option(names = "--json", description = "Prints one JSON object per line.")
   private boolean json;
 
-  @Option(names = "--work", hidden = true, description = "Where a detached run has its files.")
+  @Option(
+      names = "--work",
+      hidden = true,
+      description = "The working directory of a background run.")
   private @Nullable Path work;
 
-  @Option(names = "--commit", hidden = true, description = "What a detached run is a copy of.")
+  @Option(
+      names = "--commit",
+      hidden = true,
+      description = "The commit that a background run was copied from.")
   private @Nullable String commit;
 
   @Mixin private ResultsFlag results = new ResultsFlag();
@@ -122,18 +132,19 @@ final class LabCommand implements Callable<Integer> {
   private void requireSense() {
     boolean many = seeds != null || resume || foreground || results.isGiven();
     if (name == null && (many || brief || seed != null)) {
-      throw refusal("which lab?", "name one; see: kv lab");
+      throw refusal("no lab specified", "specify a lab; see: kv lab");
     }
     if (brief && many) {
       throw refusal(
-          "--short is one seed here, and keeps no line",
-          "leave out --seeds, --resume, --foreground and --results");
+          "--short runs one seed in the foreground and does not save the result",
+          "omit --seeds, --resume, --foreground and --results");
     }
     if (seed != null && !brief) {
-      throw refusal("--seed is for --short", "for one seed write --seeds " + seed + ".." + seed);
+      throw refusal(
+          "--seed requires --short", "to run one full seed, use --seeds " + seed + ".." + seed);
     }
     if (seed != null && seed < 0) {
-      throw refusal("seed " + seed + " is below 0", "give one from 0 on");
+      throw refusal("seed " + seed + " is negative", "use a seed of 0 or more");
     }
   }
 
@@ -176,7 +187,7 @@ final class LabCommand implements Callable<Integer> {
           });
       return;
     }
-    terminal.out().printf("%s runs as process %d, seeds %s%n", lab.name(), pid, chosen);
+    terminal.out().printf("%s is running as process %d, seeds %s%n", lab.name(), pid, chosen);
     terminal.out().printf("results  %s%n", files.results());
     terminal.out().printf("log      %s%n", files.log());
     String where = results.isGiven() ? " --results " + files.results() : "";

@@ -34,8 +34,8 @@ record LabFiles(String lab, Path results, Path work) {
             .orElseThrow(
                 () ->
                     CommandFailed.usage(
-                        "this kv is no checkout's, so that there is no lab-results to write to",
-                        "name a file: --results FILE"));
+                        "kv is not running from a checkout, so there is no lab-results directory",
+                        "specify a file with --results FILE"));
     Path results = root.resolve("lab-results").resolve(lab + ".jsonl");
     return new LabFiles(lab, results, root.resolve("target").resolve("lab"));
   }

@@ -47,18 +47,18 @@ record LabProcess(LabFiles files, Await await, Map<String, String> environment) 
   long start(Installation installation, Seeds seeds, boolean resume, String commit) {
     if (ResultsFile.isOpen(files.results())) {
       throw CommandFailed.unavailable(
-          "a lab writes to " + files.results() + " already" + who(),
-          "see: kv lab status   (kv lab stop " + files.lab() + " ends it)");
+          "a lab is writing to " + files.results() + " already" + who(),
+          "see: kv lab status   (kv lab stop " + files.lab() + " stops it)");
     }
     List<String> command = new ArrayList<>(Detacher.find(environment));
     command.add(installation.copyTo(files.copy()).launcher().toString());
     command.addAll(words(files, seeds, resume, commit));
     Process process = launch(command);
-    await.until(() -> "the lab begins", START_MAX, () -> begun(process) || !process.isAlive());
+    await.until(() -> "the lab has started", START_MAX, () -> begun(process) || !process.isAlive());
     if (!begun(process)) {
       throw CommandFailed.unavailable(
-          "the lab ended at once, with exit code " + process.exitValue(),
-          "its log says why: " + files.log());
+          "the lab exited immediately with exit code " + process.exitValue(),
+          "see its log: " + files.log());
     }
     return process.pid();
   }
@@ -104,7 +104,7 @@ record LabProcess(LabFiles files, Await await, Map<String, String> environment) 
     List<ProcessHandle> started = lab.descendants().toList();
     lab.destroy();
     try {
-      await.until(() -> "the lab ends", END_MAX, () -> !ResultsFile.isOpen(files.results()));
+      await.until(() -> "the lab has stopped", END_MAX, () -> !ResultsFile.isOpen(files.results()));
     } catch (IllegalStateException tooLong) {
       lab.destroyForcibly();
     }

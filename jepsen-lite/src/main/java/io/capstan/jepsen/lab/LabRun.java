@@ -30,7 +30,9 @@ record LabRun(Attempt attempt, LabFiles files, Terminal terminal, boolean json) 
       state.write(files.state());
       Map<Long, ResultLine> done = state.done(files.lab(), before);
       warnOfDirt(done);
-      say("%s, seeds %s of %s, %d done before".formatted(lab(), seeds, commit(), done.size()));
+      say(
+          "%s, seeds %s at commit %s, %d already done"
+              .formatted(lab(), seeds, commit(), done.size()));
       seeds.each().filter(seed -> !done.containsKey(seed)).forEach(seed -> run(seed, results));
       return finish(state.done(files.lab(), results.lines()));
     } catch (IOException e) {
@@ -48,7 +50,8 @@ record LabRun(Attempt attempt, LabFiles files, Terminal terminal, boolean json) 
 
   private void warnOfDirt(Map<Long, ResultLine> done) {
     if (commit().endsWith(Commit.DIRTY) && !done.isEmpty()) {
-      terminal.warn("the lines of " + commit() + " may be of other changes than those here now");
+      terminal.warn(
+          "the existing results for " + commit() + " may come from different uncommitted changes");
     }
   }
 
@@ -77,7 +80,7 @@ record LabRun(Attempt attempt, LabFiles files, Terminal terminal, boolean json) 
       say(line.summary());
     }
     if (attempt.lab().keepsFiles(line)) {
-      say("    it left its files in " + directory);
+      say("    files kept in " + directory);
     }
   }
 

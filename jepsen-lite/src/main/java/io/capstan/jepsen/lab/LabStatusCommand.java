@@ -16,12 +16,12 @@ import picocli.CommandLine.Parameters;
 /** The {@code kv lab status} command, which shows the progress of each lab's latest run. */
 @Command(
     name = "status",
-    description = "Shows how far the latest run of each lab is.",
+    description = "Shows the progress of the latest run of each lab.",
     exitCodeListHeading = "%nExit codes:%n",
     exitCodeList = {
-      "0:all that is done is well, and every run goes on or is finished",
-      "1:something is to be said against a lab's seeds, or a run ended early",
-      "2:the command line or a file is wrong",
+      "0:no lab has failed so far, and every run is in progress or finished",
+      "1:a lab has failed, or a run ended early",
+      "2:invalid command line or file",
     },
     footer = {"%nExamples:", "  kv lab status", "  kv lab status checker --json"})
 final class LabStatusCommand implements Callable<Integer> {
@@ -31,10 +31,10 @@ final class LabStatusCommand implements Callable<Integer> {
   private final Labs labs;
   private final Installation installation;
 
-  @Parameters(arity = "0..1", paramLabel = "NAME", description = "The lab; without it: all.")
+  @Parameters(arity = "0..1", paramLabel = "NAME", description = "The lab to show. Default: all.")
   private @Nullable String name;
 
-  @Option(names = "--json", description = "Prints one JSON object a lab.")
+  @Option(names = "--json", description = "Prints one JSON object per lab.")
   private boolean json;
 
   @Mixin private ResultsFlag results = new ResultsFlag();
@@ -56,7 +56,7 @@ final class LabStatusCommand implements Callable<Integer> {
     if (json) {
       standings.forEach(standing -> Json.print(terminal.out(), standing::write));
     } else if (standings.isEmpty()) {
-      terminal.out().println("no run has left its files here");
+      terminal.out().println("no runs found");
     } else {
       print(standings);
     }

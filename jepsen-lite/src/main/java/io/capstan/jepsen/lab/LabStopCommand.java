@@ -14,9 +14,9 @@ import picocli.CommandLine.Parameters;
 /** The {@code kv lab stop} command, which stops a run. */
 @Command(
     name = "stop",
-    description = "Ends the run of a lab; the seed under way is lost, --resume does it again.",
+    description = "Stops a running lab. The seed in progress is discarded; --resume reruns it.",
     exitCodeListHeading = "%nExit codes:%n",
-    exitCodeList = {"0:it does not run", "2:the command line or a file is wrong"},
+    exitCodeList = {"0:the lab was stopped or was not running", "2:invalid command line or file"},
     footer = {"%nExamples:", "  kv lab stop checker"})
 final class LabStopCommand implements Callable<Integer> {
   private final Terminal terminal;
@@ -53,8 +53,8 @@ final class LabStopCommand implements Callable<Integer> {
           .out()
           .println(
               stopped
-                  .map(pid -> name + ": process " + pid + " is stopped")
-                  .orElse(name + " does not run"));
+                  .map(pid -> name + ": process " + pid + " stopped")
+                  .orElse(name + " is not running"));
     }
     return Exit.OK.code();
   }

@@ -19,7 +19,7 @@ import picocli.CommandLine.Parameters;
 /** The {@code kv lab table} command, which formats results as a Markdown table for the docs. */
 @Command(
     name = "table",
-    description = "Prints the newest result of each seed as a table of Markdown.",
+    description = "Prints the latest result of each seed as a Markdown table.",
     footer = {
       "%nExamples:",
       "  kv lab table broken --by mode > broken.md",
@@ -37,7 +37,7 @@ final class LabTableCommand implements Callable<Integer> {
       names = "--by",
       paramLabel = "DETAIL",
       defaultValue = "mode",
-      description = "The detail that tells rows apart: ${DEFAULT-VALUE}.")
+      description = "The result detail to group rows by. Default: ${DEFAULT-VALUE}.")
   private String by = "mode";
 
   @Mixin private ResultsFlag results = new ResultsFlag();

@@ -44,8 +44,7 @@ record Labs(List<Lab> each) {
         .filter(lab -> lab.name().equals(name))
         .findFirst()
         .orElseThrow(
-            () ->
-                CommandFailed.usage("there is no lab '" + name + "'", meant(name) + "see: kv lab"));
+            () -> CommandFailed.usage("unknown lab '" + name + "'", meant(name) + "see: kv lab"));
   }
 
   private String meant(String name) {

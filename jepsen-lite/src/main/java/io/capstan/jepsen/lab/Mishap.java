@@ -111,7 +111,7 @@ enum Mishap {
       process().pause();
       try {
         var unused =
-            Await.system().until(() -> node + " stands still", STOPS_WITHIN, process()::isPaused);
+            Await.system().until(() -> node + " is suspended", STOPS_WITHIN, process()::isPaused);
         copy(cluster.eventualRows(node), copy(name));
       } finally {
         process().resume();

@@ -30,7 +30,7 @@ final class MovesLab implements Lab {
 
   @Override
   public String description() {
-    return "replicas that move lose nothing when a node is killed meanwhile";
+    return "killing a node during a replica move loses no writes";
   }
 
   @Override
@@ -67,7 +67,7 @@ final class MovesLab implements Lab {
         context
             .progress()
             .accept(
-                "move %d of %d, from %s to %s, has ended; %s was killed meanwhile"
+                "move %d of %d, from %s to %s, completed; %s was killed during it"
                     .formatted(move + 1, moves, giver, spare, killed));
         spare = giver;
       }

@@ -63,7 +63,7 @@ final class PartitionLab implements Lab {
 
   @Override
   public String description() {
-    return "both sides of a partition serve at quorum ONE, and agree soon after it";
+    return "both sides of a partition serve at quorum ONE, and converge soon after it heals";
   }
 
   @Override
@@ -87,7 +87,7 @@ final class PartitionLab implements Lab {
     try (ProxyNetwork network = new ProxyNetwork(Randoms.system(), Ticker.system(), false);
         LabCluster cluster = start(context, repair, brief, network, results)) {
       fill(cluster, rows);
-      context.progress().accept("%,d rows are written".formatted(rows));
+      context.progress().accept("%,d rows written".formatted(rows));
       List<SideLoad> sides = cut(cluster, network, nodes, rows, brief);
       sides.forEach(side -> side.note(results, context));
       Canary canary = new Canary(nodes, cluster, network);
@@ -100,7 +100,7 @@ final class PartitionLab implements Lab {
       context
           .progress()
           .accept(
-              "all replicas are the same %s s after the cut, by %s"
+              "all replicas converged %s s after the partition healed (repair: %s)"
                   .formatted(seconds, word(repair)));
       long requests = sides.stream().mapToLong(SideLoad::requests).sum();
       boolean served = sides.stream().allMatch(side -> side.leastServed() >= SERVED_MIN);

@@ -112,7 +112,7 @@ final class RebuildLab implements Lab {
 
   @Override
   public String description() {
-    return "a node gets a million lost EVENTUAL rows back; what comparisons of replicas cost";
+    return "a node rebuilds a million lost EVENTUAL rows; cost of anti-entropy";
   }
 
   @Override
@@ -135,7 +135,7 @@ final class RebuildLab implements Lab {
       AsyncKeyspace keyspace = cluster.client().keyspaceAsync("eventual");
       Workload rows = new Workload(keyspace, size.rows(), PUT_PERCENT, VALUE_BYTES);
       write(rows, size.rows());
-      context.progress().accept("%,d rows are written".formatted(size.rows()));
+      context.progress().accept("%,d rows written".formatted(size.rows()));
       String away = "n" + (1 + Randoms.seeded(seed).nextInt(3));
       Verdict verdict = Verdict.REBUILT;
       if (!brief || seed % 2 == 1) {
@@ -189,7 +189,7 @@ final class RebuildLab implements Lab {
       context
           .progress()
           .accept(
-              "%s has its rows after %s s; %,d bytes came in %s s"
+              "%s rebuilt its rows after %s s; received %,d bytes in %s s"
                   .formatted(lost, rounded(seconds), bytes, rounded(copying)));
       cheap = bytes <= BUDGET_PER_SECOND * (copying + BUDGET_SLACK_SECONDS);
     }
@@ -209,7 +209,7 @@ final class RebuildLab implements Lab {
     context
         .progress()
         .accept(
-            "%d of %,d requests failed meanwhile%s"
+            "%d of %,d requests failed during the rebuild%s"
                 .formatted(failed, during.due(), why.isEmpty() ? "" : "; " + why));
     return failed == 0;
   }
@@ -240,7 +240,9 @@ final class RebuildLab implements Lab {
     pause(size.interval());
     long equal = cluster.total(COMPARED) - before;
     results.put("equal_bytes", Long.toString(equal));
-    context.progress().accept("comparing equal rows once moves %,d bytes".formatted(equal));
+    context
+        .progress()
+        .accept("one anti-entropy round over identical rows transfers %,d bytes".formatted(equal));
 
     int differing = size.differing();
     cluster.nodes().node(away).kill();
@@ -253,7 +255,9 @@ final class RebuildLab implements Lab {
     results.put("differing_factor", String.format(Locale.ROOT, "%.2f", factor));
     context
         .progress()
-        .accept("where %,d rows differ, %.2f times their bytes move".formatted(differing, factor));
+        .accept(
+            "repairing %,d differing rows transfers %.2f times their size"
+                .formatted(differing, factor));
     return equal > 0 && equal <= EQUAL_BYTES_MAX && factor <= DIFFERING_FACTOR_MAX;
   }
 

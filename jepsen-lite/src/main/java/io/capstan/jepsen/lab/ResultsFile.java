@@ -45,7 +45,7 @@ final class ResultsFile implements AutoCloseable {
       if (!results.lock()) {
         results.close();
         throw CommandFailed.unavailable(
-            "another lab writes to " + file, "see: kv lab status   (or name another file)");
+            "another lab is writing to " + file, "see: kv lab status   (or specify another file)");
       }
       results.mend();
       return results;
@@ -144,7 +144,7 @@ final class ResultsFile implements AutoCloseable {
     channel.position(0);
     while (bytes.hasRemaining()) {
       if (channel.read(bytes) < 0) {
-        throw new EOFException(file + " became shorter while it was read");
+        throw new EOFException(file + " was truncated while being read");
       }
     }
     return bytes.array();
@@ -171,7 +171,7 @@ final class ResultsFile implements AutoCloseable {
     } catch (IOException e) {
       String problem = String.valueOf(e.getMessage()).lines().findFirst().orElse("");
       throw CommandFailed.usage(
-          "%s, line %d is no result of a lab: %s".formatted(file, number, problem),
+          "%s, line %d is not a valid lab result: %s".formatted(file, number, problem),
           "correct or remove the line");
     }
   }
@@ -186,6 +186,7 @@ final class ResultsFile implements AutoCloseable {
   }
 
   private static CommandFailed unusable(Path file, IOException e) {
-    return CommandFailed.usage("cannot use " + file + ": " + e, "choose another with --results");
+    return CommandFailed.usage(
+        "cannot use " + file + ": " + e, "specify another file with --results");
   }
 }

@@ -10,8 +10,8 @@ final class ResultsFlag {
       names = "--results",
       paramLabel = "FILE",
       description =
-          "The file of results, with logs in FILE.lab; without it lab-results/NAME.jsonl of the"
-              + " checkout, with logs in target/lab.")
+          "The results file; logs go to FILE.lab. Default: lab-results/NAME.jsonl in the checkout,"
+              + " with logs in target/lab.")
   private @Nullable Path file;
 
   LabFiles choose(String lab, Installation installation) {

@@ -19,7 +19,7 @@ record Seeds(long first, long last) {
   Seeds {
     if (first < 0 || last < first || last - first >= COUNT_MAX) {
       throw new IllegalArgumentException(
-          "seeds %d..%d; from 0 on, upwards, and at most %d of them"
+          "invalid seed range %d..%d: must be non-negative and ascending, with at most %d seeds"
               .formatted(first, last, COUNT_MAX));
     }
   }
@@ -32,7 +32,7 @@ record Seeds(long first, long last) {
   static Seeds parse(String text) {
     Matcher matcher = FORM.matcher(text);
     if (!matcher.matches()) {
-      throw refusal("'" + text + "' is no range of seeds");
+      throw refusal("'" + text + "' is not a seed range");
     }
     long first = Long.parseLong(matcher.group(1));
     long last = Long.parseLong(matcher.group(2));
@@ -40,13 +40,14 @@ record Seeds(long first, long last) {
       throw refusal("'" + text + "' ends before it begins");
     }
     if (last - first >= COUNT_MAX) {
-      throw refusal("'%s' are %d seeds; at most %d".formatted(text, last - first + 1, COUNT_MAX));
+      throw refusal(
+          "'%s' contains %d seeds; the maximum is %d".formatted(text, last - first + 1, COUNT_MAX));
     }
     return new Seeds(first, last);
   }
 
   private static CommandFailed refusal(String problem) {
-    return CommandFailed.usage(problem, "write A..B, as in 1..20: from seed 1 to seed 20");
+    return CommandFailed.usage(problem, "use A..B, for example 1..20 for seeds 1 to 20");
   }
 
   LongStream each() {

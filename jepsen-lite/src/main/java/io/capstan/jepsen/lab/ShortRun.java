@@ -24,7 +24,7 @@ record ShortRun(Attempt attempt, Terminal terminal, boolean json, Duration limit
   /** Runs the seed and returns true if it finished in time with the expected outcome. */
   boolean run(long seed) {
     String lab = attempt.lab().name();
-    terminal.say("%s seed %d; again with: kv lab %1$s --short --seed %2$d".formatted(lab, seed));
+    terminal.say("%s seed %d; rerun with: kv lab %1$s --short --seed %2$d".formatted(lab, seed));
     Path directory = scratch(lab);
     LabContext context = new LabContext(directory, text -> terminal.say("    " + text));
     CompletableFuture<ResultLine> result =
@@ -47,8 +47,8 @@ record ShortRun(Attempt attempt, Terminal terminal, boolean json, Duration limit
   private boolean giveUp(long seed, Path directory) {
     ProcessHandle.current().descendants().forEach(ProcessHandle::destroyForcibly);
     String lab = attempt.lab().name();
-    terminal.say("%s seed %d: not done after %d s".formatted(lab, seed, limit.toSeconds()));
-    terminal.say("    it left its files in " + directory);
+    terminal.say("%s seed %d: timed out after %d s".formatted(lab, seed, limit.toSeconds()));
+    terminal.say("    files kept in " + directory);
     return false;
   }
 
@@ -66,7 +66,7 @@ record ShortRun(Attempt attempt, Terminal terminal, boolean json, Duration limit
       if (line.outcome().asExpected()) {
         Directories.remove(directory);
       } else {
-        terminal.say("    it left its files in " + directory);
+        terminal.say("    files kept in " + directory);
       }
     } catch (IOException e) {
       throw new UncheckedIOException(e);

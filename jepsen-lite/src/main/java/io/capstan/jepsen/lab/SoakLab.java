@@ -179,7 +179,7 @@ final class SoakLab implements Lab {
             .redirectOutput(ProcessBuilder.Redirect.DISCARD)
             .start();
     if (collection.waitFor() != 0) {
-      throw new IOException(jcmd + " could not have n1 collect its garbage");
+      throw new IOException(jcmd + " failed to trigger a garbage collection on n1");
     }
     Footprint footprint = Footprint.of(process);
     return Map.of(

@@ -69,7 +69,7 @@ final class TombstonesLab implements Lab {
       context
           .progress()
           .accept(
-              "%,d rows are written; the nodes may purge in %d s"
+              "%,d rows written; tombstone GC can start in %d s"
                   .formatted(size.rows(), delay.toSeconds()));
       new Await(ticker, delay).pauseOnce();
 
@@ -88,9 +88,7 @@ final class TombstonesLab implements Lab {
     boolean shown = tombstones.awaitShown(size.rows(), size.limit());
     long most = tombstones.left();
     results.put("shown_rows", Long.toString(most));
-    context
-        .progress()
-        .accept("the rows are deleted; the nodes show %,d tombstones".formatted(most));
+    context.progress().accept("all rows deleted; the nodes report %,d tombstones".formatted(most));
     if (!shown) {
       return "unseen";
     }
@@ -100,7 +98,7 @@ final class TombstonesLab implements Lab {
     results.put("left_rows", Long.toString(left));
     results.put("purged_rows", Long.toString(tombstones.purged()));
     results.put(gone ? "zero_after_seconds" : "waited_seconds", seconds(took));
-    context.progress().accept("%,d are left after %s s".formatted(left, seconds(took)));
+    context.progress().accept("%,d tombstones remain after %s s".formatted(left, seconds(took)));
     if (!gone || took.compareTo(size.limit()) > 0) {
       return "late";
     }

@@ -52,7 +52,7 @@ final class WatchersLab implements Lab {
 
   @Override
   public String description() {
-    return "10,000 watchers of one prefix miss none of 1,000 writes a second";
+    return "10,000 watchers of one prefix miss no event at 1,000 writes per second";
   }
 
   @Override

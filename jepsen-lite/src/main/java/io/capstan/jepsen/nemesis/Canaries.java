@@ -71,7 +71,7 @@ final class Canaries implements AutoCloseable {
           .build()
           .start();
     } catch (IOException e) {
-      throw new UncheckedIOException("no port for the canaries", e);
+      throw new UncheckedIOException("cannot start the canary server", e);
     }
   }
 

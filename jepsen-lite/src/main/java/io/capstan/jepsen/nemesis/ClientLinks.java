@@ -85,7 +85,7 @@ public final class ClientLinks implements AutoCloseable {
   public void attach(String node, Map<Integer, InetSocketAddress> ports) {
     if (places.containsKey(node) || places.size() == NODES_MAX) {
       throw new IllegalStateException(
-          "%s cannot be attached: there are %s, and at most %d can be"
+          "cannot attach %s: already attached are %s, and the limit is %d nodes"
               .formatted(node, places.keySet(), NODES_MAX));
     }
     Place added = new Place(node, places.size() + 1, Map.copyOf(ports));
@@ -212,7 +212,7 @@ public final class ClientLinks implements AutoCloseable {
     List<LinkGate> disturbed = links.stream().map(this::gate).toList();
     if (!messages && !(how instanceof Cut) && !(how instanceof Delay)) {
       throw new UnsupportedFaultException(
-          "a proxy that was not made for messages cannot do " + how + ": it knows bytes only");
+          "a byte-level proxy cannot inject " + how + ": it does not parse messages");
     }
     run(() -> disturbed.forEach(gate -> gate.disturb(how)));
   }

@@ -68,7 +68,7 @@ public final class DoublingProxies implements AutoCloseable {
       }
       return cluster.build().toByteArray();
     } catch (InvalidProtocolBufferException e) {
-      throw new IllegalArgumentException("the node's answer is no GetClusterResponse", e);
+      throw new IllegalArgumentException("the node's response is not a GetClusterResponse", e);
     }
   }
 }

@@ -35,37 +35,36 @@ public final class Faults {
   public static final Map<String, String> DESCRIPTIONS =
       new TreeMap<>(
           Map.ofEntries(
-              Map.entry("partition-one", "one node is cut off"),
-              Map.entry("partition-leader", "the leader is cut off"),
-              Map.entry("partition-halves", "the nodes part in two halves"),
-              Map.entry("partition-ring", "each node reaches another majority (five or more)"),
-              Map.entry("partition-bridge", "two halves that only one node reaches both of"),
-              Map.entry("partition-one-way", "what a node sends, or is sent, does not arrive"),
-              Map.entry("delay", "everything between nodes takes 100 to 150 ms longer"),
-              Map.entry("loss", "of ten messages between nodes one is lost"),
-              Map.entry("duplicate", "of ten messages between nodes three arrive twice"),
-              Map.entry("reorder", "of ten messages between nodes one changes places"),
-              Map.entry("kill", "a node is killed with SIGKILL and started again"),
-              Map.entry("kill-leader", "the leader is"),
-              Map.entry("kill-all", "all nodes are, at the same moment"),
+              Map.entry("partition-one", "one node is isolated"),
+              Map.entry("partition-leader", "the leader is isolated"),
+              Map.entry("partition-halves", "the cluster is split into two halves"),
+              Map.entry("partition-ring", "each node sees a different majority (5+ nodes)"),
+              Map.entry("partition-bridge", "two halves are connected only through one node"),
+              Map.entry("partition-one-way", "a node's outgoing or incoming traffic is blocked"),
+              Map.entry("delay", "traffic between nodes is delayed by 100 to 150 ms"),
+              Map.entry("loss", "10% of messages between nodes are dropped"),
+              Map.entry("duplicate", "30% of messages between nodes are duplicated"),
+              Map.entry("reorder", "10% of messages between nodes are reordered"),
+              Map.entry("kill", "a node is killed with SIGKILL and restarted"),
+              Map.entry("kill-leader", "the leader is killed and restarted"),
+              Map.entry("kill-all", "all nodes are killed at once and restarted"),
               Map.entry("clock-jump", "a node's wall clock jumps by 3 or 10 s, ahead or back"),
-              Map.entry("clock-drift", "a node's wall clock gains or loses 0.5 s each second"),
-              Map.entry("disk-full", "a node's disk is full, until it is started again"),
+              Map.entry("clock-drift", "a node's wall clock gains or loses 0.5 s per second"),
+              Map.entry("disk-full", "a node's disk is full until the node restarts"),
               Map.entry("disk-slow", "every sync of a node's disk takes 200 ms longer"),
-              Map.entry("fsync-fails", "a node's disk cannot sync, until it is started again"),
-              Map.entry("log-damage", "a node loses what it has logged while others were down"),
-              Map.entry("drain", "a spare takes what a node holds, and gives it back"),
+              Map.entry("fsync-fails", "a node's disk cannot sync until the node restarts"),
+              Map.entry("log-damage", "a node loses log data written while others were down"),
+              Map.entry("drain", "a node's replicas move to a spare and back"),
               Map.entry("disk-lost", "a node loses its disk, and a spare takes its place"),
-              Map.entry(
-                  "weight", "a spare takes a share, most of it from one node, and gives it back"),
+              Map.entry("weight", "some replicas, mostly of one node, move to a spare and back"),
               Map.entry("switch", "a large shard moves, and a node is killed as the voters change"),
               Map.entry("rejoin", "a node loses its disk, and rejoins under its own name"),
-              Map.entry("address", "a node comes back at other ports, and later at its own"),
-              Map.entry("restore", "the cluster is backed up, and the backup restored beside it"),
-              Map.entry("name-lost", "a node starts while the name of another does not resolve"),
-              Map.entry("pause-long", "a node stands still for eleven minutes of its own time"),
-              Map.entry("pause", "a node stands still (SIGSTOP)"),
-              Map.entry("pause-leader", "the leader does")));
+              Map.entry("address", "a node restarts on new ports, then on its original ports"),
+              Map.entry("restore", "the cluster is backed up, and a keyspace restored as a copy"),
+              Map.entry("name-lost", "a node starts while a peer's host name does not resolve"),
+              Map.entry("pause-long", "a node is paused for 11 minutes by its own clock"),
+              Map.entry("pause", "a node is paused (SIGSTOP)"),
+              Map.entry("pause-leader", "the leader is paused")));
 
   private final FaultyNetwork network;
   private final Target target;
@@ -106,7 +105,7 @@ public final class Faults {
     nodeFaults.require(fault);
     requireKindOf(fault, on);
     if (ids().size() < Topology.leastNodes(fault)) {
-      throw new UnsupportedFaultException(fault + " wants more than " + ids().size() + " nodes");
+      throw new UnsupportedFaultException(fault + " needs more than " + ids().size() + " nodes");
     }
   }
 
@@ -195,7 +194,7 @@ public final class Faults {
     if ((named && (!ofLinks || nodes))
         || (nodes && ofLinks && !fault.startsWith("partition"))
         || (single && on.size() > 1)) {
-      throw new UnsupportedFaultException(fault + " cannot be done to " + on);
+      throw new UnsupportedFaultException(fault + " cannot be applied to " + on);
     }
   }
 

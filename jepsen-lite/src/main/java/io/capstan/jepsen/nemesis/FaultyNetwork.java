@@ -36,7 +36,7 @@ public interface FaultyNetwork extends Network {
    * @throws UnsupportedFaultException if this network does not address nodes by name
    */
   default void forget(String node) {
-    throw new UnsupportedFaultException("nodes on " + name() + " have no names to forget");
+    throw new UnsupportedFaultException("nodes on " + name() + " are not addressed by host name");
   }
 
   /** Removes all faults. */

@@ -69,7 +69,7 @@ final class MessageProxy implements AutoCloseable {
           .build()
           .start();
     } catch (IOException e) {
-      throw new UncheckedIOException("no port for a proxy of messages", e);
+      throw new UncheckedIOException("cannot start the message proxy", e);
     }
   }
 

@@ -42,7 +42,7 @@ record NameTable(Map<String, String> addresses) {
               .map(entry -> entry.getValue() + " " + entry.getKey() + "\n")
               .collect(Collectors.joining()));
     } catch (IOException e) {
-      throw new UncheckedIOException("cannot write the name table " + file, e);
+      throw new UncheckedIOException("cannot write the hosts file " + file, e);
     }
   }
 }

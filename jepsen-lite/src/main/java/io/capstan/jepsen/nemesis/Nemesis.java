@@ -69,7 +69,7 @@ public final class Nemesis {
   public void awaitCanaries() {
     var unused =
         new Await(ticker, PAUSE)
-            .until(() -> "canaries on every link", HEALING_MAX, faults::allLinksOpen);
+            .until(() -> "a canary has arrived on every link", HEALING_MAX, faults::allLinksOpen);
   }
 
   /**
@@ -179,7 +179,7 @@ public final class Nemesis {
       int look = 0;
       boolean shown;
       do {
-        done = done && succeeds("gone on with", action::goOn);
+        done = done && succeeds("continued", action::goOn);
         if (done && bit.isEmpty()) {
           look();
         }
@@ -211,7 +211,7 @@ public final class Nemesis {
       if (bit.isPresent()) {
         bites = action instanceof LinkAction links ? links.bites() : Map.of();
         progress.accept(
-            "%s bites after %d ms: %s"
+            "%s took effect after %d ms: %s"
                 .formatted(fault, millis(bit.getAsLong() - injectedNanos), action.evidence()));
       }
     }

@@ -120,9 +120,9 @@ record NodeFaults(FaultyNetwork network, Target target, Ticker ticker, RandomGen
     if (isOfClocks(fault)) {
       var unused = possible(target::clock, first, "the clock of %s cannot be set");
     } else if (isOfDisks(fault)) {
-      var unused = possible(target::disk, first, "the disk of %s cannot be broken");
+      var unused = possible(target::disk, first, "cannot inject disk faults on %s");
     } else if (isOfLogs(fault)) {
-      var unused = possible(target::logs, first, "the logs of %s cannot be damaged");
+      var unused = possible(target::logs, first, "cannot corrupt the logs of %s");
     } else if (isOfTime(fault)) {
       var unused = time(first);
     } else if (isOfChanges(fault)) {
@@ -143,7 +143,7 @@ record NodeFaults(FaultyNetwork network, Target target, Ticker ticker, RandomGen
 
   private Action disk(Node node, String fault) {
     Condition condition = Objects.requireNonNull(DISKS.get(fault), fault);
-    NodeDisk disk = possible(target::disk, node, "the disk of %s cannot be broken");
+    NodeDisk disk = possible(target::disk, node, "cannot inject disk faults on %s");
     return new DiskAction(ticker, node, disk, condition, target::awaitServing);
   }
 
@@ -152,7 +152,7 @@ record NodeFaults(FaultyNetwork network, Target target, Ticker ticker, RandomGen
    */
   private Action logs(Node node) {
     List<Node> away = behind(node).subList(0, (target.nodes().size() - 1) / 2);
-    NodeLogs logs = possible(target::logs, node, "the logs of %s cannot be damaged");
+    NodeLogs logs = possible(target::logs, node, "cannot corrupt the logs of %s");
     return new LogAction(ticker, node, away, logs, pause(LOST), target::awaitServing);
   }
 
@@ -173,7 +173,7 @@ record NodeFaults(FaultyNetwork network, Target target, Ticker ticker, RandomGen
   }
 
   private NodeTime time(Node node) {
-    return possible(target::time, node, "the time of %s cannot be moved");
+    return possible(target::time, node, "cannot advance the monotonic clock of %s");
   }
 
   private Await pause(Duration length) {

@@ -34,14 +34,14 @@ final class CardSection {
     }
     List<String> headings = new ArrayList<>(List.of("lane"));
     shown.forEach(guarantee -> headings.add(guarantee.label()));
-    String caption = "Consistency: what clients were told, against each guarantee";
+    String caption = "Consistency: the client history checked against each guarantee";
     try (HtmlTable table = new HtmlTable(html, "table.card", caption, headings)) {
       lanes.forEach(lane -> table.row(() -> guarantees(lane, shown)));
     }
     html.element(
         "p.note",
-        "“Promised” counts for the verdict. “Observed” is what this run showed without it being"
-            + " promised: no failure when it is INVALID, and no promise when it is VALID."
+        "“Promised” guarantees determine the verdict. “Observed” guarantees were checked but are"
+            + " not promised: INVALID is not a failure, and VALID is not a promise."
             + absent(shown));
   }
 
@@ -52,8 +52,8 @@ final class CardSection {
     Set<Guarantee> neither = EnumSet.allOf(Guarantee.class);
     neither.removeAll(shown);
     neither.removeAll(promised);
-    return labels(" Promised on some lane, but not judged in this run: ", promised)
-        + labels(" Neither promised nor judged: ", neither);
+    return labels(" Promised on some lane, but not checked in this run: ", promised)
+        + labels(" Neither promised nor checked: ", neither);
   }
 
   private static String labels(String what, Set<Guarantee> guarantees) {
@@ -68,7 +68,7 @@ final class CardSection {
       Verdict verdict = lane.result().judgement().verdicts().get(guarantee);
       String weight = lane.promises(guarantee) ? "promised" : "observed";
       if (verdict == null) {
-        html.open("td.none").element("span.badge", "not judged");
+        html.open("td.none").element("span.badge", "not checked");
         html.element("small", lane.promises(guarantee) ? "promised" : "not promised").close();
       } else {
         html.open("td." + weight, "title", verdict.reason());
@@ -101,11 +101,11 @@ final class CardSection {
     }
     html.element(
         "p.note",
-        "Served: the part of the requests that were acknowledged, with how many of how many below."
-            + " p50 and p99 are latencies of those."
+        "Served: the percentage of requests that were acknowledged, with the counts below. p50 and"
+            + " p99 are the latencies of those requests."
             + (stale
-                ? " Stale: by how long, at least, a read was out of date; versions: no read saw less"
-                    + " than one of so many newest ones."
+                ? " Stale: a lower bound on how out of date a read was. Versions: every read"
+                      + " returned one of this many latest versions."
                 : ""));
   }
 

@@ -28,7 +28,7 @@ final class ConflictChart {
 
   void draw() {
     int bottom = TOP + ROW * operations.size();
-    Plot.begin(html, bottom + 20, "The operations in conflict");
+    Plot.begin(html, bottom + 20, "Conflicting operations");
     for (int i = 0; i < operations.size(); i++) {
       row(operations.get(i), TOP + i * ROW);
     }

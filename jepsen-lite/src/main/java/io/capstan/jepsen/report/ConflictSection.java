@@ -31,14 +31,14 @@ final class ConflictSection {
     }
     html.open("div.conflicts");
     boolean promised = lane.promises(Guarantee.LINEARIZABLE);
-    html.element("h3", promised ? "Failing operations" : "Operations in conflict");
+    html.element("h3", promised ? "Failing operations" : "Conflicting operations");
     html.element(
         "p",
         Numbers.count(broken.size())
             + " of "
             + Numbers.count(lane.result().judgement().findings().size())
-            + " keys are not linearizable. No order of the operations below explains what each"
-            + " client was told."
+            + " keys are not linearizable. No order of the operations below explains the responses"
+            + " that the clients received."
             + (promised ? "" : " Linearizability is not promised here."));
     for (int i = 0; i < broken.size(); i++) {
       key(broken.get(i), i);
@@ -57,7 +57,7 @@ final class ConflictSection {
     html.text(": " + PlainText.brief(finding.verdict().reason())).close();
     html.element(
         "p.sub",
-        "The history fails from event %s on%s; %s operations in conflict."
+        "The history fails at event %s%s; %s operations conflict."
             .formatted(
                 Numbers.count(witness.failingEvents()),
                 witness.shortest() ? "" : " or earlier",
@@ -81,7 +81,7 @@ final class ConflictSection {
     List<String> headings =
         List.of("event", "process", "node", "operation", "outcome", "from", "to", "receipt");
     try (HtmlTable table =
-        new HtmlTable(html, "table.conflict", "The operations in conflict", headings)) {
+        new HtmlTable(html, "table.conflict", "Conflicting operations", headings)) {
       conflict.forEach(one -> operation(table, one));
     }
   }

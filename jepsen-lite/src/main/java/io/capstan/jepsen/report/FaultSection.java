@@ -42,7 +42,8 @@ final class FaultSection {
             "leader",
             "evidence");
     try (HtmlTable table =
-        new HtmlTable(html, "table.faults", "What was done, and seen", headings)) {
+        new HtmlTable(
+            html, "table.faults", "Injected faults and their observed effects", headings)) {
       for (int i = 0; i < result.injections().size(); i++) {
         fault(table, i + 1, result.injections().get(i));
       }
@@ -54,9 +55,9 @@ final class FaultSection {
         number + " " + PlainText.brief(fault.fault()),
         fault.what(),
         Numbers.seconds(clock.seconds(fault.injectedNanos())),
-        after(fault.injectedNanos(), fault.bitNanos(), "never bit"),
+        after(fault.injectedNanos(), fault.bitNanos(), "no effect observed"),
         Numbers.seconds(clock.seconds(fault.endedNanos())),
-        after(fault.endedNanos(), fault.healedNanos(), "not seen to heal"),
+        after(fault.endedNanos(), fault.healedNanos(), "recovery not observed"),
         leader(fault),
         fault.evidence());
   }
@@ -80,15 +81,17 @@ final class FaultSection {
     if (fault.leaderBefore().isEmpty() && fault.leaderAfter().isEmpty()) {
       return Numbers.NONE;
     }
-    return PlainText.brief(before.equals(after) ? before + " stayed" : before + " → " + after);
+    return PlainText.brief(before.equals(after) ? before + " (unchanged)" : before + " → " + after);
   }
 
   private void links() {
     boolean many = result.links().size() > 24;
     html.open("details", many ? new String[0] : new String[] {"open", "open"});
-    html.element("summary", "Links: " + Numbers.count(result.links().size()) + " disturbed");
+    html.element("summary", "Links: " + Numbers.count(result.links().size()) + " affected");
     List<String> headings = List.of("link", "fault", "bit", "bit after", "healed", "healed after");
-    String caption = "By canaries on each directed link; after: since the fault's begin and end";
+    String caption =
+        "Measured by canaries on each directed link; delays are relative to the start and end of"
+            + " the fault";
     try (HtmlTable table = new HtmlTable(html, "table.links", caption, headings)) {
       result.links().forEach(link -> link(table, link));
     }
@@ -101,9 +104,9 @@ final class FaultSection {
     table.row(
         PlainText.brief(link.link().from() + " → " + link.link().to()),
         (link.injection() + 1) + (fault == null ? "" : " " + PlainText.brief(fault.fault())),
-        at(link.bitNanos(), "never bit"),
+        at(link.bitNanos(), "no effect observed"),
         fault == null ? Numbers.NONE : after(fault.injectedNanos(), link.bitNanos(), Numbers.NONE),
-        at(link.healedNanos(), "not seen to heal"),
+        at(link.healedNanos(), "recovery not observed"),
         fault == null ? Numbers.NONE : after(fault.endedNanos(), link.healedNanos(), Numbers.NONE));
   }
 

@@ -66,7 +66,7 @@ record FaultSpan(String label, double injected, double bit, double until, Set<St
   String title() {
     String begun = "fault " + label + ": injected at " + Numbers.seconds(injected);
     return didBite()
-        ? begun + ", bit at " + Numbers.seconds(bit) + ", until " + Numbers.seconds(until)
-        : begun + ", was not seen to bite";
+        ? begun + ", took effect at " + Numbers.seconds(bit) + ", until " + Numbers.seconds(until)
+        : begun + ", no effect observed";
   }
 }

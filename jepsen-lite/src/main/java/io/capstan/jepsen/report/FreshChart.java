@@ -20,7 +20,7 @@ final class FreshChart {
   }
 
   void draw(String lane) {
-    Plot.begin(html, BOTTOM + 46, "Part of fresh reads by time since acknowledgement, " + lane);
+    Plot.begin(html, BOTTOM + 46, "Fraction of fresh reads by time since acknowledgment, " + lane);
     for (int percent = 0; percent <= 100; percent += 25) {
       plot.level(y(percent, 100), percent + " %");
     }

@@ -9,30 +9,31 @@ final class Glossary {
   static String meaning(Guarantee guarantee) {
     return switch (guarantee) {
       case LINEARIZABLE ->
-          "Each key behaves as if every operation happened at one moment between its request and"
-              + " its answer.";
+          "Each key behaves as if every operation took effect at one instant between its request"
+              + " and its response.";
       case SEQUENTIAL ->
-          "There is one order of all operations that explains every answer and keeps each"
-              + " process's own order.";
-      case READ_YOUR_WRITES -> "A process never misses what it has itself written before.";
-      case MONOTONIC_READS -> "A process never sees something older than what it saw before.";
+          "A single order of all operations explains every response and preserves each process's"
+              + " own order.";
+      case READ_YOUR_WRITES -> "A process always sees its own earlier writes.";
+      case MONOTONIC_READS -> "A process never sees an older value than one it has already seen.";
       case MONOTONIC_WRITES -> "The writes of one process take effect in the order it made them.";
       case WRITES_FOLLOW_READS ->
-          "Who sees a write also sees what its writer had read before writing it.";
+          "A process that sees a write also sees everything that its writer had read before it.";
       case BOUNDED_STALENESS ->
           "No read misses a write that was acknowledged longer ago than the bound.";
       case CONSISTENT_PREFIX ->
-          "Of any two reads of a list, one is the beginning of the other: nobody sees a gap.";
-      case NO_DUPLICATES -> "What was done once shows once, however often its request was sent.";
-      case CONVERGENCE -> "After the last fault has healed all nodes give the same answers.";
+          "Of any two reads of a list, one is a prefix of the other: no read sees a gap.";
+      case NO_DUPLICATES ->
+          "Each operation takes effect at most once, however often its request is sent.";
+      case CONVERGENCE -> "After the last fault has healed, all nodes return the same values.";
       case NO_LOST_WRITES ->
-          "What was acknowledged is still there at the end, unless something newer is.";
-      case NO_RESURRECTION -> "What was deleted does not come back by itself.";
-      case NO_INVENTION -> "Nothing is ever read that nobody wrote.";
+          "Every acknowledged write is present at the end, unless a newer write replaced it.";
+      case NO_RESURRECTION -> "A deleted row never reappears unless it is written again.";
+      case NO_INVENTION -> "Every value that is read was written by some client.";
       case MUTUAL_EXCLUSION ->
-          "Each holder of a lock has a higher fencing token than those before it; without tokens,"
-              + " no two hold at once.";
-      case LEASE_TIME -> "A lease lasts for its time after it was last renewed, and then ends.";
+          "Each holder of a lock has a higher fencing token than all earlier holders; without"
+              + " tokens, no two clients hold it at once.";
+      case LEASE_TIME -> "A lease lasts for its TTL after the last renewal, and then expires.";
     };
   }
 }

@@ -34,12 +34,12 @@ final class HeadlineSection {
     html.element("p.reason", verdict.reason());
     faulted(verdict.kind());
     html.close().line();
-    html.open("section", "aria-label", "What the verdict rests on").open("ul.tiles");
+    html.open("section", "aria-label", "Basis of the verdict").open("ul.tiles");
     tiles();
     html.close();
     if (result.injections().isEmpty()) {
       html.element(
-          "p.note", "No fault was done: this run says nothing of how faults are survived.");
+          "p.note", "No faults were injected, so this run says nothing about fault tolerance.");
     }
     html.close().line();
     verdicts();
@@ -47,9 +47,9 @@ final class HeadlineSection {
 
   private static String lead(Verdict.Kind kind) {
     return switch (kind) {
-      case VALID -> "Every promise that could be judged was kept.";
-      case INVALID -> "A promise was broken.";
-      case UNKNOWN -> "This run does not tell.";
+      case VALID -> "Every promised guarantee that could be checked held.";
+      case INVALID -> "A promised guarantee was violated.";
+      case UNKNOWN -> "This run is inconclusive.";
     };
   }
 
@@ -62,7 +62,7 @@ final class HeadlineSection {
     for (LaneFacts lane : lanes) {
       Verdict sufficiency = lane.result().sufficiency();
       if (sufficiency.kind() == kind) {
-        faulted(lane, "too little happened: " + sufficiency.reason());
+        faulted(lane, "insufficient evidence: " + sufficiency.reason());
       }
       for (Guarantee guarantee : Guarantee.values()) {
         Verdict verdict = lane.result().judgement().verdicts().get(guarantee);
@@ -85,11 +85,11 @@ final class HeadlineSection {
     int info = lanes.stream().mapToInt(LaneFacts::info).sum();
     tile(Numbers.count(ok + fail + info), "operations");
     tile(Numbers.count(ok), "acknowledged");
-    tile(Numbers.count(fail), "did not happen");
+    tile(Numbers.count(fail), "failed");
     tile(Numbers.count(info), "unknown");
     List<Injection> faults = result.injections();
     long bit = faults.stream().filter(one -> one.bitNanos().isPresent()).count();
-    tile(bit + " of " + faults.size(), "faults seen to bite");
+    tile(bit + " of " + faults.size(), "faults took effect");
     tile(Numbers.count(leaderChanges(faults)), "leader changes under faults");
   }
 
@@ -108,7 +108,7 @@ final class HeadlineSection {
     html.open("section", "id", "verdicts").element("h2", "Verdicts");
     List<String> headings =
         List.of("lane", "verdict", "promises", "because", "enough happened?", "ok", "fail", "info");
-    try (HtmlTable table = new HtmlTable(html, "table.verdicts", "One line a lane", headings)) {
+    try (HtmlTable table = new HtmlTable(html, "table.verdicts", "Verdict per lane", headings)) {
       lanes.forEach(lane -> table.row(() -> verdict(lane)));
     }
     html.close().line();

@@ -99,7 +99,7 @@ record LaneFacts(
     add(parts, promised(Verdict.Kind.UNKNOWN), "unknown");
     Set<Guarantee> rest = new HashSet<>(result.lane().promised());
     rest.removeAll(result.judgement().verdicts().keySet());
-    add(parts, rest.size(), "not judged");
+    add(parts, rest.size(), "not checked");
     return parts.isEmpty() ? Numbers.NONE : String.join(", ", parts);
   }
 

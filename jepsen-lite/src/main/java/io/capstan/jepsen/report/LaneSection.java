@@ -38,7 +38,7 @@ final class LaneSection {
     guarantees();
     new ConflictSection(html, plot.clock(), lane).write();
     if (lane.result().operations().isEmpty()) {
-      html.element("p.note", "Nothing was asked on this lane.");
+      html.element("p.note", "No requests were made on this lane.");
     } else {
       overTime();
     }
@@ -56,12 +56,12 @@ final class LaneSection {
   private void guarantees() {
     var verdicts = new TreeMap<>(lane.result().judgement().verdicts());
     if (verdicts.isEmpty()) {
-      html.element("p.note", "No guarantee was judged on this lane.");
+      html.element("p.note", "No guarantee was checked on this lane.");
       return;
     }
     List<String> headings = List.of("guarantee", "verdict", "weight", "because");
     try (HtmlTable table =
-        new HtmlTable(html, "table.reasons", "Each guarantee and why", headings)) {
+        new HtmlTable(html, "table.reasons", "Verdict and reason per guarantee", headings)) {
       verdicts.forEach(
           (guarantee, verdict) -> table.row(() -> guarantee(table, guarantee, verdict)));
     }
@@ -82,24 +82,25 @@ final class LaneSection {
     figure(() -> timeline.draw(slots), timelineCaption(timeline));
     figure(
         () -> new LatencyChart(plot, lane).draw(slots),
-        "Latency of each operation at its start, logarithmic; an unknown one until its client gave"
-            + " up. Line: the median where there are five or more. Marks of one outcome within 2 units"
-            + " of a 900 units wide drawing share one; those in conflict never do.");
+        "Latency of each operation by start time, on a log scale; for an unknown outcome, the time"
+            + " until the client gave up. The line is the median of intervals with at least five"
+            + " operations. Marks with the same outcome within 2 of the chart's 900 units are"
+            + " merged, except for conflicting operations.");
     figure(
         () -> new RateChart(plot, lane, slots).draw(),
-        "Operations that ended each second, counted in pieces of "
+        "Operations completed per second, in intervals of "
             + Numbers.plain(slots.seconds())
             + " s.");
   }
 
   private String timelineCaption(TimelineChart timeline) {
-    return "Operations by the node beside which their client stood, in as many rows as were under"
-        + " way at once (at most ten); nodes on the minority side, or hit by a fault, are shaded"
-        + " darker. Operations of one outcome closer than "
+    return "Operations grouped by their client's node, with one row per concurrent operation (at"
+               + " most ten). Nodes on the minority side or targeted by a fault are shaded darker."
+               + " Operations with the same outcome closer than "
         + Numbers.nanos(timeline.markNanos())
         + " share a mark; each of the "
         + Numbers.count(lane.conflicting().size())
-        + " in conflict has its own.";
+        + " conflicting operations has its own.";
   }
 
   private void legend() {
@@ -107,9 +108,9 @@ final class LaneSection {
     sample("bar-ok", "ok (bar, dot)");
     sample("bar-fail", "fail: did not happen (cross)");
     sample("bar-info", "info: may have happened (diamond)");
-    sample("conflict", "in conflict (framed)");
+    sample("conflict", "conflicting (framed)");
     sample("wait", "fault injected (hatched)");
-    sample("bite", "fault bites (shaded)");
+    sample("bite", "fault in effect (shaded)");
     html.close().line();
   }
 
@@ -130,10 +131,11 @@ final class LaneSection {
     if (curve.reads() > 0) {
       figure(
           () -> new FreshChart(plot, curve).draw(lane.name()),
-          "P(fresh | t since ack): the part of the reads that missed nothing newer, by the time"
-              + " from the last acknowledged write of their key to their start; n: how many. "
+          "P(fresh | t since ack): the fraction of reads that missed no newer write, by the time"
+              + " from the last acknowledged write of their key to their start; n is the number of"
+              + " reads. "
               + Numbers.count(staleness.reads().size() - curve.reads())
-              + " reads of keys without an acknowledged write are not in it.");
+              + " reads of keys without an acknowledged write are excluded.");
     }
   }
 }

@@ -89,7 +89,7 @@ final class Markup {
    */
   String page() {
     if (!open.isEmpty()) {
-      throw new IllegalStateException("open: " + open);
+      throw new IllegalStateException("unclosed elements: " + open);
     }
     return out.toString();
   }

@@ -80,18 +80,21 @@ final class Page {
   }
 
   private void glossary() {
-    html.open("section", "id", "glossary").element("h2", "What the words mean").open("dl.glossary");
+    html.open("section", "id", "glossary").element("h2", "Glossary").open("dl.glossary");
     for (Guarantee guarantee : Guarantee.values()) {
       entry(guarantee.label(), Glossary.meaning(guarantee));
     }
-    entry("ok, fail, info", "It happened; it did not and never will; it may have, or may yet.");
-    entry("VALID, INVALID, UNKNOWN", "Kept in this run; broken; the run does not tell.");
     entry(
-        "bite, heal",
-        "When canaries on a link stopped to arrive as usual, and when they did again.");
+        "ok, fail, info",
+        "The operation took effect; it definitely did not; its outcome is unknown.");
+    entry(
+        "VALID, INVALID, UNKNOWN",
+        "The guarantee held in this run; it was violated; the run is inconclusive.");
+    entry(
+        "bite, heal", "When canaries on a link stopped arriving normally, and when they resumed.");
     entry(
         "majority, minority",
-        "The side of a partition with more than half of the nodes; any other.");
+        "The side of a partition with more than half of the nodes; any other side.");
     html.close().close().line();
   }
 

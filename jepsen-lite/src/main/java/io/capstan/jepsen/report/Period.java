@@ -14,7 +14,7 @@ record Period(String key, String label) {
           new Period("healthy", "no fault"),
           new Period("majority", "majority side"),
           new Period("minority", "minority side"),
-          new Period("fault", "fault without sides"));
+          new Period("fault", "fault without partition"));
 
   /** Returns the periods in which any lane made a request. */
   static List<Period> of(List<LaneFacts> lanes) {

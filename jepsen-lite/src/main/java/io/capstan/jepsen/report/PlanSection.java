@@ -19,7 +19,7 @@ final class PlanSection {
 
   void write() {
     html.open("section", "id", "plan").element("h2", "Plan and seed");
-    html.element("p", "The same again, as far as processes and networks let it:");
+    html.element("p", "To replay this run (process and network timing will differ):");
     html.open("pre").element("code", replay).close();
     facts();
     if (!result.plan().steps().isEmpty()) {
@@ -37,8 +37,8 @@ final class PlanSection {
     fact("workload", plan.workload());
     fact("lanes", String.join(", ", plan.lanes()));
     fact("nodes", plan.nodes() + ": " + String.join(", ", result.nodes()));
-    fact("processes a lane", Numbers.count(plan.processes()));
-    fact("requests a second and lane", "at most " + Numbers.count(plan.ratePerLane()));
+    fact("processes per lane", Numbers.count(plan.processes()));
+    fact("requests per second per lane", "at most " + Numbers.count(plan.ratePerLane()));
     fact("length", Numbers.duration(plan.length()));
     fact("begun", result.begun().truncatedTo(ChronoUnit.SECONDS).toString());
     fact("version", result.version());
@@ -51,10 +51,13 @@ final class PlanSection {
 
   private void steps() {
     List<String> headings = List.of("fault", "from", "for", "on");
-    String caption = "The schedule, from the first request on";
+    String caption = "Fault schedule, relative to the first request";
     try (HtmlTable table = new HtmlTable(html, "table.steps", caption, headings)) {
       for (Plan.Step step : result.plan().steps()) {
-        String on = step.on().isEmpty() ? "drawn, or by who leads" : String.join(", ", step.on());
+        String on =
+            step.on().isEmpty()
+                ? "chosen at random or by leadership"
+                : String.join(", ", step.on());
         table.row(
             PlainText.brief(step.fault()),
             Numbers.duration(step.at()),

@@ -62,9 +62,9 @@ public final class TextReport {
           PlainText.brief(fault.fault()),
           PlainText.visible(fault.what()),
           Numbers.seconds(clock.seconds(fault.injectedNanos())),
-          FaultSection.after(fault.injectedNanos(), fault.bitNanos(), "never bit"),
+          FaultSection.after(fault.injectedNanos(), fault.bitNanos(), "no effect observed"),
           Numbers.seconds(clock.seconds(fault.endedNanos())),
-          FaultSection.after(fault.endedNanos(), fault.healedNanos(), "not seen to heal"),
+          FaultSection.after(fault.endedNanos(), fault.healedNanos(), "recovery not observed"),
           FaultSection.leader(fault));
     }
     table.print(out);
@@ -136,7 +136,8 @@ public final class TextReport {
       lines.add("not served: " + failures);
     }
     if (!lane.result().sufficiency().isValid()) {
-      lines.add("too little happened: " + PlainText.visible(lane.result().sufficiency().reason()));
+      lines.add(
+          "insufficient evidence: " + PlainText.visible(lane.result().sufficiency().reason()));
     }
     new TreeMap<>(lane.result().judgement().verdicts())
         .entrySet().stream()
@@ -153,7 +154,7 @@ public final class TextReport {
   }
 
   private void conflict(List<String> lines, KeyFinding finding) {
-    lines.add("key " + PlainText.brief(finding.key()) + ", in conflict:");
+    lines.add("key " + PlainText.brief(finding.key()) + ", conflicting operations:");
     finding.witness().stream()
         .flatMap(witness -> witness.conflict().stream())
         .forEach(one -> lines.add("  " + Marks.line(one, clock)));

@@ -104,7 +104,7 @@ public record Harness(
     Workload workload = preparing(() -> Workloads.named(plan.workload()));
     List<Lane> lanes = preparing(() -> lanes(plan, target, workload, faults));
     directory.becomeLatest();
-    progress.accept("seed " + plan.seed() + "; all goes to " + directory.root());
+    progress.accept("seed " + plan.seed() + "; output goes to " + directory.root());
     directory.writePlan(directory.plan(), plan);
     Nemesis nemesis = new Nemesis(faults, target, recorder::nanos, progress);
     Run run = new Run(plan, target, workload, lanes, nemesis, enough, recorder, progress);
@@ -115,7 +115,7 @@ public record Harness(
         new StoredRun(fitting, Facts.of(version, begun, enough, lanes, recorded), recorded);
     directory.writeFacts(stored.facts());
     directory.writePlan(directory.done(), done(fitting, recorded));
-    progress.accept("judging " + recorded.events().size() + " events");
+    progress.accept("checking " + recorded.events().size() + " events");
     return stored.result(Bounds.within(heapBytes, JUDGING_MAX, Ticker.system()));
   }
 

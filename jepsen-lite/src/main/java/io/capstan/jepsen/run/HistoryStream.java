@@ -83,7 +83,7 @@ public final class HistoryStream implements AutoCloseable {
       thread.join();
     } catch (InterruptedException e) {
       Thread.currentThread().interrupt();
-      throw new IOException("interrupted while the history is stored", e);
+      throw new IOException("interrupted while writing the history", e);
     }
     try (out) {
       if (broken != null) {

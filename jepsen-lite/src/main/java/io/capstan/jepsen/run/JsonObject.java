@@ -43,7 +43,7 @@ final class JsonObject {
     try (JsonParser json = JSON.createParser(in)) {
       json.nextToken();
       if (!(value(json) instanceof JsonObject read)) {
-        throw new MalformedHistoryException(place(json), "an object is wanted");
+        throw new MalformedHistoryException(place(json), "expected an object");
       } else if (json.nextToken() != null) {
         throw new MalformedHistoryException(place(json), "more than one object");
       }
@@ -62,7 +62,7 @@ final class JsonObject {
   private static Object value(JsonParser json) throws IOException {
     JsonToken token = json.currentToken();
     if (token == null) {
-      throw new MalformedHistoryException(place(json), "the text ends");
+      throw new MalformedHistoryException(place(json), "unexpected end of input");
     }
     return switch (token) {
       case START_OBJECT -> object(json);
@@ -70,7 +70,7 @@ final class JsonObject {
       case VALUE_STRING -> json.getText();
       case VALUE_NUMBER_INT -> json.getLongValue();
       case VALUE_TRUE, VALUE_FALSE -> json.getBooleanValue();
-      default -> throw new MalformedHistoryException(place(json), "not expected: " + token);
+      default -> throw new MalformedHistoryException(place(json), "unexpected token: " + token);
     };
   }
 
@@ -170,7 +170,7 @@ final class JsonObject {
 
   private <T> T cast(Class<T> kind, String name, Object value) {
     if (!kind.isInstance(value)) {
-      throw new MalformedHistoryException(at, "\"" + name + "\" is of another kind");
+      throw new MalformedHistoryException(at, "\"" + name + "\" has the wrong type");
     }
     return kind.cast(value);
   }

@@ -101,7 +101,7 @@ final class Load {
       thread.join();
     } catch (InterruptedException e) {
       Thread.currentThread().interrupt();
-      throw new IllegalStateException("interrupted while clients end", e);
+      throw new IllegalStateException("interrupted while waiting for clients to stop", e);
     }
   }
 

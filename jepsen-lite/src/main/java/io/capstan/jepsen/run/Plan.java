@@ -46,9 +46,9 @@ public record Plan(
     double requests = length.toMillis() / 1e3 * ratePerLane * lanesUsed;
     if (requests > REQUESTS_MAX) {
       throw new IllegalArgumentException(
-          "%.0f requests (%d a second on each of %d lanes, for %d s) are more than the %d that can"
+          "%.0f requests (%d per second on each of %d lanes, for %d s) are more than the %d that can"
                   .formatted(requests, ratePerLane, lanesUsed, length.toSeconds(), REQUESTS_MAX)
-              + " be judged; plan fewer lanes, less time or a lower rate");
+              + " be checked; use fewer lanes, less time or a lower rate");
     }
   }
 

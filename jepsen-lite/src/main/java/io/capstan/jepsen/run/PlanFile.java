@@ -130,7 +130,7 @@ public final class PlanFile {
 
     private List<Step> steps() throws IOException {
       List<Step> steps = new ArrayList<>();
-      require(json.currentToken() == JsonToken.START_ARRAY, "a list is wanted");
+      require(json.currentToken() == JsonToken.START_ARRAY, "expected a list");
       while (json.nextToken() != JsonToken.END_ARRAY) {
         steps.add(step());
       }
@@ -158,7 +158,7 @@ public final class PlanFile {
     }
 
     private void object(Field field) throws IOException {
-      require(json.currentToken() == JsonToken.START_OBJECT, "an object is wanted");
+      require(json.currentToken() == JsonToken.START_OBJECT, "expected an object");
       while (json.nextToken() == JsonToken.FIELD_NAME) {
         String name = json.currentName();
         json.nextToken();
@@ -168,7 +168,7 @@ public final class PlanFile {
 
     private List<String> names() throws IOException {
       List<String> names = new ArrayList<>();
-      require(json.currentToken() == JsonToken.START_ARRAY, "a list is wanted");
+      require(json.currentToken() == JsonToken.START_ARRAY, "expected a list");
       while (json.nextToken() != JsonToken.END_ARRAY) {
         names.add(text());
       }
@@ -176,14 +176,15 @@ public final class PlanFile {
     }
 
     private String text() throws IOException {
-      require(json.currentToken() == JsonToken.VALUE_STRING, "a text is wanted");
+      require(json.currentToken() == JsonToken.VALUE_STRING, "expected a string");
       return json.getText();
     }
 
     private long number(long min, long max) throws IOException {
-      require(json.currentToken() == JsonToken.VALUE_NUMBER_INT, "a whole number is wanted");
+      require(json.currentToken() == JsonToken.VALUE_NUMBER_INT, "expected an integer");
       long number = json.getLongValue();
-      require(number >= min && number <= max, number + " is not from " + min + " to " + max);
+      require(
+          number >= min && number <= max, number + " is not in the range " + min + " to " + max);
       return number;
     }
 

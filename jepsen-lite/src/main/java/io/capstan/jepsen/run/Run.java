@@ -196,7 +196,7 @@ public final class Run {
       return;
     }
     progress.accept(
-        "going on until each lane has served %d requests".formatted(enough.acknowledgedMin()));
+        "continuing until each lane has served %d requests".formatted(enough.acknowledgedMin()));
     Duration round = plan.length();
     boolean inReach = true;
     while (inReach && !hasEnough(loads)) {
@@ -225,16 +225,16 @@ public final class Run {
   }
 
   private boolean settle() {
-    progress.accept("waiting until all replicas are equal");
+    progress.accept("waiting for the replicas to converge");
     try {
       target.awaitMoved();
       Duration took =
           new Await(recorder::nanos, SETTLE_PAUSE)
               .until(() -> "replicas are equal", SETTLE_MAX, target::isSettled);
-      progress.accept("they are, after " + took.toMillis() + " ms");
+      progress.accept("replicas converged after " + took.toMillis() + " ms");
       return true;
     } catch (IllegalStateException never) {
-      progress.accept("they are not, after " + SETTLE_MAX.toSeconds() + " s");
+      progress.accept("replicas did not converge within " + SETTLE_MAX.toSeconds() + " s");
       return false;
     }
   }

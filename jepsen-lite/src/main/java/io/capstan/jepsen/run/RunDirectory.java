@@ -57,7 +57,7 @@ public record RunDirectory(Path root) {
         // Another run started in the same second. Try the next suffix.
       }
     }
-    throw new IOException("no free name like " + parent.resolve(name));
+    throw new IOException("cannot find an unused directory name based on " + parent.resolve(name));
   }
 
   /**
@@ -166,6 +166,7 @@ public record RunDirectory(Path root) {
         // The name is taken. Try the next suffix.
       }
     }
-    throw new IOException("no free name like " + root.resolve(name + suffix));
+    throw new IOException(
+        "cannot find an unused file name based on " + root.resolve(name + suffix));
   }
 }

@@ -79,8 +79,8 @@ public record Stores(ServerJvm jvm, Map<String, String> settings, Duration timeo
             .orElseThrow(
                 () ->
                     new UnsupportedFaultException(
-                        "clocks, disks and the servers' own faults need kv-server-faults, which a"
-                            + " release does not have; build a checkout, or give --faults-jar"));
+                        "clock, disk and server faults need kv-server-faults, which releases do not"
+                            + " include; build a checkout, or pass --faults-jar"));
     settings.put(CapstanTarget.FAULTS, String.join(",", faults));
     return new Stores(jvm.with(jar.toAbsolutePath()), settings, timeout);
   }
@@ -121,7 +121,7 @@ public record Stores(ServerJvm jvm, Map<String, String> settings, Duration timeo
     plan.steps().forEach(step -> Faults.requireOf(plan.backend(), step.fault()));
     if (plan.target().equals(CapstanTarget.NAME) && plan.nodes() > REPLICAS_MAX) {
       throw new IllegalArgumentException(
-          "%d nodes are more than the %d that can each have every replica"
+          "%d nodes exceed the limit of %d: every node must hold a replica of all data"
               .formatted(plan.nodes(), REPLICAS_MAX));
     }
     if (plan.target().equals(EtcdTarget.NAME)) {
@@ -148,7 +148,7 @@ public record Stores(ServerJvm jvm, Map<String, String> settings, Duration timeo
       case "proxy" -> new ProxyNetwork(Randoms.system(), ticker, messages);
       case "netns" -> new NetnsNetwork(Randoms.system(), ticker);
       case "docker" -> new DockerNetwork(Randoms.system(), ticker);
-      default -> throw new AssertionError("a new back-end: " + plan.backend());
+      default -> throw new AssertionError("unknown back-end: " + plan.backend());
     };
   }
 
@@ -157,7 +157,7 @@ public record Stores(ServerJvm jvm, Map<String, String> settings, Duration timeo
     return switch (plan.target()) {
       case CapstanTarget.NAME -> capstan(plan, network, directory);
       case EtcdTarget.NAME -> new EtcdTarget(directory, plan.nodes(), network, ticker);
-      default -> throw new AssertionError("a new target: " + plan.target());
+      default -> throw new AssertionError("unknown target: " + plan.target());
     };
   }
 

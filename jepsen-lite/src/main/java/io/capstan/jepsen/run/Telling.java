@@ -32,11 +32,11 @@ record Telling(Plan plan, Sufficiency enough) {
       look(outcome.injection(), missing, bites);
     }
     if (!recorded.settled()) {
-      missing.add("the replicas were not seen to be equal at the end");
+      missing.add("the replicas were not observed to converge");
     }
     long unanswered = unansweredLastReads(lane, operations, recorded.quietNanos());
     if (unanswered > 0) {
-      missing.add(unanswered + " last reads were not answered, or not by the node that was asked");
+      missing.add(unanswered + " final reads failed or were served by a different node");
     }
     List<String> scheduled = plan.steps().stream().map(Plan.Step::fault).distinct().toList();
     Verdict served = enough.judge(operations, scheduled, bites);
@@ -56,16 +56,16 @@ record Telling(Plan plan, Sufficiency enough) {
       long until = Math.max(from, injection.healedNanos().orElse(injection.endedNanos()));
       bites.add(new Sufficiency.Bite(injection.fault(), from, until));
     } else {
-      missing.add(fault + " was not seen to bite to its end");
+      missing.add(fault + " was not observed to be in effect until its end");
     }
     if (injection.healedNanos().isEmpty()) {
-      missing.add(fault + " was not seen to heal");
+      missing.add(fault + " was not observed to heal");
     }
     if (Faults.hitsLeader(injection.fault())
         && (injection.leaderBefore().isEmpty()
             || injection.leaderAfter().isEmpty()
             || injection.leaderAfter().equals(injection.leaderBefore()))) {
-      missing.add(fault + ": nobody else was seen to lead");
+      missing.add(fault + ": no leader change was observed");
     }
   }
 

@@ -76,7 +76,7 @@ final class WarmUp {
     Plan plan = planner.plan();
     Plan slower = fitted.orElseGet(() -> plan.stretched(Math.max(1, rate), plan.length(), 1));
     progress.accept(
-        "this machine is slow: each lane asks %d times a second, for %d s"
+        "this machine is slow: each lane sends %d requests per second, for %d s"
             .formatted(slower.ratePerLane(), slower.length().toSeconds()));
     return slower;
   }
@@ -97,7 +97,7 @@ final class WarmUp {
         lanes.forEach(lane -> threads.add(start(lane, client, nodes)));
       }
       long now = servedInASecond();
-      progress.accept("warming up: %d requests a second".formatted(now));
+      progress.accept("warming up: %d requests per second".formatted(now));
       measured = measured.with(now);
     }
     return measured;

@@ -59,7 +59,7 @@ final class RowTraffic {
         var unused = rows.put(key.getBytes(UTF_8), key.getBytes(UTF_8));
         acknowledged.add(key);
         if (rows.get(key.getBytes(UTF_8)).value().isEmpty()) {
-          faults.add("%s %s: written, and not there".formatted(rows.name(), key));
+          faults.add("%s %s: not found after an acknowledged write".formatted(rows.name(), key));
         }
       } catch (CapstanException failure) {
         faults.add("%s %s: %s".formatted(rows.name(), key, failure.getMessage()));

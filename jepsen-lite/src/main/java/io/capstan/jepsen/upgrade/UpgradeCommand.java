@@ -31,19 +31,19 @@ import picocli.CommandLine.Option;
 @Command(
     name = "upgrade",
     description =
-        "Upgrades a cluster from another release to this one, and back, while clients use it.",
+        "Upgrades a cluster from another release to this one and back, under client load.",
     exitCodeListHeading = "%nExit codes:%n",
     exitCodeList = {
-      "0:no request failed, and no row is lost",
-      "1:one did, or is",
-      "2:the command line is wrong",
-      "5:the cluster does not serve",
+      "0:no request failed and no row was lost",
+      "1:a request failed or a row was lost",
+      "2:invalid command line",
+      "5:the cluster is unavailable",
     },
     footer = {
       "%nExamples:",
       "  kv lab upgrade --from capstan-0.1.0/lib",
-      "  .ci/upgrade ./kv                builds the latest release, and then does this",
-      "%nIt starts three nodes on this machine, and replaces one after the other."
+      "  .ci/upgrade ./kv                builds the latest release, then runs this test",
+      "%nStarts three local nodes and replaces them one at a time."
     })
 public final class UpgradeCommand implements Callable<Integer> {
   private static final Duration BETWEEN = Duration.ofSeconds(1);
@@ -60,7 +60,7 @@ public final class UpgradeCommand implements Callable<Integer> {
       names = "--from",
       required = true,
       paramLabel = "DIR",
-      description = "The jars of the other release.")
+      description = "The directory with the jars of the other release.")
   private @Nullable Path from;
 
   private final Terminal terminal;
@@ -76,7 +76,7 @@ public final class UpgradeCommand implements Callable<Integer> {
     Path directory = Files.createTempDirectory("kv-lab-upgrade-");
     List<String> faults = new ArrayList<>();
     try (TwoReleases cluster = new TwoReleases(directory, earlier, present)) {
-      terminal.say("three nodes of the other release serve");
+      terminal.say("three nodes of the other release are ready");
       cluster.startTraffic();
       cluster.use(BETWEEN);
       replaceAll(cluster, true, faults);
@@ -88,7 +88,7 @@ public final class UpgradeCommand implements Callable<Integer> {
     }
     faults.stream().limit(FAULTS_SHOWN).forEach(fault -> terminal.say("    " + fault));
     if (!faults.isEmpty()) {
-      terminal.say("the nodes have left their files in " + directory);
+      terminal.say("node files kept in " + directory);
       return FAULTY_EXIT;
     }
     Directories.remove(directory);
@@ -98,7 +98,8 @@ public final class UpgradeCommand implements Callable<Integer> {
   private String jars() throws IOException {
     Path lib = from == null ? Path.of("") : from.toAbsolutePath();
     if (!Files.isDirectory(lib)) {
-      throw CommandFailed.usage(lib + " is no directory", "give the lib directory of a release");
+      throw CommandFailed.usage(
+          lib + " is not a directory", "specify the lib directory of a release");
     }
     try (Stream<Path> files = Files.list(lib)) {
       return files
@@ -125,7 +126,8 @@ public final class UpgradeCommand implements Callable<Integer> {
     try {
       var unused = client.admin().latestCluster().toCompletableFuture().join();
     } catch (CompletionException failure) {
-      faults.add("the latest state of the cluster: " + CapstanException.from(failure).getMessage());
+      faults.add(
+          "cannot read the latest cluster state: " + CapstanException.from(failure).getMessage());
     }
   }
 

@@ -86,13 +86,13 @@ public final class Coordination implements Workload {
         new Coordination("watch", "writes keys, and watches them", true, shape, Kind.WATCH),
         new Coordination(
             "lock",
-            "takes locks with fencing tokens, and stalls now and then",
+            "takes locks with fencing tokens, and stalls occasionally",
             true,
             shape,
             Kind.LOCK),
         new Coordination(
             "lock-unfenced",
-            "the same without the tokens, which no store makes safe",
+            "takes locks without fencing tokens, which is unsafe in any store",
             false,
             shape,
             Kind.LOCK),

@@ -68,7 +68,7 @@ public enum Guarantee {
       }
     }
     throw new IllegalArgumentException(
-        "there is no guarantee \"%s\"; there are %s"
+        "unknown guarantee \"%s\"; expected one of %s"
             .formatted(word, Arrays.stream(values()).map(Guarantee::word).toList()));
   }
 }

@@ -66,11 +66,11 @@ final class LaneFindings {
    * @return the history without the unparsable values
    */
   History understood(History history, Predicate<String> readable) {
-    Tally answers = new Tally("answers with a value");
+    Tally answers = new Tally("responses with a value");
     for (Operation operation : history.operations()) {
       String value = operation.acknowledged() ? operation.end().value() : null;
       if (value != null) {
-        answers.look(!readable.test(value), operation + " cannot be understood");
+        answers.look(!readable.test(value), operation + " cannot be parsed");
       }
     }
     if (answers.verdict().kind() == Verdict.Kind.INVALID) {

@@ -12,7 +12,7 @@ public final class Workloads {
       List.of(
           new Parts(
               "register",
-              "reads and writes; each client stays beside one node",
+              "reads and writes; each client stays at one node",
               Lane::hasValues,
               false,
               Ask.register(),
@@ -60,7 +60,7 @@ public final class Workloads {
               RegisterJudge::registers),
           new Parts(
               "session-keys",
-              "the same with more keys at a time than a session can keep apart",
+              "like session, with more keys at a time than a session token tracks",
               Lane::hasValues,
               true,
               Ask.register(),
@@ -68,7 +68,7 @@ public final class Workloads {
               RegisterJudge::registers),
           new Parts(
               "delete",
-              "deletes keys, writes them anew, and reads them",
+              "deletes, rewrites and reads keys",
               Lane::hasValues,
               false,
               Ask.delete(),
@@ -126,6 +126,6 @@ public final class Workloads {
       }
     }
     throw new IllegalArgumentException(
-        "workload \"" + name + "\" is none of " + String.join(", ", NAMES));
+        "workload \"" + name + "\" is not one of " + String.join(", ", NAMES));
   }
 }

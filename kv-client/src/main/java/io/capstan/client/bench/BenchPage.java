@@ -55,7 +55,7 @@ public final class BenchPage {
             .toList();
     return List.of(
         new Chart(
-            "Operations a second",
+            "Operations per second",
             BenchPage::second,
             List.of(
                 line("answered", run, Interval::operationsPerSecond),

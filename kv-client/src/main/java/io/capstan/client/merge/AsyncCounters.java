@@ -230,7 +230,7 @@ public final class AsyncCounters {
       return Math.addExact(a, b);
     } catch (ArithmeticException e) {
       throw CapstanException.of(
-          Failure.LIMIT_EXCEEDED, "the counter would leave the range from -2^63 to 2^63-1");
+          Failure.LIMIT_EXCEEDED, "the counter would overflow the range -2^63 to 2^63-1");
     }
   }
 }

@@ -116,7 +116,7 @@ record Parts(AsyncKeyspace rows) {
         begun || !cause.failure().definite()
             ? CapstanException.of(
                 Failure.OUTCOME_UNKNOWN,
-                "a part of the write may have happened; read the key, and write it again: " + why)
+                "the write may have been partly applied; read the key and write it again: " + why)
             : cause);
   }
 

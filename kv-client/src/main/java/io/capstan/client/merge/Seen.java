@@ -46,7 +46,7 @@ public record Seen(List<Long> ids) {
 
   private static CapstanException malformed(String text) {
     return CapstanException.of(
-        Failure.INVALID_ARGUMENT, "'" + text + "' does not say what was seen of a key");
+        Failure.INVALID_ARGUMENT, "'" + text + "' is not a valid list of seen values");
   }
 
   /** Returns this context as URL-safe text: letters, digits, hyphens and underscores. */

@@ -182,7 +182,8 @@ public final class WaitQueue {
       int place = members.rows().stream().map(RowRevision::getKey).toList().indexOf(key);
       if (place < 0) {
         turn.completeExceptionally(
-            CapstanException.of(Failure.LEASE_UNKNOWN, "the lease has ended while it waited"));
+            CapstanException.of(
+                Failure.LEASE_UNKNOWN, "the lease ended while waiting in the queue"));
       } else if (place > 0) {
         behind.run();
         Position from = Position.newBuilder().setRevision(members.revision() + 1).build();

@@ -389,7 +389,7 @@ final class Call implements Exchange.Listener, IdWaiter {
           sent,
           CapstanException.of(
               sent ? Failure.DEADLINE_EXCEEDED : Failure.UNAVAILABLE,
-              itinerary.described() + " did not answer in time"));
+              itinerary.described() + " did not respond in time"));
     }
   }
 

@@ -123,9 +123,9 @@ final class CallLimit {
         CapstanException.of(
             Failure.OVERLOADED,
             calls == callsMax
-                ? "calls under way: %d, limit callsUnderWayMax = %d; wait for some to end"
+                ? "too many calls in flight: %d, limit callsUnderWayMax = %d; wait for some to complete"
                     .formatted(calls, calls)
-                : "calls have timed out while they waited their turn, so for now at most %d may be under way; send fewer"
+                : "calls timed out while queued, so calls in flight are temporarily limited to %d; reduce the load"
                     .formatted(calls)));
   }
 }

@@ -55,7 +55,8 @@ final class FinalFailures {
   static CapstanException unknown(CapstanException cause) {
     return CapstanException.of(
         Failure.OUTCOME_UNKNOWN,
-        "the write may have happened; retry it under its id, or read to find out. "
+        "the write may have been applied; retry it with the same request id, or read the row to"
+            + " find out. "
             + cause.getMessage());
   }
 

@@ -44,7 +44,8 @@ final class Reason {
 
   CapstanException known() {
     return known == null
-        ? CapstanException.of(Failure.UNAVAILABLE, "no node was asked before the time was up")
+        ? CapstanException.of(
+            Failure.UNAVAILABLE, "the deadline passed before any node was contacted")
         : known;
   }
 }

@@ -83,7 +83,7 @@ public final class RequestIds {
     try (DeflaterOutputStream deflated = new DeflaterOutputStream(bytes)) {
       frame.writeTo(deflated);
     } catch (IOException e) {
-      throw new AssertionError("an array has no input or output that can fail", e);
+      throw new AssertionError("writing to a byte array cannot fail", e);
     }
     return Base64.getUrlEncoder().withoutPadding().encodeToString(bytes.toByteArray());
   }
@@ -106,8 +106,8 @@ public final class RequestIds {
     }
     throw CapstanException.of(
         Failure.INVALID_ARGUMENT,
-        "this is no request id, or a part of one; take the whole text from the message that said"
-            + " that the outcome is unknown");
+        "the request id is invalid or incomplete; copy the whole id from the message that reported"
+            + " the unknown outcome");
   }
 
   /** Returns the key of a put or delete in an EVENTUAL keyspace. */

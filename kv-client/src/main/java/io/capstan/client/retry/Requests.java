@@ -213,7 +213,7 @@ public final class Requests implements AutoCloseable {
   private ClusterView viewNow() {
     ClusterView view = context.views.current();
     if (view == null) {
-      throw new IllegalStateException("a view was found and is gone");
+      throw new IllegalStateException("the cluster view is missing after it was fetched");
     }
     return view;
   }

@@ -128,15 +128,15 @@ public final class ClusterViews {
     if (known != null && !known.clusterId().equals(view.clusterId())) {
       throw CapstanException.of(
           Failure.WRONG_CLUSTER,
-          address + " is of cluster " + view.clusterId() + ", not of " + known.clusterId());
+          address + " belongs to cluster " + view.clusterId() + ", not to " + known.clusterId());
     }
     if (known != null && ClusterIncarnation.differ(known.incarnation(), view.incarnation())) {
       throw CapstanException.of(
           Failure.WRONG_CLUSTER,
           address
-              + " is of another cluster that is named "
+              + " belongs to a different cluster that is also named "
               + view.clusterId()
-              + ", too; connect to that one with a new client");
+              + "; create a new client to connect to it");
     }
     beforeUse.accept(view);
     if (known == null || view.epoch() >= known.epoch()) {
@@ -175,7 +175,7 @@ public final class ClusterViews {
         Failure.UNAVAILABLE,
         "none of "
             + addresses
-            + " described the cluster; the last said: "
+            + " returned the cluster view; last error: "
             + explanation(said)
             + said);
   }
@@ -185,8 +185,8 @@ public final class ClusterViews {
       return "this is not the client port of a node: ";
     }
     if (said.contains(CLOSED)) {
-      return "the node may want TLS, or another certificate: ";
+      return "the node may require TLS or a different certificate: ";
     }
-    return said.contains(NO_TLS) ? "the node has no TLS: " : "";
+    return said.contains(NO_TLS) ? "the node does not use TLS: " : "";
   }
 }

@@ -13,7 +13,7 @@ final class SequenceWindow {
 
   SequenceWindow(int size) {
     if (size < 1) {
-      throw new IllegalArgumentException("a window has at least 1 place, not " + size);
+      throw new IllegalArgumentException("the window size must be at least 1, not " + size);
     }
     this.released = new boolean[size];
   }

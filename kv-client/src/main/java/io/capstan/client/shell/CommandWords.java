@@ -94,8 +94,8 @@ final class CommandWords {
 
   private static CommandFailed notUtf8(String what) {
     return CommandFailed.usage(
-        what + " is not UTF-8",
-        "give other keys with --key-hex, values with --file or through a pipe, and files by a name"
-            + " that is UTF-8");
+        what + " is not valid UTF-8",
+        "pass binary keys with --key-hex and binary values with --file or a pipe; file names must"
+            + " be UTF-8");
   }
 }

@@ -8,7 +8,7 @@ import picocli.CommandLine.Parameters;
 /** The {@code kv completion} command, which prints a completion script for bash or zsh. */
 @Command(
     name = "completion",
-    description = "Prints the completion of kv for a command interpreter.",
+    description = "Prints the shell completion script for kv.",
     footer = {
       "%nExamples:",
       "  source <(kv completion bash)                       for this session",
@@ -19,7 +19,7 @@ final class CompletionCommand implements Callable<Integer> {
   /** Lets zsh discover the file. The script itself enables zsh's bash completion emulation. */
   private static final String ZSH_HEADER = "#compdef kv";
 
-  @Parameters(paramLabel = "bash|zsh", description = "The interpreter: ${COMPLETION-CANDIDATES}.")
+  @Parameters(paramLabel = "bash|zsh", description = "The shell: ${COMPLETION-CANDIDATES}.")
   private Interpreter interpreter = Interpreter.bash;
 
   private final Terminal terminal;

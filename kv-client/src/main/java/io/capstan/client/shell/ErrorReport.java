@@ -112,7 +112,7 @@ final class ErrorReport implements IExecutionExceptionHandler, IParameterExcepti
         Failure.INTERNAL.exitCode(),
         Failure.INTERNAL,
         "unexpected: " + thrown,
-        "this is a bug; please report it with what follows");
+        "this is a bug; please report it with the stack trace below");
   }
 
   private static String message(Throwable thrown) {

@@ -4,11 +4,11 @@ package io.capstan.client.shell;
 public enum Exit {
   OK(0, "done"),
   NOT_FOUND(1, "no such row"),
-  USAGE(2, "the command line or the request itself is wrong"),
-  REFUSED(3, "refused: it certainly did not happen"),
+  USAGE(2, "invalid command line or request"),
+  REFUSED(3, "refused: the request definitely had no effect"),
   UNKNOWN(4, "outcome unknown: a write may have happened"),
-  UNAVAILABLE(5, "the cluster or a node cannot serve now"),
-  OUTPUT_LOST(6, "done, but what it prints could not be written"),
+  UNAVAILABLE(5, "the cluster or a node is unavailable"),
+  OUTPUT_LOST(6, "done, but the output could not be written"),
   /** Returned only by the launcher, never by a running command. */
   NOT_STARTED(7, "Java did not start: nothing was done");
 

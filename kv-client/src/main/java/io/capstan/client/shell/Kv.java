@@ -56,7 +56,7 @@ import picocli.CommandLine.Spec;
       "%nExamples:",
       "  kv up                          starts three nodes on this machine",
       "  kv put greeting hello",
-      "  kv get greeting --receipt      the value, and what the answer rests on",
+      "  kv get greeting --receipt      the value, and how the read was served",
       "  kv demo                        what each level answers while the leader is cut off",
       "  kv shell                       many commands on one connection",
       "  kv server --help               runs one node in the foreground, as under systemd",
@@ -108,17 +108,18 @@ public final class Kv implements Callable<Integer> {
       return new ErrorReport(terminal)
           .refused(
               CommandFailed.unknown(
-                  "Java cannot go on: " + e,
-                  "what was under way may have happened; look at ulimit -n, and at this Java"),
+                  "fatal JVM error: " + e,
+                  "in-flight requests may have been applied; check ulimit -n and the Java"
+                      + " installation"),
               args);
     }
   }
 
   private static CommandFailed tooLarge(Error error) {
     return CommandFailed.unknown(
-        "Java has too little memory for this: "
+        "Java ran out of memory: "
             + Objects.requireNonNullElse(error.getMessage(), error.getClass().getSimpleName()),
-        "what was under way may have happened; give it more: KV_JAVA_OPTS=-Xmx2g");
+        "in-flight requests may have been applied; increase the heap: KV_JAVA_OPTS=-Xmx2g");
   }
 
   /**
@@ -131,7 +132,7 @@ public final class Kv implements Callable<Integer> {
       return code;
     }
     terminal.say("kv: cannot write to standard output: " + reason);
-    terminal.say("    what the command was to do is done; look where its output goes");
+    terminal.say("    the command itself has run; check where its output is redirected");
     return code == Exit.OK.code() ? Exit.OUTPUT_LOST.code() : code;
   }
 
@@ -238,7 +239,7 @@ public final class Kv implements Callable<Integer> {
         && !command.matchedPositionals().isEmpty()) {
       throw new ParameterException(
           command.commandSpec().commandLine(),
-          "-h and --help are options, and a key is given too: nothing was written");
+          "-h and --help cannot be combined with a key: nothing was written");
     }
     Startup.await();
     return new CommandLine.RunLast().execute(parsed);

@@ -26,6 +26,6 @@ final class UnaryAnswer<T> implements StreamObserver<T> {
   @Override
   public void onCompleted() {
     future.completeExceptionally(
-        CapstanException.of(Failure.INTERNAL, "the call ended without an answer"));
+        CapstanException.of(Failure.INTERNAL, "the call ended without a response"));
   }
 }

@@ -88,7 +88,7 @@ public final class AdminHttp implements AutoCloseable {
   }
 
   private static final Page UNKNOWN =
-      new Page(404, TEXT, "There is no such page; / lists what there is.\n");
+      new Page(404, TEXT, "Not found. See / for the available pages.\n");
 
   private final HttpServer server;
   private final ExecutorService threads;
@@ -201,15 +201,15 @@ public final class AdminHttp implements AutoCloseable {
                   try {
                     send(exchange, page);
                   } catch (IOException e) {
-                    LOG.debug("Whoever asked has gone", e);
+                    LOG.debug("The client disconnected before the response was sent", e);
                   }
                 },
                 threads);
   }
 
   private static Page failed(String path, Throwable failure) {
-    LOG.error("The page {} cannot be made", path, failure);
-    return new Page(500, TEXT, "This page cannot be made; the log says why.\n");
+    LOG.error("Failed to render page {}", path, failure);
+    return new Page(500, TEXT, "Internal error. See the server log for details.\n");
   }
 
   private static boolean wantsHtml(HttpExchange exchange) {

@@ -52,7 +52,7 @@ final class ConsoleFiles {
   private static File read(String name) {
     try (InputStream file = ConsoleFiles.class.getResourceAsStream("console/" + name)) {
       if (file == null) {
-        throw new IllegalStateException("the program lacks its file console/" + name);
+        throw new IllegalStateException("missing class path resource console/" + name);
       }
       return new File(String.valueOf(TYPES.get(name)), new String(file.readAllBytes(), UTF_8));
     } catch (IOException e) {

@@ -224,7 +224,8 @@ public final class AdminService extends AdminGrpc.AdminImplBase {
           if (request.equals(
               AlterKeyspaceRequest.newBuilder().setName(request.getName()).build())) {
             throw CapstanException.of(
-                Failure.INVALID_ARGUMENT, "nothing to alter; name an option that is to change");
+                Failure.INVALID_ARGUMENT,
+                "nothing to alter; specify at least one option to change");
           }
           checkOptions(request.getDefaultLevel(), request.getMaxValueBytes());
           Limits.checkConflicts(request.getConflictJournal());
@@ -483,12 +484,12 @@ public final class AdminService extends AdminGrpc.AdminImplBase {
     if (keyspace.getMode() != Mode.MODE_EVENTUAL) {
       throw CapstanException.of(
           Failure.OPERATION_UNSUPPORTED,
-          "keyspace '%s' is STRONG: no write is lost there".formatted(keyspace.getName()));
+          "keyspace '%s' is STRONG, so it has no write conflicts".formatted(keyspace.getName()));
     }
     if (keyspace.getOptions().getConflictJournal() == 0) {
       throw CapstanException.of(
           Failure.OPERATION_UNSUPPORTED,
-          "keyspace '%s' keeps no journal of conflicts; kv keyspace alter %s --conflict-journal 10000 begins one"
+          "keyspace '%s' has no conflict journal; enable one with kv keyspace alter %s --conflict-journal 10000"
               .formatted(keyspace.getName(), keyspace.getName()));
     }
   }
@@ -520,7 +521,8 @@ public final class AdminService extends AdminGrpc.AdminImplBase {
     if (level == Level.UNRECOGNIZED || level == Level.LEVEL_BOUNDED) {
       throw CapstanException.of(
           Failure.INVALID_ARGUMENT,
-          "default_level must be STRONG, SESSION or EVENTUAL (BOUNDED needs a bound with each request)");
+          "default_level must be STRONG, SESSION or EVENTUAL (BOUNDED needs a bound with each"
+              + " request)");
     }
     if (maxValueBytes < 0) {
       throw CapstanException.of(

@@ -63,7 +63,7 @@ final class ArrivedFrames {
       try {
         frame.serve().run();
       } catch (RuntimeException e) {
-        LOG.error("A frame was not served to its end", e);
+        LOG.error("Failed to process a frame", e);
       }
     }
   }

@@ -42,7 +42,7 @@ final class HistoryValidation {
       }
       case KEEP_ALIVE, REVOKE -> {}
       case COMPACT -> revision(write.getCompact());
-      case KIND_NOT_SET -> require(false, "the write is of no kind that this node knows");
+      case KIND_NOT_SET -> require(false, "unknown kind of write");
     }
   }
 
@@ -70,18 +70,18 @@ final class HistoryValidation {
               .formatted(
                   keyspace.getName(),
                   keyspace.getSiblings()
-                      ? "keeps siblings, which cannot be watched; read its rows"
-                      : "is STRONG, and merges nothing; read its changes"));
+                      ? "stores siblings and cannot be watched; read its rows instead"
+                      : "is STRONG and has no merge log; read its changes instead"));
     }
   }
 
   static void check(Retention retention) {
     known(retention);
     Limits.checkTtl(retention.getMillis());
-    require(retention.getRevisions() >= 0, "a history keeps fewer than 2^63 revisions");
+    require(retention.getRevisions() >= 0, "history retention must be less than 2^63 revisions");
     require(
         retention.getMillis() == 0 || retention.getRevisions() == 0,
-        "a history keeps a time or a number of revisions, not both");
+        "history retention is either a duration or a number of revisions, not both");
   }
 
   /**
@@ -108,13 +108,13 @@ final class HistoryValidation {
       case PUT -> put(step.getPut());
       case DELETE -> {
         known(step.getDelete());
-        require(step.getDelete().hasKeys(), "a delete needs its keys");
+        require(step.getDelete().hasKeys(), "a delete needs a key range");
         keys(step.getDelete().getKeys());
       }
       case NESTED -> {
         return 1 + transaction(step.getNested(), depth + 1);
       }
-      case KIND_NOT_SET -> require(false, "a step is of no kind that this node knows");
+      case KIND_NOT_SET -> require(false, "unknown kind of transaction step");
     }
     return 1;
   }
@@ -123,8 +123,12 @@ final class HistoryValidation {
     known(put);
     Limits.checkKey(put.getKey().size());
     Limits.checkValue(put.getValue().size());
-    require(!put.getKeepValue() || put.getValue().isEmpty(), "a put that keeps the value has none");
-    require(!put.getKeepLease() || put.getLease() == 0, "a put that keeps the lease names none");
+    require(
+        !put.getKeepValue() || put.getValue().isEmpty(),
+        "a put with keep_value must not specify a value");
+    require(
+        !put.getKeepLease() || put.getLease() == 0,
+        "a put with keep_lease must not specify a lease");
   }
 
   private static void comparison(Comparison comparison) {
@@ -133,7 +137,7 @@ final class HistoryValidation {
     Limits.checkValue(comparison.getValue().size());
     require(
         comparison.getGivenCase() != Comparison.GivenCase.GIVEN_NOT_SET,
-        "a comparison needs what to compare with");
+        "a comparison needs an operand");
     require(
         comparison.getRelation() != Comparison.Relation.RELATION_UNSPECIFIED
             && comparison.getRelation() != Comparison.Relation.UNRECOGNIZED,
@@ -170,7 +174,7 @@ final class HistoryValidation {
   }
 
   private static void revision(long revision) {
-    require(revision >= 1 && revision <= REVISION_MAX, "revisions count from 1, not " + revision);
+    require(revision >= 1 && revision <= REVISION_MAX, "revisions start at 1, got " + revision);
   }
 
   private static void known(Message message) {

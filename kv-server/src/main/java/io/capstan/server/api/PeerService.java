@@ -276,7 +276,7 @@ public final class PeerService extends PeerGrpc.PeerImplBase {
     try {
       return MetadataCommand.parseFrom(request.getCommand());
     } catch (com.google.protobuf.InvalidProtocolBufferException e) {
-      throw CapstanException.of(Failure.MALFORMED_FRAME, "the proposed command cannot be read");
+      throw CapstanException.of(Failure.MALFORMED_FRAME, "cannot parse the proposed command");
     }
   }
 

@@ -189,7 +189,7 @@ final class PipelineStream implements StreamObserver<RequestFrame> {
     if (waiting > ANSWER_BYTES_MAX && isRead(operation)) {
       throw CapstanException.of(
               Failure.OVERLOADED,
-              "answer bytes that wait to be read on this pipeline: %d, at most %d"
+              "unread response bytes on this pipeline: %d, at most %d"
                   .formatted(waiting, ANSWER_BYTES_MAX))
           .withRetryAfterMillis(RETRY_AFTER_MILLIS);
     }
@@ -269,7 +269,8 @@ final class PipelineStream implements StreamObserver<RequestFrame> {
       } else {
         answers.onError(
             GrpcErrors.toStatus(
-                CapstanException.of(Failure.UNAVAILABLE, "this node stops; go on at another")
+                CapstanException.of(
+                        Failure.UNAVAILABLE, "this node is shutting down; use another node")
                     .error()));
       }
     }

@@ -31,7 +31,7 @@ final class Proposals {
    */
   static void check(MetadataCommand command) {
     switch (command.getKindCase()) {
-      case BOOTSTRAP -> throw invalid("a cluster is formed by its first members themselves");
+      case BOOTSTRAP -> throw invalid("a bootstrap command cannot be proposed by another node");
       case ADD_NODE -> checkNode(command.getAddNode());
       case MOVE_NODE -> checkNode(command.getMoveNode());
       case CREATE_KEYSPACE -> checkCreate(command.getCreateKeyspace());
@@ -54,8 +54,7 @@ final class Proposals {
       case PLAN_REPLICAS -> command.getPlanReplicas().getNodesList().forEach(Proposals::checkShare);
       case KIND_NOT_SET ->
           throw CapstanException.of(
-              Failure.OPERATION_UNSUPPORTED,
-              "the proposed command is of no kind that this release knows");
+              Failure.OPERATION_UNSUPPORTED, "the proposed command is unknown to this release");
     }
   }
 
@@ -70,7 +69,7 @@ final class Proposals {
     Limits.checkKeyspaceName(request.getName());
     if (request.getOptions().getConflictJournal() != 0) {
       throw invalid(
-          "a keyspace is created without a journal of conflicts; create '%s' without one, and alter it afterwards: kv keyspace alter %s --conflict-journal %d"
+          "a keyspace cannot be created with a conflict journal; create '%s' without one, then run: kv keyspace alter %s --conflict-journal %d"
               .formatted(
                   request.getName(),
                   request.getName(),

@@ -113,7 +113,7 @@ final class ReplicaAnswerStream
         .setError(
             CapstanException.of(
                     Failure.OVERLOADED,
-                    "more than %d bytes of answers wait to be read".formatted(ANSWER_BYTES_MAX))
+                    "more than %d bytes of responses are unread".formatted(ANSWER_BYTES_MAX))
                 .error())
         .build();
   }
@@ -124,7 +124,7 @@ final class ReplicaAnswerStream
 
   /** Closes the stream without waiting for in-flight requests. */
   void end() {
-    refuse(CapstanException.of(Failure.UNAVAILABLE, "this node stops"));
+    refuse(CapstanException.of(Failure.UNAVAILABLE, "this node is shutting down"));
   }
 
   private void end(Runnable how) {

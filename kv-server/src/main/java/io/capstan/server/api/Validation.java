@@ -63,7 +63,8 @@ final class Validation {
       case READ_CHANGES -> HistoryValidation.check(operation.getReadChanges());
       case OPEN_SESSION -> {}
       case FIND_OUTCOME -> findOutcome(header.getRequestId(), operation.getFindOutcome());
-      case KIND_NOT_SET -> throw invalid("the request holds no operation that this node knows");
+      case KIND_NOT_SET ->
+          throw invalid("the request has no operation, or one unknown to this node");
     }
   }
 
@@ -78,7 +79,7 @@ final class Validation {
       throw invalid("level BOUNDED needs max_staleness_millis of at least 1");
     }
     if (!bounded && header.getMaxStalenessMillis() != 0) {
-      throw invalid("max_staleness_millis goes with level BOUNDED only");
+      throw invalid("max_staleness_millis requires level BOUNDED");
     }
   }
 
@@ -100,7 +101,7 @@ final class Validation {
     value(request.getValue());
     value(request.getExpectedValue());
     if (request.getExpectedCase() == CompareAndSet.ExpectedCase.EXPECTED_NOT_SET) {
-      throw invalid("compare-and-set needs what to expect: a version, a value, present, or absent");
+      throw invalid("compare-and-set needs a condition: a version, a value, present, or absent");
     }
     if (request.getUpdateCase() == CompareAndSet.UpdateCase.UPDATE_NOT_SET) {
       throw invalid("compare-and-set needs a value, or delete");
@@ -143,7 +144,7 @@ final class Validation {
               Limits.checkTtl(write.getIncrement().getTtlMillis());
               yield write.getIncrement().getKey();
             }
-            case KIND_NOT_SET -> throw invalid("a write of the batch is of no known kind");
+            case KIND_NOT_SET -> throw invalid("the batch contains an unknown kind of write");
           };
       key(key);
       if (!keys.add(key)) {
@@ -161,7 +162,7 @@ final class Validation {
 
   private static void findOutcome(RequestId id, FindOutcome question) {
     if (id.getSession() == 0 || id.getSequence() == 0) {
-      throw invalid("a write without a session is not remembered, so nothing can be told of it");
+      throw invalid("cannot look up the outcome of a write that had no session");
     }
     Operation write = question.getWrite();
     boolean known =
@@ -192,7 +193,7 @@ final class Validation {
     if (request.getPrefix().isEmpty()
         && request.getStart().isEmpty()
         && request.getEnd().isEmpty()) {
-      throw invalid("a range without a prefix, start or end is every row; drop the keyspace");
+      throw invalid("a range needs a prefix, start or end; to delete every row, drop the keyspace");
     }
   }
 
@@ -210,7 +211,7 @@ final class Validation {
 
   private static void count(String what, int count) {
     if (count == 0) {
-      throw invalid("a batch needs at least one of its " + what);
+      throw invalid("a batch must not have an empty list of " + what);
     }
     Limits.checkBatch(count);
   }

@@ -81,8 +81,10 @@ public record ClusterConfig(
           "rejoin",
           ValueTypes.bool(),
           "false",
-          "a member that starts with an empty directory at its old address rejoins, and fetches its data from the others",
-          "an empty directory may be a volume that failed to mount; otherwise kv admin node rejoin allows it once");
+          "a member that starts with an empty directory at its old address rejoins, and fetches its"
+              + " data from the others",
+          "an empty directory may be a volume that failed to mount; otherwise kv admin node rejoin"
+              + " allows it once");
 
   private static final Duration REPLACE_AFTER_MIN = Duration.ofSeconds(10);
 
@@ -162,7 +164,7 @@ public record ClusterConfig(
 
   private static void refuseUnderscore(String host) {
     throw new ConfigException(
-        "The host %s has an underscore, and Raft cannot call a node by such a name. Give the nodes of %s, and %s, names of letters, digits, '-' and '.', or IP addresses."
+        "The host %s contains an underscore, which Raft cannot resolve. In %s and %s, use IP addresses or names of letters, digits, '-' and '.'."
             .formatted(host, INITIAL_NODES.key(), ListenConfig.ADVERTISE.key()));
   }
 
@@ -186,7 +188,7 @@ public record ClusterConfig(
     for (InitialNode node : initial) {
       if (!ids.add(node.id()) || !addresses.add(node.address())) {
         throw new ConfigException(
-            "%s names %s=%s, whose id or address it has already. Give each node its own."
+            "%s lists %s=%s, which duplicates another node's id or address. Give each node its own."
                 .formatted(INITIAL_NODES.key(), node.id(), node.address()));
       }
     }

@@ -21,16 +21,16 @@ public record ConsoleConfig(
           "playground",
           ValueTypes.bool(),
           "false",
-          "lets the console put, get and delete rows, with the rights of who asks; kv up and kv demo"
-              + " turn it on",
-          "in production, the admin port should write nothing unless it is told to");
+          "lets the console put, get and delete rows with the caller's permissions; kv up and kv"
+              + " demo turn it on",
+          "in production, the admin port should be read-only unless writes are explicitly enabled");
 
   static final Setting<List<InitialNode>> NODES =
       Setting.of(
           "playground-nodes",
           ValueTypes.listOf(ValueTypes.initialNode()),
           "",
-          "admin addresses of nodes, which the playground can ask too",
+          "admin addresses of other nodes that the playground can query",
           "nodes do not tell each other their admin addresses; kv up and kv demo do");
 
   static final Setting<Optional<HostPort>> LINKS =
@@ -39,7 +39,7 @@ public record ConsoleConfig(
           ValueTypes.optionalHostPort(),
           "",
           "address of the kv demo --console that can cut the links of this cluster, or nothing",
-          "only a cluster that was started for it can be taken apart");
+          "only a cluster started for a demo can be partitioned");
 
   static final Section SECTION =
       new Section("Console", List.of(PLAYGROUND, NODES, LINKS), List.of());

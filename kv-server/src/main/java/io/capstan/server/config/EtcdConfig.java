@@ -21,7 +21,7 @@ public record EtcdConfig(int port, String keyspace) {
           "etcd-keyspace",
           ValueTypes.name(),
           "etcd",
-          "the keyspace with history that has etcd's keys; the first request makes it",
+          "the keyspace with history that stores etcd's keys; the first request creates it",
           "all nodes must name the same one");
 
   static final EtcdConfig NONE = new EtcdConfig(0, "etcd");
@@ -31,7 +31,8 @@ public record EtcdConfig(int port, String keyspace) {
   static EtcdConfig of(Values values, SecurityConfig security) {
     if (values.get(PORT) != 0 && (security.users() || security.tls().isPresent())) {
       throw new ConfigException(
-          "The etcd API has neither TLS nor users, and would be an open way into a secured cluster. Remove "
+          "The etcd API has neither TLS nor users, and would allow unauthenticated access to a"
+              + " secured cluster. Remove "
               + PORT.flag()
               + ".");
     }

@@ -75,7 +75,8 @@ public record EventualConfig(
           "10min",
           "how often replicas compare their rows with each other (anti-entropy); they also do so"
               + " after each reconnection",
-          "equal replicas exchange a few bytes; hints and read repair fix most differences earlier");
+          "equal replicas exchange a few bytes; hints and read repair fix most differences"
+              + " earlier");
 
   static final Setting<Long> REPAIR_RATE =
       Setting.of(
@@ -91,21 +92,20 @@ public record EventualConfig(
           "eventual-purge-after",
           ValueTypes.duration("0", "87600h"),
           "2min",
-          "how long deleted and expired rows are kept at least. Then they are removed, once all"
-              + " replicas have the same rows from before; a node that is down holds that up. 0"
-              + " means for ever. The setting of the node that leads the metadata group counts",
-          "longer than a write can be under way. Below timeout-request-max plus twice"
-              + " eventual-clock-skew-max, that counts");
+          "minimum retention of tombstones and expired rows. They are then removed once all"
+              + " replicas agree on the older rows, which a node that is down prevents. 0 keeps"
+              + " them indefinitely. The setting of the metadata group's leader applies",
+          "longer than a write can be in flight; lower values are raised to timeout-request-max"
+              + " plus twice eventual-clock-skew-max");
 
   static final Setting<Duration> PURGE_START_DELAY =
       Setting.of(
           "eventual-purge-start-delay",
           ValueTypes.duration("0", "24h"),
           "15min",
-          "how long this node has no deleted rows removed after its start, and after its clock has"
-              + " jumped",
-          "by then NTP has set the clocks: if those of all nodes are ahead, rows that expire would"
-              + " be removed too early");
+          "how long this node suspends tombstone GC after it starts and after its clock jumps",
+          "gives NTP time to set the clocks: if all clocks were ahead, expiring rows would be"
+              + " removed too early");
 
   static final Setting<Integer> STALENESS_CHECKS =
       Setting.of(
@@ -124,7 +124,7 @@ public record EventualConfig(
           "IDs of data losses that the operator accepts. A node that has lost rows reports the ID"
               + " of the loss; with that ID here, it counts in quorums again without first merging"
               + " its rows with the other replicas",
-          "rows that no other replica has are then lost for good: the operator must decide");
+          "rows that no other replica has are then lost permanently, so the operator must decide");
 
   static final Section SECTION =
       new Section(

@@ -9,7 +9,7 @@ package io.capstan.server.config;
 public record Fault(String name, String argument) {
   public Fault {
     if (name.isEmpty()) {
-      throw new IllegalArgumentException("a fault has a name");
+      throw new IllegalArgumentException("a fault must have a name");
     }
   }
 

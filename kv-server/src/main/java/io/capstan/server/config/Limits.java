@@ -56,8 +56,8 @@ public record Limits(
           "limit-latency",
           ValueTypes.duration("0", "1min"),
           "1s",
-          "while operations take longer than this, the node takes fewer at once, down to 1,024; 0:"
-              + " never",
+          "while operations take longer than this, the node lowers its concurrency limit, down to"
+              + " 1,024; 0: never",
           "below the time of one attempt, which is a third of a client's deadline and at most 2 s;"
               + " lower it if your deadlines are short");
 
@@ -107,7 +107,8 @@ public record Limits(
           "limit-key-rate",
           ValueTypes.integer(0, RATE_MAX),
           "0",
-          "maximum number of requests a second that this node serves for one hot key; 0: no limit",
+          "maximum number of requests per second that this node serves for one hot key; 0: no"
+              + " limit",
           "only the application knows whether a hot key is a mistake");
 
   static final Setting<List<Map.Entry<String, Integer>>> KEYSPACE_RATES =
@@ -115,7 +116,7 @@ public record Limits(
           "limit-keyspace-rates",
           ValueTypes.listOf(ValueTypes.quota(RATE_MAX)),
           "",
-          "maximum number of requests a second that this node serves in each of these keyspaces",
+          "maximum number of requests per second that this node serves in each of these keyspaces",
           "keyspaces share a node freely unless one must be kept from crowding out the others");
 
   static final Section SECTION =

@@ -109,7 +109,7 @@ public record ListenConfig(
     if (!loopback && !insecure) {
       String problem =
           tls
-              ? "callers need not prove who they are. Set " + SecurityConfig.USERS.flag() + "=true"
+              ? "callers are not authenticated. Set " + SecurityConfig.USERS.flag() + "=true"
               : "connections are neither encrypted nor authenticated. Give the node certificates ("
                   + SecurityConfig.TLS_CA.flag()
                   + " and others)";
@@ -122,7 +122,7 @@ public record ListenConfig(
   private static void requireCallable(String advertisedHost) {
     if (WILDCARDS.contains(advertisedHost)) {
       throw new ConfigException(
-          "%s is a wildcard, which nobody can call. Set %s to this machine's name or address."
+          "%s is a wildcard address, which others cannot connect to. Set %s to this machine's name or address."
               .formatted(advertisedHost, ADVERTISE.flag()));
     }
   }

@@ -102,15 +102,16 @@ public record RaftConfig(
           "raft-log-flush-bytes",
           ValueTypes.bytes("16KiB", "1GiB"),
           "16MiB",
-          "log entries after which rows are written to disk, so that the log can be purged",
-          "a node that starts applies up to this much again");
+          "volume of log entries after which rows are flushed to disk, so that the log can be"
+              + " truncated",
+          "a restarting node replays up to this much");
 
   static final Setting<Long> LOG_BYTES_MAX =
       Setting.of(
           "raft-log-bytes-max",
           ValueTypes.bytes("16KiB", "64GiB"),
           "256MiB",
-          "largest part of a Raft group's log that is kept for replicas that are away",
+          "maximum size of a Raft group's log that is retained for lagging replicas",
           "a replica that misses more gets a snapshot instead; at most 200,000 entries are kept");
 
   static final Setting<Duration> CHECK_INTERVAL =
@@ -119,9 +120,9 @@ public record RaftConfig(
           ValueTypes.duration("1s", "8760h"),
           "24h",
           "how often the replicas of a STRONG shard are compared with each other",
-          "each comparison reads all rows; a replica that differs is replaced by a copy");
+          "each comparison reads all rows; a replica that differs is replaced with a snapshot");
 
-  private static final String TOO_NARROW = "elections need a range to draw from";
+  private static final String TOO_NARROW = "election timeouts are chosen at random from this range";
 
   static final Section SECTION =
       new Section(

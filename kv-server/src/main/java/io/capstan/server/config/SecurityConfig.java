@@ -18,7 +18,7 @@ public record SecurityConfig(Optional<TlsFiles> tls, boolean users) {
           "tls-ca",
           ValueTypes.optionalPath(),
           "",
-          "PEM file with the certificates of the authorities that sign those of nodes and users",
+          "PEM file with the CA certificates that sign the certificates of nodes and users",
           "TLS is off unless all three files are named");
 
   static final Setting<Optional<Path>> TLS_CERT =
@@ -43,7 +43,7 @@ public record SecurityConfig(Optional<TlsFiles> tls, boolean users) {
           ValueTypes.bool(),
           "true",
           "with TLS: only known users may read and write; if false, everybody who can connect may",
-          "a node that can be reached must not serve strangers");
+          "a reachable node must not serve unauthenticated callers");
 
   static final Section SECTION =
       new Section("Security", List.of(TLS_CA, TLS_CERT, TLS_KEY, USERS), List.of());

@@ -100,7 +100,7 @@ final class Sources {
     String advice =
         Nearest.to(key, Settings.byKey().keySet())
             .map(near -> "did you mean " + near + "?")
-            .orElse("--help lists what there is.");
+            .orElse("--help lists all settings.");
     throw new ConfigException("%s: there is no setting %s; %s".formatted(origin, key, advice));
   }
 }

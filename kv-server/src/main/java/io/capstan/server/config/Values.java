@@ -71,7 +71,7 @@ public final class Values {
       return new Parsed(chosen.text(), setting.type().parse(chosen.text()));
     } catch (IllegalArgumentException e) {
       throw new ConfigException(
-          "%s: %s. Change it there; it is: %s"
+          "%s: %s. Correct it there. Description: %s"
               .formatted(chosen.origin(), e.getMessage(), setting.doc()),
           e);
     }

@@ -49,16 +49,17 @@ public final class ClockSkew {
   public long nowMillis() {
     if (!peers.isSettled()) {
       throw CapstanException.of(
-          Failure.UNAVAILABLE, "this node starts, and has yet to compare its clock with others'");
+          Failure.UNAVAILABLE,
+          "this node is starting and has not yet compared its clock with other nodes");
     }
     PeerClocks.Compared compared = peers.compared();
     long ahead = compared.aheadMillis();
     if (Math.abs(ahead) > limitMillis) {
       throw refusal(
           Failure.CLOCK_SKEW,
-          ("this node's clock is %d ms %s those of most nodes, as last read %d ms ago; at most %d ms."
-                  + " Set it by NTP; or, if this clock is right and the others cannot be reached,"
-                  + " start this node again")
+          ("this node's clock is %d ms %s those of most nodes, measured %d ms ago; at most %d ms."
+               + " Synchronize it with NTP, or restart this node if its clock is correct and the"
+               + " others are unreachable")
               .formatted(Math.abs(ahead), direction(ahead), compared.readAgoMillis(), limitMillis));
     }
     return compared.nowMillis();
@@ -125,13 +126,13 @@ public final class ClockSkew {
     if (ahead > limitMillis) {
       throw refusal(
           Failure.CLOCK_SKEW,
-          "the write's time is %d ms ahead of this node's clock; at most %d ms. Set the clocks of both by NTP"
+          "the write's time is %d ms ahead of this node's clock; at most %d ms. Synchronize both clocks with NTP"
               .formatted(ahead, limitMillis));
     }
     if (-ahead > behindMaxMillis) {
       throw refusal(
           Failure.STAMP_TOO_OLD,
-          "the write's time is %d ms behind this node's clock; at most %d ms. Write it anew; if that is refused too, set the client's clock by NTP"
+          "the write's time is %d ms behind this node's clock; at most %d ms. Send it as a new write; if that also fails, synchronize the client's clock with NTP"
               .formatted(-ahead, behindMaxMillis));
     }
   }

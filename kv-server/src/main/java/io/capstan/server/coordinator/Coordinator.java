@@ -158,10 +158,11 @@ public final class Coordinator {
     if (cause instanceof CorruptRowException || cause instanceof StoreUnreadableException) {
       refusal =
           CapstanException.of(
-              Failure.CORRUPT_ROW, cause.getMessage() + "; another replica may have it whole");
+              Failure.CORRUPT_ROW,
+              cause.getMessage() + "; another replica may have an intact copy");
     } else if (cause instanceof StoreClosedException) {
       refusal =
-          CapstanException.of(Failure.UNAVAILABLE, "this node is opening its rows; try again");
+          CapstanException.of(Failure.UNAVAILABLE, "this node is opening its storage; try again");
     } else {
       refusal = CapstanException.from(cause);
     }

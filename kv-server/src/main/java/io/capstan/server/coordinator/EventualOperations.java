@@ -104,7 +104,7 @@ public final class EventualOperations {
     if (!keys.stream().allMatch(key -> PartKey.parse(key).isPresent())) {
       throw CapstanException.of(
           Failure.INVALID_ARGUMENT,
-          "keyspace '%s' keeps siblings, which have requests of their own: see docs/client.md, or use kv"
+          "keyspace '%s' stores siblings and does not accept plain requests: see docs/client.md, or use kv"
               .formatted(context.keyspace().getName()));
     }
   }
@@ -112,8 +112,9 @@ public final class EventualOperations {
   private static String wayOutWithSiblings(Operation.KindCase kind) {
     return switch (kind) {
       case COMPARE_AND_SET ->
-          "a compare-and-set needs a STRONG keyspace; here, update the siblings: a put replaces just what its writer has seen";
-      case INCREMENT -> "an increment needs a STRONG keyspace; here, use counters, which merge";
+          "a compare-and-set needs a STRONG keyspace; update the siblings instead: a put replaces"
+              + " only those that its writer has seen";
+      case INCREMENT -> "an increment needs a STRONG keyspace; use a CRDT counter instead";
       default -> wayOut(kind);
     };
   }
@@ -125,17 +126,19 @@ public final class EventualOperations {
   private static String wayOut(Operation.KindCase kind) {
     return switch (kind) {
       case COMPARE_AND_SET ->
-          "a compare-and-set needs a STRONG keyspace; here, put the row, and the latest write holds";
+          "a compare-and-set needs a STRONG keyspace; use a put instead (the last write wins)";
       case INCREMENT ->
-          "an increment needs a STRONG keyspace; here, put a row for each writer, and add them up";
+          "an increment needs a STRONG keyspace; put one row per writer and sum them instead";
       case TOUCH ->
-          "touch needs a STRONG keyspace; here, put the value again with its new time to live";
+          "touch needs a STRONG keyspace; put the value again with the new time to live instead";
       case GET_AND_SET ->
-          "a get-and-set needs a STRONG keyspace; here, get the row and then write it, as others may do meanwhile";
+          "a get-and-set needs a STRONG keyspace; get the row and then write it instead (this is"
+              + " not atomic)";
       case BATCH_WRITE ->
-          "an atomic batch needs a STRONG keyspace; here, write the rows one by one";
+          "an atomic batch needs a STRONG keyspace; write the rows one by one instead";
       case DELETE_RANGE ->
-          "rows are deleted one by one here; scan the range, and delete what it has";
+          "a range delete needs a STRONG keyspace; scan the range and delete the rows one by one"
+              + " instead";
       default -> "the operation needs a STRONG keyspace";
     };
   }

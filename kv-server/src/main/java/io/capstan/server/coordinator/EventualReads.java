@@ -214,7 +214,7 @@ final class EventualReads {
     if (level == Level.LEVEL_STRONG && !context.keyspace().getLinearizableRegister()) {
       throw CapstanException.of(
           Failure.LEVEL_UNSUPPORTED,
-          "keyspace '%s' is EVENTUAL: it has no STRONG reads. Read at level session or bounded, or keep the rows in a STRONG keyspace"
+          "keyspace '%s' is EVENTUAL and does not support STRONG reads. Read at level session or bounded, or use a STRONG keyspace"
               .formatted(context.keyspace().getName()));
     }
     return level == Level.LEVEL_UNSPECIFIED ? Level.LEVEL_SESSION : level;

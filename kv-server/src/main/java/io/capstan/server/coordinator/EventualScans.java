@@ -82,7 +82,7 @@ final class EventualScans {
     if (context.header().getLevel() == Level.LEVEL_STRONG) {
       throw CapstanException.of(
           Failure.LEVEL_UNSUPPORTED,
-          "keyspace '%s' has STRONG reads of single rows, and no STRONG scans. Scan at level session, and get the rows that must be the latest"
+          "keyspace '%s' supports STRONG gets but no STRONG scans. Scan at level session, then get the rows that must be up to date"
               .formatted(context.keyspace().getName()));
     }
     return level == Level.LEVEL_STRONG ? Level.LEVEL_SESSION : level;
@@ -92,7 +92,7 @@ final class EventualScans {
   private static List<Need> needs(EventualContext context, Scan scan, Level level) {
     if (scan.getSlicesCount() == 0) {
       throw CapstanException.of(
-          Failure.INVALID_ARGUMENT, "a scan of an EVENTUAL keyspace names the slices it wants");
+          Failure.INVALID_ARGUMENT, "a scan of an EVENTUAL keyspace must specify its slices");
     }
     SessionToken session = context.session();
     boolean ofSession = level == Level.LEVEL_SESSION;

@@ -109,7 +109,7 @@ final class EventualWrites {
     if (stamp.time().millis() < purgedMillis) {
       throw CapstanException.of(
           Failure.CLOCK_SKEW,
-          "the write's time is %s, but deleted rows of keyspace '%s' were removed up to %s, by clocks that were ahead. The keyspace takes writes again from then on; until then, write to another one"
+          "the write's time is %s, but tombstones of keyspace '%s' were purged up to %s because clocks were ahead. The keyspace accepts writes again after that time; until then, use another keyspace"
               .formatted(
                   Instant.ofEpochMilli(stamp.time().millis()),
                   context.keyspace().getName(),
@@ -150,7 +150,8 @@ final class EventualWrites {
   private static CapstanException half() {
     return CapstanException.of(
         Failure.OUTCOME_UNKNOWN,
-        "the slice moves, and only its present or its next replicas said in time that they stored the write");
+        "the slice is moving, and its current and next replicas did not both acknowledge the write"
+            + " in time");
   }
 
   static ByteString key(Operation operation) {
@@ -163,7 +164,7 @@ final class EventualWrites {
     if (needed < options.getMinWrite()) {
       throw CapstanException.of(
           Failure.INVALID_ARGUMENT,
-          "the write would wait for %d of %d replicas; keyspace '%s' wants at least %d (min_write)"
+          "the write would wait for %d of %d replicas; keyspace '%s' requires at least %d (min_write)"
               .formatted(needed, replicas, context.keyspace().getName(), options.getMinWrite()));
     }
     return needed;

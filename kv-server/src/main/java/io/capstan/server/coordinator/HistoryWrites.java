@@ -31,7 +31,7 @@ final class HistoryWrites {
     if (needed && !keyspace.hasHistory()) {
       throw CapstanException.of(
           Failure.OPERATION_UNSUPPORTED,
-          "keyspace '%s' keeps no history, which watches, leases and transactions need; make one that does: kv keyspace create NAME --history 10m"
+          "keyspace '%s' keeps no history, which watches, leases and transactions need; create one that does: kv keyspace create NAME --history 10m"
               .formatted(keyspace.getName()));
     }
   }
@@ -54,7 +54,7 @@ final class HistoryWrites {
     if (writes.stream().anyMatch(write -> write.getTtlMillis() != 0)) {
       throw CapstanException.of(
           Failure.OPERATION_UNSUPPORTED,
-          "rows of keyspace '%s' have no time to live, because it keeps history; give the row a lease"
+          "keyspace '%s' keeps history and does not support a time to live; attach a lease to the row instead"
               .formatted(keyspace.getName()));
     }
     return plain.toBuilder().setHistory(command.setRetention(keyspace.getHistory())).build();

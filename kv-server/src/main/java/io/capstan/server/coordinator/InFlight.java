@@ -63,7 +63,8 @@ public final class InFlight {
       throw overloaded(
           "this node has "
               + operationsMax
-              + " operations under way, the most that it takes now (see limit-latency); send fewer");
+              + " operations in flight, which is its current limit (see limit-latency); reduce the"
+              + " load");
     }
   }
 

@@ -108,7 +108,7 @@ final class PlacementRetries {
         written && failure.failure().definite()
             ? CapstanException.of(
                 Failure.OUTCOME_UNKNOWN,
-                "the write may have been stored before its slice came to other nodes: "
+                "the write may have been stored before its slice moved to other nodes: "
                     + failure.error().getMessage())
             : failure);
   }
@@ -116,7 +116,7 @@ final class PlacementRetries {
   private static CapstanException late() {
     return CapstanException.of(
         Failure.UNAVAILABLE,
-        "the slice came to other nodes meanwhile, and there was no time to ask them; try again");
+        "the slice moved to other nodes, and the deadline passed before a retry; try again");
   }
 
   private static boolean isWrite(Operation operation) {

@@ -81,13 +81,13 @@ final class Registers {
     if (!context.header().getStampIsLater()) {
       throw CapstanException.of(
           Failure.VERSION_UNSUPPORTED,
-          "keyspace '%s' has linearizable registers, and this client is of an earlier release, which cannot write them; upgrade it"
+          "keyspace '%s' has linearizable registers, which this client's release cannot write; upgrade the client"
               .formatted(name));
     }
     if (context.header().getQuorum() == Quorum.QUORUM_ONE) {
       throw CapstanException.of(
           Failure.INVALID_ARGUMENT,
-          "keyspace '%s' has linearizable registers, whose writes wait for a majority at least; write with quorum majority or all"
+          "keyspace '%s' has linearizable registers, whose writes need at least a majority; write with quorum majority or all"
               .formatted(name));
     }
   }
@@ -165,7 +165,7 @@ final class Registers {
             CompletableFuture.failedFuture(
                 CapstanException.of(
                     Failure.UNAVAILABLE,
-                    "a majority must have the row before a read at level strong shows it: "
+                    "a majority must store the row before a read at level strong can return it: "
                         + CapstanException.from(failure).error().getMessage())));
   }
 }

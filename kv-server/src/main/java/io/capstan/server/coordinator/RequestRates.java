@@ -63,11 +63,12 @@ public final class RequestRates {
     if (key != null && keyRate > 0) {
       require(
           limited.limits().get(new HotKeys.Key(keyspace, key)),
-          "this key is hot: a node serves %d requests a second for it (limit-key-rate); see kv admin hot");
+          "this key is hot and limited to %d requests per second per node (limit-key-rate); see kv"
+              + " admin hot");
     }
     require(
         ofKeyspaces.get(keyspace),
-        "a node serves %d requests a second in this keyspace (limit-keyspace-rates)");
+        "this keyspace is limited to %d requests per second per node (limit-keyspace-rates)");
   }
 
   private void require(@Nullable RateLimit limit, String refusal) {

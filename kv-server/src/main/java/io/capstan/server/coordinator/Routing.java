@@ -53,7 +53,7 @@ final class Routing {
     if (!known) {
       throw CapstanException.of(
           Failure.EPOCH_STALE,
-          "keyspace '%s' has hash tags, and the key lies in shard %d; refresh the view of the cluster, or use a client that knows hash tags"
+          "keyspace '%s' has hash tags, and the key is in shard %d; refresh the view of the cluster, or use a client that supports hash tags"
               .formatted(keyspace.getName(), shard.getId()));
     }
   }
@@ -63,7 +63,7 @@ final class Routing {
     if (header.getQuorum() != Quorum.QUORUM_UNSPECIFIED) {
       throw CapstanException.of(
           Failure.INVALID_ARGUMENT,
-          "a quorum is for EVENTUAL keyspaces; in a STRONG one name a level");
+          "a quorum applies only to EVENTUAL keyspaces; specify a level in a STRONG keyspace");
     }
     if (Scans.of(operation).getSlicesCount() > 0) {
       throw CapstanException.of(
@@ -85,7 +85,7 @@ final class Routing {
     if (ClusterIncarnation.differ(context.getClusterIncarnation(), state.incarnation())) {
       throw CapstanException.of(
           Failure.WRONG_CLUSTER,
-          "the request is for another cluster that is named %s, too; connect to this one with a new client"
+          "the request is for another cluster that is also named %s; create a new client to connect to this one"
               .formatted(state.clusterId()));
     }
   }
@@ -112,7 +112,7 @@ final class Routing {
     if (Long.compareUnsigned(context.getEpoch(), state.epoch()) > 0) {
       throw CapstanException.of(
           Failure.EPOCH_STALE,
-          "the request knows epoch %s of the cluster, this node has heard of %d; try again"
+          "the request has cluster epoch %s, but this node is at epoch %d; try again"
               .formatted(Long.toUnsignedString(context.getEpoch()), state.epoch()));
     }
   }
@@ -151,7 +151,7 @@ final class Routing {
             .anyMatch(key -> shardOf(state, keyspace, key).getId() != id)) {
       throw CapstanException.of(
           Failure.CROSS_SHARD,
-          "the request is for shard %d, and has a key of another one; give its keys the same {tag}, in a keyspace with hash tags"
+          "the request is for shard %d, but has a key in another shard; give its keys the same {tag} in a keyspace with hash tags"
               .formatted(id));
     }
     return shard;
@@ -164,7 +164,7 @@ final class Routing {
       if (shard.getId() != first.getId()) {
         throw CapstanException.of(
             Failure.CROSS_SHARD,
-            "the keys of the batch lie in shards %d and %d; a batch is atomic inside one shard, so send one per shard"
+            "the keys of the batch are in shards %d and %d; a batch is atomic only within one shard, so send one per shard"
                 .formatted(first.getId(), shard.getId()));
       }
     }

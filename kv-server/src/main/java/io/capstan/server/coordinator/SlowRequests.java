@@ -45,7 +45,7 @@ public final class SlowRequests {
     }
     OperationHeader header = request.header();
     LOG.warn(
-        "{} in keyspace {} took {} ms{}. Longest answers of replicas in the last 10 s: {}{}",
+        "{} in keyspace {} took {} ms{}. Slowest replica responses in the last 10 s: {}{}",
         request.operation().getKindCase().name().toLowerCase(Locale.ROOT),
         header.getKeyspace(),
         millis(Duration.ofNanos(ended - began)),

@@ -97,7 +97,9 @@ public final class NodeDirectory implements AutoCloseable {
         files
             .read(file)
             .orElseThrow(
-                () -> new IdentityException("The directory " + root + " is not that of a node."));
+                () ->
+                    new IdentityException(
+                        "The directory " + root + " is not a node's data directory."));
     return Identity.parse(bytes).orElseThrow(() -> damaged(file));
   }
 
@@ -127,7 +129,7 @@ public final class NodeDirectory implements AutoCloseable {
   public void requireNoRecovery() throws IOException {
     if (files.read(recovery()).isPresent()) {
       throw new IdentityException(
-          "A recovery of %s has begun, and was interrupted. Run kv admin recover again, or put back the copy of the directory that you have made before."
+          "A recovery of %s was interrupted. Run kv admin recover again, or restore the copy of the directory that you made beforehand."
               .formatted(root));
     }
   }
@@ -258,7 +260,7 @@ public final class NodeDirectory implements AutoCloseable {
 
   private static IdentityException damaged(Path file) {
     return new IdentityException(
-        "The file %s is damaged: its checksum does not fit. Restore it from a copy; without one, the"
+        "The file %s is corrupt: its checksum does not match. Restore it from a copy; without one, the"
                 .formatted(file)
             + " node must come back with an empty directory (kv admin node rejoin).");
   }

@@ -55,8 +55,9 @@ public final class WayBack {
     boolean open = Arrays.equals(noted.get(), OPEN);
     if (open) {
       LOG.info(
-          "This node can go back to the release that it was upgraded from. Until kv admin upgrade"
-              + " --finish, it keeps its Raft logs whole and does nothing that is new");
+          "This node can still be downgraded to the release that it was upgraded from. Until kv"
+              + " admin upgrade --finish is run, it does not truncate its Raft logs or use new"
+              + " features");
     }
     return new WayBack(files, directory, open);
   }
@@ -79,8 +80,8 @@ public final class WayBack {
         ? Optional.of(
             CapstanException.of(
                 Failure.VERSION_UNSUPPORTED,
-                "this is new, and the cluster can still go back to a release that does not know it;"
-                    + " once all nodes are upgraded, run kv admin upgrade --finish"))
+                "this feature is not available while the cluster can be downgraded to a release"
+                    + " that lacks it; once all nodes are upgraded, run kv admin upgrade --finish"))
         : Optional.empty();
   }
 
@@ -89,7 +90,7 @@ public final class WayBack {
     if (open) {
       files.writeAtomically(directory.wayBack(), CLOSED);
       open = false;
-      LOG.info("The upgrade is finished: this node cannot go back to the first release any more");
+      LOG.info("The upgrade is finished: this node can no longer be downgraded to release 1");
     }
   }
 

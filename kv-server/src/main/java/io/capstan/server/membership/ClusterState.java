@@ -329,7 +329,7 @@ public final class ClusterState {
     if (Integer.compareUnsigned(incarnation, metadata.getNextIncarnation()) >= 0) {
       throw CapstanException.of(
           Failure.EPOCH_STALE,
-          "this node has not heard of keyspace incarnation %d yet".formatted(incarnation));
+          "this node does not know keyspace incarnation %d yet".formatted(incarnation));
     }
     Keyspace keyspace = eventual.get(incarnation);
     if (keyspace == null) {
@@ -377,7 +377,7 @@ public final class ClusterState {
     Keyspace present = keyspaces.get(name);
     if (Integer.compareUnsigned(incarnation, metadata.getNextIncarnation()) >= 0) {
       throw CapstanException.of(
-          Failure.EPOCH_STALE, "this node has not heard of keyspace '" + name + "' yet; try again");
+          Failure.EPOCH_STALE, "this node does not know keyspace '" + name + "' yet; try again");
     }
     if (present == null) {
       throw incarnation == 0
@@ -387,7 +387,7 @@ public final class ClusterState {
     if (incarnation != 0 && present.getIncarnation() != incarnation) {
       throw CapstanException.of(
           Failure.KEYSPACE_GONE,
-          "keyspace '" + name + "' was dropped and made again; what you knew of it is gone");
+          "keyspace '" + name + "' was dropped and recreated; its previous data is gone");
     }
     return present;
   }

@@ -87,7 +87,7 @@ public final class Formation {
       return;
     }
     if (attempts.incrementAndGet() % ATTEMPTS_BETWEEN_REPORTS == 0) {
-      LOG.warn("still waiting for the first members {}", addresses(missing));
+      LOG.warn("Still waiting for the initial members {}", addresses(missing));
     }
     List<CompletableFuture<?>> calls = new ArrayList<>();
     missing.forEach(node -> calls.add(call(node).toCompletableFuture()));
@@ -148,7 +148,7 @@ public final class Formation {
     }
     throw CapstanException.of(
         Failure.INVALID_ARGUMENT,
-        "'%s' has a cluster already, of %s. To add this node to it, start it with --join=%s in place of initial-nodes"
+        "'%s' already belongs to a cluster with the members %s. To add this node to it, start it with --join=%s instead of initial-nodes"
             .formatted(
                 node.getId(), members.stream().map(Node::getId).toList(), node.getAddress()));
   }

@@ -73,7 +73,7 @@ public final class Greeter {
     if (!cluster.get().formed() && recovering.getAsBoolean()) {
       throw CapstanException.of(
           Failure.UNAVAILABLE,
-          "node '%s' is still reading who belongs to its cluster; try again"
+          "node '%s' is still recovering its cluster membership; try again"
               .formatted(greeting.self().getId()));
     }
     // Read the state after the recovery check, so that it includes all replayed commands.

@@ -84,14 +84,16 @@ final class GroupTransition {
         groups(after).filter(each -> each.getLineage() == report.getLineage()).findFirst();
     if (group.isEmpty() || report.getVotersCount() == 0) {
       return MetadataTransition.refused(
-          state, Failure.INVALID_ARGUMENT, "the report names no group, or nobody who votes");
+          state, Failure.INVALID_ARGUMENT, "the report names an unknown group or has no voters");
     }
     List<ReportVoters> reports = new ArrayList<>(state.getReportsList());
     Optional<ReportVoters> last =
         reports.stream().filter(each -> each.getLineage() == report.getLineage()).findFirst();
     if (last.isPresent() && !isLater(report, last.get())) {
       return MetadataTransition.refused(
-          state, Failure.NOT_LEADER, "a later report of who votes in the group is there already");
+          state,
+          Failure.NOT_LEADER,
+          "a later report of the group's voters has already been applied");
     }
     last.ifPresent(reports::remove);
     reports.add(report.toBuilder().clearVoters().clearPeers().build());
@@ -167,7 +169,7 @@ final class GroupTransition {
       return MetadataTransition.refused(
           state,
           Failure.INVALID_ARGUMENT,
-          "node '%s' still holds replicas; have it give them away first (kv admin node drain %s)"
+          "node '%s' still holds replicas; drain it first (kv admin node drain %s)"
               .formatted(id, id));
     }
     List<Node> left =

@@ -127,7 +127,7 @@ public final class MetadataApplier implements LogApplier {
     try {
       command = known(format, withKnownKinds(format, MetadataCommand.parseFrom(entry)));
     } catch (InvalidProtocolBufferException e) {
-      throw new IllegalStateException("metadata entry " + position + " is damaged", e);
+      throw new IllegalStateException("metadata entry " + position + " is corrupt", e);
     }
     MetadataResult result = MetadataTransition.apply(state, command);
     keep(store, position, result.getMetadata());

@@ -123,7 +123,7 @@ public final class MetadataFollower {
       try {
         MetadataApplier.keepTold(store.get(), metadata);
       } catch (StoreException | StoreClosedException e) {
-        LOG.warn("The cluster's state was not written to disk; a restart asks for it again", e);
+        LOG.warn("Cannot persist the cluster state; it will be fetched again after a restart", e);
       }
       view.advance(metadata);
     }
@@ -147,7 +147,7 @@ public final class MetadataFollower {
         .thenAcceptAsync(answer -> accept(metadata(answer.getResult())), background)
         .exceptionally(
             failure -> {
-              LOG.debug("{} did not tell its metadata", member, failure);
+              LOG.debug("Cannot fetch the metadata from {}", member, failure);
               return null;
             });
   }
@@ -156,7 +156,7 @@ public final class MetadataFollower {
     try {
       return MetadataResult.parseFrom(result).getMetadata();
     } catch (com.google.protobuf.InvalidProtocolBufferException e) {
-      throw new IllegalArgumentException("a damaged answer", e);
+      throw new IllegalArgumentException("corrupt metadata response", e);
     }
   }
 }

@@ -144,11 +144,11 @@ public final class MetadataGroup {
   private CapstanException unheard(long epoch) {
     return CapstanException.of(
         Failure.OUTCOME_UNKNOWN,
-        "the change was made, with epoch "
+        "the change was committed in epoch "
             + epoch
-            + ", but this node has not heard of it within "
+            + ", but has not reached this node within "
             + patience.toMillis()
-            + " ms; look at the cluster through another node before you make it again");
+            + " ms; check the cluster through another node before you repeat the change");
   }
 
   /**
@@ -250,7 +250,7 @@ public final class MetadataGroup {
                 return MetadataResult.parseFrom(response.getResult());
               } catch (InvalidProtocolBufferException e) {
                 throw CapstanException.of(
-                    Failure.INTERNAL, "node " + node + " answered a damaged metadata result");
+                    Failure.INTERNAL, "node " + node + " returned a corrupt metadata result");
               }
             });
   }

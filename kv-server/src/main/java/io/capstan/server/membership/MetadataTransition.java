@@ -81,7 +81,7 @@ public final class MetadataTransition {
           refused(
               state,
               Failure.OPERATION_UNSUPPORTED,
-              "the command is of no kind that this release knows");
+              "this release does not support the command's kind");
     };
   }
 
@@ -165,14 +165,16 @@ public final class MetadataTransition {
       }
     }
     return refused(
-        state, Failure.INVALID_ARGUMENT, "node '%s' is no member".formatted(moved.getId()));
+        state, Failure.INVALID_ARGUMENT, "node '%s' is not a member".formatted(moved.getId()));
   }
 
   private static MetadataResult create(ClusterMetadata state, CreateKeyspaceRequest request) {
     String name = request.getName();
     if (indexOf(state, name) >= 0) {
       return refused(
-          state, Failure.KEYSPACE_EXISTS, "keyspace '" + name + "' exists already; choose a name");
+          state,
+          Failure.KEYSPACE_EXISTS,
+          "keyspace '" + name + "' already exists; choose another name");
     }
     boolean registers = request.getLinearizableRegister();
     Optional<String> contradiction =
@@ -195,14 +197,16 @@ public final class MetadataTransition {
           state,
           Failure.INVALID_ARGUMENT,
           registers
-              ? "the writes of linearizable registers have an order, and leave no siblings; choose one of the two"
-              : "siblings are for EVENTUAL keyspaces; in a STRONG one every write has seen the one before it");
+              ? "the writes of linearizable registers have an order, and leave no siblings; choose"
+                    + " one of the two"
+              : "siblings are for EVENTUAL keyspaces; in a STRONG one every write has seen the one"
+                    + " before it");
     }
     if (request.hasHistory() && request.getMode() != Mode.MODE_STRONG) {
       return refused(
           state,
           Failure.INVALID_ARGUMENT,
-          "a history is the order of all writes, which EVENTUAL keyspaces do not have");
+          "history requires a total order of writes, which EVENTUAL keyspaces do not have");
     }
     Keyspace.Builder created =
         keyspace(name, state.getNextIncarnation(), request.getMode(), request.getOptions())
@@ -279,7 +283,8 @@ public final class MetadataTransition {
               || options.getConflictJournal() != 0;
       return quorums
           ? Optional.of(
-              "quorums, min_write, sync_interval and conflict_journal are for EVENTUAL keyspaces; a STRONG one writes to a majority, syncs always, and has no conflicts")
+              "quorums, min_write, sync_interval and conflict_journal are for EVENTUAL keyspaces; a"
+                  + " STRONG one writes to a majority, syncs always, and has no conflicts")
           : Optional.empty();
     }
     int write =

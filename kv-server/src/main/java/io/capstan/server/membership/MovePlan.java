@@ -235,7 +235,7 @@ public record MovePlan(
       if (2 * silent.size() >= nodes.size()) {
         throw CapstanException.of(
             Failure.UNAVAILABLE,
-            "%s would have no majority: of its replicas on %s, %s cannot be reached. Start them, or have others take their place"
+            "%s would have no majority: of its replicas on %s, %s cannot be reached. Start or replace those nodes"
                 .formatted(name, nodes, silent));
       }
     }

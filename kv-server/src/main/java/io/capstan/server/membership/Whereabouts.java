@@ -106,7 +106,7 @@ public final class Whereabouts {
     if (elsewhere(caller).isPresent()) {
       throw CapstanException.of(
           Failure.UNAVAILABLE,
-          "node '%s' was at %s; whether it still is there is being found out; try again"
+          "node '%s' was at %s; checking whether it is still running there; try again"
               .formatted(caller.getId(), known.get().getAddress()));
     }
   }
@@ -178,7 +178,7 @@ public final class Whereabouts {
         arrived(answer.getNode());
       }
     } catch (CapstanException notYet) {
-      LOG.debug("{} is not known there yet", answer.getNode().getId(), notYet);
+      LOG.debug("The new address of {} is not confirmed yet", answer.getNode().getId(), notYet);
     }
   }
 
@@ -211,7 +211,7 @@ public final class Whereabouts {
                   claiming.set(false);
                   if (failure != null) {
                     LOG.info(
-                        "The cluster has yet to note this node's new address: {}",
+                        "Cannot record this node's new address in the metadata yet: {}",
                         failure.getMessage());
                   }
                 });

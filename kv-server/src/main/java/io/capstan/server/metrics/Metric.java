@@ -29,7 +29,7 @@ public enum Metric {
       "capstan_request_limit_operations",
       Kind.GAUGE,
       Labels.NONE,
-      "how many operations the node takes at once; below 65,536 while they miss limit-latency"),
+      "the node's limit on concurrent operations; below 65,536 while they exceed limit-latency"),
   REQUEST_COALESCED(
       "capstan_request_coalesced_total",
       Kind.COUNTER,
@@ -39,7 +39,7 @@ public enum Metric {
       "capstan_request_hottest_key_rate",
       Kind.GAUGE,
       Labels.NONE,
-      "requests a second for the key that had the most in the last 5 s; kv admin hot names it"),
+      "requests per second for the hottest key of the last 5 s; kv admin hot names it"),
   REQUEST_OVER_RATE(
       "capstan_request_over_rate_total",
       Kind.COUNTER,
@@ -100,7 +100,8 @@ public enum Metric {
       "capstan_raft_time_ahead_seconds",
       Kind.GAUGE,
       Labels.NONE,
-      "how far the time of a STRONG shard is ahead of the clocks, at most; TTLs and leases stand still for that long, or until kv admin clock --reset"),
+      "the largest lead of a STRONG shard's time over the clocks; TTLs and leases are paused for"
+          + " that long, or until kv admin clock --reset"),
   RAFT_LOG(
       "capstan_raft_log_bytes",
       Kind.GAUGE,
@@ -110,22 +111,22 @@ public enum Metric {
       "capstan_raft_copying_shards",
       Kind.GAUGE,
       Labels.NONE,
-      "shards that this node copies from another one, because their log no longer suffices"),
+      "shards for which this node is fetching a snapshot from another node"),
   CLUSTER_EPOCH(
       "capstan_cluster_known_epoch",
       Kind.GAUGE,
       Labels.NONE,
-      "how new the cluster's state is that this node knows; grows with every change"),
+      "epoch of the cluster metadata known to this node; increases with every change"),
   MOVES_LEFT(
       "capstan_cluster_moves_left",
       Kind.GAUGE,
       Labels.NONE,
-      "Raft groups and slices that have yet to come to the nodes where they are planned"),
+      "Raft groups and slices that have not reached their planned placement"),
   COPIED(
       "capstan_cluster_copied_bytes_total",
       Kind.COUNTER,
       Labels.NONE,
-      "keys and values that this node has copied from others, of shards and of slices that came to it"),
+      "bytes that this node has received in snapshot and slice transfers"),
   RAFT_DIFFERENCES(
       "capstan_raft_differing_replicas_total",
       Kind.COUNTER,
@@ -140,7 +141,8 @@ public enum Metric {
       "capstan_watch_waiting_requests",
       Kind.GAUGE,
       Labels.NONE,
-      "requests of watches that wait for a change in STRONG shards; a client's equal watches share one"),
+      "requests of watches that wait for a change in STRONG shards; a client's equal watches share"
+          + " one"),
 
   ACCESS_REFUSED(
       "capstan_access_refused_total",
@@ -178,17 +180,17 @@ public enum Metric {
       "capstan_eventual_incomplete_boolean",
       Kind.GAUGE,
       Labels.NONE,
-      "1 while this node may lack rows that it acknowledged and so counts in no quorum, else 0"),
+      "1 while this node may lack rows that it acknowledged and is excluded from quorums, else 0"),
   EVENTUAL_DAMAGED(
       "capstan_eventual_damaged_boolean",
       Kind.GAUGE,
       Labels.NONE,
-      "1 while a file of EVENTUAL rows that has failed its checksum waits for its repair, else 0"),
+      "1 while a file of EVENTUAL rows has failed its checksum and awaits repair, else 0"),
   EVENTUAL_FILE_REPAIRS(
       "capstan_eventual_file_repairs_total",
       Kind.COUNTER,
       Labels.NONE,
-      "times that this node got rid of damaged files by copying the rows that it could read"),
+      "repairs in which this node replaced corrupt files by copying their readable rows"),
   EVENTUAL_STAMP_CONFLICTS(
       "capstan_eventual_stamp_conflicts_total",
       Kind.COUNTER,
@@ -203,8 +205,8 @@ public enum Metric {
       "capstan_eventual_compared_bytes_total",
       Kind.COUNTER,
       Labels.NONE,
-      "size of the messages by which this node compared its rows with other nodes and copied those"
-          + " that differed or were lost; each message is counted by the node that asked"),
+      "size of this node's anti-entropy and rebuild messages, including copied rows; each message"
+          + " is counted by the requesting node"),
   EVENTUAL_COMPARISONS_FAILED(
       "capstan_eventual_comparisons_failed_total",
       Kind.COUNTER,
@@ -223,42 +225,40 @@ public enum Metric {
       "the longest time that a slice has gone without a comparison with the peer, since this node"
           + " first reached it; normally up to eventual-compare-interval"),
   EVENTUAL_DELETED_ROWS(
-      "capstan_eventual_deleted_rows",
-      Kind.GAUGE,
-      Labels.NONE,
-      "rows that say that a key was deleted"),
+      "capstan_eventual_deleted_rows", Kind.GAUGE, Labels.NONE, "tombstones on this node"),
   EVENTUAL_PURGED_ROWS(
       "capstan_eventual_purged_rows_total",
       Kind.COUNTER,
       Labels.NONE,
-      "deleted and expired rows that were removed for good"),
+      "tombstones and expired rows removed by tombstone GC"),
   EVENTUAL_PURGE_DELAY(
       "capstan_eventual_purge_delay_seconds",
       Kind.GAUGE,
       Labels.NONE,
-      "for how long the oldest deleted or expired row has been due to be removed; a node that is"
-          + " down holds that up"),
+      "how long the oldest tombstone or expired row has been eligible for GC; a node that is down"
+          + " blocks GC"),
   EVENTUAL_OLD_ROWS_REFUSED(
       "capstan_eventual_old_rows_refused_total",
       Kind.COUNTER,
       Labels.NONE,
-      "late rows that might have brought something back that was deleted"),
+      "late rows refused because they could have resurrected deleted data"),
   EVENTUAL_STALENESS(
       "capstan_eventual_staleness_seconds",
       Kind.TIMER,
       Labels.KEYSPACE,
-      "how old the latest write was that a get missed, of those gets that were compared with all"
-          + " replicas; 0 if it returned the latest row"),
+      "age of the latest write that a get missed, for gets that were checked against all replicas;"
+          + " 0 if it returned the latest row"),
   EVENTUAL_CONFLICTS(
       "capstan_eventual_conflicts_total",
       Kind.COUNTER,
       Labels.NONE,
-      "writes that lost against others whose writers had not seen them, and are in the journal"),
+      "writes overwritten by a concurrent write and recorded in the conflict journal"),
   EVENTUAL_CONFLICTS_EVICTED(
       "capstan_eventual_conflicts_evicted_total",
       Kind.COUNTER,
       Labels.NONE,
-      "lost writes that had to leave the journal; alert if none may be lost for good"),
+      "overwritten writes evicted from the conflict journal; alert if none may be lost"
+          + " permanently"),
   CLOCK_SKEW(
       "capstan_clock_skew_millis",
       Kind.GAUGE,
@@ -300,7 +300,7 @@ public enum Metric {
       "capstan_jvm_compilation_seconds_total",
       Kind.COUNTER,
       Labels.NONE,
-      "time the JVM has spent compiling: requests are slower while it grows fast, after a start");
+      "time spent in JIT compilation; requests are slower while it grows quickly after a start");
 
   /** The metric type. */
   public enum Kind {

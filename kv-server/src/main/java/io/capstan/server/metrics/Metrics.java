@@ -103,7 +103,7 @@ public final class Metrics implements AutoCloseable {
    */
   public void watch(Metric gauge, DoubleSupplier value) {
     if (gauge.kind() != Kind.GAUGE || registry.find(gauge.fullName()).gauge() != null) {
-      throw new IllegalArgumentException(gauge + " is no gauge, or is watched already");
+      throw new IllegalArgumentException(gauge + " is not a gauge, or is already registered");
     }
     Gauge.builder(gauge.fullName(), value::getAsDouble).description(gauge.doc()).register(registry);
   }
@@ -122,7 +122,7 @@ public final class Metrics implements AutoCloseable {
    */
   public void count(Metric counter, LongSupplier value) {
     if (counter.kind() != Kind.COUNTER || registry.find(counter.fullName()).meter() != null) {
-      throw new IllegalArgumentException(counter + " is no counter, or is counted already");
+      throw new IllegalArgumentException(counter + " is not a counter, or is already registered");
     }
     counted.add(value);
     FunctionCounter.builder(counter.fullName(), value, LongSupplier::getAsLong)

@@ -1,10 +1,9 @@
 package io.capstan.server.replication;
 
-import io.capstan.server.replication.ratis.RaftGroup;
 import java.time.Duration;
 import java.util.concurrent.CompletionStage;
 
-/** A replicated log to which entries are submitted. Implemented by {@link RaftGroup}. */
+/** A replicated log to which entries are submitted. */
 public interface EntryLog {
   /**
    * Replicates and applies one entry. May block briefly.

@@ -52,7 +52,7 @@ public final class Access {
             .isPresent();
     if (!known) {
       throw CapstanException.of(
-          Failure.UNAUTHENTICATED, "nobody has this token; it may have been replaced");
+          Failure.UNAUTHENTICATED, "unknown token; it may have been replaced");
     }
     long expires = user.get().getUser().getTokenExpiresMillis();
     if (expires != 0 && clock.millis() >= expires) {
@@ -102,7 +102,7 @@ public final class Access {
     if (caller.proof() == Proof.NONE) {
       throw CapstanException.of(
           Failure.UNAUTHENTICATED,
-          "this cluster serves known users; send a certificate or a token");
+          "this cluster requires authentication; send a certificate or a token");
     }
     Optional<UserRecord> user = cluster.get().user(caller.name());
     if (caller.proof() == Proof.TOKEN) {

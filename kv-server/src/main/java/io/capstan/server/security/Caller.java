@@ -40,7 +40,7 @@ public record Caller(String name, Proof proof, ByteString tokenHash, String addr
   String describe() {
     return switch (proof) {
       case NOT_NEEDED -> "anybody";
-      case NONE -> "a stranger";
+      case NONE -> "an unauthenticated caller";
       case NODE -> "a node";
       case CERTIFICATE, TOKEN -> "user '" + name + "'";
     };

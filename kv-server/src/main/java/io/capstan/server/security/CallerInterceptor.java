@@ -64,8 +64,7 @@ public final class CallerInterceptor implements ServerInterceptor {
     try {
       caller = caller(call.getAttributes(), headers);
       if (forNodes && caller.proof() != Proof.NODE) {
-        throw CapstanException.of(
-            Failure.PERMISSION_DENIED, "only nodes may call this service; others need another");
+        throw CapstanException.of(Failure.PERMISSION_DENIED, "only nodes may call this service");
       }
     } catch (CapstanException refusal) {
       access.noteRefusal(caller, call.getMethodDescriptor().getFullMethodName(), refusal);
@@ -97,7 +96,7 @@ public final class CallerInterceptor implements ServerInterceptor {
             () ->
                 CapstanException.of(
                     Failure.UNAUTHENTICATED,
-                    "this cluster serves known users; send a certificate or a token"));
+                    "this cluster requires authentication; send a certificate or a token"));
   }
 
   private static Optional<X509Certificate> certificate(Attributes connection) {

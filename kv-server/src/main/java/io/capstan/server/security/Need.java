@@ -26,7 +26,7 @@ public record Need(Role role, String keyspace, String action) {
   /** Returns a human-readable description. */
   String describe() {
     if (role == Role.ROLE_UNSPECIFIED) {
-      return "to exist: an administrator makes users with kv user set";
+      return "an account; an administrator can create one with kv user set";
     }
     if (role == Role.ROLE_BACKUP) {
       return "role 'backup', or 'admin' in all keyspaces";

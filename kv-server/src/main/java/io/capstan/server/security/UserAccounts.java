@@ -201,7 +201,7 @@ public final class UserAccounts {
     if (!NAME.matcher(name).matches() || RESERVED.contains(name)) {
       throw CapstanException.of(
           Failure.INVALID_ARGUMENT,
-          "\"%s\" cannot be a user; a name has up to 64 letters, digits, '.', '_', '@' and '-', begins with a letter or digit, and is none of %s"
+          "\"%s\" is not a valid user name; a name has up to 64 letters, digits, '.', '_', '@' and '-', begins with a letter or digit, and is not one of %s"
               .formatted(name, RESERVED));
     }
   }

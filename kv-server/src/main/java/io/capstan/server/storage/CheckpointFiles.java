@@ -61,7 +61,7 @@ public final class CheckpointFiles {
       reader.open(path.toString());
       reader.verifyChecksum();
     } catch (RocksDBException e) {
-      throw new StoreException("The file " + path + " is damaged: " + e.getMessage(), e);
+      throw new StoreException("The file " + path + " is corrupt: " + e.getMessage(), e);
     }
   }
 

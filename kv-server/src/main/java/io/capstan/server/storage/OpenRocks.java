@@ -74,7 +74,8 @@ final class OpenRocks implements AutoCloseable {
     if (last < mark.sequence()) {
       db.close();
       throw corruption(
-          "it ends with change %d, and had %d on its disk".formatted(last, mark.sequence()));
+          "its last sequence number is %d, but %d had been synced to disk"
+              .formatted(last, mark.sequence()));
     }
     return db;
   }

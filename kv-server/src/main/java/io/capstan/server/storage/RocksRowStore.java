@@ -324,7 +324,7 @@ public final class RocksRowStore implements RowStore {
       requireNotClosed();
       OpenRocks open = rocks;
       if (open == null) {
-        throw new StoreException("The store at " + directory + " is not open again yet", null);
+        throw new StoreException("The store at " + directory + " has not been reopened yet", null);
       }
       return call.run(open);
     } catch (RocksDBException | IOException e) {
@@ -401,7 +401,7 @@ public final class RocksRowStore implements RowStore {
       long free = Files.getFileStore(directory).getUsableSpace();
       long wanted = options.memtableBytes() * options.memtables();
       if (free < wanted) {
-        throw new IOException(free + " bytes are free, and it takes " + wanted + " to open it");
+        throw new IOException(free + " bytes are free, but " + wanted + " are needed to open it");
       }
     } catch (IOException e) {
       throw failure(directory, e);

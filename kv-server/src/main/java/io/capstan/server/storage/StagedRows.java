@@ -123,6 +123,6 @@ public final class StagedRows implements AutoCloseable {
   private StoreException failure(RocksDBException cause) {
     return OpenRocks.isNoSpace(cause)
         ? new StoreFullException(directory, cause)
-        : new StoreException("Rows cannot be kept in " + directory, cause);
+        : new StoreException("Cannot write staged rows to " + directory, cause);
   }
 }

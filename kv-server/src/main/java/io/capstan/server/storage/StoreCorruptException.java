@@ -12,8 +12,8 @@ public final class StoreCorruptException extends StoreUnreadableException {
             + path
             + " is corrupt: "
             + cause.getMessage()
-            + ". Do not repair it. Other replicas go on serving, if there are any; what to do is"
-            + " under 'A node is lost' in docs/operations.md.",
+            + ". Do not repair it. Any other replicas continue to serve; see 'A node is lost' in"
+            + " docs/operations.md.",
         cause);
     this.found = String.valueOf(cause.getMessage());
   }

@@ -8,6 +8,6 @@ import java.nio.file.Path;
  */
 public final class StoreFullException extends StoreException {
   StoreFullException(Path directory, Throwable cause) {
-    super("The store at " + directory + " has no room: " + cause.getMessage(), cause);
+    super("The store at " + directory + " is out of disk space: " + cause.getMessage(), cause);
   }
 }

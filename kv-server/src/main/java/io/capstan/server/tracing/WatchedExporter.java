@@ -31,11 +31,11 @@ final class WatchedExporter implements SpanExporter {
   private void note(CompletableResultCode result) {
     if (result.isSuccess()) {
       if (failing.compareAndSet(true, false)) {
-        LOG.info("The collector at {} takes traces again", endpoint);
+        LOG.info("Exporting spans to {} again", endpoint);
       }
     } else if (failing.compareAndSet(false, true)) {
       LOG.warn(
-          "The collector at {} takes no traces, and they are left out until it does: {}",
+          "Cannot export spans to {}; dropping them until the collector recovers: {}",
           endpoint,
           reason(result));
     }
@@ -44,7 +44,7 @@ final class WatchedExporter implements SpanExporter {
   private static String reason(CompletableResultCode failed) {
     Throwable thrown = failed.getFailureThrowable();
     return thrown == null || thrown.getCause() == null
-        ? "it answers, but refuses them"
+        ? "the collector rejected them"
         : thrown.getCause().toString();
   }
 

@@ -54,7 +54,7 @@ public record Greeting(String clusterId, Node self, FormatRanges formats) {
             conflict ->
                 CapstanException.of(
                     Failure.VERSION_UNSUPPORTED,
-                    "node %s at %s speaks other formats than node %s (%s); upgrade the older one"
+                    "node %s at %s has no format in common with node %s (%s); upgrade the older one"
                         .formatted(node.getId(), node.getAddress(), self.getId(), conflict)));
   }
 }

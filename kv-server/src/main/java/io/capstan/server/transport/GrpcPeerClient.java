@@ -134,7 +134,7 @@ public final class GrpcPeerClient implements PeerClient {
     String address = addresses.get().get(nodeId);
     if (address == null) {
       return CompletableFuture.failedStage(
-          CapstanException.of(Failure.UNAVAILABLE, "node " + nodeId + " is no member"));
+          CapstanException.of(Failure.UNAVAILABLE, "node " + nodeId + " is not a member"));
     }
     Deadline deadline = Deadline.after(timeouts.peerHello().toNanos(), TimeUnit.NANOSECONDS);
     return once(
@@ -174,8 +174,7 @@ public final class GrpcPeerClient implements PeerClient {
     PeerConnection connection = connection(nodeId);
     if (connection == null) {
       return CompletableFuture.failedStage(
-          CapstanException.of(
-              Failure.UNAVAILABLE, "node " + nodeId + " is not a member, as far as is known here"));
+          CapstanException.of(Failure.UNAVAILABLE, "node " + nodeId + " is not a known member"));
     }
     return call(connection, method, request, timeout);
   }
@@ -236,7 +235,7 @@ public final class GrpcPeerClient implements PeerClient {
   }
 
   private static CapstanException stopping() {
-    return CapstanException.of(Failure.UNAVAILABLE, "this node stops");
+    return CapstanException.of(Failure.UNAVAILABLE, "this node is shutting down");
   }
 
   private PeerConnection connect(String address) {

@@ -156,7 +156,7 @@ final class PeerConnection implements AutoCloseable {
     if (refusal.isPresent()) {
       boolean mayPass = refusal.get().failure() == Failure.DISK_REPLACED;
       if (!mayPass || !diskRefused.getAndSet(true)) {
-        LOG.error("No peer at {}: {}", address, refusal.get().getMessage());
+        LOG.error("Handshake with {} was rejected: {}", address, refusal.get().getMessage());
       }
       if (mayPass) {
         CompletableFuture.delayedExecutor(1, TimeUnit.SECONDS)
@@ -167,14 +167,14 @@ final class PeerConnection implements AutoCloseable {
     } else if (response != null) {
       answers.set(true);
       if (lost.getAndSet(false) && logged) {
-        LOG.info("The node at {} answers again", address);
+        LOG.info("The node at {} is reachable again", address);
       }
       mine.complete(response);
     } else {
       greeted.compareAndSet(mine, null);
       if (answers.getAndSet(false) && logged && !channel.isShutdown()) {
         lost.set(true);
-        LOG.warn("The node at {} does not answer any more: {}", address, reason(thrown));
+        LOG.warn("The node at {} is no longer reachable: {}", address, reason(thrown));
       }
       helloFailed.run();
       mine.completeExceptionally(unreachable(thrown));

@@ -96,7 +96,7 @@ final class ReplicaLink {
   void close() {
     ReplicaStream now = stream;
     if (now != null) {
-      now.breakOff(CapstanException.of(Failure.UNAVAILABLE, "this node stops"));
+      now.breakOff(CapstanException.of(Failure.UNAVAILABLE, "this node is shutting down"));
     }
   }
 

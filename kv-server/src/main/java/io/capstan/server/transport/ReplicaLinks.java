@@ -107,7 +107,7 @@ public final class ReplicaLinks implements ReplicaPeers {
       failing.remove(id);
     } catch (RuntimeException e) {
       if (failing.add(id)) {
-        LOG.error("no link to the replicas of {} at {}", id, address, e);
+        LOG.error("Cannot connect to the replicas of {} at {}", id, address, e);
       }
     }
   }

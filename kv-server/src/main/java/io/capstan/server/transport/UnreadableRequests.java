@@ -83,7 +83,7 @@ public final class UnreadableRequests implements ServerInterceptor {
           GrpcErrors.toStatus(
               CapstanException.of(
                       Failure.MALFORMED_FRAME,
-                      "the bytes sent to %s are no such message: %s"
+                      "the request to %s cannot be parsed: %s"
                           .formatted(
                               call.getMethodDescriptor().getFullMethodName(),
                               unreadable.getMessage()))

@@ -72,7 +72,7 @@ public final class CapstanDb extends DB {
       case "eventual" -> Level.EVENTUAL;
       default ->
           throw new IllegalArgumentException(
-              "capstan.level is strong, session or eventual, not " + name);
+              "capstan.level must be strong, session or eventual, not " + name);
     };
   }
 
@@ -81,7 +81,8 @@ public final class CapstanDb extends DB {
       return RequestOptions.DEFAULT.quorum();
     }
     if (!List.of("one", "majority", "all").contains(name)) {
-      throw new IllegalArgumentException("capstan.quorum is one, majority or all, not " + name);
+      throw new IllegalArgumentException(
+          "capstan.quorum must be one, majority or all, not " + name);
     }
     return Quorum.valueOf(name.toUpperCase(Locale.ROOT));
   }
@@ -217,7 +218,7 @@ public final class CapstanDb extends DB {
   }
 
   private CapstanClient client() {
-    return Objects.requireNonNull(client, "YCSB calls init first");
+    return Objects.requireNonNull(client, "init() has not been called");
   }
 
   private static Map<String, byte[]> bytes(Map<String, ByteIterator> values) {

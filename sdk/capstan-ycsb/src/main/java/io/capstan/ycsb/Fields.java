@@ -43,7 +43,7 @@ final class Fields {
   private static byte[] part(ByteBuffer in) {
     int length = in.remaining() < Integer.BYTES ? -1 : in.getInt();
     if (length < 0 || length > in.remaining()) {
-      throw new IllegalArgumentException("the row is no YCSB record; use a keyspace of its own");
+      throw new IllegalArgumentException("the row is not a YCSB record; use a dedicated keyspace");
     }
     byte[] part = new byte[length];
     in.get(part);

@@ -23,7 +23,7 @@ public final class ClockFault implements FaultProvider {
       return Optional.empty();
     }
     if (fault.argument().isEmpty()) {
-      throw new ConfigException("The fault clock wants a file with milliseconds: clock=FILE.");
+      throw new ConfigException("The fault clock requires a file with milliseconds: clock=FILE.");
     }
     OffsetClock clock = clock(Path.of(fault.argument()), machine);
     return Optional.of(machine.withClock(clock));
@@ -33,7 +33,7 @@ public final class ClockFault implements FaultProvider {
     try {
       return new OffsetClock(machine.clock(), machine.ticker(), file);
     } catch (IllegalStateException e) {
-      throw new ConfigException("The fault clock cannot be made: " + e.getMessage(), e);
+      throw new ConfigException("The fault clock cannot be injected: " + e.getMessage(), e);
     }
   }
 }

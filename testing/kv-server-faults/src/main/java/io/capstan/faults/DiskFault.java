@@ -51,7 +51,8 @@ public final class DiskFault implements FaultProvider {
       return Optional.empty();
     }
     if (fault.argument().isEmpty()) {
-      throw new ConfigException("The fault disk wants a file that says how it is: disk=FILE.");
+      throw new ConfigException(
+          "The fault disk requires a file with the disk's condition: disk=FILE.");
     }
     FaultyDisk disk = disk(Path.of(fault.argument()), machine);
     return Optional.of(
@@ -62,7 +63,7 @@ public final class DiskFault implements FaultProvider {
     try {
       return new FaultyDisk(machine.ticker(), file, DiskFault::pause);
     } catch (IllegalStateException e) {
-      throw new ConfigException("The fault disk cannot be made: " + e.getMessage(), e);
+      throw new ConfigException("The fault disk cannot be injected: " + e.getMessage(), e);
     }
   }
 

@@ -30,7 +30,7 @@ public final class LongPause implements FaultProvider {
   private static Duration length(String argument) {
     if (!argument.matches("[1-9][0-9]{0,8}")) {
       throw new ConfigException(
-          "The fault long-pause wants milliseconds: long-pause=2000; \"%s\" was given."
+          "The fault long-pause requires milliseconds: long-pause=2000; \"%s\" was given."
               .formatted(argument));
     }
     return Duration.ofMillis(Long.parseLong(argument));

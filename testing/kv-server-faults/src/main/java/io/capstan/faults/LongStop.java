@@ -32,7 +32,7 @@ public final class LongStop implements FaultProvider {
       return Optional.empty();
     }
     if (fault.argument().isEmpty()) {
-      throw new ConfigException("The fault stop wants a file with milliseconds: stop=FILE.");
+      throw new ConfigException("The fault stop requires a file with milliseconds: stop=FILE.");
     }
     Ticker ticker = ticker(Path.of(fault.argument()), machine);
     return Optional.of(machine.withTicker(ticker).with(new Shortened()));
@@ -42,7 +42,7 @@ public final class LongStop implements FaultProvider {
     try {
       return new JumpingTicker(machine.ticker(), file);
     } catch (IllegalStateException e) {
-      throw new ConfigException("The fault stop cannot be made: " + e.getMessage(), e);
+      throw new ConfigException("The fault stop cannot be injected: " + e.getMessage(), e);
     }
   }
 

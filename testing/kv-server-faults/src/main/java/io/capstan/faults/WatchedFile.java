@@ -54,7 +54,7 @@ final class WatchedFile<T> {
     } catch (IOException e) {
       throw new UncheckedIOException(e);
     } catch (IllegalArgumentException e) {
-      throw new IllegalStateException(file + " cannot be understood: " + e.getMessage(), e);
+      throw new IllegalStateException(file + " cannot be parsed: " + e.getMessage(), e);
     }
   }
 }

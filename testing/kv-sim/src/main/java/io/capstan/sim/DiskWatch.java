@@ -73,7 +73,7 @@ final class DiskWatch {
           && Arrays.compareUnsigned(diskKey, range.to()) < 0
           && rows.get(diskKey) != null
           && holds.test(key)) {
-        judge.violated(node + ": the rows of a slice were removed that it holds");
+        judge.violated(node + ": removed the rows of a slice that it still holds");
       }
     }
   }
@@ -83,14 +83,14 @@ final class DiskWatch {
     if (value != null
         && LastWriteWins.removableFromMillis(RowCodec.decode(key, value))
             >= purgedMillis.getAsLong()) {
-      judge.violated(node + ": a row was removed that others may need to know of");
+      judge.violated(node + ": removed a row that was not yet eligible for tombstone GC");
     }
     judge.purged();
   }
 
   private void replaces(@Nullable Stamp present, RowStore.Change.Put put) {
     if (present != null && stamp(put.key(), put.value()).compareTo(present) < 0) {
-      judge.violated(node + ": an earlier row took the place of a later one");
+      judge.violated(node + ": an earlier row replaced a later one");
     }
   }
 

@@ -41,18 +41,18 @@ final class EndState {
   /** Reports any violations in the final state to the judge. */
   void judge(Judge judge) {
     if (plan.purges() && hasDeletedRows()) {
-      judge.violated("deleted rows are there still after everything was mended");
+      judge.violated("tombstones remain after all faults were healed");
     }
     for (SimulatedNode node : nodes) {
       if (!node.isReady()) {
-        judge.violated(node.id() + " is not ready after everything was mended");
+        judge.violated(node.id() + " is not ready after all faults were healed");
       } else if (!node.hints().isEmpty()) {
-        judge.violated(node.id() + " still keeps rows for others: " + node.hints());
+        judge.violated(node.id() + " still has undelivered hints: " + node.hints());
       }
     }
     if (areMoving()) {
       judge.violated(
-          "slices have not come to where they are planned: " + placed().metadata().getSlicesList());
+          "slices have not reached their planned replicas: " + placed().metadata().getSlicesList());
     }
     keys()
         .forEach(

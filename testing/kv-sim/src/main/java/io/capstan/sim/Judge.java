@@ -110,7 +110,7 @@ final class Judge {
   void ended(ClientWrite write, Fate fate, Collection<String> replicas) {
     write.ended(fate, ++answers, replicas);
     if (fate == Fate.REFUSED && write.wasRead()) {
-      violated("key %d: %s was refused, and somebody has read it".formatted(write.key(), write));
+      violated("key %d: %s was rejected, but a client has read it".formatted(write.key(), write));
     }
   }
 
@@ -189,7 +189,7 @@ final class Judge {
     if (version == null) {
       return least == null || mayBeGone(read.key(), least)
           ? Optional.empty()
-          : Optional.of("there was none, after " + least);
+          : Optional.of("found no row, but expected at least " + least);
     }
     ClientWrite write = byStamp.get(version);
     if (write == null || write.key() != read.key()) {
@@ -197,7 +197,7 @@ final class Judge {
     }
     write.read();
     if (write.isRefused()) {
-      return Optional.of(write + " was refused, and is there");
+      return Optional.of(write + " was rejected, but is visible");
     }
     if (least != null && version.compareTo(least) < 0) {
       return Optional.of(write + ", which is earlier than " + least);
@@ -255,7 +255,9 @@ final class Judge {
    */
   void atEnd(int key, Map<String, Optional<Row>> rows) {
     if (rows.values().stream().distinct().count() > 1) {
-      violated("key %d differs after everything was mended: %s".formatted(key, described(rows)));
+      violated(
+          "key %d differs between replicas after all faults were healed: %s"
+              .formatted(key, described(rows)));
       return;
     }
     Optional<Row> row = rows.values().iterator().next();

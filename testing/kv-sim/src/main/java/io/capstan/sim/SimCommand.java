@@ -27,16 +27,16 @@ import picocli.CommandLine.Option;
 @Command(
     name = "sim",
     description = {
-      "Simulates clusters that serve EVENTUAL keyspaces, with faults, and checks what they promise.",
+      "Simulates clusters with EVENTUAL keyspaces under faults, and checks their guarantees.",
       "",
-      "Each seed decides on the nodes, the requests and the faults of one run, and gives the same run",
-      "again. It ends with 1 when a promise was broken."
+      "Each seed determines the nodes, the requests and the faults of one run, which makes the run",
+      "reproducible. Exits with 1 if a guarantee was violated."
     },
     footer = {
       "%nExamples:",
       "  kv sim",
       "  kv sim --seeds 1000 --first-seed 5000",
-      "  kv sim --seeds 1 --first-seed 17       one run again",
+      "  kv sim --seeds 1 --first-seed 17       replay one run",
       "  kv sim --seeds 1000 --table            what nodes did under which faults"
     })
 final class SimCommand implements Callable<Integer> {
@@ -48,22 +48,22 @@ final class SimCommand implements Callable<Integer> {
       names = "--seeds",
       paramLabel = "N",
       defaultValue = "100",
-      description = "How many: ${DEFAULT-VALUE}.")
+      description = "The number of seeds: ${DEFAULT-VALUE}.")
   private int seeds;
 
   @Option(
       names = "--first-seed",
       paramLabel = "N",
       defaultValue = "1",
-      description = "The first one: ${DEFAULT-VALUE}.")
+      description = "The first seed: ${DEFAULT-VALUE}.")
   private long first;
 
   @Option(
       names = "--table",
-      description = "Shows how often each mechanism of the nodes was at work under each fault.")
+      description = "Shows how often each server mechanism was exercised under each fault.")
   private boolean table;
 
-  @Option(names = "--json", description = "Prints JSON, one object a line.")
+  @Option(names = "--json", description = "Prints JSON, one object per line.")
   private boolean json;
 
   private final Terminal terminal;
@@ -96,7 +96,7 @@ final class SimCommand implements Callable<Integer> {
           progress.close();
           print(outcome);
         }
-        progress.show("seed %d, %d broke a promise".formatted(outcome.seed(), totals.broken));
+        progress.show("seed %d, %d violated a guarantee".formatted(outcome.seed(), totals.broken));
       }
     } finally {
       workers.shutdownNow();
@@ -104,7 +104,7 @@ final class SimCommand implements Callable<Integer> {
     print(totals, (ticker.nanos() - began) / NANOS);
     if (totals.reads == 0) {
       throw CommandFailed.unavailable(
-          "no read was answered: nothing was checked", "try more seeds");
+          "no read succeeded, so nothing was checked", "try more seeds");
     }
     return totals.broken == 0 ? 0 : BROKEN;
   }
@@ -155,8 +155,8 @@ final class SimCommand implements Callable<Integer> {
           });
       return;
     }
-    terminal.out().println("seed " + outcome.seed() + " broke a promise: " + violation);
-    terminal.out().println("  with these steps, of " + least.nodes() + " nodes:");
+    terminal.out().println("seed " + outcome.seed() + " violated a guarantee: " + violation);
+    terminal.out().println("  with these steps, on " + least.nodes() + " nodes:");
     least.steps().forEach(step -> terminal.out().println("    " + step));
     terminal.out().println("  again: kv sim --seeds 1 --first-seed " + outcome.seed());
   }
@@ -188,6 +188,8 @@ final class SimCommand implements Callable<Integer> {
                 totals.runs,
                 seconds,
                 totals.simulatedMillis / 60_000.0,
-                totals.broken == 0 ? "every promise held" : totals.broken + " broke a promise"));
+                totals.broken == 0
+                    ? "all guarantees held"
+                    : totals.broken + " violated a guarantee"));
   }
 }

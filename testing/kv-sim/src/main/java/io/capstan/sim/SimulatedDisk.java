@@ -82,7 +82,7 @@ final class SimulatedDisk implements RowStore, FileOps {
 
   private void requireWell() {
     if (fails) {
-      throw new StoreException("the disk fails", new IOException("simulated"));
+      throw new StoreException("the disk has failed", new IOException("simulated"));
     }
   }
 

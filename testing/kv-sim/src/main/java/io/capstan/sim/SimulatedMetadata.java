@@ -182,7 +182,7 @@ final class SimulatedMetadata {
                     () ->
                         answer.completeExceptionally(
                             CapstanException.of(
-                                Failure.OUTCOME_UNKNOWN, "the metadata do not answer"))));
+                                Failure.OUTCOME_UNKNOWN, "the metadata group does not respond"))));
     return answer;
   }
 

@@ -241,7 +241,9 @@ final class SimulatedNode {
                   .thenAccept(
                       done -> {
                         if (isStale && !done.hasError()) {
-                          cluster.judge().violated(id + " has served an earlier placement");
+                          cluster
+                              .judge()
+                              .violated(id + " served a request with a stale placement epoch");
                         }
                         on.run(() -> answer.accept(done));
                       });

@@ -43,8 +43,8 @@ public record LeaseChecker(Verdict keepTheirTime, Verdict stayEnded) {
             .filter(Operation::acknowledged)
             .map(one -> second(one.end().nanos()))
             .collect(Collectors.toCollection(TreeSet::new));
-    Tally lasting = new Tally("answers about leases");
-    Tally ending = new Tally("answers about leases that had ended");
+    Tally lasting = new Tally("lease responses");
+    Tally ending = new Tally("responses for ended leases");
     operations.stream()
         .collect(
             Collectors.groupingBy(one -> one.invoke().key(), TreeMap::new, Collectors.toList()))
@@ -87,7 +87,8 @@ public record LeaseChecker(Verdict keepTheirTime, Verdict stayEnded) {
                 && served.subSet(second(touched), false, asked, false).size()
                     >= SECONDS_LEFT_ALONE_MAX;
         tally.look(
-            early || late, answer + (early ? ": it has ended too early" : ": it does not end"));
+            early || late,
+            answer + (early ? ": the lease ended too early" : ": the lease did not expire"));
       }
     }
   }

@@ -22,7 +22,7 @@ final class Budget {
       return exhaust("more than " + bounds.stepsMax() + " steps");
     }
     if (steps % STEPS_PER_LOOK == 1 && bounds.ticker().nanos() - endNanos >= 0) {
-      String all = bounds.endNanos().isPresent() ? "all that is judged" : "all keys";
+      String all = bounds.endNanos().isPresent() ? "all checks" : "all keys";
       return exhaust("more than " + bounds.time().toMillis() + " ms for " + all);
     }
     return true;

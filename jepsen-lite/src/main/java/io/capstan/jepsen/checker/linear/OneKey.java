@@ -23,7 +23,7 @@ record OneKey<T>(String key, List<Call<T>> calls, Spec<T> spec, Bounds bounds, l
       String reason =
           finding.kind() == Verdict.Kind.UNKNOWN
               ? finding.reason()
-              : calls.size() + " operations can be brought into one order";
+              : calls.size() + " operations are linearizable";
       return found(judged, new Verdict(finding.kind(), reason), Optional.empty());
     }
     return shortest(judged);

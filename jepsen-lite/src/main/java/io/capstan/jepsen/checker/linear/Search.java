@@ -180,7 +180,7 @@ final class Search<S, T> {
       }
     }
     String reason =
-        "no order lets this end as it did: %s; an order that got as far held %s"
+        "cannot linearize %s; the state at that point was %s"
             .formatted(blocked.operation(), transitions.describe(blockedState));
     return Finding.invalid(reason, conflict, furthest);
   }

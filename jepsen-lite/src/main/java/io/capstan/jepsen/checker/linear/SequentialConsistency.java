@@ -180,7 +180,7 @@ public final class SequentialConsistency {
       while (!toVisit.isEmpty()) {
         Place place = toVisit.pop();
         if (isEnd(place)) {
-          return new Verdict(Verdict.Kind.VALID, "all operations can be brought into one order");
+          return new Verdict(Verdict.Kind.VALID, "all operations have a valid sequential order");
         }
         if (!budget.step() || !budget.words(words * (visited.size() + toVisit.size()))) {
           return new Verdict(Verdict.Kind.UNKNOWN, "gave up: " + budget.exhausted());
@@ -190,7 +190,7 @@ public final class SequentialConsistency {
         }
       }
       return new Verdict(
-          Verdict.Kind.INVALID, "no order of all operations keeps that of every process");
+          Verdict.Kind.INVALID, "no order of all operations respects the order of every process");
     }
 
     private boolean isEnd(Place place) {

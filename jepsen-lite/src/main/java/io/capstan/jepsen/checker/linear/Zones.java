@@ -94,7 +94,9 @@ final class Zones {
         Cluster cluster = clusters.get(read.value());
         if (cluster == null || call.finish() < cluster.writeStart) {
           return Finding.invalid(
-              "read before anybody wrote it: " + call.operation(), List.of(call.operation()), 0);
+              "a value was read before it was written: " + call.operation(),
+              List.of(call.operation()),
+              0);
         }
         cluster.add(call.operation());
       }

@@ -67,7 +67,7 @@ public record ListReads(Verdict consistentPrefix, Verdict noDuplicates) {
       List<String> beginning = longer.elements().subList(0, shorter.elements().size());
       prefixes.look(
           !beginning.equals(shorter.elements()),
-          shorter.operation() + " is no beginning of " + longer.operation());
+          shorter.operation() + " is not a prefix of " + longer.operation());
     }
   }
 
@@ -83,7 +83,8 @@ public record ListReads(Verdict consistentPrefix, Verdict noDuplicates) {
         }
       }
       duplicates.look(
-          !tooOften.isEmpty(), read.operation() + " shows " + tooOften + " more often than asked");
+          !tooOften.isEmpty(),
+          read.operation() + " shows " + tooOften + " more often than it was appended");
     }
   }
 }

@@ -51,7 +51,7 @@ record ListSpec() implements Spec<TextStep> {
       Event event, boolean acknowledged, Map<String, List<TextStep>> byKey) {
     for (Datum step : Values.sequence(event)) {
       if (!(step instanceof Datum.Items triple) || triple.items().size() != 3) {
-        throw new IllegalArgumentException("a step wants [verb key value], not " + step.edn());
+        throw new IllegalArgumentException("a step must be [verb key value], not " + step.edn());
       }
       String verb = String.valueOf(triple.items().get(0).plain());
       String key = String.valueOf(triple.items().get(1).plain());
@@ -72,7 +72,8 @@ record ListSpec() implements Spec<TextStep> {
     } else if (value.equals(Datum.Atom.NIL)) {
       return List.of();
     }
-    throw new IllegalArgumentException("a read of a list wants a sequence, not " + value.edn());
+    throw new IllegalArgumentException(
+        "a read of a list must return a sequence, not " + value.edn());
   }
 
   private static void add(Map<String, List<TextStep>> byKey, String key, TextStep step) {

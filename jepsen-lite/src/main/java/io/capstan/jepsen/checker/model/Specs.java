@@ -31,7 +31,8 @@ public final class Specs {
       case "counter" -> new CounterSpec();
       case "set" -> new SetSpec();
       case "list-append" -> new ListSpec();
-      default -> throw new IllegalArgumentException("model \"" + name + "\" is none of " + NAMES);
+      default ->
+          throw new IllegalArgumentException("model \"" + name + "\" is not one of " + NAMES);
     };
   }
 

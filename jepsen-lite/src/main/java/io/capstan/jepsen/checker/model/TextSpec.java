@@ -61,7 +61,7 @@ public record TextSpec(String name, Set<String> verbs, @Nullable String initial)
       case "delete" -> Optional.of(new Write(null));
       case "append" -> Optional.of(new Append(value == null ? "" : value));
       case "cas" -> Optional.of(compareAndSet(operation));
-      default -> throw new AssertionError("a verb without a meaning: " + operation);
+      default -> throw new AssertionError("unhandled operation: " + operation);
     };
   }
 
@@ -75,7 +75,7 @@ public record TextSpec(String name, Set<String> verbs, @Nullable String initial)
     List<@Nullable String> pair = Values.items(operation.invoke());
     if (pair.size() != 2) {
       throw new IllegalArgumentException(
-          "a cas wants [from to], not " + operation.invoke().value());
+          "a cas needs [from to], not " + operation.invoke().value());
     }
     boolean missed = "false".equals(operation.end().value());
     Outcome answered = missed ? Outcome.MISSED : Outcome.SWAPPED;

@@ -26,7 +26,7 @@ final class Values {
     String value = event.value();
     if (value == null || !(EdnReader.parse(value) instanceof Datum.Items items)) {
       throw new IllegalArgumentException(
-          event.operation() + " wants a sequence, not " + (value == null ? "nil" : value));
+          event.operation() + " needs a sequence, not " + (value == null ? "nil" : value));
     }
     return items.items();
   }
@@ -36,12 +36,12 @@ final class Values {
       return Long.parseLong(String.valueOf(event.value()));
     } catch (NumberFormatException e) {
       throw new IllegalArgumentException(
-          event.operation() + " wants a whole number, not " + event.value(), e);
+          event.operation() + " needs an integer, not " + event.value(), e);
     }
   }
 
   static IllegalArgumentException unknownOperation(String model, String operation) {
     return new IllegalArgumentException(
-        "operation \"" + operation + "\" is none that the model " + model + " knows");
+        "operation \"" + operation + "\" is not supported by the " + model + " model");
   }
 }

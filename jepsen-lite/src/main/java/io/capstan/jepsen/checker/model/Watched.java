@@ -43,7 +43,7 @@ record Watched(
       } else if (step instanceof Write) {
         onlyGrows = false;
       } else if (step instanceof All) {
-        throw new AssertionError("steps within steps within steps");
+        throw new AssertionError("nested compound step");
       }
     }
     TreeSet<String> texts = new TreeSet<>();

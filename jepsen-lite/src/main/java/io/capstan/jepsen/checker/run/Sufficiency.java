@@ -24,7 +24,7 @@ public record Sufficiency(int acknowledgedMin, int underFaultMin, int finalReads
     public Bite {
       if (fromNanos > untilNanos) {
         throw new IllegalArgumentException(
-            fault + " healed at " + untilNanos + " before it bit at " + fromNanos);
+            fault + " healed at " + untilNanos + " before it took effect at " + fromNanos);
       }
     }
 
@@ -47,13 +47,13 @@ public record Sufficiency(int acknowledgedMin, int underFaultMin, int finalReads
     require(missing, ok.size(), acknowledgedMin, "acknowledged operations");
     for (String fault : scheduled) {
       if (bites.stream().noneMatch(bite -> bite.fault().equals(fault))) {
-        missing.add("the fault " + fault + " did not bite");
+        missing.add("the fault " + fault + " had no observed effect");
       }
     }
     if (!scheduled.isEmpty()) {
       long during =
           ok.stream().filter(one -> bites.stream().anyMatch(bite -> bite.overlaps(one))).count();
-      require(missing, during, underFaultMin, "acknowledged operations while a fault bit");
+      require(missing, during, underFaultMin, "acknowledged operations during a fault");
     }
     long healed = bites.stream().mapToLong(Bite::untilNanos).max().orElse(Long.MIN_VALUE);
     long last = ok.stream().filter(one -> isRead(one) && one.invoke().nanos() >= healed).count();

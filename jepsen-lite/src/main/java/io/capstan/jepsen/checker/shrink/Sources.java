@@ -120,7 +120,7 @@ final class Sources {
   private static List<String> pair(Event cas) {
     List<String> pair = Elements.of(cas.value());
     if (pair.size() != 2) {
-      throw new IllegalArgumentException("a cas wants [from to], not " + cas.value());
+      throw new IllegalArgumentException("a cas needs [from to], not " + cas.value());
     }
     return pair;
   }

@@ -41,7 +41,7 @@ public record QuietState(
       if (!access.write()) {
         invention.look(versions.seen(access) == null, access.operation().toString());
       } else if (access.start() >= quietFrom) {
-        throw new IllegalArgumentException("a write when all should be quiet: " + access);
+        throw new IllegalArgumentException("a write started during the final reads: " + access);
       }
     }
     List<Access> last =

@@ -38,13 +38,14 @@ public final class EdnForms implements Forms {
       close = 0;
       c = reader.skipDiscarded();
       if (c != EdnText.END) {
-        throw text.refusal(text.position(), "something follows the end of the history");
+        throw text.refusal(text.position(), "unexpected content after the end of the history");
       }
     }
     if (c == EdnText.END && close == 0) {
       return null;
     } else if (c == EdnText.END) {
-      throw text.refusal(text.position(), "the text ends in what opens at " + opened);
+      throw text.refusal(
+          text.position(), "unexpected end of input in the sequence that opens at " + opened);
     }
     Position start = text.position();
     return new Form(start, reader.read());

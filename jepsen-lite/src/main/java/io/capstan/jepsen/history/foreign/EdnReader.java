@@ -65,13 +65,15 @@ public final class EdnReader {
     }
     Datum datum =
         switch (c) {
-          case EdnText.END -> throw text.refusal(start, "the text ends where a value is due");
+          case EdnText.END ->
+              throw text.refusal(start, "unexpected end of input; expected a value");
           case '(', '[' -> new Datum.Items(items(start));
           case '{' -> table(start);
           case '"' -> new Datum.Text(string(start));
           case '#' -> dispatch();
           case '\\' -> new Datum.Atom("\\" + character(start));
-          case ')', ']', '}' -> throw text.refusal(start, "\"" + (char) c + "\" closes nothing");
+          case ')', ']', '}' ->
+              throw text.refusal(start, "\"" + (char) c + "\" has no matching opening delimiter");
           default -> atom(token());
         };
     depth--;
@@ -84,7 +86,8 @@ public final class EdnReader {
     List<Datum> items = new ArrayList<>();
     for (int c = nextItem(start); c != close; c = nextItem(start)) {
       if (CLOSING.indexOf(c) >= 0) {
-        throw text.refusal(text.position(), "\"" + (char) c + "\" where \"" + close + "\" is due");
+        throw text.refusal(
+            text.position(), "\"" + (char) c + "\" where \"" + close + "\" is expected");
       }
       items.add(read());
     }
@@ -96,7 +99,8 @@ public final class EdnReader {
   private int nextItem(Position start) throws IOException {
     int c = skipDiscarded();
     if (c == EdnText.END) {
-      throw text.refusal(text.position(), "the text ends in what opens at " + start);
+      throw text.refusal(
+          text.position(), "unexpected end of input in the collection that opens at " + start);
     }
     return c;
   }
@@ -126,7 +130,7 @@ public final class EdnReader {
     for (int i = 0; i < items.size(); i += 2) {
       String key = String.valueOf(items.get(i).plain());
       if (fields.put(key, items.get(i + 1)) != null) {
-        throw text.refusal(start, "\"" + key + "\" stands twice in a map");
+        throw text.refusal(start, "\"" + key + "\" appears twice in a map");
       }
     }
     return new Datum.Table(fields);
@@ -150,7 +154,8 @@ public final class EdnReader {
     text.read();
     for (int c = text.read(); c != '"'; c = text.read()) {
       if (c == EdnText.END) {
-        throw text.refusal(text.position(), "the text ends in the string that opens at " + start);
+        throw text.refusal(
+            text.position(), "unexpected end of input in the string that opens at " + start);
       }
       string.append(c == '\\' ? escaped(start) : (char) c);
     }
@@ -176,7 +181,7 @@ public final class EdnReader {
     for (int i = 0; i < 4; i++) {
       int digit = Character.digit(text.read(), 16);
       if (digit < 0) {
-        throw text.refusal(start, "a string with \\u and no four hexadecimal digits");
+        throw text.refusal(start, "\\u in a string must be followed by four hexadecimal digits");
       }
       value = value * 16 + digit;
     }
@@ -188,7 +193,7 @@ public final class EdnReader {
     text.read();
     int first = text.read();
     if (first == EdnText.END) {
-      throw text.refusal(start, "the text ends in a character");
+      throw text.refusal(start, "unexpected end of input in a character literal");
     }
     return (char) first + (Character.isLetterOrDigit(text.peek()) ? token() : "");
   }

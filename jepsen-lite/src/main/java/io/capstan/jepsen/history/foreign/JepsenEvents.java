@@ -114,7 +114,7 @@ public final class JepsenEvents {
       }
     }
     throw new MalformedHistoryException(
-        client.position(), "type \"" + word + "\" is none of invoke, ok, fail, info");
+        client.position(), "type \"" + word + "\" is not one of invoke, ok, fail, info");
   }
 
   private static int process(Client client) {
@@ -140,7 +140,8 @@ public final class JepsenEvents {
       BigDecimal time = new BigDecimal(text);
       return (isUpper(client) ? time.scaleByPowerOfTen(MILLI_DIGITS) : time).longValueExact();
     } catch (ArithmeticException | NumberFormatException e) {
-      throw new MalformedHistoryException(client.position(), "time \"" + text + "\" is no time");
+      throw new MalformedHistoryException(
+          client.position(), "time \"" + text + "\" is not a valid time");
     }
   }
 

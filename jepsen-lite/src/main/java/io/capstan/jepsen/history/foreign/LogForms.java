@@ -49,7 +49,7 @@ public final class LogForms implements Forms {
         return new Form(new Position(number, 1), columns(line, header.end()));
       }
       if (!nemesis && !line.isBlank() && !OTHER.matcher(line).matches()) {
-        throw new MalformedHistoryException(new Position(number, 1), "no line of a Jepsen log");
+        throw new MalformedHistoryException(new Position(number, 1), "not a Jepsen log line");
       }
     }
     return null;

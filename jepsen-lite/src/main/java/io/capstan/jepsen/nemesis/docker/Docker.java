@@ -46,7 +46,7 @@ final class Docker {
     try {
       return new ProcessBuilder(command).redirectErrorStream(both).start();
     } catch (IOException e) {
-      throw new DockerException("the program docker cannot be run: " + e.getMessage(), e);
+      throw new DockerException("cannot run docker: " + e.getMessage(), e);
     }
   }
 
@@ -54,7 +54,7 @@ final class Docker {
     try (output) {
       return new String(output.readAllBytes(), StandardCharsets.UTF_8).strip();
     } catch (IOException e) {
-      throw new DockerException("what docker printed cannot be read: " + e.getMessage(), e);
+      throw new DockerException("cannot read the output of docker: " + e.getMessage(), e);
     }
   }
 

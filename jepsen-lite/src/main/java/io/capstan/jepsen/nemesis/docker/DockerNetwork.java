@@ -106,9 +106,8 @@ public final class DockerNetwork implements FaultyNetwork {
     } catch (DockerException e) {
       return Optional.of(
           e.getMessage()
-              + "; the back-end docker needs the program docker and a daemon on this machine:"
-              + " install it (Debian: apt-get install docker.io), start dockerd, and be root or in"
-              + " the group docker");
+              + "; the docker back-end needs the docker CLI and a local daemon: install it (Debian:"
+              + " apt-get install docker.io), start dockerd, and be root or in the group docker");
     }
     try {
       String unused = Docker.run("image", "inspect", "--format", "{{.Id}}", IMAGE);
@@ -191,9 +190,9 @@ public final class DockerNetwork implements FaultyNetwork {
   public ServerProcess node(NodePlan plan, ServerJvm jvm) {
     if (plan.settings().containsKey("faults")) {
       throw new UnsupportedFaultException(
-          "the network docker runs the servers of the image %s, which has no kv-server-faults: they"
+          "the docker back-end runs the image %s, which does not include kv-server-faults: its servers"
                   .formatted(IMAGE)
-              + " cannot be served with faults="
+              + " cannot run with faults="
               + plan.settings().get("faults"));
     }
     String container = belongings.name(plan.id());
@@ -222,7 +221,7 @@ public final class DockerNetwork implements FaultyNetwork {
   public synchronized void disturb(Collection<Link> links, Disturbance how) {
     if (!(how instanceof Disturbance.Cut)) {
       throw new UnsupportedFaultException(
-          "the network docker can cut nodes off, and nothing else: it cannot do " + how);
+          "the docker back-end can only isolate nodes: it cannot inject " + how);
     }
     Set<Link> all = new HashSet<>(cut);
     all.addAll(links);

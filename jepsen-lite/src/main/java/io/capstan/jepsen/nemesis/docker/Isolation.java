@@ -28,8 +28,8 @@ final class Isolation {
             .toList();
     if (!left.isEmpty()) {
       throw new UnsupportedFaultException(
-          "the network docker can cut nodes off, both ways and from all others at once, and"
-              + " nothing else: it cannot cut "
+          "the docker back-end can only isolate a node from all others in both directions: it"
+              + " cannot cut "
               + left);
     }
     return isolated;

@@ -26,7 +26,7 @@ record ServerContainer(NodePlan plan, String container) implements ServerProcess
   @Override
   public void start() {
     if (isAlive()) {
-      throw new IllegalStateException(plan.id() + " runs already, in container " + container);
+      throw new IllegalStateException(plan.id() + " is already running in container " + container);
     }
     String unused = Docker.run("start", container);
   }
@@ -85,7 +85,7 @@ record ServerContainer(NodePlan plan, String container) implements ServerProcess
     Duration unused =
         Await.system()
             .until(
-                () -> plan.id() + " ends; its log ends so:\n" + tail(TAIL_LINES),
+                () -> plan.id() + " exits; end of its log:\n" + tail(TAIL_LINES),
                 END_MAX,
                 () -> !isAlive());
     return Integer.parseInt(
@@ -111,7 +111,8 @@ record ServerContainer(NodePlan plan, String container) implements ServerProcess
       Files.createDirectories(plan.directory());
       Files.writeString(plan.console(), console());
     } catch (IOException e) {
-      throw new UncheckedIOException("cannot keep what " + plan.id() + " has printed", e);
+      throw new UncheckedIOException(
+          "cannot save the console output of " + plan.id() + " to a file", e);
     }
   }
 

@@ -111,7 +111,7 @@ public final class NetnsNetwork implements FaultyNetwork {
     int number = members.size() + 1;
     if (members.containsKey(node) || number > Subnet.NODES_MAX) {
       throw new IllegalStateException(
-          "%s cannot be attached: there are %s, and at most %d can be"
+          "cannot attach %s: already attached are %s, and the limit is %d nodes"
               .formatted(node, members.keySet(), Subnet.NODES_MAX));
     }
     Member member = member(number);
@@ -167,7 +167,7 @@ public final class NetnsNetwork implements FaultyNetwork {
   public void disturb(Collection<Link> links, Disturbance how) {
     if (!(how instanceof Disturbance.Cut)) {
       throw new UnsupportedFaultException(
-          "the network netns can cut links, and nothing else: it cannot do %s".formatted(how));
+          "the netns back-end can only cut links: it cannot inject %s".formatted(how));
     }
     List<Switch.Way> ways = links.stream().map(this::way).toList();
     if (!ways.isEmpty()) {
@@ -203,7 +203,7 @@ public final class NetnsNetwork implements FaultyNetwork {
   public Map<Link, Canary> canaries() {
     Set<String> ended = agents.ended();
     if (!ended.isEmpty()) {
-      throw new IllegalStateException("the canary agents of " + ended + " have ended");
+      throw new IllegalStateException("the canary agents of " + ended + " have exited");
     }
     return agents.newest();
   }

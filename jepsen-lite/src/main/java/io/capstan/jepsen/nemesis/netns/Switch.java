@@ -139,7 +139,8 @@ final class Switch implements AutoCloseable {
         Program.feed(List.of(), List.of("ip", "-batch", "-"), "link delete " + ownInterface + "\n");
       }
     } catch (IOException e) {
-      throw new UncheckedIOException("whether " + ownInterface + " is left is not known", e);
+      throw new UncheckedIOException(
+          "cannot check whether the interface " + ownInterface + " still exists", e);
     } finally {
       namespace.close();
     }

@@ -56,14 +56,15 @@ final class KillAtSwitch implements NodeChange {
 
   @Override
   public void begin() {
-    var unused = Await.system().until(() -> "the shard is at rest", MOMENT_MAX, this::isAtRest);
+    var unused =
+        Await.system().until(() -> "no replica of the shard is moving", MOMENT_MAX, this::isAtRest);
     String moment = MOMENTS.get(variant % 2).replace("%s", node);
     long before = occurrences(moment);
     members.swap(node, SpareChange.SPARE);
     unused =
         Await.system()
             .until(
-                () -> "a node that stays leads",
+                () -> "a node other than the drained one is leader",
                 MOMENT_MAX,
                 () -> leader.get().filter(id -> !id.equals(node)).isPresent());
     String victim = victim();

@@ -115,7 +115,7 @@ final class EtcdClient implements StoreClient {
         case "add", "append" -> update(held -> longer(held, value()), false);
         case "write-all" -> writeAll();
         case "read-all" -> readAll();
-        default -> throw new IllegalArgumentException("etcd cannot " + operation);
+        default -> throw new IllegalArgumentException("unsupported etcd operation: " + operation);
       };
     }
 
@@ -151,7 +151,7 @@ final class EtcdClient implements StoreClient {
 
     private Reply compareAndSet() {
       if (!(EdnReader.parse(value()) instanceof Datum.Items pair) || pair.items().size() != 2) {
-        throw new IllegalArgumentException("a cas wants [from to], not " + given);
+        throw new IllegalArgumentException("cas requires [from to], not " + given);
       }
       String from = pair.items().get(0).plain();
       Compare.Builder comparison =
@@ -227,7 +227,7 @@ final class EtcdClient implements StoreClient {
 
     private String value() {
       if (given == null) {
-        throw new IllegalArgumentException(operation + " wants a value");
+        throw new IllegalArgumentException(operation + " requires a value");
       }
       return given;
     }

@@ -108,7 +108,7 @@ public final class EtcdTarget implements Target {
           new ProcessBuilder(PROGRAM, "--version").redirectOutput(Redirect.DISCARD).start();
       boolean ended = version.waitFor(VERSION_SECONDS_MAX, TimeUnit.SECONDS);
       boolean unused = version.destroyForcibly().isAlive();
-      return ended ? Optional.empty() : Optional.of("etcd --version does not end");
+      return ended ? Optional.empty() : Optional.of("etcd --version timed out");
     } catch (IOException e) {
       return Optional.of(e.getMessage() + "; Debian has etcd in the package etcd-server");
     } catch (InterruptedException e) {
@@ -127,7 +127,7 @@ public final class EtcdTarget implements Target {
         switch (network) {
           case "docker" -> "its containers run Capstan's image";
           case "proxy" ->
-              "it gives each node a table of names of its own, which only Java can be made to read";
+              "it gives each node its own hosts file, which only a JVM can be configured to use";
           default -> "";
         };
     if (!problem.isEmpty()) {
@@ -244,12 +244,12 @@ public final class EtcdTarget implements Target {
   private void await(ServerProcess node, BooleanSupplier condition) {
     Await.system()
         .until(
-            () -> node.id() + " serves; its log ends so:\n" + node.tail(TAIL_LINES),
+            () -> node.id() + " is serving; end of its log:\n" + node.tail(TAIL_LINES),
             SERVING_MAX,
             () -> {
               if (!node.isAlive()) {
                 throw new IllegalStateException(
-                    node.id() + " has ended; its log ends so:\n" + node.tail(TAIL_LINES));
+                    node.id() + " has exited; end of its log:\n" + node.tail(TAIL_LINES));
               }
               return condition.getAsBoolean();
             });

@@ -13,13 +13,13 @@ import picocli.CommandLine.Spec;
 /** The {@code kv admin} command group for inspecting and operating a cluster. */
 @Command(
     name = "admin",
-    description = "Looks into the cluster, changes its members, and repairs it.",
+    description = "Inspects the cluster, changes its membership, and repairs it.",
     synopsisSubcommandLabel = "COMMAND",
     footer = {
       "%nExamples:",
       "  kv admin digest        do all replicas hold the same rows?",
       "  kv admin hot           which keys get the most requests?",
-      "  kv admin node drain n1 has n1 give away what it holds",
+      "  kv admin node drain n1 moves all replicas off n1",
       "  kv admin rebuild n2    copies n2's replicas of STRONG shards from other nodes"
     })
 public final class AdminCommand implements Callable<Integer> {

@@ -14,7 +14,7 @@ import picocli.CommandLine.Option;
 final class AdminFlags {
   @Mixin private ConnectionFlags connection = new ConnectionFlags();
 
-  @Option(names = "--json", description = "Prints JSON, one object a line.")
+  @Option(names = "--json", description = "Prints JSON, one object per line.")
   private boolean json;
 
   /** Returns the request timeout, or empty if {@code --timeout} was not given. */

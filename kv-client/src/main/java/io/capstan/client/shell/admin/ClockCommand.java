@@ -23,7 +23,8 @@ import picocli.CommandLine.Option;
     description = {
       "Shows how far the time of each STRONG shard is ahead of the clocks.",
       "",
-      "TTLs and leases go by shard time, which never goes back. After a wrong clock has moved it into",
+      "TTLs and leases use shard time, which is monotonic. After a faulty clock has advanced it"
+          + " into",
       "the future, nothing expires until the clocks catch up. Correct the clocks, then use --reset."
     },
     footer = {"%nExamples:", "  kv admin clock", "  kv admin clock --reset"})
@@ -32,7 +33,7 @@ final class ClockCommand implements Callable<Integer> {
 
   @Option(
       names = "--reset",
-      description = "Lets TTLs and leases run again. Nothing that has expired comes back.")
+      description = "Resumes the expiry of TTLs and leases. Expired data is not restored.")
   private boolean reset;
 
   private final Terminal terminal;

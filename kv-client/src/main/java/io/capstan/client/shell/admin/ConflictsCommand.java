@@ -35,11 +35,11 @@ import picocli.CommandLine.Spec;
     synopsisSubcommandLabel = "COMMAND",
     footer = {
       "%nExamples:",
-      "  kv keyspace alter carts --conflict-journal 10000   from now on they are kept",
+      "  kv keyspace alter carts --conflict-journal 10000   starts recording lost writes",
       "  kv conflicts list carts",
       "  kv conflicts show carts cart:7",
       "  kv conflicts restore carts cart:7 0201983be0a4d10000",
-      "%nA write is lost when a later one takes its place whose writer had not seen it."
+      "%nA write is lost when it is overwritten by a later write whose writer had not seen it."
     })
 public final class ConflictsCommand implements Callable<Integer> {
   @Spec private CommandSpec spec = CommandSpec.create();
@@ -82,7 +82,7 @@ public final class ConflictsCommand implements Callable<Integer> {
           .forEach(
               (node, failure) ->
                   terminal.warn(
-                      "what only the journal of %s has is missing: %s"
+                      "cannot read the conflict journal of %s, so results may be incomplete: %s"
                           .formatted(node, Bytes.visible(String.valueOf(failure.getMessage())))));
       return found;
     }
@@ -101,14 +101,14 @@ public final class ConflictsCommand implements Callable<Integer> {
     @Option(
         names = "--prefix",
         paramLabel = "PREFIX",
-        description = "Only of keys that begin with it: all.")
+        description = "Only keys with this prefix; default: all.")
     private String prefix = "";
 
     @Option(
         names = "--limit",
         paramLabel = "N",
         defaultValue = "100",
-        description = "Most writes, 0 for no limit: ${DEFAULT-VALUE}.")
+        description = "Maximum number of writes, 0 for no limit: ${DEFAULT-VALUE}.")
     private long limit = 100;
 
     ListAll(Terminal terminal) {
@@ -118,7 +118,7 @@ public final class ConflictsCommand implements Callable<Integer> {
     @Override
     public Integer call() {
       if (limit < 0) {
-        throw CommandFailed.usage("--limit " + limit + " is below 0", "0 is no limit");
+        throw CommandFailed.usage("--limit " + limit + " is negative", "use 0 for no limit");
       }
       byte[] begin = form.bytes(prefix);
       int valueBytesMax = flags.json() ? 0 : ConflictText.VALUE_BYTES_MAX;
@@ -169,8 +169,8 @@ public final class ConflictsCommand implements Callable<Integer> {
   @Command(
       name = "restore",
       description = {
-        "Writes a lost write again, as a new one.",
-        "What is there now is lost by that, and comes into the journal in its place."
+        "Reapplies a lost write as a new write.",
+        "The current value is overwritten and recorded in the conflict journal."
       },
       footer = {
         "%nExamples:",
@@ -184,7 +184,7 @@ public final class ConflictsCommand implements Callable<Integer> {
     @Parameters(
         index = "2",
         paramLabel = "STAMP",
-        description = "Of the lost write, as it is listed, or the whole version.")
+        description = "The stamp of the lost write as listed, or its full version.")
     private String stamp = "";
 
     @Option(names = "--yes", description = "Restores it without asking.")
@@ -209,7 +209,7 @@ public final class ConflictsCommand implements Callable<Integer> {
       }
       if (lost.size() > 1) {
         throw CommandFailed.usage(
-            lost.size() + " lost writes have stamps that begin so",
+            lost.size() + " lost writes match this stamp prefix",
             "give the whole version; see: kv conflicts show " + keyspace + " KEY");
       }
       Conflict only = lost.get(0);
@@ -220,7 +220,7 @@ public final class ConflictsCommand implements Callable<Integer> {
       ConflictText text = new ConflictText(terminal);
       return Confirmation.given(
           terminal,
-          "%s would take the place of %s"
+          "%s would replace %s"
               .formatted(text.shortened(lost.getLost()), text.shortened(lost.getPresent())),
           "Restore it?");
     }
@@ -245,7 +245,8 @@ public final class ConflictsCommand implements Callable<Integer> {
             .out()
             .println(
                 superseded
-                    ? "superseded: a later write of this key holds; the value is lost again, as version "
+                    ? "superseded: a later write of this key holds; the value is lost again, as"
+                          + " version "
                         + version
                     : "restored, version " + version);
       }

@@ -21,7 +21,7 @@ import picocli.CommandLine.Mixin;
  */
 @Command(
     name = "digest",
-    description = "Compares what all replicas of every shard hold, at one entry of its log.",
+    description = "Compares the contents of all replicas of each shard at the same log index.",
     footer = {
       "%nExamples:",
       "  kv admin digest",
@@ -64,7 +64,7 @@ final class DigestCommand implements Callable<Integer> {
       String missing =
           String.join(", ", comparison.missing().stream().map(Object::toString).toList());
       terminal.say("kv: not compared: " + missing);
-      terminal.say("    their nodes answered without them; see: kv admin node list");
+      terminal.say("    their nodes returned no digest for them; see: kv admin node list");
     }
     if (comparison.different()) {
       return Exit.REFUSED;

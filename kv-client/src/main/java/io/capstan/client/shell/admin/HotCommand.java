@@ -21,7 +21,7 @@ import picocli.CommandLine.Mixin;
     name = "hot",
     description = {
       "Shows the keys that get the most requests.",
-      "Each node counts a sample of its requests for single keys, five seconds at a time."
+      "Each node samples its single-key requests in five-second windows."
     },
     footer = {
       "%nExamples:",
@@ -61,7 +61,7 @@ public final class HotCommand implements Callable<Integer> {
     if (flags.json()) {
       hottest.forEach(this::printJson);
     } else if (hottest.isEmpty()) {
-      terminal.say("no key has stood out in the last seconds");
+      terminal.say("no hot keys in the last few seconds");
     } else {
       printTable(hottest);
     }

@@ -14,7 +14,7 @@ import picocli.CommandLine.Parameters;
 /** The {@code kv keyspace alter} command. */
 @Command(
     name = "alter",
-    description = "Changes what is said of a keyspace, and nothing else.",
+    description = "Changes the given options of a keyspace and leaves the others unchanged.",
     footer = {"%nExamples:", "  kv keyspace alter orders --default-level strong"})
 final class KeyspaceAlterCommand implements Callable<Integer> {
   @Mixin private AdminFlags flags = new AdminFlags();
@@ -35,7 +35,8 @@ final class KeyspaceAlterCommand implements Callable<Integer> {
     AlterKeyspaceRequest change = options.change(name);
     if (change.equals(AlterKeyspaceRequest.newBuilder().setName(name).build())) {
       throw CommandFailed.usage(
-          "nothing to change was given", "name what is to change; see kv keyspace alter --help");
+          "no option to change was given",
+          "give at least one option; see kv keyspace alter --help");
     }
     Keyspace changed = flags.ask(terminal, client -> client.admin().alterKeyspace(change));
     KeyspaceFlags.requireJournal(change, changed);

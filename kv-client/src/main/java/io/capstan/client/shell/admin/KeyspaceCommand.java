@@ -11,7 +11,7 @@ import picocli.CommandLine.Spec;
 /** The {@code kv keyspace} command group. */
 @Command(
     name = "keyspace",
-    description = "Lists, makes, changes and drops keyspaces.",
+    description = "Lists, creates, alters and drops keyspaces.",
     synopsisSubcommandLabel = "COMMAND",
     footer = {
       "%nExamples:",

@@ -19,7 +19,7 @@ import picocli.CommandLine.Parameters;
 /** The {@code kv keyspace create} command. */
 @Command(
     name = "create",
-    description = "Makes a keyspace.",
+    description = "Creates a keyspace.",
     footer = {
       "%nExamples:",
       "  kv keyspace create orders",
@@ -43,28 +43,28 @@ final class KeyspaceCreateCommand implements Callable<Integer> {
       names = "--mode",
       paramLabel = "MODE",
       defaultValue = "strong",
-      description = "How its rows are replicated, for good: ${COMPLETION-CANDIDATES}.")
+      description = "Replication mode, permanent: ${COMPLETION-CANDIDATES}.")
   private Replication mode = Replication.strong;
 
   @Option(
       names = "--hash-tags",
       description =
-          "STRONG, for good: keys with the same {tag} lie in one shard, so that atomic batches can"
-              + " write them together.")
+          "STRONG, permanent: keys with the same {tag} are stored in one shard, so that atomic"
+              + " batches can write them together.")
   private boolean hashTags;
 
   @Option(
       names = "--linearizable-register",
       description =
-          "EVENTUAL, for good: puts, deletes and gets at level strong are linearizable for each key,"
-              + " without a leader. Writes take two rounds, and a majority.")
+          "EVENTUAL, permanent: puts, deletes and gets at level strong are linearizable per key,"
+              + " without a leader. Writes need two round trips and a majority.")
   private boolean linearizableRegister;
 
   @Option(
       names = "--siblings",
       description =
-          "EVENTUAL, for good: a put replaces what its writer has seen, and leaves what others have"
-              + " written meanwhile beside it. For sets, maps and counters that merge, too.")
+          "EVENTUAL, permanent: a put replaces the values its writer has seen and keeps concurrent"
+              + " writes as siblings. Also enables CRDT sets, maps and counters.")
   private boolean siblings;
 
   @Option(
@@ -72,8 +72,8 @@ final class KeyspaceCreateCommand implements Callable<Integer> {
       paramLabel = "TIME|N|all",
       converter = RetentionText.class,
       description =
-          "STRONG, for good: keeps its changes for a time, or so many revisions, or all. For watches,"
-              + " leases and transactions.")
+          "STRONG, permanent: retains changes for a duration, for N revisions, or forever. Enables"
+              + " watches, leases and transactions.")
   private @Nullable Retention history;
 
   private final Terminal terminal;
@@ -99,7 +99,7 @@ final class KeyspaceCreateCommand implements Callable<Integer> {
     KeyspaceOptions chosen = options.chosen();
     if (hashTags && mode != Replication.strong) {
       throw CommandFailed.usage(
-          "--hash-tags keep rows together for atomic batches, which EVENTUAL keyspaces do not have",
+          "--hash-tags colocates rows for atomic batches, which EVENTUAL keyspaces do not support",
           "leave it out, or give --mode strong");
     }
     if (options.journal(name).isPresent() && mode != Replication.eventual) {
@@ -109,12 +109,11 @@ final class KeyspaceCreateCommand implements Callable<Integer> {
     }
     if (linearizableRegister && siblings) {
       throw CommandFailed.usage(
-          "the writes of --linearizable-register have an order, and leave no --siblings",
-          "choose one of the two");
+          "--linearizable-register and --siblings are mutually exclusive", "choose one of the two");
     }
     if (history != null && (mode != Replication.strong || linearizableRegister || siblings)) {
       throw CommandFailed.usage(
-          "--history is the order of all writes, which EVENTUAL keyspaces do not have",
+          "--history requires ordered writes, which EVENTUAL keyspaces do not have",
           "leave it out, or give --mode strong");
     }
     if (history != null) {
@@ -135,7 +134,7 @@ final class KeyspaceCreateCommand implements Callable<Integer> {
                     : client.admin().createKeyspace(name, mode.proto, chosen));
     if (hashTags && !made.getHashTags()) {
       throw CommandFailed.unavailable(
-          "keyspace '" + name + "' was made without hash tags: a node is of an earlier release",
+          "keyspace '" + name + "' was created without hash tags: a node runs an earlier release",
           "upgrade all nodes, drop the keyspace, and create it again");
     }
     return print(made);
@@ -147,7 +146,7 @@ final class KeyspaceCreateCommand implements Callable<Integer> {
             terminal, client -> client.admin().createHistoryKeyspace(name, kept, hashTags, chosen));
     if (!made.hasHistory()) {
       throw CommandFailed.unavailable(
-          "keyspace '" + name + "' was made without history: a node is of an earlier release",
+          "keyspace '" + name + "' was created without history: a node runs an earlier release",
           "upgrade all nodes, drop the keyspace, and create it again");
     }
     return print(made);
@@ -156,14 +155,15 @@ final class KeyspaceCreateCommand implements Callable<Integer> {
   private int createRegisters(KeyspaceOptions chosen) {
     if (mode != Replication.eventual) {
       throw CommandFailed.usage(
-          "--linearizable-register is for EVENTUAL keyspaces; the rows of STRONG ones are linearizable",
+          "--linearizable-register is for EVENTUAL keyspaces; the rows of STRONG ones are"
+              + " linearizable",
           "give --mode eventual, or leave it out");
     }
     Keyspace made =
         flags.ask(terminal, client -> client.admin().createRegisterKeyspace(name, chosen));
     if (!made.getLinearizableRegister()) {
       throw CommandFailed.unavailable(
-          "keyspace '" + name + "' was made without registers: a node is of an earlier release",
+          "keyspace '" + name + "' was created without registers: a node runs an earlier release",
           "upgrade all nodes, drop the keyspace, and create it again");
     }
     return print(made);
@@ -172,14 +172,14 @@ final class KeyspaceCreateCommand implements Callable<Integer> {
   private int createSiblings(KeyspaceOptions chosen) {
     if (mode != Replication.eventual) {
       throw CommandFailed.usage(
-          "--siblings is for EVENTUAL keyspaces; in a STRONG one every write has seen the one before it",
+          "--siblings is for EVENTUAL keyspaces; STRONG keyspaces have no concurrent writes",
           "give --mode eventual, or leave it out");
     }
     Keyspace made =
         flags.ask(terminal, client -> client.admin().createSiblingsKeyspace(name, chosen));
     if (!made.getSiblings()) {
       throw CommandFailed.unavailable(
-          "keyspace '" + name + "' was made without siblings: a node is of an earlier release",
+          "keyspace '" + name + "' was created without siblings: a node runs an earlier release",
           "upgrade all nodes, drop the keyspace, and create it again");
     }
     return print(made);
@@ -198,7 +198,7 @@ final class KeyspaceCreateCommand implements Callable<Integer> {
       changed = flags.ask(terminal, client -> client.admin().alterKeyspace(journal));
     } catch (RuntimeException e) {
       terminal.warn(
-          "keyspace '%s' was made, but its journal of conflicts may be missing; see: kv keyspace describe %s"
+          "keyspace '%s' was created, but its conflict journal may not be enabled; see: kv keyspace describe %s"
               .formatted(name, name));
       throw e;
     }

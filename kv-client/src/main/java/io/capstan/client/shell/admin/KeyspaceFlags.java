@@ -21,7 +21,7 @@ final class KeyspaceFlags {
       paramLabel = "LEVEL",
       converter = LevelConverter.class,
       completionCandidates = LevelNames.class,
-      description = "Level of reads that name none: strong, session or eventual.")
+      description = "Default read level: strong, session or eventual.")
   private @Nullable Level defaultLevel;
 
   @Option(
@@ -33,35 +33,35 @@ final class KeyspaceFlags {
   @Option(
       names = "--read-quorum",
       paramLabel = "QUORUM",
-      description = "EVENTUAL: replicas that reads ask: ${COMPLETION-CANDIDATES}; majority.")
+      description = "EVENTUAL: read quorum: ${COMPLETION-CANDIDATES}; default: majority.")
   private @Nullable QuorumName readQuorum;
 
   @Option(
       names = "--write-quorum",
       paramLabel = "QUORUM",
-      description = "EVENTUAL: replicas that writes wait for: ${COMPLETION-CANDIDATES}; majority.")
+      description = "EVENTUAL: write quorum: ${COMPLETION-CANDIDATES}; default: majority.")
   private @Nullable QuorumName writeQuorum;
 
   @Option(
       names = "--min-write",
       paramLabel = "N",
-      description = "EVENTUAL: writes that would wait for fewer replicas are refused; 1.")
+      description = "EVENTUAL: rejects writes with a quorum below N replicas; default: 1.")
   private @Nullable Integer minWrite;
 
   @Option(
       names = "--sync-interval",
       paramLabel = "MILLIS",
       description =
-          "EVENTUAL: writes are answered before they are on disk, which follows within this time;"
-              + " 0, which is the default, waits for the disk.")
+          "EVENTUAL: acknowledges writes before they are synced to disk, and syncs within this"
+              + " interval; 0 (default) waits for the sync.")
   private @Nullable Integer syncIntervalMillis;
 
   @Option(
       names = "--conflict-journal",
       paramLabel = "N",
       description =
-          "EVENTUAL: so many writes that were lost to later ones are kept on each node, for kv"
-              + " conflicts; 0, which is the default, keeps none.")
+          "EVENTUAL: number of lost writes that each node keeps for kv conflicts; 0 (default)"
+              + " disables the journal.")
   private @Nullable Integer conflictJournal;
 
   /** Returns the given options for a new keyspace, except the {@link #journal} size. */
@@ -84,7 +84,7 @@ final class KeyspaceFlags {
   Optional<AlterKeyspaceRequest> journal(String name) {
     if (conflictJournal != null) {
       CommandFailed.requireRange(
-          "--conflict-journal", conflictJournal, 0, Limits.CONFLICTS_MAX, "0 keeps none");
+          "--conflict-journal", conflictJournal, 0, Limits.CONFLICTS_MAX, "0 disables the journal");
     }
     return Optional.ofNullable(conflictJournal)
         .filter(kept -> kept != 0)
@@ -101,7 +101,7 @@ final class KeyspaceFlags {
     if (asked.hasConflictJournal()
         && asked.getConflictJournal() != changed.getOptions().getConflictJournal()) {
       throw CommandFailed.unavailable(
-          "the journal of conflicts of keyspace '%s' was not changed: a node is of an earlier release"
+          "the conflict journal of keyspace '%s' was not changed: a node runs an earlier release"
               .formatted(asked.getName()),
           "upgrade all nodes, then: kv keyspace alter %s --conflict-journal %d"
               .formatted(asked.getName(), asked.getConflictJournal()));
@@ -133,7 +133,7 @@ final class KeyspaceFlags {
 
   private static Optional<Integer> count(String flag, @Nullable Integer value) {
     if (value != null && value < 0) {
-      throw CommandFailed.usage(flag + " " + value + " is below 0", "give 0 or more");
+      throw CommandFailed.usage(flag + " " + value + " is negative", "give 0 or more");
     }
     return Optional.ofNullable(value);
   }
@@ -150,7 +150,7 @@ final class KeyspaceFlags {
   private Optional<Integer> maxValueBytes() {
     if (maxValueBytes != null && maxValueBytes < 0) {
       throw CommandFailed.usage(
-          "--max-value-bytes " + maxValueBytes + " is below 0", "0 is the cluster's limit");
+          "--max-value-bytes " + maxValueBytes + " is negative", "0 is the cluster's limit");
     }
     return Optional.ofNullable(maxValueBytes);
   }

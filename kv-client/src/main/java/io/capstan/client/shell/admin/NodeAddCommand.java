@@ -13,7 +13,7 @@ import picocli.CommandLine.Parameters;
     description = {
       "Gives a node its share of the replicas.",
       "",
-      "For one that was started with --join, or that was to leave."
+      "Use it for a node that was started with --join, or that was drained."
     },
     footer = {"%nExamples:", "  kv admin node add n4 --plan", "  kv admin node add n4"})
 final class NodeAddCommand extends NodeChange {

@@ -53,7 +53,7 @@ record NodeAnswers<T>(ClusterView view, Map<String, T> said, Map<String, Throwab
     silent.forEach(
         (node, failure) ->
             terminal.warn(
-                "what %s has counted is missing: %s"
+                "statistics from %s are missing: %s"
                     .formatted(node, Bytes.visible(String.valueOf(failure.getMessage())))));
   }
 }

@@ -34,8 +34,8 @@ abstract class NodeChange implements Callable<Integer> {
   @Option(
       names = "--no-wait",
       description =
-          "Ends when the moves are planned, which the cluster carries out by itself. For remove and"
-              + " replace, run the command again later: only then is the node forgotten.")
+          "Returns once the moves are planned; they continue in the background. For remove and"
+              + " replace, run the command again later to remove the node from the cluster.")
   private boolean noWait;
 
   private final Terminal terminal;
@@ -117,7 +117,7 @@ abstract class NodeChange implements Callable<Integer> {
     terminal
         .out()
         .println(
-            "about %s to copy, in %d s at least; each shard keeps its majority all the time"
+            "about %s to copy, in at least %d s; each shard keeps its majority throughout"
                 .formatted(ByteSizes.text(bytes), sizes.seconds(planned.getMovesList())));
   }
 
@@ -126,7 +126,7 @@ abstract class NodeChange implements Callable<Integer> {
       case SHARD -> "shard " + move.getShard();
       case METADATA -> "metadata";
       case SLICES -> move.getSlices() + " slices of EVENTUAL keyspaces";
-      case WHAT_NOT_SET -> "something that this kv does not know";
+      case WHAT_NOT_SET -> "unknown replica type";
     };
   }
 
@@ -153,7 +153,8 @@ abstract class NodeChange implements Callable<Integer> {
       }
       if (!new Poll(Ticker.system(), LOOK_EVERY).pause()) {
         throw CommandFailed.unavailable(
-            "interrupted", "the cluster goes on; run the command again to wait for the end");
+            "interrupted",
+            "the moves continue in the background; run the command again to wait for them");
       }
     }
   }

@@ -12,10 +12,10 @@ import picocli.CommandLine.Spec;
 @Command(
     name = "node",
     description = {
-      "Lists and changes the members of the cluster, which serves meanwhile.",
+      "Lists and changes the members of the cluster while it keeps serving requests.",
       "",
-      "Each change says what moves, shows how far the moves are, and can be interrupted: the",
-      "cluster goes on, and the same command waits for the end again. With --plan it changes",
+      "Each change prints its planned moves and their progress. If interrupted, the moves",
+      "continue, and rerunning the command resumes waiting. With --plan, the command changes",
       "nothing. A node that was started with --join holds nothing until it is added."
     },
     synopsisSubcommandLabel = "COMMAND",
@@ -24,8 +24,8 @@ import picocli.CommandLine.Spec;
       "  kv admin node list                    who holds what?",
       "  kv admin node add n4                  gives n4 its share",
       "  kv admin node drain n1 --plan         what would have to move?",
-      "  kv admin node rejoin n3               n3 comes back with an empty disk",
-      "  kv admin node replace n3 --with n4    n4 takes what the lost node n3 had"
+      "  kv admin node rejoin n3               lets n3 rejoin with an empty disk",
+      "  kv admin node replace n3 --with n4    replaces the lost node n3 with n4"
     })
 final class NodeCommand implements Callable<Integer> {
   @Spec private CommandSpec spec;

@@ -11,9 +11,9 @@ import picocli.CommandLine.Parameters;
 @Command(
     name = "drain",
     description = {
-      "Has a node give away all that it holds.",
+      "Moves all replicas off a node.",
       "",
-      "It stays a member, and can be stopped then. kv admin node add has it hold its share again."
+      "The node remains a member and can then be stopped. kv admin node add reverses this."
     },
     footer = {"%nExamples:", "  kv admin node drain n1 --plan", "  kv admin node drain n1"})
 final class NodeDrainCommand extends NodeChange {

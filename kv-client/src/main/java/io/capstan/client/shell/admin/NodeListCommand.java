@@ -25,7 +25,7 @@ import picocli.CommandLine.Mixin;
 /** The {@code kv admin node list} command, which shows each member and its replica counts. */
 @Command(
     name = "list",
-    description = "Lists the members, what each holds, and what has yet to move.",
+    description = "Lists the members, their replicas, and pending moves.",
     footer = {"%nExamples:", "  kv admin node list"})
 final class NodeListCommand implements Callable<Integer> {
   private static final long ANSWER_SECONDS_MAX = 2;

@@ -15,7 +15,7 @@ import picocli.CommandLine.Parameters;
 @Command(
     name = "rejoin",
     description = {
-      "Lets a node that has lost its data directory come back once with an empty one.",
+      "Allows a node that has lost its data directory to rejoin once with an empty one.",
       "",
       "Start the node afterwards with its usual command. It fetches its data from the other nodes,",
       "and is ready when it has all of it. Its old directory can never be used again."

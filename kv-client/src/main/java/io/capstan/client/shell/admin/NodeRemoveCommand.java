@@ -11,9 +11,9 @@ import picocli.CommandLine.Parameters;
 @Command(
     name = "remove",
     description = {
-      "Has a node give away all that it holds, and then has the cluster forget it.",
+      "Moves all replicas off a node, then removes it from the cluster.",
       "",
-      "The node need not run. One that does stops when it is forgotten."
+      "The node may be down. A running node stops when it is removed."
     },
     footer = {"%nExamples:", "  kv admin node remove n1"})
 final class NodeRemoveCommand extends NodeChange {
@@ -32,6 +32,6 @@ final class NodeRemoveCommand extends NodeChange {
   @Override
   String finish() {
     flags().ask(terminal(), client -> client.admin().removeNode(node));
-    return node + " is no member any more";
+    return node + " was removed from the cluster";
   }
 }

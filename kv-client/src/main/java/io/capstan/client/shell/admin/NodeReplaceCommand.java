@@ -16,9 +16,9 @@ import picocli.CommandLine.Parameters;
 @Command(
     name = "replace",
     description = {
-      "Has another node take what a node holds, and then has the cluster forget it.",
+      "Replaces a node with another, then removes the old node from the cluster.",
       "",
-      "For a node whose disk is lost, or whose machine is to go. It need not run."
+      "Use it when a disk is lost or a machine is retired. The old node may be down."
     },
     footer = {"%nExamples:", "  kv admin node replace n3 --with n4"})
 final class NodeReplaceCommand extends NodeChange {
@@ -29,7 +29,7 @@ final class NodeReplaceCommand extends NodeChange {
       names = "--with",
       required = true,
       paramLabel = "NODE",
-      description = "The one that takes its place; start it with --join first.")
+      description = "The replacement node; start it with --join first.")
   private String with = "";
 
   NodeReplaceCommand(Terminal terminal) {
@@ -40,8 +40,7 @@ final class NodeReplaceCommand extends NodeChange {
   List<Change> changes() {
     if (node.equals(with)) {
       throw CommandFailed.usage(
-          node + " cannot take its own place",
-          "if it has lost its disk: kv admin node rejoin " + node);
+          node + " cannot replace itself", "if it has lost its disk: kv admin node rejoin " + node);
     }
     return List.of(
         Change.newBuilder().setId(node).setDuty(Duty.DUTY_LEAVES).build(),
@@ -51,6 +50,6 @@ final class NodeReplaceCommand extends NodeChange {
   @Override
   String finish() {
     flags().ask(terminal(), client -> client.admin().removeNode(node));
-    return with + " has taken the place of " + node;
+    return with + " has replaced " + node;
   }
 }

@@ -18,7 +18,7 @@ final class NodeWeightCommand extends NodeChange {
   @Parameters(index = "0", paramLabel = "NODE", description = "The id of the node.")
   private String node = "";
 
-  @Parameters(index = "1", paramLabel = "WEIGHT", description = "1 to 1000; nodes have 100.")
+  @Parameters(index = "1", paramLabel = "WEIGHT", description = "1 to 1000; nodes start with 100.")
   private int weight;
 
   NodeWeightCommand(Terminal terminal) {

@@ -9,13 +9,16 @@ import picocli.CommandLine.Parameters;
 /** The {@code kv admin node zone} command, which sets a member's failure domain. */
 @Command(
     name = "zone",
-    description = {"Says in which zone a node is: replicas of one shard lie in different ones."},
+    description = {"Sets a node's zone. The replicas of a shard are spread across zones."},
     footer = {"%nExamples:", "  kv admin node zone n4 rack-b"})
 final class NodeZoneCommand extends NodeChange {
   @Parameters(index = "0", paramLabel = "NODE", description = "The id of the node.")
   private String node = "";
 
-  @Parameters(index = "1", paramLabel = "ZONE", description = "Such as a rack or a data centre.")
+  @Parameters(
+      index = "1",
+      paramLabel = "ZONE",
+      description = "A failure domain, such as a rack or data center.")
   private String zone = "";
 
   NodeZoneCommand(Terminal terminal) {

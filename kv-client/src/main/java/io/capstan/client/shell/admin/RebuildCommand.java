@@ -23,11 +23,11 @@ import picocli.CommandLine.Parameters;
 @Command(
     name = "rebuild",
     description = {
-      "Replaces a node's replicas of STRONG shards by copies from other nodes.",
+      "Replaces a node's replicas of STRONG shards with snapshots from other nodes.",
       "",
-      "For a replica that differs from the others (kv admin digest). The shard serves meanwhile,",
-      "while a majority of its other replicas is up. Interrupted, the command leaves the node to",
-      "finish the copy that it has begun."
+      "Use it for a replica that has diverged (see kv admin digest). The shard stays available",
+      "while a majority of its other replicas is up. If the command is interrupted, the node",
+      "finishes the current snapshot transfer."
     },
     footer = {"%nExamples:", "  kv admin rebuild n2", "  kv admin rebuild n2 --shard 0"})
 final class RebuildCommand implements Callable<Integer> {
@@ -41,7 +41,7 @@ final class RebuildCommand implements Callable<Integer> {
   @Option(
       names = "--shard",
       paramLabel = "SHARD",
-      description = "Only this one. Default: all that the node has, one after the other.")
+      description = "Only this shard. Default: all of the node's shards, one at a time.")
   private @Nullable Integer shard;
 
   private final Terminal terminal;
@@ -70,7 +70,7 @@ final class RebuildCommand implements Callable<Integer> {
 
   private void rebuild(int each) {
     String from = flags.ask(terminal, client -> client.admin().rebuild(node, each));
-    terminal.say("shard " + each + " is copied from " + from);
+    terminal.say("shard " + each + " is being copied from " + from);
     ShardStatus status = status(each);
     for (int polls = 1; status.hasCopiedBytes(); polls++) {
       if (polls % POLLS_PER_LINE == 0) {
@@ -78,14 +78,14 @@ final class RebuildCommand implements Callable<Integer> {
       }
       if (!Poll.system().pause()) {
         throw CommandFailed.unavailable(
-            "interrupted", "the node finishes the copy; see: kv admin node list");
+            "interrupted", "the snapshot transfer continues on the node; see: kv admin node list");
       }
       status = status(each);
     }
     if (!status.getCopyFailure().isEmpty()) {
       throw CommandFailed.unavailable(
           "shard " + each + " was not replaced: " + status.getCopyFailure(),
-          "its replica is as it was; try again, or see the node's log");
+          "the replica is unchanged; try again, or see the node's log");
     }
     if (flags.json()) {
       Json.print(

@@ -21,7 +21,8 @@ final class RetentionText implements ITypeConverter<Retention> {
       kept.setMillis(Durations.parse(text, Duration.ofMillis(Limits.TTL_MILLIS_MAX)).toMillis());
     }
     if (kept.getRevisions() == 0 && kept.getMillis() == 0) {
-      throw new TypeConversionException("a history keeps something: 10m, 1000 revisions, or all");
+      throw new TypeConversionException(
+          "history retention must be positive, for example 10m, 1000 (revisions), or all");
     }
     return kept.build();
   }

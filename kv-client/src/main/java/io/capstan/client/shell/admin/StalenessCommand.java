@@ -24,21 +24,24 @@ import picocli.CommandLine.Parameters;
     name = "staleness",
     description = {
       "Shows how stale gets in EVENTUAL keyspaces are.",
-      "Nodes compare some gets with all replicas of the row, and count since they started."
+      "Nodes compare a sample of gets against all replicas. Counts are since each node started."
     },
     footer = {
       "%nExamples:",
       "  kv staleness",
       "  kv staleness carts --json",
       "%nLATEST is the share of gets that returned the latest row. The next columns add those that",
-      "missed a write, the latest of which was at most so old."
+      "missed a write, by the maximum age of the latest missed write."
     })
 public final class StalenessCommand implements Callable<Integer> {
   private static final double PERCENT = 100;
 
   @Mixin private AdminFlags flags = new AdminFlags();
 
-  @Parameters(arity = "0..1", paramLabel = "KEYSPACE", description = "Only this one: all.")
+  @Parameters(
+      arity = "0..1",
+      paramLabel = "KEYSPACE",
+      description = "Only this keyspace; default: all.")
   private String keyspace = "";
 
   private final Terminal terminal;
@@ -54,8 +57,8 @@ public final class StalenessCommand implements Callable<Integer> {
     if (!keyspace.isEmpty()
         && KeyspaceText.require(answers.view(), keyspace).getMode() != Mode.MODE_EVENTUAL) {
       throw CommandFailed.usage(
-          "keyspace '" + keyspace + "' is STRONG, and its nodes compare no gets",
-          "each answer says how stale it may be: kv get KEY --receipt -k " + keyspace);
+          "keyspace '" + keyspace + "' is STRONG; staleness is sampled only in EVENTUAL keyspaces",
+          "each receipt shows its staleness bound: kv get KEY --receipt -k " + keyspace);
     }
     answers.reportSilent(terminal);
     List<ReadStaleness> totals =
@@ -65,7 +68,7 @@ public final class StalenessCommand implements Callable<Integer> {
     if (flags.json()) {
       totals.forEach(this::printJson);
     } else if (totals.isEmpty()) {
-      terminal.say("no get was compared yet, or none of a node's first 64 keyspaces");
+      terminal.say("no gets have been sampled yet; each node tracks only its first 64 keyspaces");
     } else {
       printTable(totals);
     }

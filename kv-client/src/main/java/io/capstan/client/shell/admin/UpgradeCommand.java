@@ -23,16 +23,16 @@ import picocli.CommandLine.Option;
 @Command(
     name = "upgrade",
     description = {
-      "Shows which nodes can go back to the release that they were upgraded from.",
+      "Shows which nodes can be downgraded to the release they were upgraded from.",
       "",
-      "Until the upgrade is finished, nodes refuse what that release does not know, such as rejoining",
-      "with an empty disk. After release 1, their Raft logs also grow. A cluster that has begun with this",
+      "Until the upgrade is finished, nodes reject features that release lacks, such as rejoining",
+      "with an empty disk. After release 1, their Raft logs also grow. A cluster created with this",
       "release has nothing to finish."
     },
     footer = {
       "%nExamples:",
       "  kv admin upgrade",
-      "  kv admin upgrade --finish                 there is no way back from then on",
+      "  kv admin upgrade --finish                 no downgrade is possible afterward",
       "  kv admin upgrade --finish --without n3    n3 is lost, and cannot answer"
     })
 final class UpgradeCommand implements Callable<Integer> {
@@ -40,13 +40,13 @@ final class UpgradeCommand implements Callable<Integer> {
 
   @Option(
       names = "--finish",
-      description = "Has all nodes use what is new. None of them can go back any more.")
+      description = "Enables the new features on all nodes. They can no longer be downgraded.")
   private boolean finish;
 
   @Option(
       names = "--without",
       paramLabel = "NODE",
-      description = "Does not ask this member, such as one that is lost and waits to be replaced.")
+      description = "Skips this member, for example one that is lost and awaits replacement.")
   private Set<String> without = new LinkedHashSet<>();
 
   private final Terminal terminal;

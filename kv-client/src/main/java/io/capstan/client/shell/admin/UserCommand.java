@@ -32,7 +32,7 @@ import picocli.CommandLine.Spec;
  */
 @Command(
     name = "user",
-    description = "Lists, makes, changes and removes users of a secured cluster.",
+    description = "Lists, creates, changes and removes users of a secured cluster.",
     synopsisSubcommandLabel = "COMMAND",
     footer = {
       "%nExamples:",
@@ -90,8 +90,8 @@ public final class UserCommand implements Callable<Integer> {
   @Command(
       name = "set",
       description = {
-        "Makes a user, or replaces what one may do.",
-        "The user proves who it is with a certificate of this common name, or with a token."
+        "Creates a user, or replaces the grants of an existing user.",
+        "The user authenticates with a token, or a certificate with this common name."
       },
       footer = {
         "%nExamples:",
@@ -121,9 +121,7 @@ public final class UserCommand implements Callable<Integer> {
         description = "May also alter and drop these; with '*' everything.")
     private List<String> admin = new ArrayList<>();
 
-    @Option(
-        names = "--backup",
-        description = "May back up the cluster. That alone allows nothing else.")
+    @Option(names = "--backup", description = "May back up the cluster. Grants no other access.")
     private boolean backup;
 
     Set(Terminal terminal) {
@@ -141,7 +139,7 @@ public final class UserCommand implements Callable<Integer> {
       }
       if (grants.getGrantsCount() == 0) {
         throw CommandFailed.usage(
-            "user '" + name + "' could do nothing",
+            "user '" + name + "' would have no permissions",
             "give --read, --write or --admin KEYSPACE, or --backup");
       }
       SetUserRequest request = SetUserRequest.newBuilder().setName(name).setGrants(grants).build();
@@ -167,8 +165,8 @@ public final class UserCommand implements Callable<Integer> {
   @Command(
       name = "token",
       description = {
-        "Makes a new token for a user, and prints it: it cannot be shown again.",
-        "The one before ends at once."
+        "Creates and prints a new token for a user. It cannot be shown again.",
+        "The previous token is revoked immediately."
       },
       footer = {"%nExamples:", "  kv user token shop --expires 90d > shop.token"})
   private static final class Token extends OfUsers {
@@ -179,7 +177,7 @@ public final class UserCommand implements Callable<Integer> {
         names = "--expires",
         paramLabel = "TIME",
         converter = TtlFlag.Ttl.class,
-        description = "How long it holds: for ever.")
+        description = "How long the token is valid; default: forever.")
     private @Nullable Duration expires;
 
     Token(Terminal terminal) {
@@ -191,7 +189,8 @@ public final class UserCommand implements Callable<Integer> {
       List<User> users = flags.ask(terminal, client -> client.admin().users());
       if (users.stream().noneMatch(user -> user.getName().equals(name))) {
         throw CommandFailed.usage(
-            "there is no user '" + name + "'", "make it first: kv user set " + name + " --read …");
+            "there is no user '" + name + "'",
+            "create it first: kv user set " + name + " --read …");
       }
       SetUserRequest request =
           SetUserRequest.newBuilder()
@@ -216,7 +215,7 @@ public final class UserCommand implements Callable<Integer> {
 
   @Command(
       name = "remove",
-      description = "Removes a user: what it sends is refused from then on.",
+      description = "Removes a user. Further requests from the user are rejected.",
       footer = {"%nExamples:", "  kv user remove shop"})
   private static final class Remove extends OfUsers {
     @Parameters(paramLabel = "NAME", description = "The user.")

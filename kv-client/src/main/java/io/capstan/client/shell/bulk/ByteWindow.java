@@ -82,7 +82,8 @@ final class ByteWindow {
       int wanted = (int) Math.min(bytes.length - end, fileBytes - at);
       int read = file.read(ByteBuffer.wrap(bytes, end, wanted), at);
       if (read < 0) {
-        throw new IOException("the file was cut to " + file.size() + " bytes while it was read");
+        throw new IOException(
+            "the file was truncated to " + file.size() + " bytes while it was read");
       }
       end += read;
     }

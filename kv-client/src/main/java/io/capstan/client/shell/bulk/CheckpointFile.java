@@ -60,7 +60,7 @@ record CheckpointFile(Path path) {
     } catch (IOException | IllegalArgumentException e) {
       throw CommandFailed.usage(
           "the checkpoint " + path + " cannot be used: " + e.getMessage(),
-          "begin anew with --restart, or give another one with --checkpoint");
+          "start over with --restart, or choose another file with --checkpoint");
     }
   }
 
@@ -147,7 +147,7 @@ record CheckpointFile(Path path) {
     Map<String, String> fields = new HashMap<>();
     try (JsonParser parser = FACTORY.createParser(text)) {
       if (parser.nextToken() != JsonToken.START_OBJECT) {
-        throw new IllegalArgumentException("it is no JSON object");
+        throw new IllegalArgumentException("it is not a JSON object");
       }
       while (parser.nextToken() == JsonToken.FIELD_NAME) {
         String name = parser.currentName();
@@ -169,7 +169,7 @@ record CheckpointFile(Path path) {
   private static long number(Map<String, String> fields, String name) {
     long value = Long.parseLong(string(fields, name));
     if (value < 0) {
-      throw new IllegalArgumentException("its \"" + name + "\" is below 0");
+      throw new IllegalArgumentException("its \"" + name + "\" is negative");
     }
     return value;
   }

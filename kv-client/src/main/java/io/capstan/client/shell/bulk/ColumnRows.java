@@ -56,15 +56,15 @@ record ColumnRows(int key, int value, @Nullable TextRecord header, boolean quote
     List<byte[]> fields = record.fields();
     int columns = fields.size();
     int most = most();
-    String under = columns + (columns == 1 ? " field" : " fields") + " under a header of " + most;
+    String under = columns + (columns == 1 ? " field" : " fields") + " but the header has " + most;
     if (header != null && Arrays.equals(record.text(), header.text())) {
-      return "the header again, as in joined files";
+      return "repeated header, as in concatenated files";
     }
     if (header != null && record.line() == header.line() + 1 && isRuler(record)) {
-      return "a ruler under the header";
+      return "a separator line under the header";
     }
     if (most > 0 && columns > most) {
-      return under + "; a delimiter in a field needs quotes, and each column a name";
+      return under + "; quote fields that contain the delimiter, and name every column";
     }
     if (most > 1 && columns == 1) {
       return under;
@@ -73,10 +73,10 @@ record ColumnRows(int key, int value, @Nullable TextRecord header, boolean quote
       return "no column " + (key >= columns ? key : value) + ": there are 0 to " + (columns - 1);
     }
     if (!quoted && columns < most && fields.stream().anyMatch(ColumnRows::hasOpenQuote)) {
-      return under + ", cut in a quoted one; give --quote '\"'";
+      return under + ", split inside a quoted field; give --quote '\"'";
     }
     return quoted && record.hasMark()
-        ? "a byte-order mark in the middle, as of joined files: remove it, or quote the key"
+        ? "a byte-order mark in the middle, as in concatenated files: remove it, or quote the key"
         : "";
   }
 

@@ -141,7 +141,7 @@ final class Comparison implements RowWriter {
 
   private static CommandFailed noExport(TextRecord record, String why) {
     return CommandFailed.usage(
-        "line " + record.line() + " " + why + ": this is no file of kv export",
+        "line " + record.line() + " " + why + ": the file was not written by kv export",
         "name an export with the same --format, --delimiter and --quote");
   }
 }

@@ -41,15 +41,17 @@ import picocli.CommandLine.Parameters;
       "  kv export -k orders --format jsonl | gzip > orders.jsonl.gz",
       "  kv export lines.txt --format lines        what was loaded with --value line",
       "  kv export -k copy --verify orders.jsonl   whether another keyspace has the same rows",
-      "%nTo read a csv or tsv back: kv load FILE --key 0 --value 1; a jsonl: --key key --value value.",
-      "In jsonl, bytes that are no UTF-8 are in members key_base64 and value_base64, and a row that",
-      "expires says when in capstan_expires_at, which kv load heeds.",
-      "FILE gets its name, and replaces what had it, only when all rows are in it.",
-      "Rows are read page by page: those of different pages may be of different moments.",
+      "%nTo read a csv or tsv back: kv load FILE --key 0 --value 1; a jsonl: --key key --value"
+          + " value.",
+      "In jsonl, bytes that are not UTF-8 go in the members key_base64 and value_base64, and a"
+          + " row's",
+      "expiry time goes in capstan_expires_at, which kv load honors.",
+      "FILE is created or replaced atomically, only when the export is complete.",
+      "Rows are read page by page, so different pages may reflect different points in time.",
       "--verify prints the key of each row that is missing, added or changed, or that expires more",
-      "than 10 s earlier or later, and ends with 3 when there is one.",
-      "It knows nothing of the reads and writes of other runs: it takes no session. A STRONG keyspace",
-      "is read at level strong, so that each page has all that was acknowledged; an EVENTUAL one at",
+      "than 10 s earlier or later, and exits with 3 if there are any.",
+      "An export does not use the session of other kv runs. By default, a STRONG keyspace",
+      "is read at level strong, so each page includes all acknowledged writes; an EVENTUAL one at",
       "its own level, from R replicas of each slice: it has every write that W replicas have",
       "acknowledged, where R + W is more than N, as it is by default."
     })
@@ -63,7 +65,8 @@ public final class ExportCommand implements Callable<Integer> {
   @Parameters(
       arity = "0..1",
       paramLabel = "FILE",
-      description = "Where the rows go: standard output, as for -. Packed when it ends with .gz.")
+      description =
+          "The output file; standard output if - or omitted. Compressed if it ends with .gz.")
   private @Nullable Path file;
 
   @Option(names = "--prefix", paramLabel = "TEXT", description = "Only keys that begin with it.")
@@ -74,7 +77,7 @@ public final class ExportCommand implements Callable<Integer> {
       paramLabel = "TIME",
       converter = Durations.class,
       defaultValue = "60s",
-      description = "How long a page that cannot be had is asked for: ${DEFAULT-VALUE}.")
+      description = "How long to retry a page that cannot be read: ${DEFAULT-VALUE}.")
   private Duration patience = Duration.ofMinutes(1);
 
   @Option(
@@ -145,7 +148,8 @@ public final class ExportCommand implements Callable<Integer> {
       if (!verify
           && cluster.keyspace(keyspace.keyspace()).filter(each -> each.hasHistory()).isPresent()) {
         terminal.warn(
-            "an export has no revisions or leases: once loaded, a row that had a lease stays");
+            "an export does not include revisions or leases: once loaded, rows that had a lease are"
+                + " permanent");
       }
       AsyncKeyspace rows =
           client
@@ -160,7 +164,10 @@ public final class ExportCommand implements Callable<Integer> {
               stop::asked,
               why ->
                   pace.say(
-                      "kv: asking again for " + patience.toSeconds() + " s: " + why.getMessage()));
+                      "kv: retrying for up to "
+                          + patience.toSeconds()
+                          + " s: "
+                          + why.getMessage()));
       return job.run(pages, pace);
     }
   }

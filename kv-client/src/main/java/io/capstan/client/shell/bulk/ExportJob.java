@@ -65,7 +65,7 @@ final class ExportJob {
       write(stream);
     } catch (IOException e) {
       pace.say("kv: cannot write to " + named + ": " + e.getMessage());
-      terminal.say("    look at the program that reads from it");
+      terminal.say("    check the program that reads from it");
       return Exit.OUTPUT_LOST;
     }
     return complete ? finished() : stopped();
@@ -78,10 +78,10 @@ final class ExportJob {
         target.commit();
       }
     } catch (ClosedByInterruptException e) {
-      throw new InterruptedException("interrupted while it wrote");
+      throw new InterruptedException("interrupted while writing the export");
     } catch (IOException e) {
       pace.say("kv: cannot write " + named + ": " + e);
-      terminal.say("    nothing is left of it; give it room, or another place");
+      terminal.say("    the partial file was removed; free disk space, or choose another path");
       return Exit.OUTPUT_LOST;
     }
     return complete ? finished() : stopped();
@@ -92,7 +92,7 @@ final class ExportJob {
     try {
       write(terminal.out());
     } catch (IOException e) {
-      throw new UncheckedIOException("print streams throw nothing", e);
+      throw new UncheckedIOException("unexpected exception from a PrintStream", e);
     }
     if (terminal.out().failure().isPresent()) {
       return Exit.OK;

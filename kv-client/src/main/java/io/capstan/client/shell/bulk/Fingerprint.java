@@ -37,7 +37,7 @@ record Fingerprint(long bytes, String head, String tail) {
       sha.update(piece.flip());
       return HexFormat.of().formatHex(sha.digest());
     } catch (NoSuchAlgorithmException e) {
-      throw new AssertionError("every Java has SHA-256", e);
+      throw new AssertionError("every Java platform must support SHA-256", e);
     }
   }
 }

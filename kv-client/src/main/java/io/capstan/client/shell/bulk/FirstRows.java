@@ -61,9 +61,9 @@ record FirstRows(LoadPlan plan, List<TextRecord> records, @Nullable TextRecord h
         .map(
             other ->
                 undivided
-                    ? "no line has the delimiter %s, and %s is in all: give --delimiter %s"
+                    ? "no line contains the delimiter %s, but every line contains %s: give --delimiter %s"
                         .formatted(Preview.named(delimiter), other, other)
-                    : "%s is in all lines, too: if it is between the columns, give --delimiter %s"
+                    : "every line also contains %s: if it separates the columns, give --delimiter %s"
                         .formatted(other, other));
   }
 
@@ -74,7 +74,7 @@ record FirstRows(LoadPlan plan, List<TextRecord> records, @Nullable TextRecord h
       return Optional.empty();
     }
     return Optional.of(
-        "fields begin with a quote; where it encloses them, give --quote "
+        "fields begin with a quote; if they are quoted fields, give --quote "
             + (usual ? "'\"'" : "\"'\""));
   }
 
@@ -88,7 +88,9 @@ record FirstRows(LoadPlan plan, List<TextRecord> records, @Nullable TextRecord h
             .filter(Matcher::find)
             .findFirst()
             .map(found -> found.group().strip())
-            .map(escape -> escape + " is loaded as it stands; kv load knows no backslash escapes");
+            .map(
+                escape ->
+                    escape + " is loaded literally; kv load does not interpret backslash escapes");
   }
 
   private Optional<String> repeatedKey(RowMaker maker) {
@@ -103,7 +105,7 @@ record FirstRows(LoadPlan plan, List<TextRecord> records, @Nullable TextRecord h
             key ->
                 "several lines have the key "
                     + Bytes.visible(key)
-                    + ": of each key the last one stays");
+                    + ": the last line of each key wins");
   }
 
   private boolean all(Predicate<TextRecord> condition) {

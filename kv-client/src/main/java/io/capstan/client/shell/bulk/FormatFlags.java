@@ -13,8 +13,7 @@ final class FormatFlags {
   @Option(
       names = "--format",
       paramLabel = "FORMAT",
-      description =
-          "csv, tsv or jsonl, and for an export lines; unless told, by the end of the file's name.")
+      description = "csv, tsv or jsonl, or lines for an export; default: from the file extension.")
   private @Nullable Format format;
 
   @Option(
@@ -26,9 +25,7 @@ final class FormatFlags {
   @Option(
       names = "--quote",
       paramLabel = "none|C",
-      description =
-          "The ASCII character around fields that need it; none: every delimiter and line end"
-              + " counts. csv '\"', tsv none.")
+      description = "The ASCII quote character, or none to disable quoting: csv '\"', tsv none.")
   private @Nullable String quote;
 
   boolean namesDelimiter() {
@@ -50,7 +47,7 @@ final class FormatFlags {
         .orElseThrow(
             () ->
                 CommandFailed.usage(
-                    "the format of " + name + " is not known by its name",
+                    "the format of " + name + " cannot be inferred from its name",
                     "give it, such as --format csv"));
   }
 
@@ -60,7 +57,7 @@ final class FormatFlags {
   Dialect dialect(Format of) {
     if (!of.isDelimited() && (delimiter != null || quote != null)) {
       throw CommandFailed.usage(
-          "--delimiter and --quote mean nothing with --format " + of, "leave them out");
+          "--delimiter and --quote do not apply to --format " + of, "leave them out");
     }
     Dialect usual = of.dialect();
     int between = delimiter == null ? usual.delimiter() : character("--delimiter", delimiter);
@@ -68,7 +65,7 @@ final class FormatFlags {
     try {
       return new Dialect(between, around);
     } catch (IllegalArgumentException e) {
-      throw CommandFailed.usage(String.valueOf(e.getMessage()), "give another one of the two");
+      throw CommandFailed.usage(String.valueOf(e.getMessage()), "change --delimiter or --quote");
     }
   }
 

@@ -109,8 +109,7 @@ final class Intake implements Closeable {
         replace(copy -> packed.transferTo(copy));
       } catch (EOFException | ZipException e) {
         throw CommandFailed.usage(
-            "the file is packed with gzip, and its end is missing or damaged",
-            "copy or download it again");
+            "the gzip file is truncated or corrupt", "copy or download it again");
       }
       form.add("gzip");
     }
@@ -135,7 +134,7 @@ final class Intake implements Closeable {
       replace(this::copyWithLineEnds);
       form.add("line ends \\r");
     }
-    form.add(place, isText ? charset.toString() : "bytes that are no text");
+    form.add(place, isText ? charset.toString() : "binary data");
   }
 
   private void transcode(Charset charset) throws IOException {
@@ -237,10 +236,10 @@ final class Intake implements Closeable {
   private static String remedy(byte[] text) {
     String read = new String(text, StandardCharsets.UTF_8);
     if (read.chars().anyMatch(c -> c > 0x7f && c != REPLACEMENT)) {
-      return "the text around it is UTF-8, \"" + read + "\": mend this byte";
+      return "the text around it is UTF-8, \"" + read + "\": fix this byte";
     }
     String likely = decodes(text, "windows-1252") ? "windows-1252" : "IBM850";
-    return "in %1$s it reads \"%2$s\": then give --encoding %1$s, otherwise another, such as Shift_JIS"
+    return "in %1$s it reads \"%2$s\": if that is right, give --encoding %1$s, otherwise another, such as Shift_JIS"
         .formatted(likely, new String(text, Charset.forName(likely)));
   }
 

@@ -55,13 +55,14 @@ record JsonRows(String key, @Nullable String value) implements RowMaker {
       members.read(parser);
     } catch (JsonEOFException e) {
       return LoadedLine.rejected(
-          record, "bad JSON: the object does not end in this line; jq -c . FILE writes one a line");
+          record,
+          "bad JSON: the object does not end on this line; jq -c . FILE writes one per line");
     } catch (JsonProcessingException e) {
       return LoadedLine.rejected(record, "bad JSON: " + withoutAdvice(e.getOriginalMessage()));
     } catch (UnfitMember e) {
       return LoadedLine.rejected(record, String.valueOf(e.getMessage()));
     } catch (IOException e) {
-      throw new UncheckedIOException("bytes in memory cannot be read", e);
+      throw new UncheckedIOException("unexpected I/O error on an in-memory buffer", e);
     }
     return members.row(record);
   }
@@ -99,8 +100,8 @@ record JsonRows(String key, @Nullable String value) implements RowMaker {
       if (parser.nextToken() != JsonToken.START_OBJECT) {
         throw new UnfitMember(
             parser.hasToken(JsonToken.START_ARRAY)
-                ? "the line is a JSON array; one object a line is needed, as from jq -c '.[]'"
-                : "the line is no JSON object");
+                ? "the line is a JSON array; expected one object per line, as from jq -c '.[]'"
+                : "the line is not a JSON object");
       }
       while (parser.nextToken() == JsonToken.FIELD_NAME) {
         String name = parser.currentName();
@@ -108,7 +109,7 @@ record JsonRows(String key, @Nullable String value) implements RowMaker {
         take(name, parser);
       }
       if (parser.nextToken() != null) {
-        throw new UnfitMember("there is text behind the JSON object");
+        throw new UnfitMember("unexpected text after the JSON object");
       }
     }
 
@@ -127,7 +128,7 @@ record JsonRows(String key, @Nullable String value) implements RowMaker {
 
     private byte[] once(byte @Nullable [] before, String name, byte[] bytes) throws UnfitMember {
       if (before != null) {
-        throw new UnfitMember("\"" + name + "\" is there as text and as base64");
+        throw new UnfitMember("\"" + name + "\" is given both as text and as base64");
       }
       return bytes;
     }
@@ -169,7 +170,7 @@ record JsonRows(String key, @Nullable String value) implements RowMaker {
     try {
       return Instant.parse(text);
     } catch (DateTimeParseException e) {
-      throw new UnfitMember("\"" + EXPIRY + "\" is no time such as 2030-01-31T12:00:00Z");
+      throw new UnfitMember("\"" + EXPIRY + "\" is not a timestamp such as 2030-01-31T12:00:00Z");
     }
   }
 
@@ -177,7 +178,7 @@ record JsonRows(String key, @Nullable String value) implements RowMaker {
     try {
       return Base64.getDecoder().decode(text);
     } catch (IllegalArgumentException e) {
-      throw new UnfitMember("\"" + name + "\" is no base64");
+      throw new UnfitMember("\"" + name + "\" is not valid base64");
     }
   }
 
@@ -188,7 +189,7 @@ record JsonRows(String key, @Nullable String value) implements RowMaker {
       encoded.get(bytes);
       return bytes;
     } catch (CharacterCodingException e) {
-      throw new UnfitMember("\"" + name + "\" has half a surrogate pair, which is no text");
+      throw new UnfitMember("\"" + name + "\" contains an unpaired surrogate");
     }
   }
 }

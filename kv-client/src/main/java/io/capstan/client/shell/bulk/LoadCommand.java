@@ -28,31 +28,37 @@ import picocli.CommandLine.Parameters;
 /** The {@code kv load} command, a resumable bulk import of a CSV, TSV or JSON Lines file. */
 @Command(
     name = "load",
-    description = "Puts a row for every line of a file; run again, it goes on where it broke off.",
+    description = "Writes a row for every line of a file; if interrupted, run it again to resume.",
     footer = {
       "%nExamples:",
       "  kv load UnicodeData.txt --format csv --delimiter ';' --quote none --key 0",
       "  kv load users.csv --header --key email --value name -k users",
       "  kv load orders.jsonl --key id --rejects bad.txt --max-rejects 0",
       "  kv load export.csv --header --key id --encoding windows-1252 --dry-run",
-      "%nThe file is text in UTF-8, or as its byte-order mark or --encoding says, packed with gzip or",
-      "not; lines end with \\n, \\r\\n or all with \\r, and blank ones are passed over. A csv or tsv with",
-      "control characters, or with --encoding bytes, may hold any bytes. A first line such as sep=;",
+      "%nThe file is UTF-8 text unless a byte-order mark or --encoding says otherwise, optionally",
+      "gzipped; lines end with \\n"
+          + ", \\r"
+          + "\\n"
+          + " or all with \\r"
+          + ", and blank lines are skipped. A csv or tsv with",
+      "control characters, or with --encoding bytes, may hold any bytes. A first line such as"
+          + " sep=;",
       "names the delimiter. With a quote, a field in quotes may hold delimiters, line ends and",
-      "doubled quotes (RFC 4180). Of a jsonl, --key and --value are names of members; bytes that are",
-      "no text are taken from NAME_base64, as kv export writes them.",
+      "doubled quotes (RFC 4180). For jsonl, --key and --value are member names; binary data is",
+      "read from NAME_base64, as written by kv export.",
       "%nWhen a key is in the file twice, the later line wins. A line is rejected, with its number",
       "and the reason on standard error, when it has no such column, when its key is empty or over",
       "4096 bytes or its value over 1 MiB, or when it is malformed. The exit code is 3 when any",
-      "line was rejected, in this run or in those that it goes on from, otherwise 0.",
+      "line was rejected, in this run or in a run that it resumes, otherwise 0.",
       "%nIn an EVENTUAL keyspace a row is superseded, and not kept, when a write of its key with a",
-      "later stamp is there; such rows are loaded, and counted.",
-      "%nThe checkpoint tells which rows are acknowledged. It is written every second and at",
-      "Ctrl-C, and removed when all lines are done with. The next run with the same FILE, cluster,",
-      "keyspace and options goes on from there: rows acknowledged since the last checkpoint are put",
-      "again, which changes nothing unless others have written them since. A file with another size,",
-      "beginning or text before that place is refused.",
-      "%nIt knows nothing of the reads and writes of other runs: it takes and leaves no session."
+      "later stamp exists; such rows count as loaded, and are also reported separately.",
+      "%nThe checkpoint records which rows are acknowledged. It is written every second and on",
+      "Ctrl-C, and removed when the load completes. The next run with the same FILE, cluster,",
+      "keyspace and options resumes from it: rows acknowledged since the last checkpoint are put",
+      "again, which changes nothing unless others have written them since. A file with another"
+          + " size,",
+      "beginning or content before that position is refused.",
+      "%nA load neither uses nor updates the session of other kv runs."
     })
 public final class LoadCommand implements Callable<Integer> {
   private static final int IN_FLIGHT_MAX = 4096;
@@ -68,14 +74,14 @@ public final class LoadCommand implements Callable<Integer> {
       names = "--key",
       required = true,
       paramLabel = "COLUMN",
-      description = "Where the key is: a number from 0, with --header a name, of a jsonl a member.")
+      description = "The key column: an index from 0, a name with --header, or a jsonl member.")
   private String key = "";
 
   @Option(
       names = "--value",
       paramLabel = "line|COLUMN",
       defaultValue = LoadPlan.LINE,
-      description = "Where the value is, as for --key, or the whole line as it stands: line.")
+      description = "The value column, as for --key, or line (default) for the whole line.")
   private String value = LoadPlan.LINE;
 
   @Option(names = "--header", description = "The first line names the columns.")
@@ -84,15 +90,15 @@ public final class LoadCommand implements Callable<Integer> {
   @Option(
       names = "--skip",
       paramLabel = "N",
-      description = "Lines above the header, or above the first row, that are passed over.")
+      description = "Number of lines to skip before the header or the first row.")
   private long skip;
 
   @Option(
       names = "--encoding",
       paramLabel = "NAME",
       description =
-          "Such as windows-1252; unless told UTF-8, or as the file's first bytes show. bytes: they"
-              + " are loaded as they are.")
+          "Such as windows-1252; default: UTF-8, or detected from the first bytes. bytes loads the"
+              + " data unchanged.")
   private @Nullable String encoding;
 
   @Option(names = "--dry-run", description = "Shows the first five rows, and loads none.")
@@ -102,7 +108,7 @@ public final class LoadCommand implements Callable<Integer> {
       names = "--in-flight",
       paramLabel = "N",
       defaultValue = "1024",
-      description = "Rows under way at any time: ${DEFAULT-VALUE}. At most 16 MiB are.")
+      description = "Maximum rows in flight: ${DEFAULT-VALUE}. Also limited to 16 MiB.")
   private int inFlight;
 
   @Option(
@@ -111,7 +117,7 @@ public final class LoadCommand implements Callable<Integer> {
       description = "Where the progress is kept: FILE.capstan-load.")
   private @Nullable Path checkpoint;
 
-  @Option(names = "--restart", description = "Loads from the beginning whatever the checkpoint.")
+  @Option(names = "--restart", description = "Ignores the checkpoint and loads from the beginning.")
   private boolean restart;
 
   @Option(
@@ -119,7 +125,7 @@ public final class LoadCommand implements Callable<Integer> {
       paramLabel = "TIME",
       converter = Durations.class,
       defaultValue = "60s",
-      description = "How long a row that cannot be written is tried again: ${DEFAULT-VALUE}.")
+      description = "How long to retry a row that cannot be written: ${DEFAULT-VALUE}.")
   private Duration patience = Duration.ofMinutes(1);
 
   @Option(
@@ -169,10 +175,11 @@ public final class LoadCommand implements Callable<Integer> {
       return dryRun ? preview.print(terminal).code() : load(source, preamble, told);
     } catch (InterruptedException e) {
       Thread.currentThread().interrupt();
-      throw CommandFailed.unavailable("interrupted", "run the same command again to go on");
+      throw CommandFailed.unavailable("interrupted", "run the same command again to resume");
     } catch (IOException e) {
       throw CommandFailed.usage(
-          "a file cannot be used: " + e, "run the same command again to go on when it can");
+          "a file cannot be used: " + e,
+          "fix the problem, then run the same command again to resume");
     }
   }
 
@@ -214,7 +221,8 @@ public final class LoadCommand implements Callable<Integer> {
           job(plan, target(client, plan))
               .run(client.keyspaceAsync(keyspace.keyspace()), source.channel(), preamble.rows());
       if (file.toFile().length() != bytes) {
-        terminal.warn("the file has changed since the load began: load it again when it is whole");
+        terminal.warn(
+            "the file has changed since the load began: load it again when it is complete");
       }
       return exit.code();
     }

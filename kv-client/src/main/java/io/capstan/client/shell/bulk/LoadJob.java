@@ -99,8 +99,9 @@ record LoadJob(
     String difference = found.get().target().differenceFrom(target);
     if (!difference.isEmpty()) {
       throw CommandFailed.usage(
-          "the checkpoint " + checkpoint.path() + " is of a load " + difference,
-          "begin this one anew with --restart, or give it another --checkpoint to finish that one later");
+          "the checkpoint " + checkpoint.path() + " belongs to a load " + difference,
+          "start over with --restart, or use another --checkpoint to keep the earlier load"
+              + " resumable");
     }
     if (!found.get().file().equals(Fingerprint.of(source, progress.acknowledged().offset()))) {
       throw CommandFailed.usage(
@@ -110,7 +111,7 @@ record LoadJob(
     terminal.say(
         String.format(
             Locale.ROOT,
-            "going on from line %,d: %,d rows are loaded",
+            "resuming from line %,d: %,d rows are loaded",
             progress.acknowledged().line(),
             progress.loaded()));
     return Optional.of(progress);
@@ -138,7 +139,7 @@ record LoadJob(
    */
   private static InterruptedException interrupted() {
     boolean unused = Thread.interrupted();
-    return new InterruptedException("interrupted at work on a file");
+    return new InterruptedException("interrupted during file I/O");
   }
 
   private static Amount amount(LoadProgress progress) {
@@ -166,15 +167,15 @@ record LoadJob(
     return switch (end) {
       case TOO_MANY_REJECTED -> {
         terminal.say("kv: more than " + bounds.rejects() + " lines are rejected");
-        terminal.say("    go on with a higher --max-rejects, or mend the file and --restart");
+        terminal.say("    resume with a higher --max-rejects, or fix the file and --restart");
         yield Exit.REFUSED;
       }
       case COMPLETE -> done.rejected() > 0 ? Exit.REFUSED : Exit.OK;
       default -> {
         terminal.say(
             checkpoint.isKept()
-                ? "kv: stopped; run the same command again to go on"
-                : "kv: stopped; load it again from the beginning, which changes no row twice");
+                ? "kv: stopped; run the same command again to resume"
+                : "kv: stopped; load it again from the beginning, which is safe to repeat");
         yield Exit.UNAVAILABLE;
       }
     };
@@ -242,7 +243,7 @@ record LoadJob(
       } catch (IOException e) {
         throw CommandFailed.usage(
             "cannot write the checkpoint " + checkpoint.path() + ": " + e,
-            "give another place with --checkpoint");
+            "choose another path with --checkpoint");
       }
     }
   }

@@ -58,12 +58,13 @@ record LoadPlan(Format format, Dialect dialect, boolean header, String key, Stri
     }
     if (this.header && header == null) {
       throw CommandFailed.usage(
-          "the file is empty: it has no header", "see whether what wrote it has failed");
+          "the file is empty: it has no header", "check whether the program that wrote it failed");
     }
     if (header != null && !header.problem().isEmpty()) {
       throw CommandFailed.usage(
           "the header in line " + header.line() + " cannot be read: " + header.problem(),
-          "look at the line; --delimiter and --quote say how it is cut, --skip N leaves lines out");
+          "check the line; --delimiter and --quote control how it is split, and --skip N skips"
+              + " lines");
     }
     Header names = header == null ? new Header(List.of(), List.of()) : Header.of(header);
     return new ColumnRows(

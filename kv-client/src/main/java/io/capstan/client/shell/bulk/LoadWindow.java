@@ -45,7 +45,7 @@ final class LoadWindow {
     /** Returns the pending row. Throws if the record has already finished. */
     RowToPut row() {
       if (row == null) {
-        throw new IllegalStateException("the record before " + next + " is done with");
+        throw new IllegalStateException("the record before " + next + " has already finished");
       }
       return row;
     }

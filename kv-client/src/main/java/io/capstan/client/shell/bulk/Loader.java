@@ -96,7 +96,7 @@ final class Loader {
 
     /** Returns the hint to print when retries of a row time out. */
     default String advice() {
-      return "see: kv admin node list   (then run the same command again to go on)";
+      return "see: kv admin node list   (then run the same command again to resume)";
     }
   }
 

@@ -130,7 +130,7 @@ final class RecordReader {
     }
     ahead = window.at(behind) == dialect.delimiter() ? behind : ahead;
     if (window.at(ahead) != dialect.delimiter() && lineEnd() < 0) {
-      problem = "text behind a closing quote";
+      problem = "text after a closing quote";
     }
     return field.toByteArray();
   }

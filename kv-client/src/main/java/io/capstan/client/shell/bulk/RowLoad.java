@@ -103,8 +103,7 @@ public record RowLoad(Terminal terminal, Duration patience, String retry) {
     @Override
     public void rejected(long line, String reason) {
       throw CommandFailed.usage(
-          "the cluster does not take row %d: %s".formatted(line, reason),
-          "see to that, and " + retry);
+          "the cluster rejected row %d: %s".formatted(line, reason), "fix the cause, and " + retry);
     }
 
     @Override

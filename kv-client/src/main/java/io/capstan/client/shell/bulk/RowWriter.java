@@ -53,7 +53,7 @@ interface RowWriter {
           expiring == 0
               ? ""
               : expiring
-                  + " rows expire, and this format does not say when: --format jsonl keeps it";
+                  + " rows have an expiry time, which this format omits: --format jsonl keeps it";
       return !binary
           ? warning
           : warning
@@ -177,7 +177,7 @@ interface RowWriter {
 
     @Override
     public String warning() {
-      return unfit ? "some values hold line ends: a line is not always a value" : "";
+      return unfit ? "some values contain newlines, so lines do not correspond to values" : "";
     }
   }
 }

@@ -35,17 +35,18 @@ import picocli.CommandLine.Option;
 /** The {@code kv bench} command, which measures the throughput and latency of puts and gets. */
 @Command(
     name = "bench",
-    description = "Measures puts and gets of this cluster.",
+    description = "Benchmarks puts and gets on this cluster.",
     footer = {
       "%nExamples:",
       "  kv bench                                  half puts, half gets, 64 in flight",
       "  kv bench --puts 100 --in-flight 256 --seconds 30 --warm-up 60",
       "  kv bench --gets 100 --level eventual --json",
       "  kv bench --gets 95 --distribution zipfian --rate 20000 --html bench.html",
-      "%nWithout --rate, each answer starts the next operation. That finds the highest throughput,",
-      "but hides stalls. With --rate, latencies count from when an operation was due.",
-      "%nIt writes keys that begin with bench: into the keyspace. The first minute of a young",
-      "server is slow, because its code is not compiled yet: warm up before you compare."
+      "%nWithout --rate, each response triggers the next operation. That finds the peak"
+          + " throughput,",
+      "but hides stalls. With --rate, latency is measured from each operation's scheduled start.",
+      "%nWrites keys with the prefix bench: to the keyspace. In its first minute, a newly started",
+      "server is slow because of JIT compilation: warm up before you compare."
     })
 public final class BenchCommand implements Callable<Integer> {
   private static final int IN_FLIGHT_USUAL = 64;
@@ -62,13 +63,13 @@ public final class BenchCommand implements Callable<Integer> {
       names = "--in-flight",
       paramLabel = "N",
       description =
-          "Operations under way at any time: 64. With --rate, the most: 65536, or 32 MiB of values.")
+          "Operations in flight: 64. With --rate, the maximum: 65536, or 32 MiB of values.")
   private @Nullable Integer inFlight;
 
   @Option(
       names = "--rate",
       paramLabel = "N",
-      description = "Starts so many operations a second, however slow the answers are.")
+      description = "Starts N operations per second, regardless of latency (open loop).")
   private @Nullable Integer rate;
 
   @Option(
@@ -88,7 +89,7 @@ public final class BenchCommand implements Callable<Integer> {
       names = "--warm-up",
       paramLabel = "N",
       defaultValue = "5",
-      description = "Seconds of load before the measured ones: ${DEFAULT-VALUE}.")
+      description = "Seconds of warm-up before measuring: ${DEFAULT-VALUE}.")
   private int warmUp;
 
   @Option(
@@ -108,7 +109,7 @@ public final class BenchCommand implements Callable<Integer> {
   @Option(
       names = "--value-bytes-max",
       paramLabel = "N",
-      description = "Gives values any length from --value-bytes to this.")
+      description = "Varies the value length from --value-bytes to N.")
   private @Nullable Integer valueBytesMax;
 
   @Option(names = "--html", paramLabel = "FILE", description = "Also writes a page with charts.")
@@ -256,11 +257,12 @@ public final class BenchCommand implements Callable<Integer> {
       warnings.add(
           String.format(
               Locale.ROOT,
-              "the rate was not kept: %,d operations were due and never sent, so the latencies are too low",
+              "the target rate was not reached: %,d scheduled operations were never sent, so"
+                  + " latencies are understated",
               run.notStarted()));
     }
     if (!run.drained()) {
-      warnings.add("some operations were still under way long after the end");
+      warnings.add("some operations were still in flight long after the run ended");
     }
     return warnings;
   }
@@ -278,7 +280,7 @@ public final class BenchCommand implements Callable<Integer> {
         distribution.name().toLowerCase(Locale.ROOT),
         rate == null
             ? inFlight() + " in flight"
-            : String.format(Locale.ROOT, "%,d operations a second", rate),
+            : String.format(Locale.ROOT, "%,d operations per second", rate),
         warmUp);
   }
 

@@ -33,7 +33,7 @@ import picocli.CommandLine.Parameters;
       "  kv cas lock --version 0a1b2c --delete",
       "  kv cas order:7 --equals open paid          only if the value is open",
       "  kv cas config --present --file new.json    only if there is a row",
-      "%nExits with 3 when the row was not as expected, and shows the version that it is in."
+      "%nExits with 3 and prints the row's current version if the condition does not hold."
     })
 public final class CompareAndSetCommand implements Callable<Integer>, WritingCommand {
   @Mixin private RequestFlags request;
@@ -54,7 +54,7 @@ public final class CompareAndSetCommand implements Callable<Integer>, WritingCom
       index = "1",
       arity = "0..1",
       paramLabel = "VALUE",
-      description = "The value; - or nothing takes it from standard input.")
+      description = "The value; read from standard input if - or omitted.")
   private @Nullable String value;
 
   private final Terminal terminal;
@@ -68,7 +68,7 @@ public final class CompareAndSetCommand implements Callable<Integer>, WritingCom
   }
 
   private static final class Expectation {
-    @Option(names = "--version", paramLabel = "HEX", description = "The row is in this version.")
+    @Option(names = "--version", paramLabel = "HEX", description = "The row has this version.")
     private @Nullable String version;
 
     @Option(names = "--equals", paramLabel = "OLD", description = "The row has this value.")

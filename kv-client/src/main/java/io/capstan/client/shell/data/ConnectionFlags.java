@@ -49,15 +49,14 @@ public final class ConnectionFlags {
   @Option(
       names = "--node",
       paramLabel = "ID",
-      description = "Asks this node first, and for reads that any replica may serve.")
+      description = "Prefers this node, including for reads that any replica may serve.")
   private @Nullable String node;
 
   @Option(
       names = "--tls-ca",
       paramLabel = "FILE",
       description =
-          "Connects with TLS to nodes that this authority has signed: $$KV_TLS_CA, or the local"
-              + " cluster's.")
+          "Connects with TLS and trusts this CA certificate: $$KV_TLS_CA, or the local cluster's.")
   private @Nullable Path authority;
 
   @Option(
@@ -166,7 +165,7 @@ public final class ConnectionFlags {
     Optional<String> token = byFlags && tokenFile == null ? Optional.empty() : token(terminal);
     if (ownCertificate.isPresent() != ownKey.isPresent()) {
       throw CommandFailed.usage(
-          "a certificate needs its key, and a key its certificate",
+          "a client certificate and its key must be given together",
           "give both: --tls-cert FILE --tls-key FILE");
     }
     Optional<TlsFiles> local =
@@ -215,7 +214,7 @@ public final class ConnectionFlags {
       int port = host.lastIndexOf(':');
       throw new IllegalArgumentException(
           host
-              + " may be an address, or one with a port: write ["
+              + " is ambiguous, because its last group may be a port: write ["
               + host.substring(0, port)
               + "]"
               + host.substring(port)

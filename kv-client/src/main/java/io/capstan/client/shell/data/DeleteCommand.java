@@ -26,9 +26,10 @@ import picocli.CommandLine.Parameters;
       "%nExamples:",
       "  kv del greeting",
       "  kv del --prefix user:7:            asks first",
-      "  kv del --start b --end d --yes     from b on, up to but not including d",
-      "%nA range goes in steps of up to 1000 rows, shard by shard. When it is stopped, run it again.",
-      "%nIn an EVENTUAL keyspace a write with a later stamp may be there: then the answer is",
+      "  kv del --start b --end d --yes     from b (inclusive) to d (exclusive)",
+      "%nA range is deleted in batches of up to 1000 rows, shard by shard. If interrupted, run it"
+          + " again.",
+      "%nIn an EVENTUAL keyspace, a write with a later stamp may exist. In that case the result is",
       "superseded, and nothing is deleted."
     })
 public final class DeleteCommand implements Callable<Integer>, WritingCommand {
@@ -66,8 +67,10 @@ public final class DeleteCommand implements Callable<Integer>, WritingCommand {
     boolean isRange = !(prefix + start + end).isEmpty();
     if (isRange == (key != null)) {
       throw CommandFailed.usage(
-          isRange ? "a key and a range are given" : "the key is missing, or the range is empty",
-          "name a KEY, or --prefix, --start or --end; all rows go with kv keyspace drop");
+          isRange
+              ? "a key and a range cannot both be given"
+              : "the key is missing, or the range is empty",
+          "give a KEY, or --prefix, --start or --end; to delete all rows, use kv keyspace drop");
     }
     if (key != null) {
       byte[] bytes = form.bytes(key);

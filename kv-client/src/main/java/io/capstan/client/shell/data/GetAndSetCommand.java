@@ -12,7 +12,7 @@ import picocli.CommandLine.Parameters;
 /** The {@code kv getset} command, which writes one row and prints its previous value. */
 @Command(
     name = "getset",
-    description = "Writes a value, and prints the one that was there, byte for byte.",
+    description = "Writes a value, and prints the previous value, byte for byte.",
     footer = {
       "%nExamples:",
       "  kv getset token 7f3a --ttl 12h",
@@ -31,7 +31,7 @@ public final class GetAndSetCommand implements Callable<Integer>, WritingCommand
       index = "1",
       arity = "0..1",
       paramLabel = "VALUE",
-      description = "The value; - or nothing takes it from standard input.")
+      description = "The value; read from standard input if - or omitted.")
   private @Nullable String value;
 
   private final Terminal terminal;

@@ -23,9 +23,10 @@ import picocli.CommandLine.Parameters;
       "  kv get greeting",
       "  kv get greeting --level strong --receipt",
       "  kv get greeting --json                      the version too, for kv cas, and the expiry",
-      "  kv get photo > photo.jpg                    a newline is added on a terminal and in kv shell",
-      "%nIn a keyspace that keeps siblings there may be several values, whose writers did not know of",
-      "each other. They are printed one a line, the latest first; --json has them whole."
+      "  kv get photo > photo.jpg                    a newline is added on a terminal and in kv"
+          + " shell",
+      "%nIn a keyspace with siblings, a key may have several values, which were written",
+      "concurrently. They are printed one per line, latest first; --json shows them in full."
     })
 public final class GetCommand implements Callable<Integer> {
   @Mixin private RequestFlags request;

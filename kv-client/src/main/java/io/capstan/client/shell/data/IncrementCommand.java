@@ -44,16 +44,15 @@ public final class IncrementCommand implements Callable<Integer>, WritingCommand
       names = "--ttl",
       paramLabel = "TIME",
       converter = TtlFlag.Ttl.class,
-      description =
-          "How long a number lives that was not there, such as 30s or 12h; without it, for ever.")
+      description = "TTL if the row is created, such as 30s or 12h; default: no expiry.")
   private Duration ttl = Duration.ZERO;
 
   @Option(
       names = "--request-id",
       paramLabel = "ID",
       description =
-          "In a keyspace that keeps siblings: the addition counts once, however often it is sent"
-              + " with this id.")
+          "In a keyspace with siblings: deduplicates the increment, so retries with this id count"
+              + " once.")
   private @Nullable String requestId;
 
   @Parameters(index = "0", paramLabel = "KEY", description = "The key.")
@@ -92,7 +91,7 @@ public final class IncrementCommand implements Callable<Integer>, WritingCommand
           }
           if (!ttl.isZero()) {
             throw CommandFailed.usage(
-                "counters of a keyspace that keeps siblings live for ever", "leave --ttl out");
+                "counters in a keyspace with siblings cannot expire", "leave --ttl out");
           }
           return new SiblingValues(terminal, request.json(), rows).count(bytes, delta, requestId);
         });
@@ -115,7 +114,7 @@ public final class IncrementCommand implements Callable<Integer>, WritingCommand
     return CapstanException.of(
         refusal.failure(),
         refusal.error().getMessage()
-            + " (it ends with a line end: put it with printf, or as an argument)");
+            + " (the value ends with a newline: write it with printf, or as an argument)");
   }
 
   private Answer<WriteResult.Increment> add(Keyspace rows, byte[] bytes) {

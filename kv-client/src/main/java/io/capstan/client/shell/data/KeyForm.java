@@ -25,7 +25,7 @@ public final class KeyForm {
   public static byte[] bytes(String key, boolean hex, boolean base64) {
     if (hex && base64) {
       throw CommandFailed.usage(
-          "--key-hex and --key-base64 exclude each other", "leave one of them out");
+          "--key-hex and --key-base64 are mutually exclusive", "leave one of them out");
     }
     try {
       if (hex) {

@@ -11,7 +11,7 @@ public final class LevelFlag {
       converter = LevelConverter.class,
       completionCandidates = LevelNames.class,
       description =
-          "Freshness of reads: strong, session, bounded:TIME or eventual; the keyspace's default.")
+          "Read consistency: strong, session, bounded:TIME or eventual; default: the keyspace's.")
   private Level level = Level.KEYSPACE_DEFAULT;
 
   public Level level() {

@@ -15,16 +15,17 @@ import picocli.CommandLine.Parameters;
  */
 @Command(
     name = "outcome",
-    description = "Finds out what became of a write whose outcome is unknown.",
+    description = "Looks up the outcome of a write whose response was lost.",
     footer = {
       "%nExamples:",
-      "  kv outcome eJzjYuRgYGBg...   the request id from the message about the write",
-      "%nExits with 0 when the write has happened, with 3 when it did not and never will, and with 4",
-      "when the cluster does not remember it. With 2 the request id is wrong, with 5 ask again.",
-      "%nA write that has not happened when you ask never will, not even if its client still tries.",
+      "  kv outcome eJzjYuRgYGBg...   the request id from the write's error message",
+      "%nExits with 0 if the write was applied, 3 if it was not and never will be, and 4 if the",
+      "cluster has no record of it. Exit code 2 means an invalid request id; on 5, try again.",
+      "%nA write that has not been applied by the time you ask never will be, even if its client"
+          + " retries.",
       "The cluster remembers a write until its client has been idle for an hour, and forgets it",
-      "earlier when the client has given it up. An EVENTUAL keyspace remembers no writes: it can",
-      "tell that a put has happened while its row is the latest, and nothing else."
+      "earlier if the client has abandoned it. An EVENTUAL keyspace records no outcomes: it can",
+      "only confirm a put whose row is still the latest."
     })
 public final class OutcomeCommand implements Callable<Integer> {
   @Mixin private ConnectionFlags connection;
@@ -34,7 +35,7 @@ public final class OutcomeCommand implements Callable<Integer> {
 
   @Parameters(
       paramLabel = "REQUEST-ID",
-      description = "As the message has it that told of the unknown outcome.")
+      description = "The request id from the error message that reported the unknown outcome.")
   private String requestId = "";
 
   private final Terminal terminal;

@@ -28,8 +28,9 @@ import picocli.CommandLine.Parameters;
       "  kv put otp 481516 --ttl 30s",
       "  kv put limit -- -5             a value that begins with - goes after --",
       "  kv put cart 'milk, eggs' -k carts --seen AbCd    replaces what kv get has shown with AbCd",
-      "%nIn an EVENTUAL keyspace the write with the latest stamp holds, and that may be an earlier",
-      "one of a client whose clock is ahead. Then the answer is superseded, and the exit code 0."
+      "%nIn an EVENTUAL keyspace the write with the latest stamp wins, which may be an earlier"
+          + " write",
+      "from a client whose clock is ahead. The result is then superseded, with exit code 0."
     })
 public final class PutCommand implements Callable<Integer>, WritingCommand {
   private static final String SUPERSEDED =
@@ -47,15 +48,15 @@ public final class PutCommand implements Callable<Integer>, WritingCommand {
       index = "1",
       arity = "0..1",
       paramLabel = "VALUE",
-      description = "The value; - or nothing takes it from standard input.")
+      description = "The value; read from standard input if - or omitted.")
   private @Nullable String value;
 
   @Option(
       names = "--seen",
       paramLabel = "none|SEEN",
       description =
-          "Where siblings are kept: replaces just the values that kv get has shown with this; none:"
-              + " nothing. Without it, all that are there.")
+          "In a keyspace with siblings: replaces only the values that kv get showed with this"
+              + " token, or none. Default: all current values.")
   private @Nullable String seen;
 
   private final Terminal terminal;

@@ -28,7 +28,7 @@ public final class ReceiptText {
             + path(served.getPath())
             + (served.getReplicasCount() == 0
                 ? ""
-                : "; rests on " + String.join(", ", served.getReplicasList()))
+                : "; based on " + String.join(", ", served.getReplicasList()))
             + place(served),
         "         "
             + staleness(served)
@@ -53,7 +53,7 @@ public final class ReceiptText {
       String hinted =
           served.getHintedCount() == 0
               ? ""
-              : "; kept for " + String.join(", ", served.getHintedList());
+              : "; hinted handoff for " + String.join(", ", served.getHintedList());
       return " ("
           + served.getReplicasNeeded()
           + " needed)"
@@ -118,7 +118,7 @@ public final class ReceiptText {
       case PATH_TERM_CHECK -> "the leader's rows, its term confirmed by a majority";
       case PATH_LOCAL -> "the replica's own rows";
       case PATH_QUORUM -> "a quorum of replicas";
-      default -> "path not told";
+      default -> "unknown path";
     };
   }
 

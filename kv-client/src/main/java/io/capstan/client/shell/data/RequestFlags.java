@@ -26,17 +26,17 @@ public final class RequestFlags {
   @Mixin private LevelFlag level;
   @Mixin private QuorumFlag quorum;
 
-  @Option(names = "--receipt", description = "Shows what the answer rests on.")
+  @Option(names = "--receipt", description = "Shows how the request was served.")
   private boolean receipt;
 
-  @Option(names = "--json", description = "Prints JSON, one object a line.")
+  @Option(names = "--json", description = "Prints JSON, one object per line.")
   private boolean json;
 
   @Option(
       names = "--session",
       paramLabel = "none|FILE",
       description =
-          "Where reads and writes are remembered for later runs: a file per cluster in"
+          "The file that stores the session token between runs; default: one per cluster in"
               + " $$XDG_STATE_HOME/capstan.")
   private @Nullable String session;
 
@@ -104,7 +104,7 @@ public final class RequestFlags {
     try {
       store.merge(seen);
     } catch (IOException | CommandFailed | CapstanException e) {
-      terminal.warn("later runs will not know of this one: " + FileErrors.reason(e));
+      terminal.warn("cannot save the session token for later runs: " + FileErrors.reason(e));
     }
   }
 }

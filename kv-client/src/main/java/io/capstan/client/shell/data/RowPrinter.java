@@ -44,8 +44,7 @@ final class RowPrinter {
   /** Prints a warning if any key or value was not single-line text. Call after the last row. */
   void finish() {
     if (unfit) {
-      terminal.warn(
-          "some of these hold bytes that lines cannot show, such as line ends; use --json");
+      terminal.warn("some keys or values contain newlines or other unprintable bytes; use --json");
     }
   }
 

@@ -31,16 +31,19 @@ import picocli.CommandLine.Parameters;
       "  kv scan --start b --end d --keys-only",
       "  kv scan user: --count",
       "  kv scan log: --reverse --limit 5     the last five, the last one first",
-      "  kv scan --limit 20 --continue AbCd   the next 20, from the position that the last run gave",
-      "%nRows are read page by page, each at the level asked for: those of different pages may be of",
-      "different moments. Where --limit cuts a scan off, the position to go on from is printed, on",
+      "  kv scan --limit 20 --continue AbCd   the next 20, from the position that the last run"
+          + " gave",
+      "%nRows are read page by page at the requested level, so different pages may reflect"
+          + " different",
+      "points in time. If --limit ends a scan early, the position to continue from is printed on",
       "standard error or as one more object.",
-      "A page of an EVENTUAL keyspace has the rows of as many replicas as a get would ask; at level",
-      "session it needs all of them where the session has seen rows that few replicas had.",
-      "Keys and values with bytes that lines cannot show come out whole with --json.",
+      "A page of an EVENTUAL keyspace is read from as many replicas as a get; at level session it",
+      "needs all replicas if the session has seen rows that only a few replicas had.",
+      "Use --json for keys and values that contain newlines or other unprintable bytes.",
       "Receipts come after the rows, with --json as one more object.",
-      "Where siblings are kept, each is a row, and so are the fields of a map and the elements of a",
-      "set, as KEY/NAME, and what each client has added to a counter."
+      "In a keyspace with siblings, each sibling is a row, as is each map field and each element of"
+          + " a",
+      "set (shown as KEY/NAME), and each client's contribution to a counter."
     })
 public final class ScanCommand implements Callable<Integer> {
   @Mixin private RequestFlags request;
@@ -50,40 +53,43 @@ public final class ScanCommand implements Callable<Integer> {
       arity = "0..1",
       paramLabel = "PREFIX",
       defaultValue = "",
-      description = "Only keys that begin with it: all.")
+      description = "Only keys with this prefix; default: all.")
   private String prefix = "";
 
-  @Option(names = "--start", paramLabel = "KEY", description = "The first key wanted.")
+  @Option(names = "--start", paramLabel = "KEY", description = "The start key, inclusive.")
   private @Nullable String start;
 
-  @Option(names = "--end", paramLabel = "KEY", description = "The first key no longer wanted.")
+  @Option(names = "--end", paramLabel = "KEY", description = "The end key, exclusive.")
   private @Nullable String end;
 
   @Option(names = "--reverse", description = "From the last key to the first.")
   private boolean reverse;
 
-  @Option(names = "--limit", paramLabel = "N", description = "Most rows: no limit.")
+  @Option(
+      names = "--limit",
+      paramLabel = "N",
+      description = "Maximum number of rows; default: no limit.")
   private long limit;
 
   @Option(
       names = "--page-size",
       paramLabel = "N",
       defaultValue = "256",
-      description = "Most rows in a page, up to 1000: ${DEFAULT-VALUE}.")
+      description = "Maximum rows per page, up to 1000: ${DEFAULT-VALUE}.")
   private int pageSize = 256;
 
   @Option(
       names = "--continue",
       paramLabel = "POSITION",
       description =
-          "Goes on where a scan was cut off by its --limit. Give the same PREFIX and --end, or with"
+          "Resumes a scan that reached its --limit. Give the same PREFIX and --end, or with"
               + " --reverse the same PREFIX and --start.")
   private @Nullable String position;
 
   @Option(names = "--keys-only", description = "Prints keys only.")
   private boolean keysOnly;
 
-  @Option(names = "--values-only", description = "Prints values only, one a line.")
+  @Option(names = "--values-only", description = "Prints values only, one per line.")
   private boolean valuesOnly;
 
   @Option(names = "--count", description = "Prints the number of rows only.")
@@ -101,18 +107,20 @@ public final class ScanCommand implements Callable<Integer> {
   public Integer call() {
     if ((keysOnly ? 1 : 0) + (valuesOnly ? 1 : 0) + (count ? 1 : 0) > 1) {
       throw CommandFailed.usage(
-          "--keys-only, --values-only and --count exclude each other", "leave all but one out");
+          "--keys-only, --values-only and --count are mutually exclusive", "leave all but one out");
     }
     if (limit < 0) {
-      throw CommandFailed.usage("--limit " + limit + " is below 0", "0 is no limit");
+      throw CommandFailed.usage("--limit " + limit + " is negative", "use 0 for no limit");
     }
     if (pageSize < 1 || pageSize > Limits.SCAN_ROWS_MAX) {
       throw CommandFailed.usage(
-          "--page-size " + pageSize + " is not 1 to " + Limits.SCAN_ROWS_MAX, "give another one");
+          "--page-size " + pageSize + " is not between 1 and " + Limits.SCAN_ROWS_MAX,
+          "choose a page size in that range");
     }
     if (position != null && (reverse ? end : start) != null) {
       throw CommandFailed.usage(
-          (reverse ? "--end" : "--start") + " and --continue exclude each other", "leave one out");
+          (reverse ? "--end" : "--start") + " and --continue are mutually exclusive",
+          "leave one out");
     }
     ScanRange range = range();
     return request.run(terminal, rows -> scan(rows, range));

@@ -97,7 +97,7 @@ public final class SessionFile implements SessionStore {
   private SessionToken without(String reason, String remedy) {
     if (!unusable) {
       terminal.say("kv: the session file " + path + " cannot be used: " + reason);
-      terminal.say("    this run has a session of its own; " + remedy);
+      terminal.say("    this run uses a new session; " + remedy);
     }
     unusable = true;
     return newSession;

@@ -151,8 +151,7 @@ record SiblingValues(Terminal terminal, boolean json, Keyspace rows) {
       values.forEach(value -> printer.print(new Row(bytes(key), value.bytes(), value.version())));
       printer.finish();
       terminal.out().flush();
-      terminal.say(
-          "kv: %d siblings, whose writers did not know of each other".formatted(values.size()));
+      terminal.say("kv: %d siblings, written concurrently".formatted(values.size()));
       terminal.say("    to replace them: kv put KEY VALUE --seen " + found.seen().text());
     }
   }
@@ -202,7 +201,7 @@ record SiblingValues(Terminal terminal, boolean json, Keyspace rows) {
         !found.values().isEmpty() || !others.set().isEmpty() || !others.map().isEmpty();
     if (!existed && others.counter() != 0) {
       throw CommandFailed.usage(
-          "a counter cannot be deleted, for others may be adding to it",
+          "a counter cannot be deleted, because other clients may be incrementing it",
           "set it to 0: kv incr KEY -- " + Math.negateExact(others.counter()));
     }
     var answers = new Answers(terminal, json);

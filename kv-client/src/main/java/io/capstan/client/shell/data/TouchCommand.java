@@ -44,7 +44,7 @@ public final class TouchCommand implements Callable<Integer>, WritingCommand {
         names = "--ttl",
         paramLabel = "TIME",
         converter = TtlFlag.Ttl.class,
-        description = "How long the row lives from now on, such as 30s, 12h or 7d.")
+        description = "The new TTL, counted from now, such as 30s, 12h or 7d.")
     private Duration ttl = Duration.ZERO;
 
     @Option(names = "--forever", description = "The row never expires.")

@@ -14,7 +14,7 @@ public final class TtlFlag {
       names = "--ttl",
       paramLabel = "TIME",
       converter = Ttl.class,
-      description = "How long the row lives, such as 30s, 12h or 7d; without it, for ever.")
+      description = "Time to live, such as 30s, 12h or 7d; default: no expiry.")
   private Duration ttl = Duration.ZERO;
 
   /** Returns the TTL, or zero for no expiry. */

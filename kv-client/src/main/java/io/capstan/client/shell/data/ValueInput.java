@@ -31,7 +31,7 @@ public final class ValueInput {
   @Option(
       names = "--value-required",
       description =
-          "Refuses a value that is left out, instead of taking it from standard input; so does"
+          "Fails if the value is omitted instead of reading standard input; same as"
               + " KV_VALUE_REQUIRED=1.")
   private boolean valueRequired;
 
@@ -122,8 +122,8 @@ public final class ValueInput {
       terminal.say(
           "the value is "
               + value.length
-              + " bytes from standard input, for none was given (one that begins with - goes after"
-              + " --)");
+              + " bytes from standard input, because none was given (a value that begins with -"
+              + " goes after --)");
     }
     return value;
   }

@@ -31,16 +31,16 @@ import picocli.CommandLine.Parameters;
       "%nExamples:",
       "  kv watch -k config                   every change",
       "  kv watch -k config flags/ --prefix   those of keys that begin with flags/",
-      "  kv watch -k config leader --from 1   all that is kept of one key",
+      "  kv watch -k config leader --from 1   the retained history of one key",
       "%nEach line is REVISION, put or delete, KEY and VALUE, with tabs between them. A STRONG",
       "keyspace needs --history; each shard counts its own revisions, and keeps their order. An",
-      "EVENTUAL one tells changes as its replicas merge them, with the version for REVISION."
+      "EVENTUAL keyspace reports changes as replicas merge them, with the version as REVISION."
     })
 public final class WatchCommand implements Callable<Integer> {
   @Mixin private RequestFlags request;
   @Mixin private KeyForm form;
 
-  @Parameters(arity = "0..1", paramLabel = "KEY", description = "Only this key: all.")
+  @Parameters(arity = "0..1", paramLabel = "KEY", description = "Only this key; default: all.")
   private @Nullable String key;
 
   @Option(names = "--prefix", description = "All keys that begin with KEY.")
@@ -49,10 +49,13 @@ public final class WatchCommand implements Callable<Integer> {
   @Option(
       names = "--from",
       paramLabel = "REVISION",
-      description = "The first one wanted, in a keyspace with history: the next.")
+      description = "The first revision to print, in a keyspace with history; default: the next.")
   private @Nullable Long from;
 
-  @Option(names = "--limit", paramLabel = "N", description = "Ends after so many changes: never.")
+  @Option(
+      names = "--limit",
+      paramLabel = "N",
+      description = "Exits after N changes; default: no limit.")
   private long limit;
 
   private final Terminal terminal;
@@ -72,7 +75,8 @@ public final class WatchCommand implements Callable<Integer> {
   @Override
   public Integer call() {
     if (limit < 0 || (from != null && from < 1)) {
-      throw CommandFailed.usage("--limit and --from count from 1", "give a higher number");
+      throw CommandFailed.usage(
+          "--from must be at least 1, and --limit must not be negative", "give a higher number");
     }
     return request.run(terminal, this::watch);
   }
@@ -154,7 +158,8 @@ public final class WatchCommand implements Callable<Integer> {
     public void onNext(Watches.Page page) {
       if (!begun && page.next().getNodesCount() > 0) {
         terminal.say(
-            "an EVENTUAL keyspace: changes come as replicas merge them, and one that is overwritten first may not come");
+            "EVENTUAL keyspace: changes are reported as replicas merge them; a change that is"
+                + " overwritten first may be skipped");
       }
       begun = true;
       for (Change change : page.changes()) {

@@ -101,7 +101,7 @@ final class Console implements Screen {
                     "Connected: %d nodes, %d keyspaces."
                         .formatted(known.nodes().size(), known.keyspaces().size()))
             .orElse("No node answers yet; see: status.")
-        + " help lists the commands, Tab completes, Ctrl-D ends.";
+        + " help lists the commands, Tab completes, Ctrl-D exits.";
   }
 
   private String coloured(String prompt) {

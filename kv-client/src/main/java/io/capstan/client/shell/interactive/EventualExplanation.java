@@ -19,7 +19,7 @@ import java.util.stream.IntStream;
 record EventualExplanation(
     Explanation to, Sketch request, Keyspace keyspace, SessionToken session) {
   private static final String SEEN_MAYBE =
-      "session: it has seen too many keys to know this one, so all replicas answer";
+      "session: too many keys seen to track this one, so all replicas must answer";
 
   void explain() {
     request.bytes().ifPresentOrElse(this::explainKey, this::explainScan);
@@ -30,13 +30,17 @@ record EventualExplanation(
     GetClusterResponse cluster = to.view().toProto();
     if (slice >= cluster.getSliceReplicasCount()) {
       throw CommandFailed.unavailable(
-          to.view().answeredBy() + " does not say who holds the slices", "see: kv admin node list");
+          to.view().answeredBy() + " did not report the placement of the slices",
+          "see: kv admin node list");
     }
     List<String> replicas = cluster.getSliceReplicas(slice).getReplicasList();
     to.line("key", "'%s' is in slice %d of %d", request.key(), slice, Token.SLICES);
-    to.line("replicas", "%s: N = %d, none leads", String.join(", ", replicas), replicas.size());
+    to.line("replicas", "%s: N = %d, no leader", String.join(", ", replicas), replicas.size());
     if (request.isStrongOnly()) {
-      to.line("refused", "%s needs an order of all writes, which only STRONG has", request.verb());
+      to.line(
+          "refused",
+          "%s requires ordered writes, which only STRONG keyspaces have",
+          request.verb());
       return;
     }
     asks(replicas);
@@ -50,11 +54,11 @@ record EventualExplanation(
   private void asks(List<String> replicas) {
     String wanted = request.node().orElse("");
     if (replicas.contains(wanted)) {
-      to.line("asks", "%s, as was asked for, which asks the other replicas", to.node(wanted));
+      to.line("asks", "%s, as requested, which forwards to the other replicas", to.node(wanted));
     } else {
       to.line(
           "asks",
-          "%s, the less busy of two, which asks the other replicas",
+          "%s, the less busy of two, which forwards to the other replicas",
           Explanation.anyOf(replicas.stream().map(to::node).toList()));
     }
   }
@@ -64,7 +68,8 @@ record EventualExplanation(
     int needed = needed(options.getWriteQuorum(), replicas);
     if (keyspace.getLinearizableRegister()) {
       to.line(
-          "level", "strong: a majority tells the highest stamp first, and the write's is higher");
+          "level",
+          "strong: reads the highest stamp from a majority, then writes with a higher one");
       if (request.quorum().filter("one"::equalsIgnoreCase).isPresent()) {
         to.line("refused", "linearizable registers are written to a majority at least");
         return;
@@ -118,10 +123,11 @@ record EventualExplanation(
 
   private static String promise(Level level) {
     return switch (level) {
-      case LEVEL_STRONG -> "strong: linearizable, as a majority has the row before it is shown";
-      case LEVEL_BOUNDED -> "bounded: one of those asked has every acknowledged write";
-      case LEVEL_EVENTUAL -> "eventual: whatever those asked have";
-      default -> "session: more are asked until what the session has seen of the key is there";
+      case LEVEL_STRONG -> "strong: linearizable; the row is on a majority before it is returned";
+      case LEVEL_BOUNDED -> "bounded: the read quorum overlaps every acknowledged write";
+      case LEVEL_EVENTUAL -> "eventual: whatever the queried replicas have";
+      default ->
+          "session: queries more replicas until the row is as recent as the session has seen";
     };
   }
 
@@ -155,7 +161,7 @@ record EventualExplanation(
     boolean strongAsked = request.level().kind().proto() == Level.LEVEL_STRONG;
     Level usual = Explanation.level(request, keyspace);
     if (strongAsked || (usual == Level.LEVEL_STRONG && !keyspace.getLinearizableRegister())) {
-      to.line("refused", "an EVENTUAL keyspace is not scanned at level strong");
+      to.line("refused", "an EVENTUAL keyspace cannot be scanned at level strong");
       return;
     }
     Level level = usual == Level.LEVEL_STRONG ? Level.LEVEL_SESSION : usual;
@@ -163,14 +169,15 @@ record EventualExplanation(
     int slices = cluster.getSliceReplicasCount();
     to.line("key", "every key: %d of %d slices take part", slices, slices);
     to.line("asks", "a node for each set of replicas, a page at a time, and merges by key");
-    to.line("level", "%s for each page by itself", Explanation.name(level));
+    to.line("level", "%s for each page separately", Explanation.name(level));
     int incarnation = keyspace.getIncarnation();
     boolean seen =
         IntStream.range(0, slices).anyMatch(slice -> session.hasKeyIn(incarnation, slice));
     if (level == Level.LEVEL_SESSION && seen) {
       to.line(
           "quorum",
-          "all replicas, as the session has seen rows that fewer than a majority had; 0 may be down");
+          "all replicas, as the session has seen rows that fewer than a majority had; 0 may be"
+              + " down");
       return;
     }
     int replicas = slices == 0 ? 0 : cluster.getSliceReplicas(0).getReplicasCount();

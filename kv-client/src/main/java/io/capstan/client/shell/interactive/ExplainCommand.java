@@ -19,7 +19,7 @@ import picocli.CommandLine.ParseResult;
  */
 @Command(
     name = "explain",
-    description = "Shows what a command would do: whom it asks, and how many must answer.",
+    description = "Shows which nodes a command would contact, and how many must answer.",
     footer = {
       "%nExamples:",
       "  explain get greeting --level strong",
@@ -27,7 +27,10 @@ import picocli.CommandLine.ParseResult;
       "%nIt asks a node for its view of the cluster, and sends nothing to a replica."
     })
 final class ExplainCommand implements Callable<Integer> {
-  @Parameters(arity = "1..*", paramLabel = "COMMAND", description = "A command on rows.")
+  @Parameters(
+      arity = "1..*",
+      paramLabel = "COMMAND",
+      description = "A command that reads or writes rows.")
   private List<String> words = List.of();
 
   private final Terminal terminal;

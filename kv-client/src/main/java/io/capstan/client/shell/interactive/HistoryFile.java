@@ -24,7 +24,7 @@ final class HistoryFile {
       }
       return Optional.of(file);
     } catch (IOException e) {
-      terminal.warn("the lines of this shell are not kept: " + e);
+      terminal.warn("the shell history will not be saved: " + e);
       return Optional.empty();
     }
   }

@@ -15,7 +15,7 @@ import picocli.CommandLine.Parameters;
 /** The shell's {@code level} command, which sets the default read level. */
 @Command(
     name = "level",
-    description = "Chooses the level of the reads that name none.",
+    description = "Sets the default read level.",
     footer = {
       "%nExamples:",
       "  level strong",

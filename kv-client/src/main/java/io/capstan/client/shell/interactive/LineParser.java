@@ -15,7 +15,7 @@ final class LineParser implements Parser {
     Words words = Words.of(line);
     if (context == ParseContext.ACCEPT_LINE && words.missing().isPresent()) {
       String missing = words.missing().get();
-      throw new EOFError(-1, -1, "the line goes on until " + missing, missing);
+      throw new EOFError(-1, -1, "the line continues until " + missing, missing);
     }
     return Line.at(line, cursor, words.words());
   }

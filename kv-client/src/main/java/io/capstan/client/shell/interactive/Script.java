@@ -27,7 +27,8 @@ record Script(Terminal terminal, Shell shell, boolean keepGoing) {
       int code = shell.run(input);
       first = first == 0 ? code : first;
       if (code != 0 && !keepGoing) {
-        terminal.say("kv: stopped at line " + begin + "; with --keep-going the others are run too");
+        terminal.say(
+            "kv: stopped at line " + begin + "; use --keep-going to continue after failures");
         return code;
       }
     }

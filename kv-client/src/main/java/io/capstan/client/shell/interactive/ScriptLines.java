@@ -79,7 +79,7 @@ final class ScriptLines implements LineSource {
     } catch (CharacterCodingException e) {
       throw CommandFailed.usage(
           "line " + number + " of the script is not UTF-8; it was not run",
-          "save the script as UTF-8; keys that are no text are given with --key-hex");
+          "save the script as UTF-8, and pass binary keys with --key-hex");
     }
   }
 }

@@ -13,18 +13,18 @@ import picocli.CommandLine.Parameters;
 /** The shell's {@code session} command, which shows, resets or disables the session. */
 @Command(
     name = "session",
-    description = "Shows the session, begins another one, or does without.",
+    description = "Shows the session, starts a new one, or turns it off.",
     footer = {
       "%nExamples:",
-      "  session show      what reads at level session must not be older than",
-      "  session new       begins one that has seen nothing",
+      "  session show      the minimum freshness of reads at level session",
+      "  session new       starts an empty session",
       "  session off       each command has a session and a connection of its own"
     })
 final class SessionCommand implements Callable<Integer> {
   @Parameters(
       paramLabel = "new|off|show",
       arity = "0..1",
-      description = "${COMPLETION-CANDIDATES}; show unless told.")
+      description = "${COMPLETION-CANDIDATES}; default: show.")
   private Action action = Action.show;
 
   private final Terminal terminal;

@@ -97,8 +97,9 @@ final class Shell {
       terminal.say("kv: stopped");
       return Exit.UNAVAILABLE.code();
     }
-    terminal.say("kv: stopped; the outcome is unknown: it may have happened or may happen yet");
-    terminal.say("    read what it was to change before you try again");
+    terminal.say(
+        "kv: stopped; the outcome is unknown: it may have been applied or may still be applied");
+    terminal.say("    check the current state before you try again");
     return Exit.UNKNOWN.code();
   }
 

@@ -45,7 +45,7 @@ public final class ShellCommand implements Callable<Integer> {
       names = {"-k", "--keyspace"},
       paramLabel = "NAME",
       defaultValue = "strong",
-      description = "The keyspace to begin with: ${DEFAULT-VALUE}.")
+      description = "The initial keyspace: ${DEFAULT-VALUE}.")
   private String keyspace = "strong";
 
   @Option(
@@ -53,25 +53,25 @@ public final class ShellCommand implements Callable<Integer> {
       paramLabel = "LEVEL",
       converter = LevelCommand.Checked.class,
       completionCandidates = LevelNames.class,
-      description = "The level of reads to begin with: the keyspace's.")
+      description = "The initial read level; default: the keyspace's.")
   private String level = LevelCommand.DEFAULT;
 
   @Option(
       names = "--session",
       paramLabel = "none|FILE",
-      description = "Where reads and writes are remembered for later runs: as kv get has it.")
+      description = "The file that stores the session token between runs, as for kv get.")
   private @Nullable String session;
 
   @Option(
       names = {"-e", "--execute"},
       paramLabel = "LINE",
-      description = "Runs this line, and those of further -e, and ends.")
+      description = "Runs this line and exits. May be repeated.")
   private List<String> lines = List.of();
 
-  @Option(names = "--keep-going", description = "A script goes on behind a line that fails.")
+  @Option(names = "--keep-going", description = "Continues a script after a line fails.")
   private boolean keepGoing;
 
-  @Option(names = "--no-history", description = "Keeps no lines for later runs.")
+  @Option(names = "--no-history", description = "Does not save the history.")
   private boolean noHistory;
 
   private final Terminal terminal;

@@ -61,12 +61,12 @@ final class ShellCommands {
         "receipt",
         terminal ->
             new SwitchCommand(settings::setReceipt)
-                .describedAs("Shows with each answer what it rests on, or not.", "receipt on"));
+                .describedAs("Turns receipts on or off.", "receipt on"));
     commands.put(
         "timing",
         terminal ->
             new SwitchCommand(settings::setTiming)
-                .describedAs("Shows how long each command took, or not.", "timing off"));
+                .describedAs("Turns command timing on or off.", "timing off"));
     commands.put(
         "explain",
         terminal ->
@@ -115,7 +115,7 @@ final class ShellCommands {
 
   @Command(
       name = "history",
-      description = "Shows the lines so far.",
+      description = "Shows the command history.",
       footer = {"%nExamples:", "  history"})
   private record HistoryCommand(Terminal terminal, Screen screen) implements Callable<Integer> {
     @Override
@@ -153,14 +153,16 @@ final class ShellCommands {
   }
 
   /** A stub for {@code kv} commands that are unavailable in the shell. */
-  @Command(hidden = true, description = "Not for the shell.")
+  @Command(hidden = true, description = "Not available in the shell.")
   private record OutsideCommand(String name) implements Callable<Integer> {
     @Override
     public Integer call() {
       throw CommandFailed.usage(
           name.equals("up") || name.equals("demo")
-              ? "kv " + name + " is not for the shell: Ctrl-C here would reach the nodes it starts"
-              : "kv " + name + " is not for the shell",
+              ? "kv "
+                  + name
+                  + " is not available in the shell: Ctrl-C here would reach the nodes it starts"
+              : "kv " + name + " is not available in the shell",
           "run it in another window: kv " + name);
     }
   }

@@ -43,11 +43,11 @@ record Sketch(
     boolean keyed = WITH_A_KEY.contains(verb);
     if (!keyed && !verb.equals(SCAN)) {
       throw CommandFailed.usage(
-          "'" + verb + "' asks for no rows: no shard takes part",
-          "explain knows " + String.join(", ", WITH_A_KEY) + " and " + SCAN);
+          "'" + verb + "' does not read or write rows, so there is nothing to explain",
+          "explain supports " + String.join(", ", WITH_A_KEY) + " and " + SCAN);
     }
     if (keyed && command.matchedPositionals().isEmpty()) {
-      throw CommandFailed.usage("explain shows no deletion of a range", "name one key");
+      throw CommandFailed.usage("explain does not support range deletion", "name one key");
     }
     String key = keyed ? command.matchedPositionalValue(0, "") : "";
     return new Sketch(

@@ -74,7 +74,7 @@ record StrongExplanation(Explanation to, Sketch request, Keyspace keyspace, Sess
 
   private void asksLeader(Shard shard) {
     if (shard.getLeader().isEmpty()) {
-      to.line("asks", "%s, who says who leads", to.node(shard.getReplicas(0)));
+      to.line("asks", "%s, which redirects to the leader", to.node(shard.getReplicas(0)));
     } else {
       to.line("asks", "%s, because it leads", to.node(shard.getLeader()));
     }
@@ -84,7 +84,7 @@ record StrongExplanation(Explanation to, Sketch request, Keyspace keyspace, Sess
     List<String> replicas = shard.getReplicasList();
     String wanted = request.node().orElse("");
     if (replicas.contains(wanted)) {
-      to.line("asks", "%s, as was asked for, then the others", to.node(wanted));
+      to.line("asks", "%s, as requested, then the others", to.node(wanted));
       return;
     }
     List<String> first =
@@ -129,6 +129,6 @@ record StrongExplanation(Explanation to, Sketch request, Keyspace keyspace, Sess
         "asks",
         "%s of each shard, a page at a time, and merges by key",
         level == Level.LEVEL_STRONG ? "the leader" : "a replica");
-    to.line("level", "%s for each page by itself", Explanation.name(level));
+    to.line("level", "%s for each page separately", Explanation.name(level));
   }
 }

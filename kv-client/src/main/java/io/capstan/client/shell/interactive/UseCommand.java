@@ -12,10 +12,10 @@ import picocli.CommandLine.Parameters;
 /** The shell's {@code use} command, which sets the default keyspace. */
 @Command(
     name = "use",
-    description = "Chooses the keyspace of the commands that name none.",
+    description = "Sets the default keyspace.",
     footer = {"%nExamples:", "  use orders"})
 final class UseCommand implements Callable<Integer> {
-  @Parameters(paramLabel = "KEYSPACE", description = "One that exists; see: keyspace list.")
+  @Parameters(paramLabel = "KEYSPACE", description = "An existing keyspace; see: keyspace list.")
   private String keyspace = "";
 
   private final ShellConnection connection;

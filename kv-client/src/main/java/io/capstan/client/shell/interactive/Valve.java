@@ -38,7 +38,7 @@ final class Valve extends OutputStream {
     requireOpen();
     // PrintStream swallows errors, but commands that print indefinitely must see them to stop.
     if (to.checkError()) {
-      throw new IOException("what was printed could not be written");
+      throw new IOException("cannot write the output");
     }
   }
 

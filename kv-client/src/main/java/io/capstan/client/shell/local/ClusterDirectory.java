@@ -187,7 +187,7 @@ public record ClusterDirectory(Path root) {
       if (lock == null) {
         channel.close();
         throw CommandFailed.unavailable(
-            "another kv up or kv down is at work in " + root, "wait for it, then try again");
+            "another kv up or kv down is running in " + root, "wait for it, then try again");
       }
       return lock;
     } catch (IOException e) {

@@ -34,7 +34,8 @@ record ClusterRequest(
     for (String key : settings.keySet()) {
       if (OF_EACH_NODE.contains(key)) {
         throw CommandFailed.usage(
-            "--set " + key + ": each node has its own, which kv up gives it", "see: kv up --help");
+            "--set " + key + ": this setting differs per node and is assigned by kv up",
+            "see: kv up --help");
       }
     }
     return directory.read().map(this::amend).orElseGet(this::create);
@@ -68,7 +69,7 @@ record ClusterRequest(
     if (nodes != null && nodes < existing.nodes().size()) {
       throw CommandFailed.usage(
           "--nodes %d: this cluster has %d".formatted(nodes, existing.nodes().size()),
-          "have a node give away what it holds with: kv admin node drain");
+          "to move the data off a node, use: kv admin node drain");
     }
     requireSame("--host", host, existing.nodes().get(0).host());
     requireSame("--base-port", basePort, existing.nodes().get(0).clientPort());
@@ -86,7 +87,8 @@ record ClusterRequest(
   private static String requireOwn(String host) {
     if (!host.matches("[0-9A-Fa-f:.%]+|[A-Za-z0-9.-]+")) {
       throw CommandFailed.usage(
-          "--host '" + host + "' is no address", "give one of this machine, such as ::1");
+          "--host '" + host + "' is not a valid address",
+          "give an address of this machine, such as ::1");
     }
     return host;
   }
@@ -108,8 +110,8 @@ record ClusterRequest(
               + asked
               + " differs from the "
               + existing
-              + " that this cluster was made with",
-          "leave the option out, or make another cluster with --dir OTHER");
+              + " that this cluster was created with",
+          "leave the option out, or create another cluster with --dir OTHER");
     }
   }
 }

@@ -86,7 +86,7 @@ final class ClusterStart {
           e.node + " refuses its configuration, see above",
           before.settings().equals(cluster.settings())
               ? "correct it in the environment (CAPSTAN_…), or with: kv up --set KEY=VALUE"
-              : "the settings of this command are taken back; docs/configuration.md has them all");
+              : "this command's settings were reverted; docs/configuration.md lists all settings");
     }
     return missing;
   }
@@ -116,7 +116,7 @@ final class ClusterStart {
       outsiders.forEach(
           node ->
               terminal.say(
-                  "%s is no member of the cluster; to start it as a spare: kv up %s"
+                  "%s is not a member of the cluster; to start it as a spare: kv up %s"
                       .formatted(node.id(), node.id())));
       return cluster.nodes().stream().filter(node -> !outsiders.contains(node)).toList();
     }
@@ -217,7 +217,7 @@ final class ClusterStart {
       throw new WrongSettings(node.id());
     }
     throw CommandFailed.unavailable(
-        node.id() + " ended during its start with code " + process.exitValue(),
+        node.id() + " exited during startup with code " + process.exitValue(),
         "its log is above; the other nodes keep running (kv down stops them)" + settingsHint());
   }
 
@@ -234,7 +234,7 @@ final class ClusterStart {
                     + directory.file()
                     + ": "
                     + String.join(", ", cluster.settings().keySet())
-                    + " (to take one back: kv up --set KEY=)")
+                    + " (to unset one: kv up --set KEY=)")
         .orElse("");
   }
 
@@ -256,7 +256,7 @@ final class ClusterStart {
     terminal.say(
         "kv: interrupted; "
             + (running.isEmpty() ? "no node runs" : String.join(", ", running) + " keep running")
-            + ". See kv status; kv up goes on, kv down stops them.");
+            + ". See kv status; kv up resumes, kv down stops them.");
   }
 
   private static void withdraw(Thread notice) {

@@ -87,14 +87,14 @@ public final class DoctorCommand implements Callable<Integer> {
       NodeProcess.find(directory, node).ifPresent(process -> running.put(node, process));
     }
     if (running.isEmpty()) {
-      return List.of(Finding.warn("cluster", "no node of it runs", "start it with kv up"));
+      return List.of(Finding.warn("cluster", "no node is running", "start it with kv up"));
     }
     List<Finding> found = new ArrayList<>();
     found.add(readiness(directory, cluster));
     if (found.get(0).grade() == Grade.FAIL) {
       cluster.nodes().stream()
           .filter(node -> !running.containsKey(node))
-          .forEach(node -> found.add(Finding.fail(node.id(), "does not run", "kv up starts it")));
+          .forEach(node -> found.add(Finding.fail(node.id(), "is not running", "kv up starts it")));
       running.forEach(
           (node, process) ->
               NodeProcess.hangs(process)
@@ -121,7 +121,7 @@ public final class DoctorCommand implements Callable<Integer> {
               .toList();
       if (missing.isEmpty() && !full.isEmpty()) {
         return Finding.fail(
-            "cluster", "writes are refused: no room on the disk of " + full, "free some space");
+            "cluster", "writes are refused: the disk is full on " + full, "free some space");
       }
       return missing.isEmpty()
           ? Finding.ok("cluster", "all " + cluster.nodes().size() + " nodes are ready")

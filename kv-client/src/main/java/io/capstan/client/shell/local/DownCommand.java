@@ -33,7 +33,7 @@ public final class DownCommand implements Callable<Integer> {
   private static final Duration PATIENCE = Duration.ofSeconds(20);
   private static final Duration KILL_PATIENCE = Duration.ofSeconds(5);
 
-  @Parameters(paramLabel = "NODE", arity = "0..*", description = "The nodes to stop: all.")
+  @Parameters(paramLabel = "NODE", arity = "0..*", description = "The nodes to stop; default: all.")
   private List<String> nodes = List.of();
 
   @Mixin private DirectoryFlag flag = new DirectoryFlag();
@@ -147,7 +147,7 @@ public final class DownCommand implements Callable<Integer> {
                 node.id()
                     + " (process "
                     + process.pid()
-                    + ") did not end within "
+                    + ") did not exit within "
                     + PATIENCE.toSeconds()
                     + " s and is killed");
             process.destroyForcibly();
@@ -155,8 +155,8 @@ public final class DownCommand implements Callable<Integer> {
         });
     if (!awaitEnd(directory, running.keySet(), KILL_PATIENCE)) {
       throw CommandFailed.unavailable(
-          ids(stillRunning(directory, running.keySet())) + " do not end even when killed",
-          "a disk that hangs can be the reason; see kv status");
+          ids(stillRunning(directory, running.keySet())) + " did not exit even when killed",
+          "a hung disk may be the cause; see kv status");
     }
   }
 

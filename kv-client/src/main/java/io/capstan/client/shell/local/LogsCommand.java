@@ -24,10 +24,10 @@ import picocli.CommandLine.Parameters;
       "%nExamples:",
       "  kv logs            the last 50 lines of every node",
       "  kv logs n2 -n 200  more of one node",
-      "  kv logs n2 -f      goes on showing what n2 logs, until Ctrl-C"
+      "  kv logs n2 -f      follows the log of n2 until Ctrl-C"
     })
 public final class LogsCommand implements Callable<Integer> {
-  @Parameters(paramLabel = "NODE", arity = "0..1", description = "Which node: all.")
+  @Parameters(paramLabel = "NODE", arity = "0..1", description = "The node; default: all.")
   private @Nullable String node;
 
   @Option(
@@ -39,7 +39,7 @@ public final class LogsCommand implements Callable<Integer> {
 
   @Option(
       names = {"-f", "--follow"},
-      description = "Goes on until Ctrl-C.")
+      description = "Follows the logs until Ctrl-C.")
   private boolean follow;
 
   @Mixin private DirectoryFlag flag = new DirectoryFlag();
@@ -53,7 +53,7 @@ public final class LogsCommand implements Callable<Integer> {
   @Override
   public Integer call() throws IOException {
     if (lines < 0) {
-      throw CommandFailed.usage("-n " + lines + " is below 0", "try: kv logs -n 50");
+      throw CommandFailed.usage("-n " + lines + " is negative", "try: kv logs -n 50");
     }
     ClusterDirectory directory = flag.choose(terminal);
     LocalCluster cluster = directory.require();

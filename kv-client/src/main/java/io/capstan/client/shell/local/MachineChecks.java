@@ -82,7 +82,8 @@ final class MachineChecks {
       return Finding.ok("open files", soft);
     }
     if (!soft.matches("\\d{1,18}")) {
-      return Finding.warn("open files", "limit " + soft, "see that ulimit -n is 4096 or more");
+      return Finding.warn(
+          "open files", "limit " + soft, "make sure that ulimit -n is 4096 or more");
     }
     long limit = Long.parseLong(soft);
     String advice = "raise it before kv up: ulimit -n " + OPEN_FILES_GOOD;

@@ -27,7 +27,7 @@ final class Ports {
     for (LocalNode node : nodes) {
       if (!isFree(node, ANY_PORT)) {
         throw CommandFailed.usage(
-            node.host() + " is no address of this machine",
+            node.host() + " is not an address of this machine",
             "give another one: kv up --host ADDRESS --dir OTHER");
       }
       for (LocalNode.Port port : node.ports()) {

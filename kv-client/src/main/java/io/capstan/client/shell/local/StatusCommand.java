@@ -26,7 +26,7 @@ import picocli.CommandLine.Option;
 /** The {@code kv status} command, which shows the state of each node of a local cluster. */
 @Command(
     name = "status",
-    description = "Shows how each node of the cluster on this machine is.",
+    description = "Shows the status of each node of the cluster on this machine.",
     footer = {
       "%nExamples:",
       "  kv status",

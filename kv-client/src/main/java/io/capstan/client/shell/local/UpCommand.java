@@ -27,27 +27,31 @@ import picocli.CommandLine.Parameters;
  */
 @Command(
     name = "up",
-    description = "Starts a cluster on this machine, or what is missing of it.",
+    description = "Starts a cluster on this machine, or its nodes that are not running.",
     footer = {
       "%nExamples:",
       "  kv up                                three nodes in .kv, on ports from 7400",
       "  kv up --nodes 1 --dir /tmp/one       one node elsewhere",
       "  kv up --secure                       with TLS and users",
       "  kv up --etcd-port 2379               with the etcd API",
-      "  kv up --nodes 4                      a fourth one joins those that there are",
+      "  kv up --nodes 4                      adds a fourth node to the cluster",
       "  kv up n2                             one node",
       "  kv up --base-port 8400 --dir other   a second cluster beside the first",
       "%nA second kv up starts the nodes that do not run. kv down stops them; the data stays."
     })
 public final class UpCommand implements Callable<Integer> {
-  @Parameters(paramLabel = "NODE", arity = "0..*", description = "The nodes to start: all.")
+  @Parameters(
+      paramLabel = "NODE",
+      arity = "0..*",
+      description = "The nodes to start; default: all.")
   private List<String> chosen = List.of();
 
   @Option(
       names = "--nodes",
       paramLabel = "N",
       description =
-          "Number of nodes: 3. More than there are: the new ones join, and hold nothing until kv admin node add.")
+          "Number of nodes: 3. Nodes added to an existing cluster join it, and hold nothing until"
+              + " kv admin node add.")
   private @Nullable Integer nodes;
 
   @Mixin private DirectoryFlag flag = new DirectoryFlag();
@@ -63,7 +67,9 @@ public final class UpCommand implements Callable<Integer> {
   @Option(
       names = "--base-port",
       paramLabel = "PORT",
-      description = "Client port of n1 in a new cluster: 7400. Raft is 100, admin 200 above.")
+      description =
+          "Client port of n1 in a new cluster: 7400. The Raft port is PORT+100, the admin port"
+              + " PORT+200.")
   private @Nullable Integer basePort;
 
   @Option(
@@ -75,15 +81,16 @@ public final class UpCommand implements Callable<Integer> {
   @Option(
       names = "--secure",
       description =
-          "With TLS and users, from now on: the certificates are in DIR/certs, and kv uses the"
-              + " administrator's.")
+          "Enables TLS and users, also for later runs: the certificates are in DIR/certs, and kv"
+              + " uses the administrator's.")
   private boolean secure;
 
   @Option(
       names = "--etcd-port",
       paramLabel = "PORT",
       description =
-          "Serves the etcd API, from now on: n1 at PORT, n2 one above, and so on. 0 ends it.")
+          "Serves the etcd API, also in later runs: n1 on PORT, n2 on PORT+1, and so on. 0 disables"
+              + " it.")
   private @Nullable Integer etcdPort;
 
   @Option(names = "--heap", paramLabel = "SIZE", description = "Heap of each node: 768m.")
@@ -92,8 +99,7 @@ public final class UpCommand implements Callable<Integer> {
   @Option(
       names = "--set",
       paramLabel = "KEY=VALUE",
-      description =
-          "Adds a setting to the nodes that this command starts, and later ones; KEY= takes it back.")
+      description = "Adds a setting for nodes started now and later; KEY= removes it.")
   private Map<String, String> settings = new LinkedHashMap<>();
 
   @Option(
@@ -101,7 +107,8 @@ public final class UpCommand implements Callable<Integer> {
       paramLabel = "TIME",
       converter = Durations.class,
       description =
-          "How long to wait until the cluster serves: 60s, and longer while its nodes make progress.")
+          "How long to wait until the cluster serves: 60s, and longer while its nodes make"
+              + " progress.")
   private @Nullable Duration timeout;
 
   private static final String CLUSTER_ID = "cluster-id";
@@ -154,7 +161,7 @@ public final class UpCommand implements Callable<Integer> {
             .isPresent();
     if (plainNodesRun) {
       throw CommandFailed.usage(
-          "this cluster runs without TLS, and its nodes cannot change one by one",
+          "this cluster is running without TLS, which cannot be enabled one node at a time",
           "stop it first: kv down");
     }
     DevCertificates certificates = directory.certificates();
@@ -187,7 +194,7 @@ public final class UpCommand implements Callable<Integer> {
                       + " already.");
     }
     if (!settings.isEmpty() && started.size() < cluster.nodes().size()) {
-      terminal.say("nodes that ran already take the new settings when they start again");
+      terminal.say("running nodes will pick up the new settings when they restart");
     }
     var table = new Table("NODE", "ADDRESS", "PID");
     for (LocalNode node : cluster.nodes()) {

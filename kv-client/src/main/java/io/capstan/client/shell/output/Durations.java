@@ -43,7 +43,7 @@ public final class Durations implements ITypeConverter<Duration> {
     Duration duration = duration(Long.parseLong(matcher.group(1)), matcher.group(2));
     if (duration.compareTo(max) > 0) {
       throw new TypeConversionException(
-          "'" + text + "' is longer than the longest, " + max.toHours() + "h");
+          "'" + text + "' exceeds the maximum of " + max.toHours() + "h");
     }
     return duration;
   }

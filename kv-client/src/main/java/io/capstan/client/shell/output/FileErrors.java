@@ -20,7 +20,7 @@ public final class FileErrors {
       return of.getFile() + " does not exist";
     }
     return of instanceof FileAlreadyExistsException
-        ? of.getFile() + " is no directory"
+        ? of.getFile() + " is not a directory"
         : String.valueOf(of.getMessage());
   }
 }

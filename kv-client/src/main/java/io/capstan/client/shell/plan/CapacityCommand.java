@@ -24,13 +24,13 @@ import picocli.CommandLine.Option;
 @Command(
     name = "capacity",
     description = {
-      "Computes how many nodes a load needs, how many requests are under way, and how often",
-      "rows cannot be reached.",
+      "Estimates the number of nodes for a load, the number of requests in flight, and the",
+      "availability of rows.",
       "",
-      "It scales what some nodes were measured to do, with the latency that they had. So measure",
-      "with a latency within the target: more requests in flight give a higher rate, and a higher",
-      "latency. On one machine the nodes and the client share its processors; nodes with a machine",
-      "each do more."
+      "The estimate scales a measured throughput at its measured latency, so measure at a latency",
+      "within the target: more requests in flight raise both throughput and latency. On a single",
+      "machine the nodes and the client share the CPUs; nodes on dedicated machines reach a higher",
+      "throughput."
     },
     footer = {
       "%nExamples:",
@@ -48,7 +48,7 @@ final class CapacityCommand implements Callable<Integer> {
       names = "--rate",
       required = true,
       paramLabel = "N",
-      description = "Requests a second at the peak.")
+      description = "Peak requests per second.")
   private int rate;
 
   @ArgGroup(multiplicity = "1")
@@ -67,7 +67,7 @@ final class CapacityCommand implements Callable<Integer> {
       names = "--use",
       paramLabel = "PERCENT",
       defaultValue = "60",
-      description = "How much of what a node can do is planned with: ${DEFAULT-VALUE}.")
+      description = "Target utilization of each node: ${DEFAULT-VALUE}.")
   private int use;
 
   @Option(
@@ -81,14 +81,15 @@ final class CapacityCommand implements Callable<Integer> {
       names = "--node-availability",
       paramLabel = "PERCENT",
       defaultValue = "99.9",
-      description = "How much of the time a node works: ${DEFAULT-VALUE}.")
+      description = "Availability of each node: ${DEFAULT-VALUE}.")
   private double nodeAvailability;
 
   @Option(
       names = "--in-series",
       paramLabel = "PERCENT",
       split = ",",
-      description = "The same of everything else that each request needs, such as the network.")
+      description =
+          "Availability of other components that each request needs, such as the network.")
   private List<Double> inSeries = new ArrayList<>();
 
   @Option(names = "--json", description = "Prints one JSON object.")
@@ -104,13 +105,13 @@ final class CapacityCommand implements Callable<Integer> {
     @Option(
         names = "--measured",
         paramLabel = "FILE",
-        description = "What kv bench --json has printed.")
+        description = "The output of kv bench --json.")
     private @Nullable Path file;
 
     @Option(
         names = "--node-rate",
         paramLabel = "N",
-        description = "Requests a second that one node can do, in place of a measurement.")
+        description = "Requests per second that one node can serve, instead of a measurement.")
     private int nodeRate;
   }
 
@@ -119,21 +120,21 @@ final class CapacityCommand implements Callable<Integer> {
         names = "--p50",
         paramLabel = "TIME",
         converter = Durations.class,
-        description = "Half of the requests are to take no longer.")
+        description = "Target median latency.")
     private @Nullable Duration p50;
 
     @Option(
         names = "--p95",
         paramLabel = "TIME",
         converter = Durations.class,
-        description = "95 %% of the requests are to take no longer.")
+        description = "Target latency for 95 %% of requests.")
     private @Nullable Duration p95;
 
     @Option(
         names = "--p99",
         paramLabel = "TIME",
         converter = Durations.class,
-        description = "99 %% of the requests are to take no longer.")
+        description = "Target latency for 99 %% of requests.")
     private @Nullable Duration p99;
 
     void require(Map<String, Double> millis) {
@@ -155,7 +156,8 @@ final class CapacityCommand implements Callable<Integer> {
         throw CommandFailed.usage(
             String.format(
                 Locale.ROOT,
-                "the measured %s of %.1f ms is above %d ms, whatever the number of nodes",
+                "the measured %s of %.1f ms exceeds the target of %d ms; adding nodes does not"
+                    + " reduce it",
                 name,
                 measured,
                 most.toMillis()),
@@ -199,8 +201,7 @@ final class CapacityCommand implements Callable<Integer> {
     CommandFailed.requireRange("--node-rate", source.nodeRate, 1, RATE_MAX, HELP);
     if (target != null) {
       throw CommandFailed.usage(
-          "a target for the latency needs a measurement",
-          "give --measured in place of --node-rate");
+          "a latency target requires a measurement", "use --measured instead of --node-rate");
     }
     return new Measurement((double) source.nodeRate * measuredNodes, Map.of());
   }
@@ -213,7 +214,8 @@ final class CapacityCommand implements Callable<Integer> {
 
   private static double down(String option, double percent) {
     if (!(percent > 0 && percent <= 100)) {
-      throw CommandFailed.usage(option + " " + percent + " is not above 0 and at most 100", HELP);
+      throw CommandFailed.usage(
+          option + " " + percent + " must be greater than 0 and at most 100", HELP);
     }
     return (100 - percent) / 100;
   }
@@ -224,13 +226,14 @@ final class CapacityCommand implements Callable<Integer> {
         capacity.forLoad(),
         String.format(
             Locale.ROOT,
-            "%,d requests/s, %d %% of the %,.0f that each can do",
+            "%,d requests/s at %d %% of each node's capacity of %,.0f",
             rate,
             use,
             measured.rate() / measuredNodes));
-    nodes.row(capacity.forLoss(), "the same with one node down, and all that the others can do");
+    nodes.row(
+        capacity.forLoss(), "the same load with one node down and the others at full capacity");
     nodes.row(capacity.replicas(), "a node for each replica");
-    nodes.row(capacity.nodes(), "in all");
+    nodes.row(capacity.nodes(), "required");
     nodes.print(terminal.out());
     Double mean = measured.millis().get("mean");
     if (mean != null) {
@@ -238,7 +241,7 @@ final class CapacityCommand implements Callable<Integer> {
           .out()
           .printf(
               Locale.ROOT,
-              "%n%,.0f requests are under way on average: %,d a second, %.1f ms each.%n",
+              "%n%,.0f requests are in flight on average: %,d per second, %.1f ms each.%n",
               Capacity.inFlight(rate, mean),
               rate,
               mean);

@@ -20,7 +20,7 @@ import java.util.Map;
 record Measurement(double rate, Map<String, Double> millis) {
   private static final String RATE = "operations_per_second";
   private static final String LATENCY = "latency_millis";
-  private static final String HINT = "make the file with: kv bench --json >bench.json";
+  private static final String HINT = "create the file with: kv bench --json >bench.json";
 
   /** Reads a file containing the output of {@code kv bench --json}. */
   static Measurement read(Path file) {

@@ -11,7 +11,7 @@ import picocli.CommandLine.Spec;
 /** The {@code kv plan} command group: offline calculations that do not contact a cluster. */
 @Command(
     name = "plan",
-    description = "Plans clusters on paper: how data spread, and how many nodes a load needs.",
+    description = "Plans a cluster offline: data distribution, and the number of nodes for a load.",
     synopsisSubcommandLabel = "COMMAND",
     footer = {
       "%nExamples:",

@@ -18,9 +18,9 @@ import picocli.CommandLine.Option;
 @Command(
     name = "ring",
     description = {
-      "Computes how evenly data spread over the nodes, and how much moves when nodes join or go.",
+      "Computes how evenly data is distributed, and how much moves when nodes join or leave.",
       "",
-      "It places slices as a cluster does, for nodes of equal weight, and asks no cluster."
+      "Uses the cluster's placement algorithm with nodes of equal weight. Contacts no cluster."
     },
     footer = {
       "%nExamples:",
@@ -37,28 +37,28 @@ final class RingCommand implements Callable<Integer> {
       names = "--nodes",
       paramLabel = "N",
       defaultValue = "3",
-      description = "Nodes at first: ${DEFAULT-VALUE}.")
+      description = "Initial number of nodes: ${DEFAULT-VALUE}.")
   private int nodes;
 
   @Option(
       names = "--add",
       paramLabel = "N",
       defaultValue = "0",
-      description = "How many join: ${DEFAULT-VALUE}.")
+      description = "Nodes to add: ${DEFAULT-VALUE}.")
   private int add;
 
   @Option(
       names = "--remove",
       paramLabel = "N",
       defaultValue = "0",
-      description = "How many go: ${DEFAULT-VALUE}.")
+      description = "Nodes to remove: ${DEFAULT-VALUE}.")
   private int remove;
 
   @Option(
       names = "--slices",
       paramLabel = "N",
       defaultValue = "256",
-      description = "Equal parts of all keys: ${DEFAULT-VALUE}, as every cluster has.")
+      description = "Number of slices (token ranges): ${DEFAULT-VALUE}, as in every cluster.")
   private int slices;
 
   @Option(
@@ -72,7 +72,7 @@ final class RingCommand implements Callable<Integer> {
       names = "--zones",
       paramLabel = "N",
       defaultValue = "1",
-      description = "Zones that the nodes are in by turns: ${DEFAULT-VALUE}.")
+      description = "Number of zones, assigned to nodes round-robin: ${DEFAULT-VALUE}.")
   private int zones;
 
   @Option(names = "--json", description = "Prints one JSON object.")

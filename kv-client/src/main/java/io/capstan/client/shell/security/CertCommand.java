@@ -16,7 +16,7 @@ import picocli.CommandLine.Spec;
 /** The {@code kv cert} command group, which creates development certificates. */
 @Command(
     name = "cert",
-    description = "Makes certificates for development.",
+    description = "Creates certificates for development.",
     synopsisSubcommandLabel = "COMMAND",
     footer = {"%nExamples:", "  kv cert dev certs", "  kv cert dev certs --user alice"})
 public final class CertCommand implements Callable<Integer> {
@@ -38,31 +38,32 @@ public final class CertCommand implements Callable<Integer> {
   @Command(
       name = "dev",
       description = {
-        "Makes an authority, a certificate for nodes, and one for the administrator.",
-        "A second run keeps the authority, and makes new certificates with it."
+        "Creates a certificate authority (CA), a node certificate and an administrator"
+            + " certificate.",
+        "Later runs reuse the CA and issue new certificates."
       },
       footer = {
         "%nExamples:",
         "  kv cert dev certs --host db1.example,db2.example   for nodes on other machines",
         "  kv cert dev certs --user alice                     one more user",
-        "%nWhoever can read DIR/ca.p12 can make certificates: keep it where no node is."
+        "%nAnyone who can read DIR/ca.p12 can issue certificates: do not store it on a node."
       })
   private static final class Dev implements Callable<Integer> {
-    @Parameters(arity = "0..1", paramLabel = "DIR", description = "Where they go: certs.")
+    @Parameters(arity = "0..1", paramLabel = "DIR", description = "Output directory: certs.")
     private Path directory = Path.of("certs");
 
     @Option(
         names = "--host",
         split = ",",
         paramLabel = "HOST",
-        description = "Names and addresses of nodes, besides those of this machine itself.")
+        description = "Host names and addresses of nodes, in addition to localhost.")
     private List<String> hosts = new ArrayList<>();
 
     @Option(
         names = "--user",
         split = ",",
         paramLabel = "NAME",
-        description = "Makes certificates for these users alone, once the authority is there.")
+        description = "Issues certificates for these users, and for no others if the CA exists.")
     private List<String> users = new ArrayList<>();
 
     private final Terminal terminal;

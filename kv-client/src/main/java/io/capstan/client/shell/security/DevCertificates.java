@@ -82,7 +82,7 @@ public record DevCertificates(Path directory) {
         Files.setPosixFilePermissions(directory, PosixFilePermissions.fromString("rwx------"));
       }
     } catch (IOException e) {
-      throw new UncheckedIOException("cannot make " + directory, e);
+      throw new UncheckedIOException("cannot create " + directory, e);
     }
     keytool(
         AUTHORITY,
@@ -109,7 +109,7 @@ public record DevCertificates(Path directory) {
   public void makeUser(String name) {
     if (!NAME.matcher(name).matches() || name.equals(AUTHORITY) || name.equals(Certificates.NODE)) {
       throw CommandFailed.usage(
-          "'" + name + "' cannot be a user's name",
+          "'" + name + "' is not a valid user name",
           "use letters, digits, '.', '_', '@' and '-', and neither 'ca' nor 'node'");
     }
     make(name, "-ext", "eku=clientAuth");
@@ -134,7 +134,7 @@ public record DevCertificates(Path directory) {
         }
       }
     } catch (IOException | GeneralSecurityException e) {
-      throw new IllegalStateException("the authority's keys cannot be read", e);
+      throw new IllegalStateException("cannot read the CA key store", e);
     }
   }
 
@@ -185,11 +185,11 @@ public record DevCertificates(Path directory) {
       }
       if (process.waitFor() != 0) {
         throw CommandFailed.unavailable(
-            "keytool made no certificate: " + said.strip(), "see above");
+            "keytool failed to create the certificate: " + said.strip(), "see above");
       }
     } catch (IOException e) {
       throw CommandFailed.unavailable(
-          "this Java has no keytool: " + e.getMessage(), "use a complete Java runtime");
+          "cannot run keytool: " + e.getMessage(), "use a complete Java runtime");
     } catch (InterruptedException e) {
       Thread.currentThread().interrupt();
       throw CommandFailed.unavailable("interrupted", "run it again");
@@ -212,7 +212,7 @@ public record DevCertificates(Path directory) {
         Files.writeString(key(name), pem("PRIVATE KEY", key.getEncoded()));
       }
     } catch (IOException | GeneralSecurityException e) {
-      throw new IllegalStateException("what keytool made cannot be read", e);
+      throw new IllegalStateException("cannot export the certificate from the key store", e);
     }
   }
 

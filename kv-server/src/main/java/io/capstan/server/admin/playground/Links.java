@@ -61,7 +61,7 @@ record Links(
         action == Action.HEAL ? node.isEmpty() : known, "\"node\" cannot be \"" + node + "\"");
     TextFields.require(
         action != Action.PAUSE || !node.equals(self),
-        "a paused node cannot let itself go on; pause it from the console of another one");
+        "a paused node cannot resume itself; pause it from another node's console");
     String path = action.name().toLowerCase(Locale.ROOT) + (node.isEmpty() ? "" : "/" + node);
     access.check(caller, Need.admin("links: " + path.replace('/', ' ')));
     return neighbours.change(address, "/" + path);
@@ -72,6 +72,7 @@ record Links(
         () ->
             CapstanException.of(
                 Failure.PERMISSION_DENIED,
-                "the links of this cluster cannot be cut; kv demo --console starts one for it"));
+                "the links of this cluster cannot be cut; start a demo cluster with kv demo"
+                    + " --console"));
   }
 }

@@ -74,13 +74,13 @@ final class Neighbours {
 
   /** Fetches the state of the links from the fault controller. */
   CompletionStage<Reply> links(HostPort address) {
-    return send("what cuts the links", request("http", address, "/").GET());
+    return send("the link controller", request("http", address, "/").GET());
   }
 
   /** Sends a command to the fault controller. */
   CompletionStage<Reply> change(HostPort address, String path) {
     return send(
-        "what cuts the links", request("http", address, path).POST(BodyPublishers.noBody()));
+        "the link controller", request("http", address, path).POST(BodyPublishers.noBody()));
   }
 
   /**

@@ -53,7 +53,7 @@ record OwnPages(Set<String> names) {
     }
     String origin = request.origin().toLowerCase(Locale.ROOT);
     if (!origin.isEmpty() && !SCHEME.matcher(origin).replaceFirst("").equals(host)) {
-      refuse(request, "a page of %s may do nothing here".formatted(request.origin()));
+      refuse(request, "cross-origin requests from %s are not allowed".formatted(request.origin()));
     }
   }
 

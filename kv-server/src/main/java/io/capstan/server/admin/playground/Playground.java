@@ -114,7 +114,7 @@ public final class Playground {
     if (!config.playground()) {
       throw CapstanException.of(
           Failure.PERMISSION_DENIED,
-          "the playground of this node is off; playground=true allows it");
+          "the playground is disabled on this node; enable it with playground=true");
     }
     posted.checkForm();
     ownPages.check(posted);
@@ -125,7 +125,7 @@ public final class Playground {
     if (address == null) {
       throw CapstanException.of(
           Failure.INVALID_ARGUMENT,
-          "this node does not know the console of \"%s\"; it knows those of %s"
+          "the console address of \"%s\" is unknown; known nodes are %s"
               .formatted(node, config.nodes().keySet()));
     }
     return neighbours.ask(node, address, posted);

@@ -36,12 +36,12 @@ public record Posted(
     if (!type.equalsIgnoreCase(JSON)) {
       throw CapstanException.of(
           Failure.INVALID_ARGUMENT,
-          "the content type is \"%s\"; only %s is taken".formatted(type, JSON));
+          "the content type is \"%s\"; only %s is accepted".formatted(type, JSON));
     }
     if (body.size() > BODY_MAX) {
       throw CapstanException.of(
           Failure.LIMIT_EXCEEDED,
-          "the request has more than %d bytes; kv put takes longer values".formatted(BODY_MAX));
+          "the request has more than %d bytes; use kv put for larger values".formatted(BODY_MAX));
     }
   }
 }

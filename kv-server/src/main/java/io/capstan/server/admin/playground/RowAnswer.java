@@ -42,7 +42,7 @@ record RowAnswer(
       case DELETE ->
           written(json, outcome.getDelete().getVersion(), outcome.getDelete().getSuperseded());
       case ERROR -> Reply.error(json, outcome.getError());
-      default -> throw new AssertionError("nobody asks for " + outcome.getKindCase());
+      default -> throw new AssertionError("unexpected outcome kind " + outcome.getKindCase());
     }
     if (response.header().hasReceipt()) {
       receipt(json, response.header().getReceipt());

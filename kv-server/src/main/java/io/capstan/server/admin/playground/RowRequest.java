@@ -37,7 +37,7 @@ record RowRequest(OperationHeader header, Operation operation, ByteString key, B
    */
   static RowRequest parse(ByteString body) {
     TextFields fields = TextFields.parse(body, FIELDS);
-    TextFields.require(!fields.text("verb").isEmpty(), "\"verb\" is get, put or delete");
+    TextFields.require(!fields.text("verb").isEmpty(), "\"verb\" must be get, put or delete");
     Verb verb = fields.choice("verb", "", Verb.GET);
     ByteString key = ByteString.copyFromUtf8(fields.text("key"));
     ByteString session = session(fields.text("session"));
@@ -51,7 +51,7 @@ record RowRequest(OperationHeader header, Operation operation, ByteString key, B
     if (verb == Verb.GET) {
       header.setLevel(level).setMaxStalenessMillis(level == Level.LEVEL_BOUNDED ? BOUND_MILLIS : 0);
     } else {
-      TextFields.require(level == Level.LEVEL_UNSPECIFIED, "a level is for reads");
+      TextFields.require(level == Level.LEVEL_UNSPECIFIED, "a level applies only to reads");
     }
     return new RowRequest(header.build(), operation(verb, key, fields.text("value")), key, session);
   }
@@ -72,7 +72,7 @@ record RowRequest(OperationHeader header, Operation operation, ByteString key, B
     try {
       return ByteString.copyFrom(Base64.getDecoder().decode(text));
     } catch (IllegalArgumentException e) {
-      TextFields.require(false, "\"session\" is not one that an answer had");
+      TextFields.require(false, "\"session\" is not a valid session token");
       return ByteString.EMPTY;
     }
   }

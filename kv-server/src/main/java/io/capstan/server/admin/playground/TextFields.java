@@ -32,14 +32,16 @@ record TextFields(Map<String, String> fields) {
   static TextFields parse(ByteString body, Set<String> known) {
     Map<String, String> fields = new HashMap<>();
     try (JsonParser json = JSON.createParser(body.newInput())) {
-      require(json.nextToken() == JsonToken.START_OBJECT, "an object is wanted");
+      require(json.nextToken() == JsonToken.START_OBJECT, "expected a JSON object");
       while (json.nextToken() == JsonToken.FIELD_NAME) {
         String name = json.currentName();
-        require(known.contains(name), "\"%s\" is none of the fields %s".formatted(name, known));
-        require(json.nextToken() == JsonToken.VALUE_STRING, "\"" + name + "\" is no text");
-        require(fields.put(name, json.getText()) == null, "\"" + name + "\" is there twice");
+        require(
+            known.contains(name),
+            "unknown field \"%s\"; expected one of %s".formatted(name, known));
+        require(json.nextToken() == JsonToken.VALUE_STRING, "\"" + name + "\" must be a string");
+        require(fields.put(name, json.getText()) == null, "\"" + name + "\" appears twice");
       }
-      require(json.nextToken() == null, "something follows the object");
+      require(json.nextToken() == null, "unexpected content after the object");
     } catch (JsonProcessingException e) {
       throw invalid(e.getOriginalMessage());
     } catch (IOException e) {

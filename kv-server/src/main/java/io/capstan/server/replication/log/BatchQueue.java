@@ -166,8 +166,8 @@ final class BatchQueue {
     return CapstanException.of(
             Failure.OVERLOADED,
             String.format(
-                "%d requests of %d bytes wait for this shard's log; limits queueMax = %d,"
-                    + " queueBytesMax = %d",
+                "the shard's write queue is full with %d requests of %d bytes; limits queueMax ="
+                    + " %d, queueBytesMax = %d",
                 queue.size(), queuedBytes, settings.queueMax(), settings.queueBytesMax()))
         .withRetryAfterMillis(settings.retryAfterMillis());
   }

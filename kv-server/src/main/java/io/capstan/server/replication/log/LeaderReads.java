@@ -240,7 +240,8 @@ public final class LeaderReads {
 
   private CapstanException full() {
     return CapstanException.of(
-            Failure.OVERLOADED, settings.readsMax() + " reads wait for this shard, limit readsMax")
+            Failure.OVERLOADED,
+            settings.readsMax() + " reads are already waiting for this shard (limit readsMax)")
         .withRetryAfterMillis(settings.retryAfterMillis());
   }
 

@@ -83,7 +83,7 @@ public final class SharedTermChecks implements PeerTerms {
           .answer()
           .completeExceptionally(
               failure == null
-                  ? new IllegalStateException("the answer is to another request")
+                  ? new IllegalStateException("the response's nonce does not match the request")
                   : failure);
     }
   }

@@ -76,9 +76,9 @@ public final class StrongShard implements ShardLog, AutoCloseable {
     return CompletableFuture.failedFuture(
         CapstanException.of(
                 Failure.NOT_CAUGHT_UP,
-                "a row may have expired, which only the shard's leader can tell: "
+                "a row may have expired, and only the shard's leader can confirm that: "
                     + (leader.isEmpty()
-                        ? "there is none now; start nodes until a majority runs"
+                        ? "there is no leader; start nodes until a majority is running"
                         : "ask node " + leader))
             .withTryNode(leader));
   }

@@ -118,7 +118,7 @@ public final class WriteBatcher implements AutoCloseable {
     fail(queue.close(), pending -> refused("the shard is closing"));
     closing.completeExceptionally(
         CapstanException.of(
-            Failure.OUTCOME_UNKNOWN, "the node closed while the entry was on its way"));
+            Failure.OUTCOME_UNKNOWN, "the node shut down while the log entry was in flight"));
     try {
       thread.join(CLOSE_PATIENCE_MILLIS);
     } catch (InterruptedException e) {
@@ -206,7 +206,7 @@ public final class WriteBatcher implements AutoCloseable {
         queue.removeExpired(now),
         pending ->
             hasTwin(pending)
-                ? unknown("the deadline passed, but the request has arrived twice")
+                ? unknown("the deadline passed, but a duplicate of the request is still pending")
                 : refused("the deadline passed while the request waited for the shard's log"));
     List<Pending> late =
         inFlight.stream().filter(pending -> pending.deadlineNanos() - now <= 0).toList();

@@ -179,7 +179,7 @@ public final class ClosedStamps {
   public synchronized void close(int keyspaceIncarnation, long round, long throughMillis)
       throws IOException {
     if (throughMillis <= abandoned.getOrDefault(keyspaceIncarnation, 0L)) {
-      throw CapstanException.of(Failure.EPOCH_STALE, "the round was given up already");
+      throw CapstanException.of(Failure.EPOCH_STALE, "the purge round was already abandoned");
     }
     Closing closing = new Closing(throughMillis, ticker.nanos());
     keep(keyspaceIncarnation, with(marks(keyspaceIncarnation), round, closing));

@@ -81,8 +81,8 @@ public final class Completeness {
     files.writeAtomically(file, noted.toBytes());
     loss = noted;
     LOG.error(
-        "This node has lost rows of EVENTUAL keyspaces that it had answered for: {}. It counts in"
-            + " no quorum until it has merged them from the other replicas",
+        "This node has lost acknowledged rows of EVENTUAL keyspaces: {}. It does not count toward"
+            + " quorums until it has rebuilt them from the other replicas",
         found);
   }
 

@@ -241,7 +241,7 @@ public final class ConflictJournal {
         kept.put(keyspace, read(view, keyspace));
       }
     } catch (StoreException e) {
-      LOG.warn("A part of the journal of conflicts cannot be read, and stays on the disk", e);
+      LOG.warn("Part of the conflict journal is unreadable and remains on disk", e);
     }
   }
 

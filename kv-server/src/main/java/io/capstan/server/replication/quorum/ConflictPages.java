@@ -48,7 +48,8 @@ public final class ConflictPages {
       return read(keyspaceIncarnation, request);
     } catch (CorruptRowException e) {
       throw CapstanException.of(
-          Failure.CORRUPT_ROW, e.getMessage() + "; another node may have the conflict whole");
+          Failure.CORRUPT_ROW,
+          e.getMessage() + "; another node may have an intact copy of the conflict");
     } catch (StoreException e) {
       throw CapstanException.of(
           Failure.REPLICA_FAILED, "the journal of this node cannot be read: " + e.getMessage());

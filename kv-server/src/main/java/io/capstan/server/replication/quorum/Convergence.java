@@ -151,7 +151,7 @@ public final class Convergence implements AutoCloseable {
       long rows = repaired.get() - before;
       if (rows > 0) {
         LOG.info(
-            "{} rows differed between this node and {}; both have the later ones now", rows, node);
+            "Anti-entropy repaired {} rows that differed between this node and {}", rows, node);
       }
     }
   }
@@ -190,9 +190,9 @@ public final class Convergence implements AutoCloseable {
   private static void warn(Shared slice, String node, Exception failure) {
     if (failure instanceof ReplicaLostException lost && lost.refusal().isPresent()) {
       String refusal = lost.refusal().get().getMessage();
-      LOG.warn("{} cannot be compared with that of {} now: {}", slice, node, refusal);
+      LOG.warn("Cannot compare {} with node {} now: {}", slice, node, refusal);
     } else {
-      LOG.warn("{} could not be compared with that of {}; again later", slice, node, failure);
+      LOG.warn("Failed to compare {} with node {}; will retry", slice, node, failure);
     }
   }
 

@@ -91,6 +91,6 @@ public final class CountedReplica extends ForwardingReplica {
   private static CapstanException refusal() {
     return CapstanException.of(
         Failure.NOT_CAUGHT_UP,
-        "this node has lost rows and counts in no quorum until it has them from the others");
+        "this node has lost rows and does not count toward quorums until it has rebuilt them");
   }
 }

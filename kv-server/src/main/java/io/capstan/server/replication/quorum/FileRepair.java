@@ -115,7 +115,7 @@ public final class FileRepair implements AutoCloseable {
       public CompletionStage<SliceSum> sum(int keyspaceIncarnation, int slice) {
         return underWay
             ? CompletableFuture.failedFuture(
-                CapstanException.of(Failure.UNAVAILABLE, "this node repairs a damaged file"))
+                CapstanException.of(Failure.UNAVAILABLE, "this node is repairing a corrupt file"))
             : super.sum(keyspaceIncarnation, slice);
       }
     };
@@ -140,7 +140,7 @@ public final class FileRepair implements AutoCloseable {
             } catch (InterruptedException e) {
               Thread.currentThread().interrupt(); // the node is shutting down
             } catch (ExecutionException | RuntimeException e) {
-              LOG.error("The damaged file could not be repaired; again within an hour", e);
+              LOG.error("Failed to repair the corrupt file; will retry within an hour", e);
             } finally {
               underWay = false;
               busy.set(false);
@@ -170,7 +170,7 @@ public final class FileRepair implements AutoCloseable {
   }
 
   private void repair(String damage) throws InterruptedException, ExecutionException {
-    LOG.warn("A file is damaged ({}): the node copies the rows that it can read", damage);
+    LOG.warn("A file is corrupt ({}); copying the readable rows to a new store", damage);
     try {
       patience.awaitEnd(writer.salvage(() -> noteLoss(damage)));
       repairs.incrementAndGet();
@@ -192,7 +192,7 @@ public final class FileRepair implements AutoCloseable {
   private void tell(String obstacle) {
     if (!obstacle.equals(told)) {
       told = obstacle;
-      LOG.warn("A file of EVENTUAL rows is damaged, and is not repaired now: {}", obstacle);
+      LOG.warn("A file of EVENTUAL rows is corrupt, but its repair is postponed: {}", obstacle);
     }
   }
 
@@ -202,7 +202,7 @@ public final class FileRepair implements AutoCloseable {
    */
   private Optional<String> obstacle() throws InterruptedException {
     if (spareBytes.getAsLong() < store.fileBytes()) {
-      return Optional.of("the disk has no room for a copy of the rows beside its reserve");
+      return Optional.of("the disk has no room for a copy of the rows in addition to its reserve");
     }
     Optional<List<Held>> slices = held.get();
     if (slices.isEmpty()) {
@@ -214,7 +214,8 @@ public final class FileRepair implements AutoCloseable {
       }
       for (String node : slice.others()) {
         if (!isWholeAt(node, slice.slice())) {
-          return Optional.of(node + " does not answer, lacks rows, or has a damaged file too");
+          return Optional.of(
+              node + " is not responding, has lost rows, or also has a corrupt file");
         }
       }
     }

@@ -33,6 +33,6 @@ public final class HeldReplica extends ForwardingReplica {
         ? super.store(key, row)
         : CompletableFuture.failedFuture(
             CapstanException.of(
-                Failure.EPOCH_STALE, "slice %d has gone to other nodes".formatted(key.slice())));
+                Failure.EPOCH_STALE, "slice %d has moved to other nodes".formatted(key.slice())));
   }
 }

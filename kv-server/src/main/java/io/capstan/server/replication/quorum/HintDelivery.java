@@ -78,7 +78,7 @@ public final class HintDelivery implements AutoCloseable {
       giveUp(node, e);
     } catch (RuntimeException e) {
       if (warned.add(node)) {
-        LOG.warn("The rows kept for {} cannot be read now; they are tried again", node, e);
+        LOG.warn("Cannot read the hints for {}; will retry", node, e);
       }
       busy.remove(node);
     }
@@ -93,8 +93,8 @@ public final class HintDelivery implements AutoCloseable {
                 (done, failure) -> {
                   if (failure == null && warned.add(node)) {
                     LOG.warn(
-                        "The rows kept for {} could not be read and are given up; comparisons of"
-                            + " replicas bring them",
+                        "Discarded the unreadable hints for {}; anti-entropy will deliver those"
+                            + " rows",
                         node,
                         damage);
                   }
@@ -128,7 +128,7 @@ public final class HintDelivery implements AutoCloseable {
 
   private static CompletionStage<Void> later(String node) {
     return CompletableFuture.failedFuture(
-        CapstanException.of(Failure.UNAVAILABLE, node + " did not take a hint"));
+        CapstanException.of(Failure.UNAVAILABLE, node + " did not accept a hint"));
   }
 
   private void next(String node, Replica replica, int rows, Throwable failure) {

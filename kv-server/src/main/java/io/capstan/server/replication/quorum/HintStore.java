@@ -88,7 +88,7 @@ public final class HintStore implements HintKeeper {
             .exceptionally(
                 failure -> {
                   dropped.incrementAndGet();
-                  LOG.debug("a hint for {} could not be kept", node, failure);
+                  LOG.debug("Cannot store a hint for {}", node, failure);
                   return null;
                 });
   }

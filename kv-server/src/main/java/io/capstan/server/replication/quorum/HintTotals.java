@@ -70,7 +70,7 @@ final class HintTotals {
       read(store, all, entry -> value(entry.value()));
       return true;
     } catch (StoreException e) {
-      LOG.warn("How much is kept for other nodes cannot be read, and is counted again", e);
+      LOG.warn("Cannot read the stored hint totals; recounting the hints", e);
       totals.clear();
       return false;
     }
@@ -122,7 +122,7 @@ final class HintTotals {
     try {
       read(store, all, HintTotals::size);
     } catch (StoreException e) {
-      LOG.warn("Some of the rows kept for other nodes cannot be read and are not counted", e);
+      LOG.warn("Some hints are unreadable and are not counted", e);
     }
     RowStore.Batch batch = new RowStore.Batch();
     RowKey old = new RowKey(Kind.HINT_TOTAL, 0, 0, ByteString.EMPTY);

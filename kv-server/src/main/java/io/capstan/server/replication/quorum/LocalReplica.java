@@ -156,7 +156,7 @@ public final class LocalReplica implements Replica {
               if (waitedMillis >= request.timeoutMillis()) {
                 throw CapstanException.of(
                     Failure.OVERLOADED,
-                    "the page was to be read within %d ms, and waited longer for its turn"
+                    "the page read was queued for longer than its timeout of %d ms"
                         .formatted(request.timeoutMillis()));
               }
               return whole(() -> rows.page(request));
@@ -208,7 +208,7 @@ public final class LocalReplica implements Replica {
       }
       LOG.error("A row of an EVENTUAL keyspace cannot be read", e);
       throw CapstanException.of(
-          Failure.CORRUPT_ROW, e.getMessage() + "; another replica may have it whole");
+          Failure.CORRUPT_ROW, e.getMessage() + "; another replica may have an intact copy");
     }
   }
 }

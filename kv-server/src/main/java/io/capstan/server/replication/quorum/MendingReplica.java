@@ -119,7 +119,8 @@ public final class MendingReplica extends ForwardingReplica {
               return CompletableFuture.failedFuture(
                   CapstanException.of(
                       Failure.UNAVAILABLE,
-                      "too few replicas say whether they have a row that is as old as this"));
+                      "the row is older than the purge time, and too few replicas responded to"
+                          + " verify it"));
             });
   }
 
@@ -142,7 +143,7 @@ public final class MendingReplica extends ForwardingReplica {
     return parts.apply(key.slice()) == Part.NONE
         ? CompletableFuture.failedFuture(
             CapstanException.of(
-                Failure.EPOCH_STALE, "slice %d has gone to other nodes".formatted(key.slice())))
+                Failure.EPOCH_STALE, "slice %d has moved to other nodes".formatted(key.slice())))
         : store.get();
   }
 
@@ -150,8 +151,8 @@ public final class MendingReplica extends ForwardingReplica {
     long count = closed.refuse();
     if (Long.bitCount(count) == 1) { // log at powers of two: a stale disk sends many such rows
       LOG.warn(
-          "A row that was deleted and purged has come again, in slice {} of keyspace incarnation {},"
-              + " and is refused ({} since the start). Some node may run on an old copy of its rows",
+          "Rejected a row that was already deleted and purged, in slice {} of keyspace incarnation"
+              + " {} ({} since startup). A node may be running on an outdated copy of its rows",
           key.slice(),
           Integer.toUnsignedString(key.keyspaceIncarnation()),
           count);

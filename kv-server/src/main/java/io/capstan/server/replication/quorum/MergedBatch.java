@@ -165,10 +165,10 @@ final class MergedBatch {
         return null;
       }
       throw CapstanException.of(
-          Failure.CORRUPT_ROW, "the row that is there cannot be read: " + e.getMessage());
+          Failure.CORRUPT_ROW, "the existing row is unreadable: " + e.getMessage());
     } catch (StoreException e) {
       throw CapstanException.of(
-          Failure.REPLICA_FAILED, "the row that is there cannot be read now: " + e.getMessage());
+          Failure.REPLICA_FAILED, "the existing row cannot be read now: " + e.getMessage());
     }
   }
 
@@ -225,7 +225,8 @@ final class MergedBatch {
     if (written >= purged) {
       throw CapstanException.of(
           Failure.UNAVAILABLE,
-          "the replicas are finding out whether they have the same old rows; try again soon");
+          "the row's stamp is in a time range that is being checked for a purge; try again"
+              + " shortly");
     }
     if (before == null || isGone(before, purged)) {
       if (isGone(row, purged)) {
@@ -238,7 +239,7 @@ final class MergedBatch {
     if (task.source() == Source.WRITE) {
       throw CapstanException.of(
           Failure.STAMP_TOO_OLD,
-          "the row was written before %d, and all replicas have agreed since on what there was then"
+          "the row was written before the keyspace's purge time %d and can no longer be accepted"
               .formatted(purged));
     }
     return false;

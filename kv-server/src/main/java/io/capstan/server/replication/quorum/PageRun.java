@@ -111,7 +111,7 @@ final class PageRun implements QuorumOperations.Run {
                 new TreeSet<>(refused.silent()),
                 refused.need().count() == 1
                     ? ""
-                    : "at level eventual or with a smaller quorum to do with fewer, or "));
+                    : "at level eventual or with a smaller quorum, or "));
   }
 
   private void ask(String node) {

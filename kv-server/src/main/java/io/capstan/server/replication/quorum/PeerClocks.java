@@ -121,7 +121,7 @@ public final class PeerClocks implements AutoCloseable {
         // An uncaught exception would cancel the periodic task. Log once until the node can be
         // polled again.
         if (failing.add(node)) {
-          LOG.warn("{} cannot be asked for its clock", node, e);
+          LOG.warn("Cannot request the clock of {}", node, e);
         }
       }
     }

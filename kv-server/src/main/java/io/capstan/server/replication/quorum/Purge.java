@@ -117,13 +117,13 @@ public final class Purge {
             });
     if (lacksRows.getAsBoolean()) {
       throw CapstanException.of(
-          Failure.NOT_CAUGHT_UP, "this node has lost rows, and cannot say which there were");
+          Failure.NOT_CAUGHT_UP, "this node has lost rows and cannot take part in a purge");
     }
     long youngest = youngestMillis.getAsLong();
     if (throughMillis > youngest) {
       throw CapstanException.of(
           Failure.CLOCK_SKEW,
-          "by this node's clock there may be writes under way up to %d, and %d was asked for"
+          "by this node's clock, stamps can be closed only up to %d because later writes may be in flight, but %d was requested"
               .formatted(youngest, throughMillis));
     }
   }
@@ -143,7 +143,7 @@ public final class Purge {
       work.run();
     } catch (IOException e) {
       throw CapstanException.of(
-          Failure.REPLICA_FAILED, "this node cannot note up to when rows are closed: " + e);
+          Failure.REPLICA_FAILED, "this node cannot persist its purge state: " + e);
     }
   }
 
@@ -195,7 +195,7 @@ public final class Purge {
       try {
         look(slice, trees.get(slice));
       } catch (ReplicaLostException | RuntimeException e) {
-        LOG.debug("What was deleted in {} cannot be removed now; again soon", slice, e);
+        LOG.debug("Cannot remove the tombstones of {} now; will retry", slice, e);
       }
     }
     restsUntilNanos = ticker.nanos() + restNanos(ticker.nanos() - begun);

@@ -183,7 +183,7 @@ public final class QuorumOperations implements SliceQuorums, AutoCloseable {
     return replicas
         .apply(node)
         .orElseThrow(
-            () -> CapstanException.of(Failure.UNAVAILABLE, "node " + node + " is no member"));
+            () -> CapstanException.of(Failure.UNAVAILABLE, "node " + node + " is not a member"));
   }
 
   /**

@@ -106,9 +106,9 @@ final class ReadRun implements QuorumOperations.Run {
     return CapstanException.of(
         Failure.NOT_CAUGHT_UP,
         silent.isEmpty()
-            ? "the session has seen a later row than any replica of slice %d has"
+            ? "the session has seen a newer row than any replica of slice %d has"
                 .formatted(key.slice())
-            : "the session may have seen a later row than the replicas of slice %d have that answered, and %s did not; read at level eventual to do with theirs"
+            : "the session may have seen a newer row than the responding replicas of slice %d have, and %s did not answer; read at level eventual to accept an older row"
                 .formatted(key.slice(), silent));
   }
 

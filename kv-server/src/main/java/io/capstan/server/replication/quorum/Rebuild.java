@@ -135,7 +135,7 @@ public final class Rebuild implements AutoCloseable {
             } catch (InterruptedException e) {
               Thread.currentThread().interrupt();
             } catch (IOException | RuntimeException e) {
-              LOG.warn("the rows that this node has lost are looked for again soon", e);
+              LOG.warn("Failed to rebuild the lost rows; will retry", e);
             } finally {
               busy.set(false);
             }
@@ -165,7 +165,8 @@ public final class Rebuild implements AutoCloseable {
     }
     if (whole && completeness.regained(loss.orElseThrow())) {
       obstacles.clear();
-      LOG.info("This node has merged {} rows with the others, and counts again", rows);
+      LOG.info(
+          "Rebuild complete after merging {} rows; this node counts toward quorums again", rows);
     }
     synchronized (obstacles) {
       obstacle = obstacles.values().stream().findFirst().orElse(null);
@@ -179,7 +180,7 @@ public final class Rebuild implements AutoCloseable {
     try {
       return patience.awaitEnd(task);
     } catch (ExecutionException e) {
-      LOG.warn("A slice could not be merged; again soon", e.getCause());
+      LOG.warn("Failed to merge a slice; will retry", e.getCause());
       return false;
     }
   }
@@ -251,8 +252,8 @@ public final class Rebuild implements AutoCloseable {
                 failure.reason());
     if (obstacles.put(pair, why) == null) {
       LOG.warn(
-          "This node counts in no quorum yet: {}. It tries again; if that does not end, see to the"
-              + " disk and the log of {}, or accept the loss as /ready says",
+          "This node does not count toward quorums yet: {}. It will retry; if this persists, check"
+              + " the disk and the log of {}, or accept the loss as described at /ready",
           why,
           pair.node);
     }

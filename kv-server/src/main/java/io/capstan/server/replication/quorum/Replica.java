@@ -42,7 +42,8 @@ public interface Replica {
   /** Returns the Merkle tree digests of parts of a slice. */
   default CompletionStage<TreeAnswer> tree(TreeQuestion question) {
     return CompletableFuture.failedFuture(
-        CapstanException.of(Failure.OPERATION_UNSUPPORTED, "this replica has no hash trees"));
+        CapstanException.of(
+            Failure.OPERATION_UNSUPPORTED, "this replica does not support Merkle trees"));
   }
 
   /** Returns the differences between this replica's rows and the caller's. */

@@ -63,7 +63,7 @@ final class ReplicaCodec {
     } catch (IllegalArgumentException e) {
       throw malformed(String.valueOf(e.getMessage()));
     }
-    throw malformed("its version is no stamp");
+    throw malformed("its version is not a stamp");
   }
 
   static RowPageAnswer encode(RowPage page) {

@@ -240,11 +240,11 @@ public final class ReplicaWriter implements AutoCloseable {
   CompletionStage<Void> salvage(Runnable noteLoss) {
     return CompletableFuture.runAsync(
         () -> {
-          refuseUntilReopened(new StoreException("a damaged file is being repaired", null));
+          refuseUntilReopened(new StoreException("a corrupt file is being repaired", null));
           try {
             store.salvage(
                 copy -> {
-                  HintStore.countAnew(copy);
+                  HintTotals.distrust(copy);
                   noteLoss.run();
                 });
           } finally {
@@ -344,7 +344,7 @@ public final class ReplicaWriter implements AutoCloseable {
         store.flush();
       }
     } catch (RuntimeException e) {
-      LOG.error("The last rows of this node may not be on its disk", e);
+      LOG.error("The most recent rows may not have been synced to disk before shutdown", e);
     }
   }
 
@@ -367,7 +367,7 @@ public final class ReplicaWriter implements AutoCloseable {
       replies.execute(() -> complete(batch, done));
       // LinkageError: a library was replaced while running
     } catch (RuntimeException | LinkageError e) {
-      LOG.error("Rows of EVENTUAL keyspaces are refused until the disk is well again", e);
+      LOG.error("Rejecting writes to EVENTUAL keyspaces until the disk recovers", e);
       refuseUntilReopened(e);
       fail(batch, e);
     }
@@ -432,15 +432,16 @@ public final class ReplicaWriter implements AutoCloseable {
       failure = null;
       dueNanos = null;
       removeDropped(); // a removal may have been interrupted
-      LOG.info("Rows of EVENTUAL keyspaces are written again");
+      LOG.info("Accepting writes to EVENTUAL keyspaces again");
     } catch (StoreCorruptException e) {
       // Only startup records the loss and triggers a rebuild.
       failure =
-          new StoreException("rows were lost: restart this node, it takes them from others", e);
+          new StoreException(
+              "rows were lost: restart this node to rebuild them from the other replicas", e);
       dueNanos = ticker.nanos() + Long.MAX_VALUE / 2;
-      LOG.error("Rows of EVENTUAL keyspaces stay refused", failure);
+      LOG.error("Writes to EVENTUAL keyspaces are rejected until this node restarts", failure);
     } catch (RuntimeException e) {
-      LOG.debug("the disk is not well yet", e);
+      LOG.debug("The disk has not recovered yet", e);
       failure = e;
       dueNanos = ticker.nanos() + RETRY_NANOS;
     }
@@ -457,7 +458,7 @@ public final class ReplicaWriter implements AutoCloseable {
           () -> DroppedKeyspaces.remove(store, isDropped));
       conflicts.removeDropped(isDropped);
     } catch (StoreCorruptException e) {
-      LOG.warn("Some rows of dropped keyspaces stay on the disk, because it is damaged", e);
+      LOG.warn("Some rows of dropped keyspaces cannot be deleted because the store is corrupt", e);
     }
   }
 

@@ -53,7 +53,7 @@ final class RunsUnderWay implements AutoCloseable {
     try {
       run.sweep(now);
     } catch (RuntimeException e) {
-      LOG.error("An operation on EVENTUAL rows failed when its time was up; it is tried again", e);
+      LOG.error("Failed to process the timers of a quorum operation; will retry", e);
     }
   }
 

@@ -109,7 +109,7 @@ final class SliceTree {
     if (question.below() < 0 || wanted > bits) {
       throw CapstanException.of(
           Failure.UNAVAILABLE,
-          "the hash tree of slice %d has %d bits now, and %d were asked for; ask again from its root"
+          "the Merkle tree of slice %d has depth %d, but depth %d was requested; restart from the root"
               .formatted(question.slice(), bits, wanted));
     }
     allocate();

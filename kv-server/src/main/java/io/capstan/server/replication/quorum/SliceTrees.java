@@ -231,7 +231,8 @@ final class SliceTrees {
       Kept before = trees.put(grown.slice(), new Kept(grown.tree(), ticker.nanos()));
       if (before != null && !before.tree().total().equals(grown.tree().total())) {
         LOG.error(
-            "{} has other rows on the disk than were written; it is compared with the other replicas now",
+            "The rows on disk for {} differ from those written; anti-entropy will compare them with"
+                + " the other replicas",
             grown.slice());
       }
       return grown.tree();

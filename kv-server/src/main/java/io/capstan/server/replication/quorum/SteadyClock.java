@@ -61,7 +61,7 @@ public final class SteadyClock implements LongSupplier {
     if (steadyNanos - now.nanos > 0) {
       throw CapstanException.of(
           Failure.CLOCK_SKEW,
-          "this node has started lately, or its clock was set; its time counts in %d s"
+          "this node started recently or its clock jumped; the clock will be trusted in %d s"
               .formatted(Duration.ofNanos(steadyNanos - now.nanos).toSeconds() + 1));
     }
     return now.millis;

@@ -80,7 +80,7 @@ final class UnsyncedRows {
       waitingBytes.addAndGet(-bytes);
       return CompletableFuture.failedFuture(
           CapstanException.of(
-              Failure.OVERLOADED, "too many answers wait for this node's disk to sync"));
+              Failure.OVERLOADED, "too many responses are waiting for this node's disk to sync"));
     }
     return now.synced()
         .whenComplete((done, failure) -> waitingBytes.addAndGet(-bytes))

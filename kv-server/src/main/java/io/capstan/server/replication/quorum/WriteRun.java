@@ -93,7 +93,7 @@ final class WriteRun implements QuorumOperations.Run {
       result.completeExceptionally(
           CapstanException.of(
               Failure.OUTCOME_UNKNOWN,
-              "the write needs %s of slice %d, and only %s said in time that they stored it"
+              "the write needs %s of slice %d, but only %s acknowledged it in time"
                   .formatted(write.wanted(), key.slice(), new TreeSet<>(unknown.stored()))));
     }
   }

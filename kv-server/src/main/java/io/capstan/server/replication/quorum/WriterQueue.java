@@ -63,7 +63,8 @@ final class WriterQueue {
       if (bytes + task.bytes() > bytesMax) {
         return CapstanException.of(
             Failure.OVERLOADED,
-            "%d bytes of rows wait for this node's disk; at most %d".formatted(bytes, bytesMax));
+            "%d bytes of rows are waiting for this node's disk; the limit is %d"
+                .formatted(bytes, bytesMax));
       }
       tasks.addLast(task);
       bytes += task.bytes();
@@ -112,7 +113,7 @@ final class WriterQueue {
   }
 
   private static CapstanException stopped() {
-    return CapstanException.of(Failure.UNAVAILABLE, "this node stops");
+    return CapstanException.of(Failure.UNAVAILABLE, "this node is shutting down");
   }
 
   /** Schedules the removal of dropped keyspaces' rows. */

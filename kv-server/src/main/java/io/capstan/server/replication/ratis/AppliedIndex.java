@@ -189,10 +189,10 @@ final class AppliedIndex {
         Failure.NOT_CAUGHT_UP,
         "the replica has applied its log up to index "
             + applied.index()
-            + ", and may have had it up to "
+            + ", but may have applied up to "
             + last.index()
-            + " before it was stopped; it serves its rows again when a majority of the shard's"
-            + " nodes run and it has caught up: start them, or ask another node");
+            + " before it restarted; it serves reads again once a majority of the shard's nodes is"
+            + " running and it has caught up: start them, or try another node");
   }
 
   private CapstanException late(long index) {
@@ -212,7 +212,8 @@ final class AppliedIndex {
   private CapstanException full() {
     return CapstanException.of(
         Failure.OVERLOADED,
-        waitersMax + " requests wait for this replica to catch up, which is the limit");
+        waitersMax
+            + " requests are already waiting for this replica to catch up, which is the limit");
   }
 
   private record Waiter(long index, long ticket, CompletableFuture<LogPosition> promise) {}

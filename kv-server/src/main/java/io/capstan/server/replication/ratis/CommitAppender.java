@@ -175,7 +175,7 @@ final class CommitAppender extends GrpcLogAppender {
       if (first >= getRaftLog().getStartIndex()) {
         throw e;
       }
-      LOG.info("The entries that {} needs were purged just now", getFollowerId());
+      LOG.info("The entries that {} needs were just purged", getFollowerId());
       sentTo = -1;
       return super.newAppendEntriesRequest(callId, true);
     }

@@ -144,7 +144,10 @@ final class EarlyElections implements PeerCalls.Listener {
     if (left.isEmpty()) {
       return; // the leader transferred leadership before exiting
     }
-    LOG.info("{} is gone: {} Raft groups need a leader", left.get(0).leader(), left.size());
+    LOG.info(
+        "{} is down; starting early elections in {} Raft groups",
+        left.get(0).leader(),
+        left.size());
     left.forEach(orphan -> orphans.put(orphan.group(), orphan));
     try {
       for (Orphan orphan : left) {
@@ -180,7 +183,10 @@ final class EarlyElections implements PeerCalls.Listener {
         Candidacy.stand(orphan.replica(), orphan.term());
       }
     } catch (IllegalStateException e) {
-      LOG.warn("{} is replaced only after the election timeout", orphan.leader(), e);
+      LOG.warn(
+          "Cannot start an early election to replace {}; waiting for the election timeout",
+          orphan.leader(),
+          e);
     }
   }
 }

@@ -40,7 +40,7 @@ record Endpoint(String host, int port) {
                   + this
                   + " ("
                   + e.getMessage()
-                  + "). Stop what uses the port, or choose another with --raft-port=…");
+                  + "). Stop the process that uses the port, or choose another with --raft-port=…");
       clear.initCause(e);
       throw clear;
     }

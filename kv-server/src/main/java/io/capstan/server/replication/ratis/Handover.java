@@ -62,8 +62,10 @@ final class Handover {
     } catch (InterruptedException e) {
       Thread.currentThread().interrupt();
     } catch (ExecutionException | TimeoutException e) {
-      LOG.info("Not every group has a new leader yet; they elect one when this node is gone");
-      LOG.debug("Why not", e);
+      LOG.info(
+          "Leadership transfer is incomplete; the remaining groups will elect leaders after this"
+              + " node stops");
+      LOG.debug("Leadership transfer failed", e);
     }
     // A new leader is ready once its first entry commits, which may need this replica's
     // acknowledgment.
@@ -136,10 +138,11 @@ final class Handover {
         .thenAccept(
             reply -> {
               if (reply.isSuccess()) {
-                LOG.info("{} leads {} now", to, group);
+                LOG.info("{} is now the leader of {}", to, group);
               } else {
                 // Often the successor is shutting down too.
-                LOG.info("{} does not take over {}: {}", to, group, reply.getException());
+                LOG.info(
+                    "{} did not take over leadership of {}: {}", to, group, reply.getException());
               }
             });
   }

@@ -60,7 +60,10 @@ final class LogPurge {
         return;
       }
       if (segment.equals(segments.get(0))) {
-        LOG.info("The log in {} is too long; what the rows have of it is removed", log);
+        LOG.info(
+            "The Raft log in {} exceeds the retention limit; deleting segments that are already"
+                + " applied",
+            log);
       }
       Files.delete(segment.path());
     }

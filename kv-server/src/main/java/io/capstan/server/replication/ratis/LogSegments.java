@@ -28,8 +28,8 @@ import org.slf4j.LoggerFactory;
 final class LogSegments {
   /** The operator advice for a corrupt log. */
   static final String ADVICE =
-      "Do not repair or delete log files: bring the files back if they can be had, or else leave"
-          + " this node stopped; see 'A node is lost' in docs/operations.md";
+      "Do not repair or delete log files: restore them if possible, or else leave this node"
+          + " stopped; see 'A node is lost' in docs/operations.md";
 
   private static final Logger LOG = LoggerFactory.getLogger(LogSegments.class);
   private static final SizeInBytes ENTRY_BYTES_MAX = SizeInBytes.valueOf(64 << 20);
@@ -59,7 +59,7 @@ final class LogSegments {
     long next = Math.min(start(), applied.index() + 1);
     if (segments.isEmpty() && next < start()) {
       throw damaged(
-          "it goes on behind entry "
+          "it starts after entry "
               + (start() - 1)
               + ", but the rows are at entry "
               + applied.index());
@@ -89,7 +89,7 @@ final class LogSegments {
     }
     if (term != applied.term()) {
       throw damaged(
-          "its entry %d is of term %d, but the rows are at that entry of term %d"
+          "its entry %d has term %d, but the rows were applied up to that entry with term %d"
               .formatted(applied.index(), term, applied.term()));
     }
   }
@@ -167,12 +167,15 @@ final class LogSegments {
     }
     Path named = file.resolveSibling("log_" + segment.start() + "-" + (next - 1));
     Files.move(file, named, StandardCopyOption.ATOMIC_MOVE);
-    LOG.warn("{}: its end had been cut off, but not in its name; it is {} now", file, named);
+    LOG.warn(
+        "Segment {} was truncated but not renamed before the last stop; renamed it to {}",
+        file,
+        named);
   }
 
   private void requireNoGap(long next, long start) throws IOException {
     if (next != start) {
-      throw damaged("the file of its entries " + next + " to " + (start - 1) + " is missing");
+      throw damaged("the segment with entries " + next + " to " + (start - 1) + " is missing");
     }
   }
 
@@ -222,6 +225,6 @@ final class LogSegments {
   }
 
   private IOException damaged(String how) {
-    return new IOException("the log in " + directory + " is damaged: " + how + ". " + ADVICE);
+    return new IOException("the log in " + directory + " is corrupt: " + how + ". " + ADVICE);
   }
 }

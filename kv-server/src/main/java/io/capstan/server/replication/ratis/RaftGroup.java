@@ -313,7 +313,7 @@ public final class RaftGroup implements EntryLog {
     }
     return reason == null || notReopened.isEmpty()
         ? reason
-        : reason + "; it cannot be opened again: " + notReopened;
+        : reason + "; it cannot be reopened: " + notReopened;
   }
 
   /** Returns the peers in this replica's current configuration. */
@@ -427,8 +427,7 @@ public final class RaftGroup implements EntryLog {
         new Leadership(
             term, committed, ids(voters.getCurrentPeers()), ids(voters.getPreviousPeers()));
     if (term() != term) {
-      throw CapstanException.of(
-          Failure.UNAVAILABLE, "group " + lineage + " is electing a leader just now");
+      throw CapstanException.of(Failure.UNAVAILABLE, "group " + lineage + " is electing a leader");
     }
     return leadership;
   }

@@ -348,7 +348,7 @@ public final class RaftHost implements AutoCloseable {
           group.purgeLog(kept(rowBytes), held);
         }
       } catch (IOException e) {
-        LOG.warn("The log of group {} cannot be purged now", group.lineage(), e);
+        LOG.warn("Cannot purge the log of group {}", group.lineage(), e);
       }
     }
   }
@@ -360,7 +360,7 @@ public final class RaftHost implements AutoCloseable {
   private void reopen(RaftGroup stopped) {
     try {
       open(running(), stopped.lineage(), stopped.peers());
-      LOG.info("The replica of group {} is open again", stopped.lineage());
+      LOG.info("Reopened the replica of group {}", stopped.lineage());
     } catch (IOException | RuntimeException e) {
       stayClosed(stopped, e);
     }
@@ -368,7 +368,7 @@ public final class RaftHost implements AutoCloseable {
 
   private void reopenAll(boolean serverClosed, Runnable reopenRows) {
     Collection<RaftGroup> stopped = groups();
-    LOG.info("Opening all {} Raft groups of this node again", stopped.size());
+    LOG.info("Reopening all {} Raft groups of this node", stopped.size());
     try {
       if (serverClosed) {
         server = null;
@@ -405,7 +405,7 @@ public final class RaftHost implements AutoCloseable {
   }
 
   private static void stayClosed(RaftGroup group, Exception e) {
-    LOG.warn("The replica of group {} cannot be opened again yet", group.lineage(), e);
+    LOG.warn("Cannot reopen the replica of group {} yet", group.lineage(), e);
     group.notReopened(reasons(e));
   }
 
@@ -429,7 +429,7 @@ public final class RaftHost implements AutoCloseable {
       }
     }
     if (!used) {
-      throw new IOException("the copy is older than the log of this replica");
+      throw new IOException("the snapshot is older than the start of this replica's log");
     }
   }
 
@@ -447,7 +447,7 @@ public final class RaftHost implements AutoCloseable {
 
   private synchronized RaftGroup closeForNow(long lineage) throws IOException {
     if (keptClosed.contains(lineage)) {
-      throw new IOException("group " + lineage + " is closed already, for another reason");
+      throw new IOException("group " + lineage + " is already closed by another operation");
     }
     RaftGroup group = Optional.ofNullable(groups.get(lineage)).orElseThrow();
     management.remove(running(), groupId(lineage));

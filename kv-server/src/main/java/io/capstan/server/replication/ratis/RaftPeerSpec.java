@@ -15,7 +15,11 @@ public record RaftPeerSpec(String nodeId, String incarnation, String raftAddress
   public RaftPeerSpec {
     if (nodeId.isEmpty() || incarnation.isEmpty() || incarnation.indexOf('.') >= 0) {
       throw new IllegalArgumentException(
-          "node id \"" + nodeId + "\", incarnation \"" + incarnation + "\": empty, or with a dot");
+          "node id \""
+              + nodeId
+              + "\", incarnation \""
+              + incarnation
+              + "\": neither may be empty, and the incarnation must not contain a dot");
     }
     Endpoint.parse(raftAddress);
   }

@@ -45,7 +45,7 @@ public interface RaftTransport {
               .clientAuth(ClientAuth.OPTIONAL)
               .build();
     } catch (SSLException e) {
-      throw new IllegalStateException("this Java has no TLS", e);
+      throw new IllegalStateException("this Java runtime does not support TLS", e);
     }
     return parameters -> {
       GrpcConfigKeys.TLS.setConf(parameters, new GrpcTlsConfig(identity, nodes, true));

@@ -202,7 +202,8 @@ final class RatisStateMachine extends BaseStateMachine {
   @Override
   public void notifyLeaderChanged(RaftGroupMemberId self, RaftPeerId leader) {
     leaderSinceNanos = ticker.nanos();
-    LOG.info("{} leads {} now", RaftPeerSpec.nodeIdOf(leader.toString()), applier.name());
+    LOG.info(
+        "{} is now the leader of {}", RaftPeerSpec.nodeIdOf(leader.toString()), applier.name());
     events.availabilityChanged();
   }
 
@@ -307,7 +308,7 @@ final class RatisStateMachine extends BaseStateMachine {
     String reason = "failed " + doing + ": " + cause;
     this.cause = cause;
     failure = reason;
-    LOG.error("The replica of group {} on {} stops: it {}", lineage, getId(), reason, cause);
+    LOG.error("Stopping the replica of group {} on {}: it {}", lineage, getId(), reason, cause);
     applied.stop(
         CapstanException.of(
             Failure.REPLICA_FAILED, "the replica of group " + lineage + " " + reason));
@@ -346,7 +347,7 @@ final class RatisStateMachine extends BaseStateMachine {
     CopyWanted wanted = copyWanted;
     if (wanted != null) {
       copyWanted = null;
-      wanted.installed().completeExceptionally(new IOException("the copy failed"));
+      wanted.installed().completeExceptionally(new IOException("the snapshot transfer failed"));
     }
   }
 
@@ -368,7 +369,8 @@ final class RatisStateMachine extends BaseStateMachine {
     CopyWanted wanted = new CopyWanted(RaftPeerSpec.nodeIdOf(peer), new CompletableFuture<>());
     copyWanted = wanted;
     LOG.info(
-        "The leader's log of {} begins at {}, behind the end of this replica's: it needs a copy",
+        "The leader's log of {} starts at index {}, after the end of this replica's log; a snapshot"
+            + " is needed",
         applier.name(),
         firstAvailable.getIndex());
     return wanted.installed();

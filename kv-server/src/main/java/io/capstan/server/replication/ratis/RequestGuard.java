@@ -90,7 +90,7 @@ final class RequestGuard implements ServerInterceptor {
       RaftRpcRequestProto header = install.getServerRequest();
       return install.getLeaderTerm()
               < term.applyAsLong(RaftGroupId.valueOf(header.getRaftGroupId().getId()))
-          ? Status.FAILED_PRECONDITION.withDescription("the sender's term is over")
+          ? Status.FAILED_PRECONDITION.withDescription("the sender's term is stale")
           : ofLeader(header);
     }
     if (request instanceof RequestVoteRequestProto vote) {
@@ -111,6 +111,7 @@ final class RequestGuard implements ServerInterceptor {
   private @Nullable Status misdirected(RaftRpcRequestProto header) {
     return header.getReplyId().equals(self.toByteString())
         ? null
-        : Status.NOT_FOUND.withDescription(self + " is here");
+        : Status.NOT_FOUND.withDescription(
+            self + " is at this address, but the request is for another peer");
   }
 }

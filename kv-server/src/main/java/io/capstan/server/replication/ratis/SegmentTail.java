@@ -77,7 +77,7 @@ final class SegmentTail {
     for (int next = at + 1; next < written; next++) {
       if (beginsLikeEntry(next) && isRecord(next)) {
         throw new IOException(
-            "the record at byte " + at + " is damaged, but a whole one follows at byte " + next);
+            "the record at byte " + at + " is corrupt, but a valid record follows at byte " + next);
       }
     }
     // A fully written record may have been acknowledged, so it is kept even if it is corrupt.
@@ -162,7 +162,7 @@ final class SegmentTail {
     byte[] torn = Arrays.copyOfRange(bytes, cut, Math.max(cut, written()));
     Files.write(aside, torn);
     LOG.warn(
-        "{}: cut off a record at byte {} that was not written to its end ({} bytes, kept in {})",
+        "{}: truncated a torn record at byte {} ({} bytes, saved in {})",
         file,
         cut,
         torn.length,

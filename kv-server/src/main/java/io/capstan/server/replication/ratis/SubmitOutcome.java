@@ -53,7 +53,7 @@ final class SubmitOutcome {
             Failure.UNAVAILABLE, "group " + lineage + " cannot take an entry now: " + cause)
         : CapstanException.of(
             Failure.OUTCOME_UNKNOWN,
-            "an entry of group " + lineage + " was handed over, and may yet commit: " + cause);
+            "an entry of group " + lineage + " was submitted and may still commit: " + cause);
   }
 
   private static Object result(long lineage, RaftClientReply answer) {

@@ -162,13 +162,13 @@ public final class DigestMarks implements AutoCloseable {
   private CapstanException gone() {
     return CapstanException.of(
         Failure.UNAVAILABLE,
-        "the replica of shard %d was opened again meanwhile; try again".formatted(keys.shard()));
+        "the replica of shard %d was reopened; try again".formatted(keys.shard()));
   }
 
   private CapstanException tooMany() {
     return CapstanException.of(
         Failure.OVERLOADED,
-        "shard %d has digests under way: limit ARMED_MAX = %d; wait for one of them"
+        "shard %d has too many digests in progress (limit ARMED_MAX = %d); wait for one to finish"
             .formatted(keys.shard(), ARMED_MAX));
   }
 }

@@ -85,11 +85,11 @@ final class PendingRows implements Rows, AutoCloseable {
       long expiryMillis = ShardKeys.expiryMillisOf(note);
       if (storedExpiry(rowKey) != expiryMillis) {
         throw new IllegalStateException(
-            "a note says that "
+            "the expiry index says that "
                 + rowKey
                 + " expires at "
                 + expiryMillis
-                + ", and the row does not");
+                + ", but the row does not match");
       }
       effects.put(rowKey, Effect.REMOVE);
     }

@@ -235,11 +235,21 @@ public final class ShardApplier implements LogApplier {
   private void requireRunning(LogPosition next) {
     if (health != Health.RUNNING) {
       throw new IllegalStateException(
-          "shard " + keys.shard() + " cannot go on from " + position + ": it is " + health);
+          "shard "
+              + keys.shard()
+              + " cannot continue from "
+              + position
+              + ": its state is "
+              + health);
     }
     if (next.index() <= position.index()) {
       throw new IllegalStateException(
-          "shard " + keys.shard() + " stands at " + position + " and was given " + next);
+          "shard "
+              + keys.shard()
+              + " is at "
+              + position
+              + " and cannot apply the out-of-order entry "
+              + next);
     }
   }
 

@@ -63,7 +63,7 @@ final class ShardHash {
     long added = 0;
     for (Entry entry : view.entries(prefix, PAGE)) {
       if (added % PAGE.rows() == 0 && cancelled.getAsBoolean()) {
-        throw new CancellationException("nobody waits for the digest any more");
+        throw new CancellationException("the digest is no longer needed");
       }
       add(entry);
       added++;

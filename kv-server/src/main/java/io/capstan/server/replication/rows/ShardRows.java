@@ -146,14 +146,14 @@ public final class ShardRows implements RowReader, HistoryReader {
           Failure.UNAVAILABLE,
           "the replica of shard "
               + keys.shard()
-              + " is being replaced by a copy; ask another node");
+              + " is being replaced by a snapshot; try another node");
     }
     if (dropped.test(keyspaceIncarnation)) {
       throw CapstanException.of(
           Failure.KEYSPACE_GONE,
           "keyspace incarnation "
               + Integer.toUnsignedString(keyspaceIncarnation)
-              + " was dropped; what you knew of it is gone");
+              + " was dropped; discard any state cached for it");
     }
   }
 
