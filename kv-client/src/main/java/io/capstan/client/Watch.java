@@ -93,7 +93,7 @@ final class Watch<T> implements Flow.Subscription {
         demand = demand + pages < 0 ? Long.MAX_VALUE : demand + pages;
       }
     }
-    goOn();
+    resume();
   }
 
   @Override
@@ -110,7 +110,7 @@ final class Watch<T> implements Flow.Subscription {
     failure = failure == null ? cause : failure;
   }
 
-  private void goOn() {
+  private void resume() {
     synchronized (this) {
       if (running || ended) {
         return;
@@ -135,7 +135,7 @@ final class Watch<T> implements Flow.Subscription {
     }
   }
 
-  /** Returns the next step, or null if there is nothing to do until {@link #goOn} is called. */
+  /** Returns the next step, or null if there is nothing to do until {@link #resume} is called. */
   private synchronized @Nullable Runnable nextStep() {
     Throwable cause = failure;
     if (!ended && cause != null) {
@@ -174,7 +174,7 @@ final class Watch<T> implements Flow.Subscription {
                   } else {
                     failed(source, CapstanException.from(thrown));
                   }
-                  goOn();
+                  resume();
                 });
   }
 
@@ -192,7 +192,7 @@ final class Watch<T> implements Flow.Subscription {
             .thenRun(
                 () -> {
                   add(source);
-                  goOn();
+                  resume();
                 });
   }
 

@@ -52,7 +52,7 @@ final class WatchCalls {
   private volatile boolean closed;
 
   // Guarded by this. Keyed by watch, then by start position.
-  private final Map<Asked, NavigableMap<Position, Shared>> underWay = new HashMap<>();
+  private final Map<Asked, NavigableMap<Position, Shared>> inFlight = new HashMap<>();
 
   /**
    * A request for changes.
@@ -123,7 +123,7 @@ final class WatchCalls {
    * identical watch is running.
    */
   synchronized void begins(Asked watch) {
-    if (!underWay.containsKey(watch)) {
+    if (!inFlight.containsKey(watch)) {
       recent.forget(watch);
     }
   }
@@ -134,7 +134,7 @@ final class WatchCalls {
    */
   private synchronized Map.@Nullable Entry<Position, Shared> joinNearest(
       Asked watch, Position from) {
-    NavigableMap<Position, Shared> ofWatch = underWay.get(watch);
+    NavigableMap<Position, Shared> ofWatch = inFlight.get(watch);
     Map.Entry<Position, Shared> before = ofWatch == null ? null : ofWatch.floorEntry(from);
     if (before == null
         || from.getRevision() - before.getKey().getRevision() >= Limits.SCAN_ROWS_MAX) {
@@ -173,7 +173,7 @@ final class WatchCalls {
   }
 
   private synchronized @Nullable Shared begin(Asked watch, Position from, Shared request) {
-    return underWay.computeIfAbsent(watch, any -> new TreeMap<>(ORDER)).putIfAbsent(from, request);
+    return inFlight.computeIfAbsent(watch, any -> new TreeMap<>(ORDER)).putIfAbsent(from, request);
   }
 
   private synchronized void end(
@@ -181,7 +181,7 @@ final class WatchCalls {
     if (page != null && (request.joined().get() || recent.has(watch))) {
       recent.add(watch, from, page);
     }
-    underWay.computeIfPresent(
+    inFlight.computeIfPresent(
         watch,
         (any, ofWatch) -> {
           ofWatch.remove(from);

@@ -111,7 +111,7 @@ final class Wiring implements AutoCloseable {
             settings.preference().node().isPresent()
                 ? settings.seeds()
                 : shuffled(settings.seeds(), random),
-            this::askForView,
+            this::fetchView,
             this::viewArrived);
     this.requests =
         new Requests(
@@ -185,7 +185,7 @@ final class Wiring implements AutoCloseable {
    * Fetches the cluster view from one node. Resets gRPC's reconnect backoff, so that an application
    * started long before its cluster does not take minutes to notice it.
    */
-  private CompletableFuture<GetClusterResponse> askForView(String address) {
+  private CompletableFuture<GetClusterResponse> fetchView(String address) {
     long now = ticker.nanos();
     Long last = reconnected.get(address);
     if (last == null || now - last >= RECONNECT_NANOS) {

@@ -31,7 +31,7 @@ public final class Sweeper {
     this.timers = timers;
     this.pauseMillis = pauseMillis;
     this.hasWork = hasWork;
-    this.sweep = new LastingScheduler.Lasting(sweep);
+    this.sweep = new ResilientScheduler.Lasting(sweep);
   }
 
   /** Ensures that a sweep starts within one pause. Call this after adding work. */

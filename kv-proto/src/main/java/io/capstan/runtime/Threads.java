@@ -62,7 +62,7 @@ public final class Threads {
    * consecutive failures is reported to the thread's uncaught exception handler.
    */
   public static ScheduledExecutorService scheduler(String name) {
-    ScheduledThreadPoolExecutor scheduler = new LastingScheduler(unblocked(name));
+    ScheduledThreadPoolExecutor scheduler = new ResilientScheduler(unblocked(name));
     scheduler.setRemoveOnCancelPolicy(true);
     return scheduler;
   }

@@ -62,7 +62,7 @@ public final class NettyChannels implements ChannelFactory {
   public ManagedChannel open(String hostPort) {
     channels.removeIf(ManagedChannel::isTerminated);
     ManagedChannel channel =
-        NettyChannelBuilder.forTarget(SystemHosts.target(hostPort), credentials)
+        NettyChannelBuilder.forTarget(SystemNameResolverProvider.target(hostPort), credentials)
             .eventLoopGroup(eventLoops)
             .channelType(NioSocketChannel.class)
             .directExecutor()

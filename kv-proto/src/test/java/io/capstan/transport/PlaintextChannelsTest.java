@@ -55,7 +55,7 @@ class PlaintextChannelsTest {
     Server server =
         NettyServerBuilder.forAddress(new InetSocketAddress(LOOPBACK, 0)).build().start();
     try (ChannelFactory channels = new PlaintextChannels(1)) {
-      String target = SystemHosts.SCHEME + ":///127.0.0.1:" + server.getPort();
+      String target = SystemNameResolverProvider.SCHEME + ":///127.0.0.1:" + server.getPort();
       ManagedChannel channel = NettyChannelBuilder.forTarget(target).usePlaintext().build();
       assertEquals(Failure.VERSION_UNSUPPORTED, failureOf(channel).failure());
       channel.shutdownNow();

@@ -12,9 +12,11 @@ import io.capstan.server.membership.Joining;
 import io.capstan.server.membership.MembershipView;
 import io.capstan.server.membership.MetadataFollower;
 import io.capstan.server.membership.MetadataGroup;
-import io.capstan.server.replication.ratis.GroupSpec;
 import io.capstan.server.replication.ratis.RaftGroup;
-import io.capstan.server.replication.ratis.RaftHost;
+import io.capstan.server.replication.ratis.host.GroupSpec;
+import io.capstan.server.replication.ratis.host.RaftHost;
+import io.capstan.server.strong.LocalShards;
+import io.capstan.server.strong.ReplicaStates;
 import io.capstan.server.transport.PeerClient;
 import io.capstan.v1.Node;
 import java.io.IOException;
@@ -100,7 +102,7 @@ final class ClusterEntry {
    */
   CompletionStage<?> start() {
     metadata.open(new Replica());
-    metadata.tellTo(follower::tell);
+    metadata.setListener(follower::tell);
     follower.restore();
     follow();
     ClusterState known = view.get();

@@ -1,7 +1,7 @@
 package io.capstan.server;
 
 import io.capstan.server.config.SecurityConfig;
-import io.capstan.server.replication.ratis.RaftTransport;
+import io.capstan.server.replication.ratis.transport.RaftTransport;
 import io.capstan.server.security.Access;
 import io.capstan.server.security.AuditedTrust;
 import io.capstan.server.security.CallerInterceptor;

@@ -8,14 +8,19 @@ import io.capstan.runtime.Ticker;
 import io.capstan.server.config.ServerConfig;
 import io.capstan.server.coordinator.Request;
 import io.capstan.server.coordinator.Response;
+import io.capstan.server.eventual.Decisions;
+import io.capstan.server.eventual.KnownEpochs;
 import io.capstan.server.membership.ClusterState;
 import io.capstan.server.membership.MembershipView;
+import io.capstan.server.metrics.WorkerLagProbe;
+import io.capstan.server.rebalance.SliceMoves;
+import io.capstan.server.rebalance.SliceTransfers;
 import io.capstan.server.replication.ReplicaRuntime;
-import io.capstan.server.replication.quorum.ClosedStamps;
-import io.capstan.server.replication.quorum.Completeness;
-import io.capstan.server.replication.quorum.Patience;
-import io.capstan.server.replication.quorum.PeerClocks;
-import io.capstan.server.replication.quorum.ReplicaRequests;
+import io.capstan.server.replication.clock.PeerClocks;
+import io.capstan.server.replication.quorum.PeerTimeout;
+import io.capstan.server.replication.quorum.remote.ReplicaRequests;
+import io.capstan.server.replication.quorum.replica.ClosedStamps;
+import io.capstan.server.replication.quorum.replica.Completeness;
 import io.capstan.server.storage.RowStore;
 import io.capstan.server.tracing.Tracing;
 import io.capstan.server.transport.ReplicaPeers;
@@ -66,7 +71,7 @@ public final class EventualNode {
       Function<String, CompletionStage<Long>> clockOf,
       ReplicaRuntime runtime,
       ScheduledExecutorService threads,
-      Patience.Waiting waiting) {}
+      PeerTimeout.Waiting waiting) {}
 
   /** Starts a node with the given cluster metadata. */
   public EventualNode(
@@ -108,13 +113,14 @@ public final class EventualNode {
             substitutes);
     requests = shards.requests();
     Ticker ticker = machine.runtime().ticker();
-    Strain strain = new Strain(threads, ticker); // Requests never queue for a thread here.
+    WorkerLagProbe strain =
+        new WorkerLagProbe(threads, ticker); // Requests never queue for a thread here.
     moves = new SliceMoves(view, machine.decisions(), machine.epochs(), strain, ticker);
     transfers =
         shards.transfers(
             machine.decisions(),
             machine.epochs(),
-            new Patience(config.timeouts().requestDeadlineMax(), machine.waiting()),
+            new PeerTimeout(config.timeouts().requestDeadlineMax(), machine.waiting()),
             strain,
             substitutes);
     view.listen(state -> threads.execute(this::moveSlices));

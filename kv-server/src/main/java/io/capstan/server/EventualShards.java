@@ -11,39 +11,48 @@ import io.capstan.server.coordinator.EventualOperations;
 import io.capstan.server.coordinator.GuardedStamps;
 import io.capstan.server.coordinator.Placements;
 import io.capstan.server.coordinator.StalenessChecks;
+import io.capstan.server.eventual.Decisions;
+import io.capstan.server.eventual.EventualSlices;
+import io.capstan.server.eventual.KnownEpochs;
+import io.capstan.server.eventual.RemoteReplicas;
+import io.capstan.server.eventual.SliceDigests;
+import io.capstan.server.eventual.TombstoneGc;
+import io.capstan.server.eventual.TombstoneGcTask;
 import io.capstan.server.membership.MembershipView;
 import io.capstan.server.membership.SliceHolders;
 import io.capstan.server.metrics.Metric;
 import io.capstan.server.metrics.Metrics;
+import io.capstan.server.metrics.WorkerLagProbe;
+import io.capstan.server.rebalance.SliceTransfers;
 import io.capstan.server.replication.ReplicaRuntime;
-import io.capstan.server.replication.quorum.ArrivingRows;
-import io.capstan.server.replication.quorum.ClosedStamps;
-import io.capstan.server.replication.quorum.Completeness;
-import io.capstan.server.replication.quorum.ConflictPages;
-import io.capstan.server.replication.quorum.Convergence;
-import io.capstan.server.replication.quorum.CountedReplica;
-import io.capstan.server.replication.quorum.FileRepair;
-import io.capstan.server.replication.quorum.HeldReplica;
-import io.capstan.server.replication.quorum.HintDelivery;
-import io.capstan.server.replication.quorum.HintStore;
-import io.capstan.server.replication.quorum.LocalReplica;
-import io.capstan.server.replication.quorum.MendingReplica;
-import io.capstan.server.replication.quorum.MendingReplica.Part;
-import io.capstan.server.replication.quorum.MergeFeeds;
-import io.capstan.server.replication.quorum.Patience;
-import io.capstan.server.replication.quorum.PeerClocks;
-import io.capstan.server.replication.quorum.Purge;
+import io.capstan.server.replication.clock.PeerClocks;
+import io.capstan.server.replication.clock.SteadyClock;
+import io.capstan.server.replication.quorum.PeerTimeout;
 import io.capstan.server.replication.quorum.QuorumOperations;
-import io.capstan.server.replication.quorum.Rebuild;
-import io.capstan.server.replication.quorum.Rebuild.Held;
-import io.capstan.server.replication.quorum.RepairBudget;
 import io.capstan.server.replication.quorum.Replica;
 import io.capstan.server.replication.quorum.ReplicaKey;
-import io.capstan.server.replication.quorum.ReplicaRequests;
 import io.capstan.server.replication.quorum.ReplicaTimes;
-import io.capstan.server.replication.quorum.ReplicaWriter;
-import io.capstan.server.replication.quorum.SliceRows;
-import io.capstan.server.replication.quorum.SteadyClock;
+import io.capstan.server.replication.quorum.antientropy.AntiEntropy;
+import io.capstan.server.replication.quorum.antientropy.FileRepair;
+import io.capstan.server.replication.quorum.antientropy.Rebuild;
+import io.capstan.server.replication.quorum.antientropy.Rebuild.Held;
+import io.capstan.server.replication.quorum.antientropy.RepairBudget;
+import io.capstan.server.replication.quorum.feed.MergeFeeds;
+import io.capstan.server.replication.quorum.hints.HintDelivery;
+import io.capstan.server.replication.quorum.hints.HintStore;
+import io.capstan.server.replication.quorum.purge.Purge;
+import io.capstan.server.replication.quorum.remote.ReplicaRequests;
+import io.capstan.server.replication.quorum.replica.ArrivingRows;
+import io.capstan.server.replication.quorum.replica.ClosedStamps;
+import io.capstan.server.replication.quorum.replica.Completeness;
+import io.capstan.server.replication.quorum.replica.ConflictPages;
+import io.capstan.server.replication.quorum.replica.CountedReplica;
+import io.capstan.server.replication.quorum.replica.HeldReplica;
+import io.capstan.server.replication.quorum.replica.LocalReplica;
+import io.capstan.server.replication.quorum.replica.RepairingReplica;
+import io.capstan.server.replication.quorum.replica.RepairingReplica.Part;
+import io.capstan.server.replication.quorum.replica.ReplicaWriter;
+import io.capstan.server.replication.quorum.replica.SliceRows;
 import io.capstan.server.storage.RowStore;
 import io.capstan.server.storage.StoreException;
 import io.capstan.server.tracing.Tracing;
@@ -83,7 +92,7 @@ final class EventualShards implements AutoCloseable {
   private final RemoteReplicas remotes;
   private final QuorumOperations quorum;
   private final HintDelivery delivery;
-  private final Convergence convergence;
+  private final AntiEntropy convergence;
   private final Completeness completeness;
   private final Ticker ticker;
   private final CountedReplica counted;
@@ -95,7 +104,7 @@ final class EventualShards implements AutoCloseable {
   private final StalenessChecks checks;
   private final EventualOperations operations;
   private final Purge purge;
-  private final EventualPurges purges;
+  private final TombstoneGcTask purges;
 
   /**
    * Wires the components and starts connecting to the other members.
@@ -134,7 +143,8 @@ final class EventualShards implements AutoCloseable {
     this.tracing = tracing;
     this.links = links;
     this.threads = threads;
-    Patience patience = new Patience(config.timeouts().requestDeadlineMax(), threads.waiting());
+    PeerTimeout timeout =
+        new PeerTimeout(config.timeouts().requestDeadlineMax(), threads.waiting());
     placements = new Placements(view, runtime.replies(), runtime.timers());
     remotes = new RemoteReplicas(links, view, placements, runtime.ticker());
     writer =
@@ -162,14 +172,14 @@ final class EventualShards implements AutoCloseable {
             full,
             runtime.ticker());
     local =
-        new MendingReplica(
+        new RepairingReplica(
             own,
             this::others,
             closed,
             slice -> slices.part(slice, completeness.loss().isPresent()));
     // A slice that has moved away is merged with the other replicas before it is deleted.
     Replica copying =
-        new MendingReplica(own.takingOldRows(), this::others, closed, slice -> Part.SOME);
+        new RepairingReplica(own.takingOldRows(), this::others, closed, slice -> Part.SOME);
     IntPredicate holds = slice -> view.get().holdersOfSlice(slice).include(self);
     this.completeness = completeness;
     this.ticker = runtime.ticker();
@@ -181,7 +191,7 @@ final class EventualShards implements AutoCloseable {
             remotes::forComparison,
             slices::held,
             spareBytes,
-            patience,
+            timeout,
             runtime.ticker(),
             runtime.random(),
             threads.rebuilding(),
@@ -206,15 +216,15 @@ final class EventualShards implements AutoCloseable {
             this::hasRegisters);
     delivery = new HintDelivery(hints, this::replica, runtime.replies(), runtime.timers());
     RepairBudget budget =
-        new RepairBudget(eventual.repairBytesPerSecond(), remotes::comparedBytes, ticker, patience);
+        new RepairBudget(eventual.repairBytesPerSecond(), remotes::comparedBytes, ticker, timeout);
     convergence =
-        new Convergence(
+        new AntiEntropy(
             new HeldReplica(local, holds),
             remotes::forComparison,
             node -> substitutes.comparedSlices(slices.compared(node)),
             this::comparedMembers,
             eventual.compareInterval(),
-            patience,
+            timeout,
             budget,
             runtime.ticker(),
             threads.comparing(),
@@ -225,7 +235,7 @@ final class EventualShards implements AutoCloseable {
             new HeldReplica(copying, holds),
             remotes::forComparison,
             () -> slices.held().map(substitutes::rebuiltSlices),
-            patience,
+            timeout,
             budget,
             runtime.ticker(),
             threads.rebuilding(),
@@ -253,11 +263,11 @@ final class EventualShards implements AutoCloseable {
             runtime.ticker(),
             runtime.replies());
     Duration purgeAfter = Tuning.purgeAfter(config);
-    Duration underWay = Tuning.writesUnderWay(config);
+    Duration inFlight = Tuning.maxInFlightStampLag(config);
     LongSupplier clock =
         new SteadyClock(
             skew::nowMillis,
-            purgeAfter.isZero() ? underWay : purgeAfter,
+            purgeAfter.isZero() ? inFlight : purgeAfter,
             eventual.purgeStartDelay(),
             runtime.ticker());
     LongSupplier youngestMillis = () -> clock.getAsLong() - purgeAfter.toMillis();
@@ -268,17 +278,17 @@ final class EventualShards implements AutoCloseable {
             writer,
             own,
             local,
-            () -> clock.getAsLong() - underWay.minus(eventual.clockSkewMax()).toMillis(),
+            () -> clock.getAsLong() - inFlight.minus(eventual.clockSkewMax()).toMillis(),
             newRefused,
-            patience,
+            timeout,
             runtime.ticker(),
             threads.summing());
     ReplicaRequests requests = requests();
     purges =
-        new EventualPurges(
+        new TombstoneGcTask(
             closed,
             purge,
-            new PurgeRounds(
+            new TombstoneGc(
                 view,
                 decisions,
                 closed,
@@ -289,7 +299,7 @@ final class EventualShards implements AutoCloseable {
                         ? requests.answer(request.build()).thenApply(EventualShards::accepted)
                         : links.replicate(node, request.setEpoch(view.get().epoch())),
                 node -> replica(node).orElseThrow(),
-                patience,
+                timeout,
                 runtime.ticker(),
                 runtime.random()),
             youngestMillis,
@@ -330,8 +340,8 @@ final class EventualShards implements AutoCloseable {
   SliceTransfers transfers(
       Decisions decisions,
       KnownEpochs epochs,
-      Patience patience,
-      Strain strain,
+      PeerTimeout timeout,
+      WorkerLagProbe strain,
       Substitutes substitutes) {
     return new SliceTransfers(
         self,
@@ -343,7 +353,7 @@ final class EventualShards implements AutoCloseable {
         rows,
         writer,
         () -> purges.bind(view.get()),
-        patience,
+        timeout,
         strain,
         substitutes::arrivingSlices,
         ticker,
@@ -440,7 +450,7 @@ final class EventualShards implements AutoCloseable {
     metrics.count(Metric.CLOCK_SKEW_REFUSED, skew::refused);
     metrics.watch(Metric.EVENTUAL_REACHABLE, this::reachable);
     purges.watch(metrics);
-    checks.tellTo(metrics.staleness()::compared);
+    checks.setListener(metrics.staleness()::compared);
   }
 
   private long reachable() {
@@ -466,7 +476,7 @@ final class EventualShards implements AutoCloseable {
     return Optional.of(node.equals(self) ? counted : remotes.of(node));
   }
 
-  private MendingReplica.Others others(ReplicaKey key) {
+  private RepairingReplica.Others others(ReplicaKey key) {
     Held held = slices.held(key.keyspaceIncarnation(), key.slice());
     SliceHolders holders = view.get().holdersOfSlice(key.slice());
     List<Replica> replicas =
@@ -475,7 +485,7 @@ final class EventualShards implements AutoCloseable {
             .filter(node -> !holders.awaitRowsAt(node))
             .flatMap(node -> replica(node).stream())
             .toList();
-    return new MendingReplica.Others(replicas, held.needed());
+    return new RepairingReplica.Others(replicas, held.needed());
   }
 
   /** Returns the response, or throws its error, so that a local call behaves like a remote one. */

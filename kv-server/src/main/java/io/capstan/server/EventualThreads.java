@@ -1,9 +1,10 @@
 package io.capstan.server;
 
 import io.capstan.runtime.Threads;
-import io.capstan.server.replication.quorum.Patience;
-import io.capstan.server.replication.quorum.Rebuild;
-import io.capstan.server.replication.quorum.ReplicaWriter;
+import io.capstan.server.rebalance.SliceTransfers;
+import io.capstan.server.replication.quorum.PeerTimeout;
+import io.capstan.server.replication.quorum.antientropy.Rebuild;
+import io.capstan.server.replication.quorum.replica.ReplicaWriter;
 import java.util.List;
 import java.util.concurrent.ExecutorService;
 import java.util.concurrent.ScheduledExecutorService;
@@ -33,7 +34,7 @@ record EventualThreads(
     ExecutorService transferring,
     ExecutorService merging,
     ExecutorService purging,
-    Patience.Waiting waiting)
+    PeerTimeout.Waiting waiting)
     implements AutoCloseable {
 
   static EventualThreads start() {
@@ -47,7 +48,7 @@ record EventualThreads(
         Threads.fixed("capstan-slices", 1),
         Threads.fixed("capstan-merge", SliceTransfers.AT_ONCE),
         Threads.fixed("capstan-eventual-purge", 1),
-        Patience.BLOCKING);
+        PeerTimeout.BLOCKING);
   }
 
   @Override

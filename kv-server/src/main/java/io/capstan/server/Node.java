@@ -4,7 +4,7 @@ import io.capstan.error.CapstanException;
 import io.capstan.server.admin.AdminHttp;
 import io.capstan.server.admin.AdminPages;
 import io.capstan.server.admin.ConsoleApi;
-import io.capstan.server.admin.Pulse;
+import io.capstan.server.admin.LivenessCheck;
 import io.capstan.server.admin.playground.Playground;
 import io.capstan.server.api.AdminService;
 import io.capstan.server.api.BackupService;
@@ -17,8 +17,12 @@ import io.capstan.server.coordinator.InFlight;
 import io.capstan.server.coordinator.RequestRates;
 import io.capstan.server.coordinator.SlowRequests;
 import io.capstan.server.coordinator.StrongReads;
+import io.capstan.server.eventual.Decisions;
+import io.capstan.server.eventual.KnownEpochs;
+import io.capstan.server.eventual.MetadataDecisions;
 import io.capstan.server.files.DiskGuard;
 import io.capstan.server.files.NodeDirectory;
+import io.capstan.server.membership.AddressChanges;
 import io.capstan.server.membership.ClusterState;
 import io.capstan.server.membership.Greeter;
 import io.capstan.server.membership.Hellos;
@@ -27,23 +31,34 @@ import io.capstan.server.membership.MembershipView;
 import io.capstan.server.membership.MetadataApplier;
 import io.capstan.server.membership.MetadataFollower;
 import io.capstan.server.membership.MetadataGroup;
-import io.capstan.server.membership.Whereabouts;
 import io.capstan.server.metrics.Metric;
 import io.capstan.server.metrics.Metrics;
 import io.capstan.server.metrics.RecentRequests;
+import io.capstan.server.metrics.WorkerLagProbe;
+import io.capstan.server.rebalance.GroupMoves;
+import io.capstan.server.rebalance.LeaderBalance;
+import io.capstan.server.rebalance.PlacedGroups;
+import io.capstan.server.rebalance.PlacementKeeper;
+import io.capstan.server.rebalance.Replacements;
+import io.capstan.server.rebalance.SliceMoves;
+import io.capstan.server.recovery.StoreCheckpoints;
 import io.capstan.server.replication.LogDisk;
 import io.capstan.server.replication.ReplicaRuntime;
-import io.capstan.server.replication.log.FreshnessAnswerer;
-import io.capstan.server.replication.log.TermAnswerer;
-import io.capstan.server.replication.quorum.Completeness;
-import io.capstan.server.replication.quorum.Patience;
-import io.capstan.server.replication.quorum.PeerClocks;
+import io.capstan.server.replication.clock.PeerClocks;
+import io.capstan.server.replication.log.FreshnessHandler;
+import io.capstan.server.replication.log.TermCheckHandler;
+import io.capstan.server.replication.quorum.PeerTimeout;
+import io.capstan.server.replication.quorum.replica.Completeness;
 import io.capstan.server.replication.ratis.RaftGroup;
 import io.capstan.server.replication.rows.ShardContents;
 import io.capstan.server.security.Access;
 import io.capstan.server.security.UserAccounts;
 import io.capstan.server.storage.RowStore;
 import io.capstan.server.storage.ShardKeys;
+import io.capstan.server.strong.ClusterClock;
+import io.capstan.server.strong.LocalShards;
+import io.capstan.server.strong.StaleDiskCheck;
+import io.capstan.server.strong.StrongRows;
 import io.capstan.server.tracing.Tracing;
 import io.capstan.server.transport.FormatRanges;
 import io.capstan.server.transport.Greeting;
@@ -107,15 +122,15 @@ public final class Node implements AutoCloseable {
   private final Upgrade upgrade;
   private final PeerClient peers;
   private final MetadataGroup metadata;
-  private final Whereabouts whereabouts;
+  private final AddressChanges whereabouts;
   private final StrongShards strong;
   private final LocalShards shards;
-  private final Strain strain;
+  private final WorkerLagProbe strain;
   private final MemberChanges changes;
   private final PlacementKeeper placement;
   private final StoreCheckpoints checkpoints;
   private final NodeStatus status;
-  private final Pulse pulse;
+  private final LivenessCheck pulse;
   private final Access access;
   private final CompletableFuture<Void> stopped = new CompletableFuture<>();
   // True while the local metadata log may still contain unapplied membership commands.
@@ -186,7 +201,7 @@ public final class Node implements AutoCloseable {
         new Upgrade(storage.wayBack(), directory, metadata, view, peers, threads.membership());
     metadata.refuseNew(storage.wayBack()::refusal);
     whereabouts =
-        new Whereabouts(
+        new AddressChanges(
             self,
             Tuning.configuredNodes(config),
             view,
@@ -194,7 +209,7 @@ public final class Node implements AutoCloseable {
             peers,
             seams.ticker(),
             stopped::completeExceptionally);
-    strain = new Strain(threads.workers(), seams.ticker());
+    strain = new WorkerLagProbe(threads.workers(), seams.ticker());
     strong =
         StrongShards.open(
             config,
@@ -246,7 +261,7 @@ public final class Node implements AutoCloseable {
             eventual.transfers(
                 decisions,
                 epochs,
-                Patience.of(config.timeouts().requestDeadlineMax()),
+                PeerTimeout.of(config.timeouts().requestDeadlineMax()),
                 strain,
                 seams.substitutes()),
             new Replacements(
@@ -286,7 +301,7 @@ public final class Node implements AutoCloseable {
             disk::hasPlenty,
             runtime.ticker(),
             runtime.random());
-    pulse = new Pulse(seams.ticker());
+    pulse = new LivenessCheck(seams.ticker());
     access = new Access(view, seams.clock());
     watch();
   }
@@ -347,7 +362,7 @@ public final class Node implements AutoCloseable {
     strong
         .raft()
         // A node with a stale disk must not serve anything.
-        .requireLatest(OwnPast.ask(view.get(), self, peers));
+        .requireLatest(StaleDiskCheck.ask(view.get(), self, peers));
     RunningServer listening =
         connections
             .servers(EVENT_LOOPS, access)
@@ -356,7 +371,7 @@ public final class Node implements AutoCloseable {
     strong.raft().start();
     view.listen(this::follow);
     strong.freshness().start(config.timeouts().freshnessInterval());
-    repeat(this::keepHouse);
+    repeat(this::runHousekeeping);
     pulse.beat(); // From here on, liveness requires the periodic tasks to run.
     repeat(pulse::beat);
     repeat(requests::keep);
@@ -419,14 +434,14 @@ public final class Node implements AutoCloseable {
             greeter,
             view,
             metadata,
-            new TermAnswerer(strong.raft(), clusterId())::answer,
-            new FreshnessAnswerer(shards::byLineage, clusterId(), runtime)::answer,
+            new TermCheckHandler(strong.raft(), clusterId())::answer,
+            new FreshnessHandler(shards::byLineage, clusterId(), runtime)::answer,
             eventual.requests()::answer,
             request ->
                 strong.snapshots().answer(request).toBuilder().setBusy(strain.isHigh()).build(),
             () -> MetadataApplier.replica(rows.get()),
             strong.check()::answer,
-            request -> OwnPast.answer(request, strong.raft(), view.get()),
+            request -> StaleDiskCheck.answer(request, strong.raft(), view.get()),
             runtime.clock(),
             threads.workers());
     answersPeers = peerService;
@@ -500,7 +515,7 @@ public final class Node implements AutoCloseable {
     }
   }
 
-  private void keepHouse() {
+  private void runHousekeeping() {
     // Retry failed replicas: the cause of the failure may have cleared.
     strong.raft().reopen(rows::reopen);
     upgrade.follow();
@@ -510,7 +525,7 @@ public final class Node implements AutoCloseable {
     threads.backup().execute(checkpoints::endIdle);
     strong.check().run(view.get());
     readiness.recheck();
-    shards.bringDrops(view.get());
+    shards.replicateDrops(view.get());
     shards.tick();
   }
 

@@ -14,7 +14,9 @@ import io.capstan.server.metrics.RecentRequests;
 import io.capstan.server.metrics.StalenessMeters;
 import io.capstan.server.replication.ratis.GroupStatus;
 import io.capstan.server.replication.ratis.RaftGroup;
-import io.capstan.server.replication.ratis.RaftHost;
+import io.capstan.server.replication.ratis.host.RaftHost;
+import io.capstan.server.strong.LocalShards;
+import io.capstan.server.strong.ShardRestore;
 import io.capstan.v1.GetNodeStatusRequest;
 import io.capstan.v1.GetNodeStatusResponse;
 import io.capstan.v1.Keyspace;
@@ -194,17 +196,18 @@ final class NodeStatus implements AdminService.LocalNode {
         .forEach(
             (shard, group) ->
                 status.addShards(
-                    told(shard, group, copied.get(shard), restore.failure(shard)).toBuilder()
+                    toShardStatus(shard, group, copied.get(shard), restore.failure(shard))
+                        .toBuilder()
                         .setRowBytes(rowBytes.applyAsLong(shard))
                         .setTimeAheadMillis(shards.timeAheadMillis(shard))));
     status.setEventualBytes(eventual.diskBytes());
     eventual.hints().forEach((node, rows) -> status.addHintsBuilder().setNode(node).setRows(rows));
     host.group(metadataLineage)
-        .ifPresent(group -> status.setMetadata(told(0, group.status(), null, "")));
+        .ifPresent(group -> status.setMetadata(toShardStatus(0, group.status(), null, "")));
     return status.build();
   }
 
-  private static ShardStatus told(
+  private static ShardStatus toShardStatus(
       int shard, GroupStatus group, @Nullable Long copiedBytes, String copyFailure) {
     var status =
         ShardStatus.newBuilder()
@@ -233,7 +236,7 @@ final class NodeStatus implements AdminService.LocalNode {
 
   @Override
   public Node located(Node member) {
-    return view.whereItIs(member);
+    return view.withCurrentAddresses(member);
   }
 
   @Override

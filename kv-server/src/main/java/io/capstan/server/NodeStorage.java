@@ -1,18 +1,20 @@
 package io.capstan.server;
 
 import io.capstan.server.config.ServerConfig;
+import io.capstan.server.eventual.EventualRows;
 import io.capstan.server.files.DiskGuard;
+import io.capstan.server.files.DowngradeGuard;
 import io.capstan.server.files.FileOps;
 import io.capstan.server.files.Identity;
 import io.capstan.server.files.NodeDirectory;
-import io.capstan.server.files.WayBack;
-import io.capstan.server.replication.quorum.ClosedStamps;
-import io.capstan.server.replication.quorum.Completeness;
-import io.capstan.server.replication.quorum.HintStore;
+import io.capstan.server.replication.quorum.hints.HintStore;
+import io.capstan.server.replication.quorum.replica.ClosedStamps;
+import io.capstan.server.replication.quorum.replica.Completeness;
 import io.capstan.server.storage.RocksLibrary;
 import io.capstan.server.storage.RocksOptions;
 import io.capstan.server.storage.RocksRowStore;
 import io.capstan.server.storage.RowStore;
+import io.capstan.server.strong.StrongRows;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.util.concurrent.ScheduledExecutorService;
@@ -32,7 +34,7 @@ record NodeStorage(
     Completeness completeness,
     ClosedStamps closed,
     DiskGuard disk,
-    WayBack wayBack) {
+    DowngradeGuard wayBack) {
   /**
    * Opens the directory and the stores. If any part fails to open, the parts already opened are
    * closed.
@@ -70,7 +72,7 @@ record NodeStorage(
     long diskBytes = diskBytes(seams.files(), directory.root());
     RocksOptions strongOptions = Tuning.strongRows(config.storage(), diskBytes);
     RocksOptions eventualOptions = Tuning.eventualRows(config.storage(), diskBytes);
-    WayBack wayBack = WayBack.of(seams.files(), directory);
+    DowngradeGuard wayBack = DowngradeGuard.of(seams.files(), directory);
     StrongRows strong = new StrongRows(() -> RocksRowStore.open(directory.strong(), strongOptions));
     try {
       Completeness completeness = Completeness.of(seams.files(), directory.root());
@@ -82,7 +84,7 @@ record NodeStorage(
                   eventualOptions,
                   config.eventual().acceptedLosses());
       if (wayBack.isOpen()) {
-        HintStore.countAnew(eventual); // Release 1 does not maintain the hint counts.
+        HintStore.invalidateTotals(eventual); // Release 1 does not maintain the hint counts.
       }
       DiskGuard disk =
           new DiskGuard(

@@ -3,16 +3,25 @@ package io.capstan.server;
 import io.capstan.server.config.ServerConfig;
 import io.capstan.server.files.NodeDirectory;
 import io.capstan.server.membership.MembershipView;
-import io.capstan.server.membership.MetadataCopy;
+import io.capstan.server.membership.StagedMetadataSnapshot;
 import io.capstan.server.metrics.Metric;
 import io.capstan.server.metrics.Metrics;
+import io.capstan.server.metrics.WorkerLagProbe;
 import io.capstan.server.replication.RaftSettings;
 import io.capstan.server.replication.ReplicaRuntime;
 import io.capstan.server.replication.log.FreshnessProbe;
 import io.capstan.server.replication.log.SharedTermChecks;
-import io.capstan.server.replication.ratis.RaftHost;
-import io.capstan.server.replication.ratis.VoterAddresses;
+import io.capstan.server.replication.ratis.host.RaftHost;
+import io.capstan.server.replication.ratis.transport.VoterAddresses;
 import io.capstan.server.replication.rows.ShardSnapshots;
+import io.capstan.server.strong.LocalShards;
+import io.capstan.server.strong.MetadataRestore;
+import io.capstan.server.strong.RaftLogTruncation;
+import io.capstan.server.strong.ReplicaCheck;
+import io.capstan.server.strong.ReplicaStates;
+import io.capstan.server.strong.ShardRestore;
+import io.capstan.server.strong.StagedSnapshots;
+import io.capstan.server.strong.StrongRows;
 import io.capstan.server.transport.PeerClient;
 import io.capstan.session.SessionToken;
 import java.io.IOException;
@@ -35,7 +44,7 @@ record StrongShards(
     LocalShards local,
     ShardRestore restore,
     ShardSnapshots snapshots,
-    LogPurges purges,
+    RaftLogTruncation purges,
     ReplicaCheck check,
     FreshnessProbe freshness) {
 
@@ -54,7 +63,7 @@ record StrongShards(
       PeerClient peers,
       Connections connections,
       ReplicaRuntime runtime,
-      Strain strain,
+      WorkerLagProbe strain,
       NodeThreads threads)
       throws IOException {
     String id = self.getId();
@@ -66,9 +75,10 @@ record StrongShards(
     ShardSnapshots snapshots =
         new ShardSnapshots(
             rows, seams.substitutes()::copiedPrefixes, runtime.ticker(), runtime.random());
-    ShardCopies copies = new ShardCopies(seams.files(), directory.copies());
+    StagedSnapshots copies = new StagedSnapshots(seams.files(), directory.copies());
     copies.removeIncomplete();
-    MetadataCopy metadataCopy = new MetadataCopy(seams.files(), directory.metadataCopy());
+    StagedMetadataSnapshot metadataCopy =
+        new StagedMetadataSnapshot(seams.files(), directory.metadataCopy());
     ReplicaStates states =
         new ReplicaStates(
             cluster,
@@ -120,7 +130,7 @@ record StrongShards(
         local,
         restore,
         snapshots,
-        new LogPurges(
+        new RaftLogTruncation(
             raft,
             rows,
             flush,

@@ -3,11 +3,11 @@ package io.capstan.server;
 import io.capstan.server.coordinator.ShardReplica;
 import io.capstan.server.coordinator.WriteStamps;
 import io.capstan.server.replication.LogDisk;
-import io.capstan.server.replication.quorum.Convergence;
 import io.capstan.server.replication.quorum.HintKeeper;
-import io.capstan.server.replication.quorum.Rebuild;
-import io.capstan.server.replication.quorum.ReplicaRequests;
 import io.capstan.server.replication.quorum.SliceQuorums;
+import io.capstan.server.replication.quorum.antientropy.Rebuild;
+import io.capstan.server.replication.quorum.merkle.KeyspaceSlice;
+import io.capstan.server.replication.quorum.remote.ReplicaRequests;
 import io.capstan.server.storage.RocksOptions;
 import io.capstan.server.storage.RowKey;
 import io.capstan.server.storage.RowStore;
@@ -84,7 +84,7 @@ public interface Substitutes {
   }
 
   /** Overrides the slices to compare with a peer. Called for every anti-entropy run. */
-  default List<Convergence.Shared> comparedSlices(List<Convergence.Shared> own) {
+  default List<KeyspaceSlice> comparedSlices(List<KeyspaceSlice> own) {
     return own;
   }
 
@@ -164,7 +164,7 @@ public interface Substitutes {
       }
 
       @Override
-      public List<Convergence.Shared> comparedSlices(List<Convergence.Shared> own) {
+      public List<KeyspaceSlice> comparedSlices(List<KeyspaceSlice> own) {
         return others.comparedSlices(these.comparedSlices(own));
       }
 

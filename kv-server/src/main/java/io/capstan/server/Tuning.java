@@ -96,12 +96,12 @@ final class Tuning {
   /** Returns the minimum retention of tombstones, or zero to retain them indefinitely. */
   static Duration purgeAfter(ServerConfig config) {
     Duration wanted = config.eventual().purgeAfter();
-    Duration least = writesUnderWay(config);
+    Duration least = maxInFlightStampLag(config);
     return wanted.isZero() || wanted.compareTo(least) > 0 ? wanted : least;
   }
 
   /** Returns how far the stamp of an in-flight write can lag behind any node's clock. */
-  static Duration writesUnderWay(ServerConfig config) {
+  static Duration maxInFlightStampLag(ServerConfig config) {
     return config
         .timeouts()
         .requestDeadlineMax()

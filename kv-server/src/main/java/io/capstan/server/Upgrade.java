@@ -5,8 +5,8 @@ import io.capstan.log.v1.Command;
 import io.capstan.log.v1.MetadataCommand;
 import io.capstan.server.coordinator.ShardReplica;
 import io.capstan.server.core.FirstRelease;
+import io.capstan.server.files.DowngradeGuard;
 import io.capstan.server.files.NodeDirectory;
-import io.capstan.server.files.WayBack;
 import io.capstan.server.membership.Hellos;
 import io.capstan.server.membership.MembershipView;
 import io.capstan.server.membership.MetadataApplier;
@@ -37,7 +37,7 @@ import org.slf4j.LoggerFactory;
 final class Upgrade {
   private static final Logger LOG = LoggerFactory.getLogger(Upgrade.class);
 
-  private final WayBack wayBack;
+  private final DowngradeGuard wayBack;
   private final NodeDirectory directory;
   private final MetadataGroup metadata;
   private final MembershipView view;
@@ -51,7 +51,7 @@ final class Upgrade {
    * @param blocking an executor whose tasks may write to disk
    */
   Upgrade(
-      WayBack wayBack,
+      DowngradeGuard wayBack,
       NodeDirectory directory,
       MetadataGroup metadata,
       MembershipView view,

@@ -13,21 +13,23 @@ import io.capstan.server.membership.ClusterState;
 import io.capstan.server.membership.FakePeers;
 import io.capstan.server.membership.MembershipView;
 import io.capstan.server.membership.MetadataGroup;
+import io.capstan.server.rebalance.GroupMoves;
+import io.capstan.server.rebalance.PlacedGroups;
 import io.capstan.server.replication.LogDisk;
 import io.capstan.server.replication.LogSize;
 import io.capstan.server.replication.RaftSettings;
 import io.capstan.server.replication.ReplicaEvents;
 import io.capstan.server.replication.ReplicaRuntime;
 import io.capstan.server.replication.quorum.Replica;
-import io.capstan.server.replication.ratis.GroupSpec;
 import io.capstan.server.replication.ratis.Leadership;
 import io.capstan.server.replication.ratis.PlainRatis;
-import io.capstan.server.replication.ratis.PurgeLimits;
 import io.capstan.server.replication.ratis.RaftGroup;
-import io.capstan.server.replication.ratis.RaftHost;
 import io.capstan.server.replication.ratis.RaftNetwork.Kind;
 import io.capstan.server.replication.ratis.RaftNetwork.Message;
-import io.capstan.server.replication.ratis.RaftPeerSpec;
+import io.capstan.server.replication.ratis.host.GroupSpec;
+import io.capstan.server.replication.ratis.host.PurgeLimits;
+import io.capstan.server.replication.ratis.host.RaftHost;
+import io.capstan.server.replication.ratis.transport.RaftPeerSpec;
 import io.capstan.server.replication.rows.LogHolds;
 import io.capstan.transport.UnusedPorts;
 import io.capstan.v1.Shard;
@@ -232,7 +234,7 @@ final class ExploredNode implements PurgeLimits, LogHolds.Progress {
     if (group().filter(RaftGroup::isClosed).filter(host::hasCopy).isPresent()) {
       host.install(explorer.lineage);
     }
-    Optional<ExploredNode> source = group().flatMap(RaftGroup::copyWantedFrom).map(explorer::node);
+    Optional<ExploredNode> source = group().flatMap(RaftGroup::snapshotSource).map(explorer::node);
     if (source.isEmpty()) {
       return false;
     }

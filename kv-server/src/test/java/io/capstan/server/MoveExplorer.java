@@ -21,7 +21,7 @@ import io.capstan.server.replication.ratis.RaftNetwork;
 import io.capstan.server.replication.ratis.RaftNetwork.Configuration;
 import io.capstan.server.replication.ratis.RaftNetwork.Kind;
 import io.capstan.server.replication.ratis.RaftNetwork.Message;
-import io.capstan.server.replication.ratis.RaftPeerSpec;
+import io.capstan.server.replication.ratis.transport.RaftPeerSpec;
 import io.capstan.server.storage.MemoryRowStore;
 import io.capstan.v1.Shard;
 import java.io.IOException;

@@ -3,13 +3,14 @@ package io.capstan.server;
 import io.capstan.error.CapstanException;
 import io.capstan.error.Failure;
 import io.capstan.log.v1.MetadataCommand;
+import io.capstan.server.eventual.Decisions;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 
 /** Of a cluster that decides nothing. */
 record NoDecisions() implements Decisions {
   @Override
-  public boolean areMine() {
+  public boolean isInitiator() {
     return false;
   }
 

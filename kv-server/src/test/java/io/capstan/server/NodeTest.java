@@ -15,7 +15,7 @@ import io.capstan.peer.v1.PeerGrpc;
 import io.capstan.peer.v1.ProposeRequest;
 import io.capstan.runtime.Clocks;
 import io.capstan.runtime.Ticker;
-import io.capstan.server.admin.Pulse;
+import io.capstan.server.admin.LivenessCheck;
 import io.capstan.server.files.FullDisk;
 import io.capstan.server.replication.Await;
 import io.capstan.v1.BatchWrite;
@@ -187,7 +187,7 @@ class NodeTest {
     Await.until(
         "the node has not gone on for long",
         () -> {
-          later.addAndGet(Pulse.SILENCE_MAX.toNanos());
+          later.addAndGet(LivenessCheck.SILENCE_MAX.toNanos());
           return test.page("/health").statusCode() == 503;
         });
     assertTrue(test.page("/health").body().contains("no background task"));

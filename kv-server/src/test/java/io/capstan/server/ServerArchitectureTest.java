@@ -13,7 +13,7 @@ import io.capstan.server.config.Help;
 import java.util.Set;
 import org.junit.jupiter.api.Test;
 
-/** Which package of the server may know which, and what none of them may touch. */
+/** The allowed dependencies between the packages of the server. */
 class ServerArchitectureTest {
   private static final String SERVER = "io.capstan.server";
 
@@ -46,7 +46,7 @@ class ServerArchitectureTest {
   void onlyReplicationRatisKnowsRatis() {
     noClasses()
         .that()
-        .resideOutsideOfPackage(SERVER + ".replication.ratis")
+        .resideOutsideOfPackage(SERVER + ".replication.ratis..")
         .should()
         .dependOnClassesThat()
         .resideInAPackage("org.apache.ratis..")
@@ -149,8 +149,35 @@ class ServerArchitectureTest {
             SERVER + ".coordinator..",
             SERVER + ".membership..",
             SERVER + ".transport..",
-            SERVER + ".config..")
+            SERVER + ".config..",
+            SERVER + ".strong..",
+            SERVER + ".eventual..",
+            SERVER + ".rebalance..",
+            SERVER + ".recovery..")
         .check(CLASSES);
+  }
+
+  @Test
+  void raftAndQuorumReplicationAreIndependent() {
+    checkNot(SERVER + ".replication.ratis..", SERVER + ".replication.quorum..");
+    checkNot(SERVER + ".replication.log..", SERVER + ".replication.quorum..");
+    checkNot(
+        SERVER + ".replication.quorum..",
+        SERVER + ".replication.ratis..",
+        SERVER + ".replication.log..");
+  }
+
+  @Test
+  void strongAndEventualKeyspacesAreIndependent() {
+    checkNot(SERVER + ".strong..", SERVER + ".eventual..", SERVER + ".replication.quorum..");
+    checkNot(SERVER + ".eventual..", SERVER + ".strong..");
+  }
+
+  @Test
+  void servingRequestsDoesNotDependOnRebalancingOrRecovery() {
+    for (String user : Set.of(".api..", ".coordinator..", ".strong..", ".eventual..")) {
+      checkNot(SERVER + user, SERVER + ".rebalance..", SERVER + ".recovery..");
+    }
   }
 
   @Test

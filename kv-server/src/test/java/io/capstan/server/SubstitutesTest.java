@@ -5,9 +5,9 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 import io.capstan.server.coordinator.ShardReplica;
 import io.capstan.server.coordinator.WriteStamps;
 import io.capstan.server.replication.LogDisk;
-import io.capstan.server.replication.quorum.Convergence;
 import io.capstan.server.replication.quorum.HintKeeper;
 import io.capstan.server.replication.quorum.SliceQuorums;
+import io.capstan.server.replication.quorum.merkle.KeyspaceSlice;
 import io.capstan.server.storage.RocksOptions;
 import io.capstan.server.storage.RowStore;
 import java.io.IOException;
@@ -93,18 +93,18 @@ class SubstitutesTest {
 
   @Test
   void thoseThatComeLaterStandInForWhatTheEarlierHavePut() {
-    Convergence.Shared slice = new Convergence.Shared(2, 7);
+    KeyspaceSlice slice = new KeyspaceSlice(2, 7);
     Seams seams = Seams.system().with(adding(slice)).with(none());
     assertEquals(List.of(), seams.substitutes().comparedSlices(List.of()));
     seams = Seams.system().with(none()).with(adding(slice));
     assertEquals(List.of(slice), seams.substitutes().comparedSlices(List.of()));
   }
 
-  private static Substitutes adding(Convergence.Shared slice) {
+  private static Substitutes adding(KeyspaceSlice slice) {
     return new Substitutes() {
       @Override
-      public List<Convergence.Shared> comparedSlices(List<Convergence.Shared> own) {
-        List<Convergence.Shared> more = new ArrayList<>(own);
+      public List<KeyspaceSlice> comparedSlices(List<KeyspaceSlice> own) {
+        List<KeyspaceSlice> more = new ArrayList<>(own);
         more.add(slice);
         return more;
       }
@@ -114,7 +114,7 @@ class SubstitutesTest {
   private static Substitutes none() {
     return new Substitutes() {
       @Override
-      public List<Convergence.Shared> comparedSlices(List<Convergence.Shared> own) {
+      public List<KeyspaceSlice> comparedSlices(List<KeyspaceSlice> own) {
         return List.of();
       }
     };

@@ -24,18 +24,19 @@ import java.util.List;
  *
  * <p>Not for use by several threads.
  */
-final class TestNode implements AutoCloseable {
+public final class TestNode implements AutoCloseable {
   static final String CLUSTER = "demo";
-  static final OperationHeader HEADER = OperationHeader.newBuilder().setKeyspace("strong").build();
+  public static final OperationHeader HEADER =
+      OperationHeader.newBuilder().setKeyspace("strong").build();
 
-  final Path directory;
-  final int port;
+  public final Path directory;
+  public final int port;
   final int raftPort;
   final int adminPort;
   private final HttpClient http = HttpClient.newHttpClient();
   private final List<AutoCloseable> open = new ArrayList<>();
 
-  TestNode(Path directory) {
+  public TestNode(Path directory) {
     this.directory = directory;
     port = UnusedPorts.one();
     raftPort = UnusedPorts.one();
@@ -73,7 +74,7 @@ final class TestNode implements AutoCloseable {
     return node;
   }
 
-  Node start(String... flags) throws IOException {
+  public Node start(String... flags) throws IOException {
     return start(Seams.system(), flags);
   }
 
@@ -95,15 +96,15 @@ final class TestNode implements AutoCloseable {
     return channels.open("127.0.0.1:" + port);
   }
 
-  KeyValueGrpc.KeyValueBlockingStub data() {
+  public KeyValueGrpc.KeyValueBlockingStub data() {
     return KeyValueGrpc.newBlockingStub(channel());
   }
 
-  AdminGrpc.AdminBlockingStub admin() {
+  public AdminGrpc.AdminBlockingStub admin() {
     return AdminGrpc.newBlockingStub(channel());
   }
 
-  HttpResponse<String> page(String path) {
+  public HttpResponse<String> page(String path) {
     URI uri = URI.create("http://127.0.0.1:" + adminPort + path);
     try {
       return http.send(HttpRequest.newBuilder(uri).build(), HttpResponse.BodyHandlers.ofString());

@@ -8,15 +8,15 @@ import io.capstan.v1.Node;
 import java.util.List;
 
 /** A cluster of three nodes, {@code n1} to {@code n3}, that all hold its one slice. */
-final class ThreeHolders {
-  static final List<String> IDS = List.of("n1", "n2", "n3");
+public final class ThreeHolders {
+  public static final List<String> IDS = List.of("n1", "n2", "n3");
 
   /** The incarnation of its EVENTUAL keyspace. */
-  static final int KEYSPACE = 2;
+  public static final int KEYSPACE = 2;
 
   private ThreeHolders() {}
 
-  static ClusterMetadata metadata() {
+  public static ClusterMetadata metadata() {
     Bootstrap.Builder bootstrap =
         Bootstrap.newBuilder().setClusterId("test").setStrongShards(1).setReplication(3);
     for (String id : IDS) {

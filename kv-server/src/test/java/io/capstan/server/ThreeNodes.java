@@ -17,7 +17,7 @@ import java.util.concurrent.TimeUnit;
  *
  * <p>Not for use by several threads.
  */
-final class ThreeNodes implements AutoCloseable {
+public final class ThreeNodes implements AutoCloseable {
   private final List<TestNode> nodes = new ArrayList<>();
   private final List<KeyValueBlockingStub> stubs = new ArrayList<>();
   private final Map<Integer, Node> running = new HashMap<>();
@@ -28,7 +28,7 @@ final class ThreeNodes implements AutoCloseable {
    *
    * @param flags of all nodes
    */
-  ThreeNodes(Path directory, String... flags) throws IOException {
+  public ThreeNodes(Path directory, String... flags) throws IOException {
     this.flags = List.of(flags);
     for (int i = 1; i <= 3; i++) {
       TestNode node = new TestNode(Files.createDirectory(directory.resolve("n" + i)));
@@ -37,7 +37,7 @@ final class ThreeNodes implements AutoCloseable {
     }
   }
 
-  TestNode node(int number) {
+  public TestNode node(int number) {
     return nodes.get(number - 1);
   }
 
@@ -49,11 +49,11 @@ final class ThreeNodes implements AutoCloseable {
     stubs.set(number - 1, moved.data());
   }
 
-  KeyValueBlockingStub data(int number) {
+  public KeyValueBlockingStub data(int number) {
     return stubs.get(number - 1).withWaitForReady().withDeadlineAfter(2, TimeUnit.SECONDS);
   }
 
-  void start(int... numbers) throws IOException {
+  public void start(int... numbers) throws IOException {
     List<String> members = new ArrayList<>();
     for (int i = 1; i <= 3; i++) {
       members.add("n" + i + "=127.0.0.1:" + node(i).port);
@@ -74,18 +74,18 @@ final class ThreeNodes implements AutoCloseable {
     }
   }
 
-  void stop(int number) {
+  public void stop(int number) {
     Node node = running.remove(number);
     if (node != null) {
       node.close();
     }
   }
 
-  Set<Integer> running() {
+  public Set<Integer> running() {
     return Set.copyOf(running.keySet());
   }
 
-  void awaitReady(int... numbers) {
+  public void awaitReady(int... numbers) {
     for (int number : numbers) {
       Await.until(
           "n" + number + " is ready", () -> node(number).page("/ready").statusCode() == 200);

@@ -159,7 +159,7 @@ public final class AsyncKeyspace<K, V> {
         "putAll",
         null,
         sender -> {
-          AsyncKeyspace<K, V> each = with(sender.unheard());
+          AsyncKeyspace<K, V> each = with(sender.withoutListener());
           return ManyRows.put(
               rows,
               keys,
@@ -287,7 +287,7 @@ public final class AsyncKeyspace<K, V> {
         key,
         sender -> {
           byte[] bytes = value(value);
-          var change = new Exchange.Change(Optional.of(bytes), ttl);
+          var change = new ReadModifyWrite.Change(Optional.of(bytes), ttl);
           return oldValue(
               key,
               sender.keyspace().getAndSet(key(key), bytes, ttl),
@@ -296,7 +296,7 @@ public final class AsyncKeyspace<K, V> {
   }
 
   public CompletableFuture<Optional<V>> getAndDelete(K key) {
-    var delete = new Exchange.Change(Optional.empty(), Duration.ZERO);
+    var delete = new ReadModifyWrite.Change(Optional.empty(), Duration.ZERO);
     return caller.write(
         "getAndDelete",
         key,
@@ -314,7 +314,7 @@ public final class AsyncKeyspace<K, V> {
    *     the response
    */
   private CompletionStage<Optional<V>> oldValue(
-      K key, CompletionStage<Answer<WriteResult.GetAndSet>> answer, Exchange ifTooLarge) {
+      K key, CompletionStage<Answer<WriteResult.GetAndSet>> answer, ReadModifyWrite ifTooLarge) {
     return answer
         .thenApply(caller::answered)
         .thenApply(WriteResult.GetAndSet::oldValue)
@@ -368,16 +368,18 @@ public final class AsyncKeyspace<K, V> {
         });
   }
 
-  private Optional<Exchange.Change> changed(Optional<Value> before, Optional<V> next) {
+  private Optional<ReadModifyWrite.Change> changed(Optional<Value> before, Optional<V> next) {
     if (next.isPresent()) {
-      return Optional.of(Exchange.Change.keepingTtl(value(next.get()), before));
+      return Optional.of(ReadModifyWrite.Change.keepingTtl(value(next.get()), before));
     }
-    return before.map(row -> new Exchange.Change(Optional.empty(), Duration.ZERO));
+    return before.map(row -> new ReadModifyWrite.Change(Optional.empty(), Duration.ZERO));
   }
 
-  private Exchange exchange(
-      K key, Function<Optional<Value>, Optional<Exchange.Change>> change, Executor functions) {
-    return new Exchange(caller, key(key), change, functions, deadline);
+  private ReadModifyWrite exchange(
+      K key,
+      Function<Optional<Value>, Optional<ReadModifyWrite.Change>> change,
+      Executor functions) {
+    return new ReadModifyWrite(caller, key(key), change, functions, deadline);
   }
 
   /**

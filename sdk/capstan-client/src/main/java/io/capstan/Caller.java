@@ -24,7 +24,7 @@ record Caller(
     Executor callbacks,
     RequestListener listener,
     @Nullable Consumer<Receipt> receipts) {
-  static final RequestListener NOBODY = (verb, keyspace) -> failure -> {};
+  static final RequestListener NO_LISTENER = (verb, keyspace) -> failure -> {};
 
   Caller with(RequestOptions options) {
     return new Caller(keyspace.with(options), callbacks, listener, receipts);
@@ -42,8 +42,8 @@ record Caller(
   /**
    * Returns a caller without a listener, for the subrequests of a request that is already reported.
    */
-  Caller unheard() {
-    return new Caller(keyspace, Runnable::run, NOBODY, receipts);
+  Caller withoutListener() {
+    return new Caller(keyspace, Runnable::run, NO_LISTENER, receipts);
   }
 
   /**
@@ -73,7 +73,7 @@ record Caller(
     String request =
         verb + " of " + keyspace.name() + (key == null ? "" : "/" + Failures.printed(key));
     Call<T> call =
-        new Call<>(request, made -> writes ? PendingWrite.underWay(request, made.result()) : null);
+        new Call<>(request, made -> writes ? PendingWrite.inFlight(request, made.result()) : null);
     RequestListener.Ending ending = listener.began(verb, keyspace.name());
     var unused =
         begun(work, traced(ending.traceparent()))

@@ -152,7 +152,7 @@ public final class Capstan implements AutoCloseable {
                 (found, failure) ->
                     call.end(
                         found,
-                        failure == null ? null : Failures.told(failure, "outcome"),
+                        failure == null ? null : Failures.translate(failure, "outcome"),
                         callbacks));
     return call;
   }
@@ -168,7 +168,7 @@ public final class Capstan implements AutoCloseable {
     private final CapstanClient.Builder client = CapstanClient.builder();
     private Duration deadline = Duration.ofSeconds(5);
     private Executor callbacks = Runnable::run;
-    private RequestListener listener = Caller.NOBODY;
+    private RequestListener listener = Caller.NO_LISTENER;
 
     private Builder() {}
 

@@ -15,7 +15,7 @@ final class Failures {
   /**
    * Failures that are permanent for the rejected request, although a new request may succeed later.
    */
-  private static final Set<Failure> PASSING =
+  private static final Set<Failure> TRANSIENT =
       EnumSet.of(
           Failure.DISK_FULL,
           Failure.SESSION_EXPIRED,
@@ -30,7 +30,7 @@ final class Failures {
   }
 
   /** Unwraps and translates the failure of a low-level stage that has no pending write. */
-  static Throwable told(Throwable thrown, String request) {
+  static Throwable translate(Throwable thrown, String request) {
     Throwable cause = cause(thrown);
     return cause instanceof io.capstan.error.CapstanException failure
         ? of(failure, request)
@@ -56,7 +56,9 @@ final class Failures {
     if (code == Failure.OUTCOME_UNKNOWN) {
       return new OutcomeUnknownException(code, message, failure, write);
     }
-    return failure.failure().retryable() || !failure.failure().definite() || PASSING.contains(code)
+    return failure.failure().retryable()
+            || !failure.failure().definite()
+            || TRANSIENT.contains(code)
         ? new UnavailableException(code, message, failure)
         : new RefusedException(code, message, failure);
   }

@@ -51,7 +51,7 @@ public final class PendingWrite {
    * Returns a handle for a write still in flight whose caller stopped waiting. Settling it retries
    * the write only if its outcome turns out to be unknown.
    */
-  static PendingWrite underWay(String request, CompletableFuture<?> result) {
+  static PendingWrite inFlight(String request, CompletableFuture<?> result) {
     return new PendingWrite(
         request,
         null,

@@ -62,9 +62,9 @@ public final class RateLimiter {
     }
     Call.checkMayBlock();
     AtomicBoolean given = new AtomicBoolean();
-    Function<Optional<Value>, Optional<Exchange.Change>> take =
+    Function<Optional<Value>, Optional<ReadModifyWrite.Change>> take =
         row -> {
-          Optional<Exchange.Change> change = taking(permits, row);
+          Optional<ReadModifyWrite.Change> change = taking(permits, row);
           given.set(change.isPresent());
           return change;
         };
@@ -77,12 +77,12 @@ public final class RateLimiter {
                 recipe.name(),
                 sender ->
                     Lease.forgetting(
-                        new Exchange(sender, key, take, Runnable::run, keyspace.deadline())
+                        new ReadModifyWrite(sender, key, take, Runnable::run, keyspace.deadline())
                             .run())));
     return given.get();
   }
 
-  private Optional<Exchange.Change> taking(int permits, Optional<Value> row) {
+  private Optional<ReadModifyWrite.Change> taking(int permits, Optional<Value> row) {
     long now = TimeUnit.MILLISECONDS.toNanos(clock.millis());
     long fullAt =
         row.map(found -> keyspace.decoded(Codec.number(), found.bytes(), "a rate limiter"))
@@ -91,6 +91,6 @@ public final class RateLimiter {
     return after - now > permitsMax * permitNanos
         ? Optional.empty()
         : Optional.of(
-            new Exchange.Change(Optional.of(Codec.number().encode(after)), Duration.ZERO));
+            new ReadModifyWrite.Change(Optional.of(Codec.number().encode(after)), Duration.ZERO));
   }
 }

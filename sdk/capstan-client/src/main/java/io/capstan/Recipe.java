@@ -85,7 +85,7 @@ record Recipe(Caller caller, String name, String kind) {
     request.getFromBuilder().setRevision(revision + 1);
     Call.await(
         caller
-            .unheard()
+            .withoutListener()
             .read(
                 "wait",
                 name,

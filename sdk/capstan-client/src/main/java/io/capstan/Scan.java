@@ -35,7 +35,7 @@ public final class Scan<K, V> {
    * to retry the same page.
    */
   public CompletableFuture<List<Entry<K, V>>> next() {
-    Caller told = last ? caller.unheard() : caller;
+    Caller told = last ? caller.withoutListener() : caller;
     return told.read("scan", null, sender -> page(sender).thenApply(this::entries));
   }
 

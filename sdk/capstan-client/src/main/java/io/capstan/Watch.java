@@ -102,7 +102,7 @@ public final class Watch<K, V> implements Flow.Publisher<Changes<K, V>> {
 
               @Override
               public void onError(Throwable failure) {
-                subscriber.onError(Failures.told(failure, "watch of " + keyspace.name()));
+                subscriber.onError(Failures.translate(failure, "watch of " + keyspace.name()));
               }
 
               @Override

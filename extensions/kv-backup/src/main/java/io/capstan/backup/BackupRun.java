@@ -118,7 +118,7 @@ final class BackupRun {
     var unusedView = ask(client.cluster());
     ClusterView cluster = ask(client.admin().latestCluster());
     requireMembers(cluster);
-    Set<String> unfinished = know(directory.readable(), cluster);
+    Set<String> unfinished = indexEarlierBackups(directory.readable(), cluster);
     manifest
         .setFormat(Manifests.FORMAT)
         .setId(ID.format(begun))
@@ -194,7 +194,7 @@ final class BackupRun {
    *
    * @return the ids of this cluster's interrupted backups
    */
-  private Set<String> know(List<BackupManifest> earlier, ClusterView cluster) {
+  private Set<String> indexEarlierBackups(List<BackupManifest> earlier, ClusterView cluster) {
     Set<String> unfinished = new HashSet<>();
     for (BackupManifest backup : earlier) {
       if (!backup.getCluster().getClusterId().equals(cluster.clusterId())) {
@@ -309,7 +309,7 @@ final class BackupRun {
           "cannot read the EVENTUAL keyspaces from node %s: %s".formatted(node, e.getMessage()),
           silent
               ? ("start it, or wait until it is ready; or add --without %s, which omits rows that"
-                     + " only that node has")
+                      + " only that node has")
                   .formatted(node)
               : "fix the cause and run the same command again");
     }
@@ -384,12 +384,12 @@ final class BackupRun {
         }
         to.addFiles(stored);
         if (newBytes - notedBytes > NOTED_EVERY_BYTES) {
-          note(to);
+          saveProgress(to);
         }
       }
     } finally {
       var unused = from.end();
-      note(to);
+      saveProgress(to);
     }
   }
 
@@ -397,8 +397,8 @@ final class BackupRun {
    * Records the progress in the manifest, so that the next backup can reuse the files if this one
    * is interrupted.
    */
-  private void note(StoredCheckpoint.Builder underWay) throws IOException {
-    directory.write(manifest.clone().addCheckpoints(underWay).build());
+  private void saveProgress(StoredCheckpoint.Builder inFlight) throws IOException {
+    directory.write(manifest.clone().addCheckpoints(inFlight).build());
     notedBytes = newBytes;
   }
 
@@ -408,7 +408,7 @@ final class BackupRun {
       StoredFile stored = Copy.file(from, file, directory, watcher::copied);
       newBytes += file.getSize();
       if (!file.getFingerprint().isEmpty()) {
-        CheckpointFiles.requireWhole(directory.file(stored.getSha256()));
+        CheckpointFiles.verifyChecksums(directory.file(stored.getSha256()));
       }
       return stored;
     } catch (StoreException e) {

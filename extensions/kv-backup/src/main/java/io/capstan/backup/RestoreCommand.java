@@ -118,7 +118,7 @@ final class RestoreCommand implements Callable<Integer> {
       converter = Durations.class,
       defaultValue = "60s",
       description = "How long to retry a row that cannot be written: ${DEFAULT-VALUE}.")
-  private Duration patience = Duration.ofMinutes(1);
+  private Duration timeout = Duration.ofMinutes(1);
 
   @Option(names = "--json", description = "Prints JSON, one object per line.")
   private boolean json;
@@ -146,9 +146,9 @@ final class RestoreCommand implements Callable<Integer> {
       if (replace) {
         requireSwaps(cluster);
       } else {
-        names.forEach((keyspace, name) -> requireRoom(client, keyspace, name));
+        names.forEach((keyspace, name) -> requireUsableTarget(client, keyspace, name));
       }
-      requireWhole(backups, backup);
+      requireIntact(backups, backup);
       boolean sameCluster = Manifests.cluster(backup).equals(Manifests.cluster(cluster));
       try (OpenBackup open = new OpenBackup(backups, backup)) {
         if (!(replace ? replace(client, open, names) : merge(client, open, names, sameCluster))) {
@@ -236,7 +236,7 @@ final class RestoreCommand implements Callable<Integer> {
    * Rejects a target keyspace of a different kind or, without {@code --overwrite}, one that has
    * rows.
    */
-  private void requireRoom(CapstanClient client, Keyspace keyspace, String name) {
+  private void requireUsableTarget(CapstanClient client, Keyspace keyspace, String name) {
     ClusterView cluster = client.cluster().toCompletableFuture().join();
     Optional<Keyspace> present = cluster.keyspace(name);
     if (present.isEmpty()) {
@@ -256,7 +256,7 @@ final class RestoreCommand implements Callable<Integer> {
     }
   }
 
-  private void requireWhole(BackupDirectory backups, BackupManifest backup) {
+  private void requireIntact(BackupDirectory backups, BackupManifest backup) {
     try (Progress progress = new Progress(terminal)) {
       List<String> problems = new Verification(backups, progress).problems(backup);
       if (!problems.isEmpty()) {
@@ -377,7 +377,7 @@ final class RestoreCommand implements Callable<Integer> {
       CapstanClient client, OpenBackup open, Keyspace keyspace, String name, String retry)
       throws IOException, InterruptedException {
     KeyspaceRows rows = open.rows(keyspace, Clocks.system());
-    Loaded loaded = new RowLoad(terminal, patience, retry).run(client.keyspaceAsync(name), rows);
+    Loaded loaded = new RowLoad(terminal, timeout, retry).run(client.keyspaceAsync(name), rows);
     if (!loaded.complete()) {
       return Optional.empty();
     }

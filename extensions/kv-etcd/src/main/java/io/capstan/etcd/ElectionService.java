@@ -45,7 +45,7 @@ final class ElectionService extends ElectionGrpc.ElectionImplBase {
     stores.answer(
         answer,
         store ->
-            Turns.await(store, request.getName(), request.getLease(), request.getValue(), gone)
+            WaitQueues.await(store, request.getName(), request.getLease(), request.getValue(), gone)
                 .thenApply(
                     members -> {
                       RowRevision own = members.first().orElseThrow();
@@ -54,7 +54,7 @@ final class ElectionService extends ElectionGrpc.ElectionImplBase {
                           .setLeader(
                               LeaderKey.newBuilder()
                                   .setName(request.getName())
-                                  .setKey(store.keys().told(own.getKey()))
+                                  .setKey(store.keys().toEtcd(own.getKey()))
                                   .setRev(own.getCreated())
                                   .setLease(own.getLease()))
                           .build();
@@ -106,7 +106,8 @@ final class ElectionService extends ElectionGrpc.ElectionImplBase {
 
   private static CompletionStage<HistoryResult> asLeader(
       Store store, LeaderKey leader, Transaction.Step step) {
-    return Turns.queue(store, leader.getName()).ifMember(key(store, leader), leader.getRev(), step);
+    return WaitQueues.queue(store, leader.getName())
+        .ifMember(key(store, leader), leader.getRev(), step);
   }
 
   @Override
@@ -114,7 +115,7 @@ final class ElectionService extends ElectionGrpc.ElectionImplBase {
     stores.answer(
         answer,
         store ->
-            Turns.queue(store, request.getName())
+            WaitQueues.queue(store, request.getName())
                 .members()
                 .thenApply(
                     members ->
@@ -127,7 +128,7 @@ final class ElectionService extends ElectionGrpc.ElectionImplBase {
   private static LeaderResponse told(Store store, RowRevision leader, long revision) {
     return LeaderResponse.newBuilder()
         .setHeader(store.header(revision))
-        .setKv(store.keys().told(leader))
+        .setKv(store.keys().toEtcd(leader))
         .build();
   }
 
@@ -138,7 +139,7 @@ final class ElectionService extends ElectionGrpc.ElectionImplBase {
         stores
             .with(
                 store -> {
-                  WaitQueue queue = Turns.queue(store, request.getName());
+                  WaitQueue queue = WaitQueues.queue(store, request.getName());
                   var observer =
                       new Observer(
                           store, queue, (ServerCallStreamObserver<LeaderResponse>) answers, gone);

@@ -39,13 +39,13 @@ record Keys(ByteString prefix) {
     return KeyRanges.prefix(prefix);
   }
 
-  ByteString told(ByteString stored) {
+  ByteString toEtcd(ByteString stored) {
     return stored.substring(prefix.size());
   }
 
-  KeyValue told(RowRevision row) {
+  KeyValue toEtcd(RowRevision row) {
     return KeyValue.newBuilder()
-        .setKey(told(row.getKey()))
+        .setKey(toEtcd(row.getKey()))
         .setValue(row.getValue())
         .setCreateRevision(row.getCreated())
         .setModRevision(row.getModified())

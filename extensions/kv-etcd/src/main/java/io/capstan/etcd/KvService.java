@@ -107,8 +107,8 @@ final class KvService extends KVGrpc.KVImplBase {
                   ? response(
                           store, store.header(done.getRevision()), request, done.getTransaction())
                       .exceptionallyCompose(
-                          failure -> happened(EtcdError.of(failure).getDescription()))
-                  : happened(missing);
+                          failure -> appliedButUnreadable(EtcdError.of(failure).getDescription()))
+                  : appliedButUnreadable(missing);
             });
   }
 
@@ -116,7 +116,7 @@ final class KvService extends KVGrpc.KVImplBase {
    * Reports that a request was applied but its result is unreadable. etcd has no such error, and
    * most of its errors would imply that the request had no effect.
    */
-  private static CompletionStage<TxnResponse> happened(Object reason) {
+  private static CompletionStage<TxnResponse> appliedButUnreadable(Object reason) {
     return CompletableFuture.failedFuture(
         Status.UNKNOWN
             .withDescription(
@@ -155,11 +155,11 @@ final class KvService extends KVGrpc.KVImplBase {
     }
     if (op.hasRequestPut()) {
       PutResponse.Builder put = response.getResponsePutBuilder().setHeader(header);
-      written.getBeforeList().forEach(row -> put.setPrevKv(store.keys().told(row)));
+      written.getBeforeList().forEach(row -> put.setPrevKv(store.keys().toEtcd(row)));
     } else {
       DeleteRangeResponse.Builder delete =
           response.getResponseDeleteRangeBuilder().setHeader(header).setDeleted(written.getRows());
-      written.getBeforeList().forEach(row -> delete.addPrevKvs(store.keys().told(row)));
+      written.getBeforeList().forEach(row -> delete.addPrevKvs(store.keys().toEtcd(row)));
     }
     return completedFuture(response.build());
   }

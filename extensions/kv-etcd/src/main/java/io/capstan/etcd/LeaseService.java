@@ -119,7 +119,7 @@ final class LeaseService extends LeaseGrpc.LeaseImplBase {
                   .setGrantedTTL(lease.getTtlMillis() / MILLIS);
               found.getLease().getKeysList().stream()
                   .filter(key -> key.startsWith(store.keys().prefix()))
-                  .forEach(key -> response.addKeys(store.keys().told(key)));
+                  .forEach(key -> response.addKeys(store.keys().toEtcd(key)));
               ByteString next = found.getLease().getNext();
               return next.isEmpty()
                   ? completedFuture(response.build())
@@ -165,7 +165,7 @@ final class LeaseService extends LeaseGrpc.LeaseImplBase {
     private final ServerCallStreamObserver<LeaseKeepAliveResponse> answers;
 
     // Guarded by this.
-    private int underWay;
+    private int inFlight;
     private int notRequested = RENEWALS_AT_ONCE;
     private boolean lastIsIn;
     private boolean ended;
@@ -179,7 +179,7 @@ final class LeaseService extends LeaseGrpc.LeaseImplBase {
 
     @Override
     public synchronized void onNext(LeaseKeepAliveRequest request) {
-      underWay++;
+      inFlight++;
       attempt(request.getID());
     }
 
@@ -208,7 +208,7 @@ final class LeaseService extends LeaseGrpc.LeaseImplBase {
 
     private synchronized void renewed(
         LeaseKeepAliveResponse response, @Nullable Throwable failure) {
-      underWay--;
+      inFlight--;
       notRequested++;
       if (ended) {
         return;
@@ -223,7 +223,7 @@ final class LeaseService extends LeaseGrpc.LeaseImplBase {
     }
 
     private synchronized void goOn() {
-      if (!ended && lastIsIn && underWay == 0) {
+      if (!ended && lastIsIn && inFlight == 0) {
         ended = true;
         answers.onCompleted();
       } else if (!ended && notRequested > 0 && answers.isReady()) {

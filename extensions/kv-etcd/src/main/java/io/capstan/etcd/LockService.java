@@ -25,12 +25,12 @@ final class LockService extends LockGrpc.LockImplBase {
     stores.answer(
         answer,
         store ->
-            Turns.await(store, request.getName(), request.getLease(), ByteString.EMPTY, gone)
+            WaitQueues.await(store, request.getName(), request.getLease(), ByteString.EMPTY, gone)
                 .thenApply(
                     members ->
                         LockResponse.newBuilder()
                             .setHeader(store.header(members.revision()))
-                            .setKey(store.keys().told(members.first().orElseThrow().getKey()))
+                            .setKey(store.keys().toEtcd(members.first().orElseThrow().getKey()))
                             .build()));
   }
 

@@ -118,7 +118,7 @@ final class RangeCall {
     RangeResponse.Builder response = RangeResponse.newBuilder().setCount(count).setMore(more);
     for (RowRevision row : more ? rows.subList(0, (int) request.getLimit()) : rows) {
       response.addKvs(
-          keys.told(request.getKeysOnly() ? row.toBuilder().clearValue().build() : row));
+          keys.toEtcd(request.getKeysOnly() ? row.toBuilder().clearValue().build() : row));
     }
     return response;
   }

@@ -48,7 +48,7 @@ final class WatchStream implements StreamObserver<WatchRequest> {
     this.answers = answers;
     this.watching = watching;
     answers.disableAutoRequest();
-    answers.setOnReadyHandler(() -> watching.execute(this::goOn));
+    answers.setOnReadyHandler(() -> watching.execute(this::drain));
     answers.setOnCancelHandler(() -> watching.execute(this::end));
     answers.request(1);
   }
@@ -67,7 +67,7 @@ final class WatchStream implements StreamObserver<WatchRequest> {
                 (done, failure) -> {
                   if (failure == null) {
                     whenReady(() -> answers.request(1));
-                  } else if (mayPass(failure)) {
+                  } else if (shouldRetry(failure)) {
                     later(() -> onNext(request)); // jetcd does not resume after "no leader"
                   } else {
                     fail(failure);
@@ -102,7 +102,7 @@ final class WatchStream implements StreamObserver<WatchRequest> {
    * Returns true if a failed read should be retried, since failing it would end all watchers of the
    * stream.
    */
-  boolean mayPass(Throwable failure) {
+  boolean shouldRetry(Throwable failure) {
     return !ended && (isUnavailable(failure) || Calls.is(failure, Failure.OVERLOADED));
   }
 
@@ -120,7 +120,7 @@ final class WatchStream implements StreamObserver<WatchRequest> {
     } else if (request.hasCancelRequest()) {
       cancel(response.setWatchId(request.getCancelRequest().getWatchId()));
     } else if (request.hasProgressRequest()) {
-      watchers.values().forEach(watcher -> watcher.tellWhenAt(revision));
+      watchers.values().forEach(watcher -> watcher.notifyProgressAt(revision));
       if (watchers.isEmpty()) {
         send(response.setWatchId(NO_WATCHER).build());
       }
@@ -170,10 +170,10 @@ final class WatchStream implements StreamObserver<WatchRequest> {
   /** Runs a task once the client can accept more data. */
   void whenReady(Runnable next) {
     untilReady.add(next);
-    goOn();
+    drain();
   }
 
-  private void goOn() {
+  private void drain() {
     if (goingOn) {
       return; // reentrant call from a running task
     }

@@ -74,7 +74,7 @@ final class Watcher implements Flow.Subscriber<ChangesResult> {
   }
 
   /** Sends a progress notification as soon as this watcher reaches the given revision. */
-  void tellWhenAt(long wanted) {
+  void notifyProgressAt(long wanted) {
     progressAt = Math.min(progressAt, wanted);
   }
 
@@ -157,16 +157,16 @@ final class Watcher implements Flow.Subscriber<ChangesResult> {
   private Event event(Change change) {
     Event.Builder event = Event.newBuilder();
     if (change.hasAfter()) {
-      event.setKv(store.keys().told(change.getAfter()));
+      event.setKv(store.keys().toEtcd(change.getAfter()));
     } else {
       event
           .setType(Event.EventType.DELETE)
           .getKvBuilder()
-          .setKey(store.keys().told(change.getKey()))
+          .setKey(store.keys().toEtcd(change.getKey()))
           .setModRevision(change.getRevision());
     }
     if (change.hasBefore()) {
-      event.setPrevKv(store.keys().told(change.getBefore()));
+      event.setPrevKv(store.keys().toEtcd(change.getBefore()));
     }
     return event.build();
   }
@@ -197,7 +197,7 @@ final class Watcher implements Flow.Subscriber<ChangesResult> {
                   if (failed == null) {
                     stream.cancel(
                         response(now.getRevision()).setCompactRevision(now.getCompacted()));
-                  } else if (stream.mayPass(failed)) {
+                  } else if (stream.shouldRetry(failed)) {
                     stream.later(() -> onError(failure));
                   } else {
                     stream.fail(failed);

@@ -13,7 +13,7 @@ import java.util.List;
 
 /** The result of checking a history in which all keys use the same model. */
 record Analysis(History history, Format format, String model, List<KeyFinding> keys)
-    implements Found {
+    implements AnalysisResult {
   @Override
   public Verdict verdict() {
     return Linearizability.overall(keys);

@@ -99,7 +99,8 @@ final class AnalyzeCommand implements Callable<Integer> {
     if (isOfRun()) {
       return run(RunFiles.directory(Files.isDirectory(file) ? file : file.resolveSibling("")));
     }
-    Found found = InputFile.read(file, "specify a complete, readable history", this::analyze);
+    AnalysisResult found =
+        InputFile.read(file, "specify a complete, readable history", this::analyze);
     if (json) {
       Json.print(terminal.out(), found::write);
     } else {
@@ -119,7 +120,7 @@ final class AnalyzeCommand implements Callable<Integer> {
       return true;
     }
     RunDirectory beside = new RunDirectory(file.resolveSibling(""));
-    return !foreign && file.endsWith(beside.history().getFileName()) && beside.isWhole();
+    return !foreign && file.endsWith(beside.history().getFileName()) && beside.isComplete();
   }
 
   private int run(RunDirectory directory) {
@@ -132,7 +133,7 @@ final class AnalyzeCommand implements Callable<Integer> {
     return Exits.of(result.verdict().kind());
   }
 
-  private Found analyze(BufferedReader in) throws IOException {
+  private AnalysisResult analyze(BufferedReader in) throws IOException {
     Format known = format == null ? HistoryReader.guess(in) : format;
     History history = HistoryReader.read(in, known);
     Map<String, History> lanes = known == Format.CAPSTAN ? LaneAnalyses.lanes(history) : Map.of();

@@ -13,7 +13,7 @@ import java.util.List;
 import java.util.Map;
 
 /** The result of checking a history with several lanes, each of which has its own keys. */
-record LaneAnalyses(Map<String, Analysis> lanes) implements Found {
+record LaneAnalyses(Map<String, Analysis> lanes) implements AnalysisResult {
   /** Splits a history by lane, in order of each lane's first event. */
   static Map<String, History> lanes(History history) {
     Map<String, List<Integer>> places = new LinkedHashMap<>();

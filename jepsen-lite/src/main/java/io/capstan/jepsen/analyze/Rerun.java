@@ -16,7 +16,7 @@ final class Rerun implements Predicate<List<Plan.Step>> {
   private final Terminal terminal;
   private final StoreFlags store;
   private final Plan plan;
-  private final BrokenPromise broken;
+  private final ViolatedGuarantee broken;
   private final Sufficiency enough;
   private final int runs;
   private int made;
@@ -31,7 +31,7 @@ final class Rerun implements Predicate<List<Plan.Step>> {
       Terminal terminal,
       StoreFlags store,
       Plan plan,
-      BrokenPromise broken,
+      ViolatedGuarantee broken,
       Sufficiency enough,
       int runs) {
     this.terminal = terminal;
@@ -48,7 +48,7 @@ final class Rerun implements Predicate<List<Plan.Step>> {
     terminal.say("run %d of at most %d: %s".formatted(made, runs, words(steps)));
     RunResult result =
         store
-            .carryOut(
+            .execute(
                 terminal,
                 plan.with(steps),
                 Optional.of(broken.lane().promised()),

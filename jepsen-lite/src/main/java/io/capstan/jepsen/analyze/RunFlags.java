@@ -58,7 +58,7 @@ final class RunFlags {
   /** Executes a plan, prints the result and returns the exit code. */
   int run(Terminal terminal, Plan plan, boolean needsVerdict) {
     StoreFlags.Carried carried =
-        store.carryOut(
+        store.execute(
             terminal,
             plan,
             promised.isEmpty() ? Optional.empty() : Optional.of(guarantees()),

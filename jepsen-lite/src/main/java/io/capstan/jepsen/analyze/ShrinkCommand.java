@@ -92,7 +92,7 @@ final class ShrinkCommand implements Callable<Integer> {
     Bounds bounds =
         Bounds.within(Runtime.getRuntime().maxMemory(), Harness.JUDGING_MAX, Ticker.system());
     RunResult result = run.result(bounds);
-    BrokenPromise broken = chosen(result);
+    ViolatedGuarantee broken = chosen(result);
     try {
       shrinkHistory(broken, run, result, bounds, files);
       if (runs > 0) {
@@ -113,8 +113,8 @@ final class ShrinkCommand implements Callable<Integer> {
     }
   }
 
-  private BrokenPromise chosen(RunResult result) {
-    List<BrokenPromise> all = BrokenPromise.of(result);
+  private ViolatedGuarantee chosen(RunResult result) {
+    List<ViolatedGuarantee> all = ViolatedGuarantee.of(result);
     if (all.isEmpty()) {
       throw CommandFailed.usage(
           "the run is %s: no guarantee was violated, so there is nothing to shrink"
@@ -132,12 +132,12 @@ final class ShrinkCommand implements Callable<Integer> {
                     "no violation matches --lane and --guarantee",
                     "the violations are: "
                         + all.stream()
-                            .map(BrokenPromise::toString)
+                            .map(ViolatedGuarantee::toString)
                             .collect(Collectors.joining("; "))));
   }
 
   private void shrinkHistory(
-      BrokenPromise broken, StoredRun run, RunResult result, Bounds bounds, RunDirectory files)
+      ViolatedGuarantee broken, StoredRun run, RunResult result, Bounds bounds, RunDirectory files)
       throws IOException {
     int all = broken.operations(run);
     terminal.say("shrinking %d operations; %s".formatted(all, broken));
@@ -158,7 +158,7 @@ final class ShrinkCommand implements Callable<Integer> {
     terminal.out().println("Witness: " + file);
   }
 
-  private void shrinkSchedule(BrokenPromise broken, StoredRun run, RunDirectory files)
+  private void shrinkSchedule(ViolatedGuarantee broken, StoredRun run, RunDirectory files)
       throws IOException {
     Plan plan = run.plan().with(RunFiles.stepsToRepeat(run, files));
     Rerun rerun = new Rerun(terminal, store, plan, broken, run.facts().enough(), runs);

@@ -83,7 +83,7 @@ final class StoreFlags {
    * @param needsVerdict see {@link Harness#needsVerdict}
    * @throws CommandFailed if the plan cannot be run on this machine or its files cannot be written
    */
-  Carried carryOut(
+  Carried execute(
       Terminal terminal,
       Plan plan,
       Optional<Set<Guarantee>> promised,

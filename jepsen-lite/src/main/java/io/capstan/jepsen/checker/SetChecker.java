@@ -101,14 +101,14 @@ public record SetChecker(Set<String> acknowledged, Set<String> unknown) {
   }
 
   /** Returns the found elements that were never added or whose add failed. */
-  public Set<String> alien(Set<String> found) {
+  public Set<String> unexpected(Set<String> found) {
     return minus(minus(found, acknowledged), unknown);
   }
 
   /** Checks the final contents of the collection. */
   public Verdict check(Set<String> found) {
     Set<String> lost = lost(found);
-    Set<String> alien = alien(found);
+    Set<String> alien = unexpected(found);
     String reason =
         "%d acknowledged, %d unknown, %d found, %d lost%s, %d never added%s"
             .formatted(

@@ -95,7 +95,7 @@ public final class SimulatedStore {
         Client client = idle.isEmpty() ? new Client(clients++, processes++) : idle.pop();
         begin(client, store.request(random, begun++, client.number()));
       } else {
-        goOn(random.nextInt(running.size()));
+        advance(random.nextInt(running.size()));
       }
     }
     return this;
@@ -133,7 +133,7 @@ public final class SimulatedStore {
     running.add(new Running(client, invoke, null));
   }
 
-  private void goOn(int index) {
+  private void advance(int index) {
     Running one = running.get(index);
     if (random.nextInt(20) == 0) {
       running.remove(index);

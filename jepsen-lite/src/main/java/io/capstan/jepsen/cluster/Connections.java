@@ -34,7 +34,7 @@ record Connections(Path process) {
   boolean leadTo(String address) {
     try {
       Set<String> own = sockets();
-      String remote = inKernelsWords(address);
+      String remote = toProcFormat(address);
       for (String table : List.of("net/tcp", "net/tcp6")) {
         for (String line : Files.readAllLines(process.resolve(table))) {
           String[] fields = line.strip().split("\\s+", -1);
@@ -78,7 +78,7 @@ record Connections(Path process) {
    * Formats an address as in {@code /proc/net/tcp}: byte-reversed hexadecimal followed by a colon.
    * The result also matches IPv4-mapped IPv6 addresses.
    */
-  private static String inKernelsWords(String address) throws UnknownHostException {
+  private static String toProcFormat(String address) throws UnknownHostException {
     byte[] bytes = InetAddress.getByName(address).getAddress();
     return String.format(Locale.ROOT, "%02X%02X%02X%02X:", bytes[3], bytes[2], bytes[1], bytes[0]);
   }

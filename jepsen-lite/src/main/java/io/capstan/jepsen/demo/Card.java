@@ -27,7 +27,7 @@ import java.util.Optional;
  *
  * @param out the directory in which runs are stored
  */
-record Card(Terminal terminal, Telling telling, Path out) {
+record Card(Terminal terminal, Narrator telling, Path out) {
   private static final Duration LENGTH = Duration.ofSeconds(14);
   private static final Plan.Step CUT =
       new Plan.Step("partition-leader", Duration.ofSeconds(3), Duration.ofSeconds(8), List.of());
@@ -50,7 +50,9 @@ record Card(Terminal terminal, Telling telling, Path out) {
       shown = run();
     }
     Verdict verdict = shown.verdict();
-    telling.saw(Seen.card(verdict.kind().name(), verdict.reason(), shown.report().toString()));
+    telling.saw(
+        ClusterObservation.card(
+            verdict.kind().name(), verdict.reason(), shown.report().toString()));
   }
 
   private record Shown(Verdict verdict, Path report) {}

@@ -91,7 +91,7 @@ final class DemoCommand implements Callable<Integer> {
           "omit it to use three nodes");
     }
     try {
-      new OpenCluster(terminal, count).run();
+      new InteractiveCluster(terminal, count).run();
       return Exit.OK.code();
     } catch (IOException e) {
       throw CommandFailed.unavailable("cannot start the cluster: " + e, "see: kv doctor");
@@ -99,7 +99,7 @@ final class DemoCommand implements Callable<Integer> {
   }
 
   private int tell() {
-    var telling = new Telling(terminal, json);
+    var telling = new Narrator(terminal, json);
     try {
       tour(telling);
       if (!telling.isContradicted()) {
@@ -111,7 +111,7 @@ final class DemoCommand implements Callable<Integer> {
     }
   }
 
-  private void tour(Telling telling) throws IOException {
+  private void tour(Narrator telling) throws IOException {
     telling.note("Starting three nodes in a temporary directory, with links that can be cut.");
     try (DemoCluster cluster = DemoCluster.start(terminal);
         Tour tour = new Tour(cluster, telling, !noPartition)) {

@@ -35,38 +35,38 @@ final class Explanations {
 
   private void together() {
     explain(
-        served(Question.STRONG_PUT, Question.STRONG_GET_STRONG),
+        served(DemoRequest.STRONG_PUT, DemoRequest.STRONG_GET_STRONG),
         "A STRONG put is on disk on a majority; for a STRONG get, a majority confirms the leader.");
     explain(
-        served(Question.PUT_ONE, Question.PUT_MAJORITY, Question.PUT_ALL),
+        served(DemoRequest.PUT_ONE, DemoRequest.PUT_MAJORITY, DemoRequest.PUT_ALL),
         "ONE, MAJORITY and ALL say how many replicas an EVENTUAL put or get waits for.");
   }
 
   private void cutOff() {
     explain(
-        notServed(Question.STRONG_PUT, Question.STRONG_GET_STRONG),
+        notServed(DemoRequest.STRONG_PUT, DemoRequest.STRONG_GET_STRONG),
         "Consistent, not available: the isolated old leader serves neither STRONG puts nor gets.");
     explain(
-        verdict(Question.STRONG_PUT).equals(Optional.of(Verdict.UNKNOWN)),
+        verdict(DemoRequest.STRONG_PUT).equals(Optional.of(Verdict.UNKNOWN)),
         "Its STRONG put is unknown, not refused: it was sent, and may still be committed later.");
     explain(
-        served(Question.STRONG_GET_SESSION, Question.STRONG_GET_EVENTUAL),
+        served(DemoRequest.STRONG_GET_SESSION, DemoRequest.STRONG_GET_EVENTUAL),
         "It still serves SESSION gets (this session has seen nothing newer) and EVENTUAL gets"
             + " locally.");
     explain(
-        notServed(Question.STRONG_GET_CARRIED),
+        notServed(DemoRequest.STRONG_GET_CARRIED),
         "A session that has seen the majority's put is refused rather than shown older rows.");
     explain(
-        served(Question.PUT_ONE, Question.GET_ONE),
+        served(DemoRequest.PUT_ONE, DemoRequest.GET_ONE),
         "Available, not consistent: at ONE it serves EVENTUAL puts and gets on its own.");
     explain(
-        notServed(Question.PUT_MAJORITY, Question.GET_MAJORITY),
+        notServed(DemoRequest.PUT_MAJORITY, DemoRequest.GET_MAJORITY),
         "At MAJORITY it does not: each request chooses how many replicas to wait for.");
   }
 
   private void others() {
     explain(
-        served(Question.STRONG_PUT, Question.STRONG_GET_STRONG, Question.PUT_MAJORITY),
+        served(DemoRequest.STRONG_PUT, DemoRequest.STRONG_GET_STRONG, DemoRequest.PUT_MAJORITY),
         "The majority stays available: it elects a leader and serves everything except ALL.");
   }
 
@@ -76,16 +76,16 @@ final class Explanations {
     }
   }
 
-  private boolean served(Question... questions) {
+  private boolean served(DemoRequest... questions) {
     return Arrays.stream(questions).allMatch(q -> verdict(q).equals(Optional.of(Verdict.OK)));
   }
 
-  private boolean notServed(Question... questions) {
+  private boolean notServed(DemoRequest... questions) {
     return Arrays.stream(questions).noneMatch(this::served)
         && Arrays.stream(questions).allMatch(q -> verdict(q).isPresent());
   }
 
-  private Optional<Verdict> verdict(Question question) {
-    return summary.last(stage, question).map(Asked::verdict);
+  private Optional<Verdict> verdict(DemoRequest question) {
+    return summary.last(stage, question).map(RequestObservation::verdict);
   }
 }

@@ -8,7 +8,7 @@ import io.capstan.v1.Receipt;
 final class ReceiptLine {
   private ReceiptLine() {}
 
-  static String of(Receipt receipt, Question question) {
+  static String of(Receipt receipt, DemoRequest question) {
     return switch (receipt.getPath()) {
       case PATH_LOG -> by(receipt) + ": log entry in term " + receipt.getTerm();
       case PATH_TERM_CHECK -> by(receipt) + ": leadership confirmed by " + replicas(receipt);

@@ -59,7 +59,7 @@ final class Side implements AutoCloseable {
   /**
    * Sends one request. A failure is reported in the result; the stage always completes normally.
    */
-  CompletionStage<Asked> ask(Stage stage, Question question, Duration deadline) {
+  CompletionStage<RequestObservation> ask(Stage stage, DemoRequest question, Duration deadline) {
     boolean cut = stage == Stage.CUT_OFF || stage == Stage.OTHERS;
     Scene scene = new Scene(stage, beside, cut ? others : Set.of());
     RequestOptions options = options(deadline).withQuorum(question.quorum());
@@ -71,11 +71,13 @@ final class Side implements AutoCloseable {
             .map(level -> get(rows.with(options.withLevel(level)), question.key()))
             .orElseGet(() -> put(rows.with(options), key(question), stage.value()));
     return result.thenApply(
-        told -> new Asked(scene, question, told, Duration.ofNanos(ticker.nanos() - begun)));
+        told ->
+            new RequestObservation(
+                scene, question, told, Duration.ofNanos(ticker.nanos() - begun)));
   }
 
-  private String key(Question question) {
-    return question == Question.STRONG_PUT ? strongRow : question.key();
+  private String key(DemoRequest question) {
+    return question == DemoRequest.STRONG_PUT ? strongRow : question.key();
   }
 
   /** Reads the row that this side's STRONG puts write, at level STRONG. */

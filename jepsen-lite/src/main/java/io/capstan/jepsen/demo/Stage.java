@@ -40,7 +40,7 @@ enum Stage {
   }
 
   /** Returns true if enough of the three replicas are reachable to serve the request. */
-  boolean serves(Question question) {
+  boolean serves(DemoRequest question) {
     return replicas >= question.needs();
   }
 
@@ -48,7 +48,7 @@ enum Stage {
    * Returns the values that a read may return in this stage, where empty means no row. After the
    * partition heals, all replicas are equal.
    */
-  Set<Optional<String>> mayShow(Question question) {
+  Set<Optional<String>> mayShow(DemoRequest question) {
     Set<Optional<String>> values = new HashSet<>(Set.of(Optional.of(newest(question))));
     if (question.mayLag() && this != HEALED) {
       values.addAll(Set.of(Optional.of(TOGETHER.value), Optional.empty()));
@@ -56,7 +56,7 @@ enum Stage {
     return values;
   }
 
-  private String newest(Question question) {
+  private String newest(DemoRequest question) {
     return switch (this) {
       case TOGETHER -> TOGETHER.value;
       case CUT_OFF -> question.isStrong() ? TOGETHER.value : CUT_OFF.value;

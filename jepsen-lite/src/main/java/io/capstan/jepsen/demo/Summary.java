@@ -26,21 +26,24 @@ record Summary(List<Observation> observations) {
   }
 
   /** Returns the last result of a request in a stage, or empty if it was not made there. */
-  Optional<Asked> last(Stage stage, Question question) {
+  Optional<RequestObservation> last(Stage stage, DemoRequest question) {
     return asked(stage, question).reduce((earlier, later) -> later);
   }
 
-  private Stream<Asked> asked(Stage stage, Question question) {
+  private Stream<RequestObservation> asked(Stage stage, DemoRequest question) {
     return observations.stream()
-        .filter(Asked.class::isInstance)
-        .map(Asked.class::cast)
+        .filter(RequestObservation.class::isInstance)
+        .map(RequestObservation.class::cast)
         .filter(asked -> asked.scene().stage() == stage && asked.question() == question);
   }
 
   /** Returns the table cell for a request in a stage, listing each distinct outcome. */
-  String cell(Question question, Stage stage) {
+  String cell(DemoRequest question, Stage stage) {
     String cells =
-        asked(stage, question).map(Asked::cell).distinct().collect(Collectors.joining(" / "));
+        asked(stage, question)
+            .map(RequestObservation::cell)
+            .distinct()
+            .collect(Collectors.joining(" / "));
     return cells.isEmpty() ? NOT_ASKED : cells;
   }
 
@@ -49,7 +52,7 @@ record Summary(List<Observation> observations) {
     Stream<String> stages = Arrays.stream(Stage.values()).map(Stage::column);
     var table =
         new Table(Stream.concat(Stream.of("KEYSPACE", "REQUEST"), stages).toArray(String[]::new));
-    for (Question question : Question.values()) {
+    for (DemoRequest question : DemoRequest.values()) {
       List<Object> cells = new ArrayList<>(List.of(question.mode(), question.label()));
       for (Stage stage : Stage.values()) {
         cells.add(cell(question, stage));

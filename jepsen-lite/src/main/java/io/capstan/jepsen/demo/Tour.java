@@ -31,7 +31,7 @@ final class Tour implements AutoCloseable {
   private static final Duration EQUALITY_MAX = Duration.ofSeconds(60);
 
   private final DemoCluster cluster;
-  private final Telling telling;
+  private final Narrator telling;
   private final boolean cutting;
   private final Ticker ticker = Ticker.system();
   private final String leader;
@@ -47,7 +47,7 @@ final class Tour implements AutoCloseable {
    *
    * @param cutting whether to cut the links; if false, the tour is expected to fail
    */
-  Tour(DemoCluster cluster, Telling telling, boolean cutting) {
+  Tour(DemoCluster cluster, Narrator telling, boolean cutting) {
     this.cluster = cluster;
     this.telling = telling;
     this.cutting = cutting;
@@ -58,7 +58,8 @@ final class Tour implements AutoCloseable {
     this.others = cluster.nodes();
     others.remove(leader);
     this.here = cluster.side(leader, others, "unsure");
-    this.there = cluster.side(others.iterator().next(), Set.of(leader), Question.STRONG_PUT.key());
+    this.there =
+        cluster.side(others.iterator().next(), Set.of(leader), DemoRequest.STRONG_PUT.key());
     this.links = Link.around(leader, others);
     this.cut = cluster.cut(links);
   }
@@ -75,9 +76,9 @@ final class Tour implements AutoCloseable {
 
   private void together() {
     telling.begin(1, "All nodes are connected; %s is the leader".formatted(leader));
-    ask(there, Stage.TOGETHER, Question.STRONG_PUT::equals);
+    ask(there, Stage.TOGETHER, DemoRequest.STRONG_PUT::equals);
     // second, so its session sees the other put
-    ask(here, Stage.TOGETHER, Question.STRONG_PUT::equals);
+    ask(here, Stage.TOGETHER, DemoRequest.STRONG_PUT::equals);
     ask(there, Stage.TOGETHER, Tour::isForBothSides);
     telling.explain(Stage.TOGETHER);
   }
@@ -93,18 +94,19 @@ final class Tour implements AutoCloseable {
       cut.inject();
     }
     cutNanos = ticker.nanos();
-    CompletionStage<Asked> successor = there.ask(Stage.OTHERS, Question.STRONG_PUT, SERVICE_MAX);
-    Asked unsure = get(here.ask(Stage.CUT_OFF, Question.STRONG_PUT, NOT_SERVED));
+    CompletionStage<RequestObservation> successor =
+        there.ask(Stage.OTHERS, DemoRequest.STRONG_PUT, SERVICE_MAX);
+    RequestObservation unsure = get(here.ask(Stage.CUT_OFF, DemoRequest.STRONG_PUT, NOT_SERVED));
     telling.saw(bite());
     telling.saw(unsure);
     ask(here, Stage.CUT_OFF, Tour::isForBothSides);
     telling.saw(get(successor));
-    telling.saw(Seen.successor(leader, get(successor)));
+    telling.saw(ClusterObservation.successor(leader, get(successor)));
     ask(there, Stage.OTHERS, Tour::isForBothSides);
     here.carryTokenOf(there);
-    ask(here, Stage.CUT_OFF, Question.STRONG_GET_CARRIED::equals);
-    differ(Question.STRONG_GET_EVENTUAL, Question.STRONG_GET_STRONG);
-    differ(Question.GET_ONE, Question.GET_ONE);
+    ask(here, Stage.CUT_OFF, DemoRequest.STRONG_GET_CARRIED::equals);
+    differ(DemoRequest.STRONG_GET_EVENTUAL, DemoRequest.STRONG_GET_STRONG);
+    differ(DemoRequest.GET_ONE, DemoRequest.GET_ONE);
     telling.explain(Stage.CUT_OFF);
     telling.explain(Stage.OTHERS);
   }
@@ -115,19 +117,21 @@ final class Tour implements AutoCloseable {
       cut.end();
     }
     long healNanos = ticker.nanos();
-    CompletionStage<Asked> back = here.ask(Stage.HEALED, Question.STRONG_GET_STRONG, SERVICE_MAX);
+    CompletionStage<RequestObservation> back =
+        here.ask(Stage.HEALED, DemoRequest.STRONG_GET_STRONG, SERVICE_MAX);
     telling.saw(healing(healNanos));
     telling.saw(get(back));
-    Asked told = telling.summary().last(Stage.CUT_OFF, Question.STRONG_PUT).orElseThrow();
-    telling.saw(Seen.fate(told, get(here.ownRow(SERVED))));
+    RequestObservation told =
+        telling.summary().last(Stage.CUT_OFF, DemoRequest.STRONG_PUT).orElseThrow();
+    telling.saw(ClusterObservation.fate(told, get(here.ownRow(SERVED))));
     boolean equal = becomes(EQUALITY_MAX, cluster.target()::isSettled);
-    telling.saw(Seen.equality(equal, since(healNanos)));
-    ask(here, Stage.HEALED, q -> !q.isPut() && q != Question.STRONG_GET_STRONG);
-    ask(here, Stage.HEALED, Question::isPut);
+    telling.saw(ClusterObservation.equality(equal, since(healNanos)));
+    ask(here, Stage.HEALED, q -> !q.isPut() && q != DemoRequest.STRONG_GET_STRONG);
+    ask(here, Stage.HEALED, DemoRequest::isPut);
   }
 
-  private void ask(Side side, Stage stage, Predicate<Question> chosen) {
-    for (Question question : Question.values()) {
+  private void ask(Side side, Stage stage, Predicate<DemoRequest> chosen) {
+    for (DemoRequest question : DemoRequest.values()) {
       if (chosen.test(question)) {
         Duration deadline = stage.serves(question) ? SERVED : NOT_SERVED;
         telling.saw(get(side.ask(stage, question, deadline)));
@@ -136,28 +140,29 @@ final class Tour implements AutoCloseable {
   }
 
   /** Returns true for the requests that each side makes after its STRONG put. */
-  private static boolean isForBothSides(Question question) {
-    return question != Question.STRONG_PUT && question != Question.STRONG_GET_CARRIED;
+  private static boolean isForBothSides(DemoRequest question) {
+    return question != DemoRequest.STRONG_PUT && question != DemoRequest.STRONG_GET_CARRIED;
   }
 
-  private void differ(Question hereAsked, Question thereAsked) {
+  private void differ(DemoRequest hereAsked, DemoRequest thereAsked) {
     Summary summary = telling.summary();
     telling.saw(
-        Seen.difference(
+        ClusterObservation.difference(
             summary.last(Stage.CUT_OFF, hereAsked).orElseThrow(),
             summary.last(Stage.OTHERS, thereAsked).orElseThrow()));
   }
 
-  private Seen bite() {
+  private ClusterObservation bite() {
     boolean unused = becomes(BITE_MAX, () -> cut.bitesSince().isPresent());
     long last = cut.bitesSince().orElse(cutNanos);
-    return Seen.bite(links, missing(cut.bites()), Duration.ofNanos(Math.max(0, last - cutNanos)));
+    return ClusterObservation.bite(
+        links, missing(cut.bites()), Duration.ofNanos(Math.max(0, last - cutNanos)));
   }
 
-  private Seen healing(long healNanos) {
+  private ClusterObservation healing(long healNanos) {
     boolean unused = becomes(HEALING_MAX, () -> cut.healedSince().isPresent());
     long last = cut.healedSince().orElse(ticker.nanos());
-    return Seen.healing(
+    return ClusterObservation.healing(
         links, missing(cut.heals()), Duration.ofNanos(Math.max(0, last - healNanos)));
   }
 

@@ -6,8 +6,8 @@ import io.capstan.client.shell.Terminal;
 import io.capstan.client.shell.output.Json;
 import io.capstan.client.shell.output.Table;
 import io.capstan.jepsen.cluster.ServerProcess;
+import io.capstan.jepsen.failover.ClusterUnderLoad.Outage;
 import io.capstan.jepsen.failover.SteadyWrites.Write;
-import io.capstan.jepsen.failover.WrittenCluster.Outage;
 import java.io.IOException;
 import java.time.Duration;
 import java.util.List;
@@ -68,7 +68,7 @@ public final class FailoverCommand implements Callable<Integer> {
     requireRange("--kills", kills, 1, KILLS_MAX);
     requireRange("--warm-up", warmUp, 0, 3600);
     terminal.say("starting three nodes and warming up for %d s".formatted(warmUp));
-    try (WrittenCluster cluster = WrittenCluster.start(Duration.ofSeconds(warmUp))) {
+    try (ClusterUnderLoad cluster = ClusterUnderLoad.start(Duration.ofSeconds(warmUp))) {
       return rolling ? restartAll(cluster) : killLeaders(cluster);
     }
   }
@@ -81,9 +81,11 @@ public final class FailoverCommand implements Callable<Integer> {
     }
   }
 
-  private int killLeaders(WrittenCluster cluster) {
-    Times first = new Times("from the kill to the first answered write", "first_answer_millis");
-    Times slowest = new Times("the slowest write of each kill", "slowest_write_millis");
+  private int killLeaders(ClusterUnderLoad cluster) {
+    LatencySeries first =
+        new LatencySeries("from the kill to the first answered write", "first_answer_millis");
+    LatencySeries slowest =
+        new LatencySeries("the slowest write of each kill", "slowest_write_millis");
     long failed = 0;
     for (int kill = 1; kill <= kills; kill++) {
       ServerProcess leader = cluster.leader();
@@ -97,41 +99,44 @@ public final class FailoverCommand implements Callable<Integer> {
                   kill,
                   kills,
                   leader.id(),
-                  Times.millis(outage.firstNanos()),
-                  Times.millis(outage.slowestNanos())));
+                  LatencySeries.millis(outage.firstNanos()),
+                  LatencySeries.millis(outage.slowestNanos())));
     }
     return report(List.of(first, slowest), failed);
   }
 
-  private int restartAll(WrittenCluster cluster) {
-    Times all = new Times("writes while all nodes were restarted", "write_millis");
+  private int restartAll(ClusterUnderLoad cluster) {
+    LatencySeries all = new LatencySeries("writes while all nodes were restarted", "write_millis");
     long failed = 0;
     for (ServerProcess node : List.copyOf(cluster.nodes())) {
       boolean leads = cluster.leader().equals(node);
       List<Write> writes = cluster.stop(node);
       writes.forEach(write -> all.add(write.nanos()));
-      failed += WrittenCluster.failed(writes);
+      failed += ClusterUnderLoad.failed(writes);
       long slowest = writes.stream().mapToLong(Write::nanos).max().orElse(0);
       terminal.say(
           "%s%s restarted: slowest of %d writes %s ms"
               .formatted(
-                  node.id(), leads ? " (leader)" : "", writes.size(), Times.millis(slowest)));
+                  node.id(),
+                  leads ? " (leader)" : "",
+                  writes.size(),
+                  LatencySeries.millis(slowest)));
     }
     return report(List.of(all), failed);
   }
 
-  private int report(List<Times> measured, long failed) {
+  private int report(List<LatencySeries> measured, long failed) {
     if (json) {
       Json.print(
           terminal.out(),
           fields -> {
-            for (Times each : measured) {
+            for (LatencySeries each : measured) {
               each.write(fields);
             }
             fields.writeNumberField("failed_writes", failed);
           });
     } else {
-      Table table = Times.table();
+      Table table = LatencySeries.table();
       measured.forEach(each -> each.addTo(table));
       table.print(terminal.out());
       terminal.out().println("failed writes: " + failed);

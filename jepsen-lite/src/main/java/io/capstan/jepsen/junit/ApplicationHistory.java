@@ -240,7 +240,7 @@ public final class ApplicationHistory {
     return findings.stream()
         .filter(finding -> finding.verdict().kind() == Verdict.Kind.INVALID)
         .findFirst()
-        .map(invalid -> new Offence(history, model, rule, bounds).explain(invalid))
+        .map(invalid -> new ViolationFormatter(history, model, rule, bounds).explain(invalid))
         .orElseGet(() -> Linearizability.overall(findings));
   }
 

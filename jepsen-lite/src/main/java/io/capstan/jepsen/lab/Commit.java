@@ -10,13 +10,13 @@ import java.util.List;
 import java.util.Optional;
 
 /** The identifier of the running code, as recorded in lab results. */
-final class Commit {
+public final class Commit {
   static final String DIRTY = "-dirty";
 
   private Commit() {}
 
   /** Returns the commit of a checkout, or the release name of a distribution. */
-  static String of(Installation installation) {
+  public static String of(Installation installation) {
     return installation.checkout().map(Commit::of).orElseGet(Commit::release);
   }
 

@@ -18,16 +18,16 @@ import java.util.stream.Stream;
  *
  * @param lib the directory that contains its jars, including {@code kv.jar}
  */
-record Installation(Path lib) {
+public record Installation(Path lib) {
   private static final Path LIB_IN_CHECKOUT = Path.of("deploy", "target", "dist", "lib");
   private static final String LAUNCHER = "kv";
 
-  Installation {
+  public Installation {
     lib = lib.toAbsolutePath().normalize();
   }
 
   /** Returns the installation that this process runs from. */
-  static Installation ofThisProcess() {
+  public static Installation ofThisProcess() {
     String jar = System.getProperty("java.class.path").split(File.pathSeparator, -1)[0];
     return new Installation(Path.of(jar).toAbsolutePath().resolveSibling(""));
   }

@@ -11,7 +11,7 @@ import java.util.List;
  *
  * <p>Thread safety: implementations are immutable.
  */
-interface Lab {
+public interface Lab {
   /**
    * Returns the name: lowercase letters, digits and hyphens, and not that of a subcommand such as
    * {@code status} or {@code stop}.
@@ -22,10 +22,10 @@ interface Lab {
   String description();
 
   /** Returns the typical duration of one seed on a machine with a few CPUs. Informational only. */
-  Duration typical();
+  Duration typicalDuration();
 
   /** Returns the default seeds. */
-  Seeds usual();
+  Seeds defaultSeeds();
 
   /**
    * Runs one seed to completion. No process or thread that it started remains when this method

@@ -35,7 +35,7 @@ import org.jspecify.annotations.Nullable;
  *
  * <p>Thread safety: not thread-safe, except for the client.
  */
-final class LabCluster implements AutoCloseable {
+public final class LabCluster implements AutoCloseable {
   private static final int REPLICAS = 3;
   private static final Duration EQUAL_WITHIN = Duration.ofMinutes(5);
   private static final Duration DIGEST_MAX = Duration.ofSeconds(30);
@@ -50,27 +50,27 @@ final class LabCluster implements AutoCloseable {
    *
    * @param settings the settings of every node
    */
-  LabCluster(Path directory, String name, Map<String, String> settings) {
+  public LabCluster(Path directory, String name, Map<String, String> settings) {
     this(directory, name, ServerJvm.ofThisProcess(), settings);
   }
 
   /** Starts the nodes with the given JVM and waits until they are ready. */
-  LabCluster(Path directory, String name, ServerJvm jvm, Map<String, String> settings) {
+  public LabCluster(Path directory, String name, ServerJvm jvm, Map<String, String> settings) {
     cluster = new ProcessCluster(directory, name, REPLICAS, jvm, settings, new LoopbackNetwork());
     client = CapstanClient.builder().seeds(cluster.addresses()).build();
     cluster.start();
   }
 
-  CapstanClient client() {
+  public CapstanClient client() {
     return client;
   }
 
-  ProcessCluster nodes() {
+  public ProcessCluster nodes() {
     return cluster;
   }
 
   /** Starts a stopped node and returns the time that it took to become ready. */
-  Duration start(String id) {
+  public Duration start(String id) {
     long begun = ticker.nanos();
     cluster.node(id).start();
     cluster.awaitReady(id);
@@ -82,7 +82,7 @@ final class LabCluster implements AutoCloseable {
    *
    * @throws IllegalStateException on timeout
    */
-  void awaitEqual() {
+  public void awaitEqual() {
     var unused = Await.system().until(() -> "all replicas are equal", EQUAL_WITHIN, this::areEqual);
   }
 
@@ -101,7 +101,7 @@ final class LabCluster implements AutoCloseable {
   }
 
   /** Returns the size of a node's data directory in bytes. */
-  static long diskBytes(ServerProcess node) {
+  public static long diskBytes(ServerProcess node) {
     long[] bytes = {0};
     try {
       Files.walkFileTree(
@@ -130,7 +130,7 @@ final class LabCluster implements AutoCloseable {
   }
 
   /** Returns the current value of one of a node's metrics. */
-  long metric(ServerProcess node, String name) {
+  public long metric(ServerProcess node, String name) {
     URI page = URI.create("http://127.0.0.1:" + node.plan().ports().admin() + "/metrics");
     try {
       return http.send(HttpRequest.newBuilder(page).build(), BodyHandlers.ofString())
@@ -160,13 +160,13 @@ final class LabCluster implements AutoCloseable {
    *
    * @param network the network, which the caller must close after closing this cluster
    */
-  LabCluster(
+  public LabCluster(
       Path directory, String name, int nodes, Map<String, String> settings, Network network) {
     this(directory, name, nodes, ServerJvm.ofThisProcess(), settings, network);
   }
 
   /** Starts nodes on the given network with the given JVM and waits until they are ready. */
-  LabCluster(
+  public LabCluster(
       Path directory,
       String name,
       int nodes,
@@ -192,7 +192,7 @@ final class LabCluster implements AutoCloseable {
    * @return the time until the end of the first check that found them equal
    * @throws IllegalStateException on timeout
    */
-  Duration awaitSameRows(Duration limit) {
+  public Duration awaitSameRows(Duration limit) {
     AtomicReference<String> seen = new AtomicReference<>("nothing");
     return Await.system()
         .until(
@@ -225,12 +225,12 @@ final class LabCluster implements AutoCloseable {
   }
 
   /** Deletes the EVENTUAL rows of a stopped node to simulate disk loss. */
-  void loseRows(String id) throws IOException {
+  public void loseRows(String id) throws IOException {
     Directories.remove(eventualRows(id));
   }
 
   /** Returns the directory of a node's EVENTUAL rows. */
-  Path eventualRows(String id) {
+  public Path eventualRows(String id) {
     return cluster.node(id).plan().data().resolve("eventual");
   }
 
@@ -239,12 +239,12 @@ final class LabCluster implements AutoCloseable {
    *
    * @throws IllegalStateException on timeout
    */
-  void awaitComplete(String id, Duration limit) {
+  public void awaitComplete(String id, Duration limit) {
     awaitMetric(id, "capstan_eventual_incomplete_boolean", value -> value == 0, limit);
   }
 
   /** Waits until a metric of a started node satisfies the predicate. */
-  void awaitMetric(String id, String name, LongPredicate wanted, Duration limit) {
+  public void awaitMetric(String id, String name, LongPredicate wanted, Duration limit) {
     var unused =
         new Await(ticker, Duration.ofMillis(250))
             .until(() -> name + " of " + id + " has changed", limit, () -> shows(id, name, wanted));
@@ -259,7 +259,7 @@ final class LabCluster implements AutoCloseable {
   }
 
   /** Returns the sum of a metric over all running nodes. */
-  long total(String name) {
+  public long total(String name) {
     return cluster.nodes().stream()
         .filter(ServerProcess::isAlive)
         .mapToLong(node -> metric(node, name))
@@ -267,7 +267,7 @@ final class LabCluster implements AutoCloseable {
   }
 
   /** Stops all nodes and restarts them with these additional settings. */
-  void restart(Map<String, String> settings) {
+  public void restart(Map<String, String> settings) {
     for (ServerProcess node : List.copyOf(cluster.nodes())) {
       var unused = node.stop();
       NodePlan plan = node.plan();

@@ -10,4 +10,4 @@ import java.util.function.Consumer;
  *     expected, and kept otherwise
  * @param progress receives occasional human-readable progress lines
  */
-record LabContext(Path directory, Consumer<String> progress) {}
+public record LabContext(Path directory, Consumer<String> progress) {}

@@ -11,8 +11,8 @@ import org.jspecify.annotations.Nullable;
  * @param results the results file
  * @param work the directory for all other files
  */
-record LabFiles(String lab, Path results, Path work) {
-  LabFiles {
+public record LabFiles(String lab, Path results, Path work) {
+  public LabFiles {
     results = results.toAbsolutePath().normalize();
     work = work.toAbsolutePath().normalize();
   }
@@ -24,7 +24,7 @@ record LabFiles(String lab, Path results, Path work) {
    * @param given the results file, or null for the default
    * @throws CommandFailed if no file is given and the installation is not a checkout
    */
-  static LabFiles choose(String lab, @Nullable Path given, Installation installation) {
+  public static LabFiles choose(String lab, @Nullable Path given, Installation installation) {
     if (given != null) {
       return new LabFiles(lab, given, given.resolveSibling(given.getFileName() + ".lab"));
     }
@@ -41,7 +41,7 @@ record LabFiles(String lab, Path results, Path work) {
   }
 
   /** Returns the file that captures the output of a background run. */
-  Path log() {
+  public Path log() {
     return work.resolve(lab + ".log");
   }
 

@@ -21,7 +21,7 @@ import java.util.Optional;
  *
  * @param environment the environment variables of the current process
  */
-record LabProcess(LabFiles files, Await await, Map<String, String> environment) {
+public record LabProcess(LabFiles files, Await await, Map<String, String> environment) {
   private static final Duration START_MAX = Duration.ofMinutes(1);
   private static final Duration END_MAX = Duration.ofSeconds(10);
 
@@ -44,7 +44,7 @@ record LabProcess(LabFiles files, Await await, Map<String, String> environment) 
    * @throws CommandFailed if another lab is writing to the same results file, or the process exits
    *     immediately
    */
-  long start(Installation installation, Seeds seeds, boolean resume, String commit) {
+  public long start(Installation installation, Seeds seeds, boolean resume, String commit) {
     if (ResultsFile.isOpen(files.results())) {
       throw CommandFailed.unavailable(
           "a lab is writing to " + files.results() + " already" + who(),
@@ -91,7 +91,7 @@ record LabProcess(LabFiles files, Await await, Map<String, String> environment) 
    *
    * @return the process id, or empty if no run was in progress
    */
-  Optional<Long> stop() {
+  public Optional<Long> stop() {
     Optional<Long> pid =
         RunState.read(files.state())
             .map(RunState::pid)

@@ -13,7 +13,7 @@ import java.util.Map;
  *
  * @param json whether to print results as JSON, as stored, instead of as human-readable summaries
  */
-record LabRun(Attempt attempt, LabFiles files, Terminal terminal, boolean json) {
+public record LabRun(SeedRunner attempt, LabFiles files, Terminal terminal, boolean json) {
 
   /**
    * Runs the given seeds.
@@ -21,7 +21,7 @@ record LabRun(Attempt attempt, LabFiles files, Terminal terminal, boolean json) 
    * @param resume whether to skip seeds that already have a result for this commit
    * @return true if the lab passed, taking skipped seeds into account
    */
-  boolean run(Seeds seeds, boolean resume) {
+  public boolean run(Seeds seeds, boolean resume) {
     try (ResultsFile results = ResultsFile.open(files.results())) {
       List<ResultLine> before = results.lines();
       RunState state =
@@ -29,7 +29,7 @@ record LabRun(Attempt attempt, LabFiles files, Terminal terminal, boolean json) 
               ProcessHandle.current().pid(), seeds, attempt.commit(), resume ? 0 : before.size());
       state.write(files.state());
       Map<Long, ResultLine> done = state.done(files.lab(), before);
-      warnOfDirt(done);
+      warnIfDirty(done);
       say(
           "%s, seeds %s at commit %s, %d already done"
               .formatted(lab(), seeds, commit(), done.size()));
@@ -48,7 +48,7 @@ record LabRun(Attempt attempt, LabFiles files, Terminal terminal, boolean json) 
     return attempt.commit();
   }
 
-  private void warnOfDirt(Map<Long, ResultLine> done) {
+  private void warnIfDirty(Map<Long, ResultLine> done) {
     if (commit().endsWith(Commit.DIRTY) && !done.isEmpty()) {
       terminal.warn(
           "the existing results for " + commit() + " may come from different uncommitted changes");
@@ -90,7 +90,7 @@ record LabRun(Attempt attempt, LabFiles files, Terminal terminal, boolean json) 
 
   private boolean finish(Map<Long, ResultLine> done) {
     List<String> objections = attempt.lab().objections(done.values());
-    String verdicts = Standing.verdicts(done.values(), objections);
+    String verdicts = LabStatus.verdicts(done.values(), objections);
     say("%s: %d seeds, %s".formatted(lab(), done.size(), verdicts));
     return objections.isEmpty();
   }

@@ -13,9 +13,9 @@ import java.util.TreeMap;
  *     broken store
  * @param details additional values by name
  */
-record Outcome(
+public record Outcome(
     long operations, String verdict, boolean asExpected, SortedMap<String, String> details) {
-  Outcome(long operations, String verdict, boolean asExpected, Map<String, String> details) {
+  public Outcome(long operations, String verdict, boolean asExpected, Map<String, String> details) {
     this(operations, verdict, asExpected, new TreeMap<>(details));
   }
 }

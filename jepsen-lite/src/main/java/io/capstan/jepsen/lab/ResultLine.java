@@ -17,7 +17,7 @@ import java.util.Map;
  * @param java the Java version that ran the seed
  * @param begun the start time, with second precision
  */
-record ResultLine(
+public record ResultLine(
     String lab,
     String commit,
     long seed,

@@ -24,7 +24,7 @@ import java.util.List;
  *
  * <p>Thread safety: not thread-safe.
  */
-final class ResultsFile implements AutoCloseable {
+public final class ResultsFile implements AutoCloseable {
   private final Path file;
   private final FileChannel channel;
 
@@ -38,7 +38,7 @@ final class ResultsFile implements AutoCloseable {
    *
    * @throws CommandFailed if this or another process already has it open
    */
-  static ResultsFile open(Path file) {
+  public static ResultsFile open(Path file) {
     try {
       Files.createDirectories(file.toAbsolutePath().getParent());
       ResultsFile results = new ResultsFile(file, channel(file, StandardOpenOption.CREATE));
@@ -47,7 +47,7 @@ final class ResultsFile implements AutoCloseable {
         throw CommandFailed.unavailable(
             "another lab is writing to " + file, "see: kv lab status   (or specify another file)");
       }
-      results.mend();
+      results.repairLastLine();
       return results;
     } catch (IOException e) {
       throw unusable(file, e);
@@ -70,7 +70,7 @@ final class ResultsFile implements AutoCloseable {
    * Returns the complete lines of a file, or an empty list if it does not exist. This process must
    * not have the file open.
    */
-  static List<ResultLine> read(Path file) {
+  public static List<ResultLine> read(Path file) {
     try {
       return Files.exists(file)
           ? lines(file, new String(Files.readAllBytes(file), StandardCharsets.UTF_8))
@@ -117,7 +117,7 @@ final class ResultsFile implements AutoCloseable {
    * Ends the file at a line boundary by terminating a complete last line or truncating a partial
    * one.
    */
-  private void mend() throws IOException {
+  private void repairLastLine() throws IOException {
     byte[] bytes = bytes();
     int end = bytes.length;
     while (end > 0 && bytes[end - 1] != '\n') {

@@ -17,7 +17,7 @@ import java.util.TreeMap;
  *
  * @param from the number of leading result lines to ignore; 0 for a resumed run
  */
-record RunState(long pid, Seeds seeds, String commit, int from) {
+public record RunState(long pid, Seeds seeds, String commit, int from) {
   void write(Path file) {
     String text =
         Json.text(

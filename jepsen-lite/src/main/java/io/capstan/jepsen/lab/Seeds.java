@@ -11,12 +11,12 @@ import java.util.stream.LongStream;
  * @param first the first seed, at least 0
  * @param last the last seed, at least {@code first} and less than {@value #COUNT_MAX} above it
  */
-record Seeds(long first, long last) {
+public record Seeds(long first, long last) {
   static final long COUNT_MAX = 1_000_000;
 
   private static final Pattern FORM = Pattern.compile("(\\d{1,18})\\.\\.(\\d{1,18})");
 
-  Seeds {
+  public Seeds {
     if (first < 0 || last < first || last - first >= COUNT_MAX) {
       throw new IllegalArgumentException(
           "invalid seed range %d..%d: must be non-negative and ascending, with at most %d seeds"
@@ -29,7 +29,7 @@ record Seeds(long first, long last) {
    *
    * @throws CommandFailed if the text is not a valid range
    */
-  static Seeds parse(String text) {
+  public static Seeds parse(String text) {
     Matcher matcher = FORM.matcher(text);
     if (!matcher.matches()) {
       throw refusal("'" + text + "' is not a seed range");

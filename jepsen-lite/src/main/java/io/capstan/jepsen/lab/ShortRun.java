@@ -18,11 +18,11 @@ import java.util.concurrent.TimeoutException;
  *
  * @param limit the time after which the run fails
  */
-record ShortRun(Attempt attempt, Terminal terminal, boolean json, Duration limit) {
-  static final Duration LIMIT = Duration.ofMinutes(3);
+public record ShortRun(SeedRunner attempt, Terminal terminal, boolean json, Duration limit) {
+  public static final Duration LIMIT = Duration.ofMinutes(3);
 
   /** Runs the seed and returns true if it finished in time with the expected outcome. */
-  boolean run(long seed) {
+  public boolean run(long seed) {
     String lab = attempt.lab().name();
     terminal.say("%s seed %d; rerun with: kv lab %1$s --short --seed %2$d".formatted(lab, seed));
     Path directory = scratch(lab);

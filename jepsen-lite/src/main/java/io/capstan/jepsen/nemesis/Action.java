@@ -31,7 +31,7 @@ interface Action {
   void inject();
 
   /** Advances a fault that changes over time. Called repeatedly until the fault ends. */
-  default void goOn() {}
+  default void advance() {}
 
   /**
    * Returns when the fault took effect, in nanoseconds on the run's clock, or empty if it is not

@@ -13,14 +13,14 @@ import org.jspecify.annotations.Nullable;
  * The sender of one link's canaries. It uses a single streaming call, which is reopened after a
  * failure. Each canary contains the sender's number, a sequence number and the send time.
  *
- * <p>Once {@value #UNDERWAY_MAX} canaries are in flight, sending stops until one arrives or the
+ * <p>Once {@value #IN_FLIGHT_MAX} canaries are in flight, sending stops until one arrives or the
  * links heal. This bounds the number that a cut link buffers.
  *
  * <p>Thread safety: confined to the network's event loop, except for the constructor, {@link #link}
  * and {@link #close}.
  */
 final class CanarySender extends ClientCall.Listener<byte[]> {
-  private static final int UNDERWAY_MAX = 256;
+  private static final int IN_FLIGHT_MAX = 256;
 
   private final int number;
   private final Link link;
@@ -53,7 +53,7 @@ final class CanarySender extends ClientCall.Listener<byte[]> {
       call = open;
       open.start(this, new Metadata());
     }
-    if (open.isReady() && sent - arrived < UNDERWAY_MAX) {
+    if (open.isReady() && sent - arrived < IN_FLIGHT_MAX) {
       sent++;
       open.sendMessage(
           ByteBuffer.allocate(20).putInt(number).putLong(sent).putLong(ticker.nanos()).array());

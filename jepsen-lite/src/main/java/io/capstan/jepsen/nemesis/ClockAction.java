@@ -94,7 +94,7 @@ final class ClockAction implements Action {
   }
 
   @Override
-  public void goOn() {
+  public void advance() {
     if (!drifts) {
       return;
     }

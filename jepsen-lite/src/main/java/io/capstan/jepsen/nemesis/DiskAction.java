@@ -54,7 +54,7 @@ final class DiskAction implements Action {
 
   @Override
   public OptionalLong bitesSince() {
-    if (!disk.wasMet(condition)) {
+    if (!disk.wasEncountered(condition)) {
       return OptionalLong.empty();
     } else if (bit.isEmpty()) {
       bit = OptionalLong.of(ticker.nanos());
@@ -74,7 +74,7 @@ final class DiskAction implements Action {
 
   @Override
   public OptionalLong healedSince() {
-    if (healed.isEmpty() && disk.wasMet(Condition.WELL)) {
+    if (healed.isEmpty() && disk.wasEncountered(Condition.WELL)) {
       healed = OptionalLong.of(ticker.nanos());
     }
     return healed;

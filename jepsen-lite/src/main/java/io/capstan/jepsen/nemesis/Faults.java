@@ -101,7 +101,7 @@ public final class Faults {
             "%s: there is no %s; there are %s".formatted(fault, name, ids()));
       }
     }
-    requireOf(network.name(), fault);
+    requireSupportedBy(network.name(), fault);
     nodeFaults.require(fault);
     requireKindOf(fault, on);
     if (ids().size() < Topology.leastNodes(fault)) {
@@ -114,10 +114,10 @@ public final class Faults {
    *
    * @throws UnsupportedFaultException if the fault is unsupported or unknown
    */
-  public static void requireOf(String network, String fault) {
+  public static void requireSupportedBy(String network, String fault) {
     requireKnown(fault);
     boolean wantsProxy =
-        isOfMessages(fault) || fault.equals("delay") || NodeFaults.isOfNames(fault);
+        isMessageFault(fault) || fault.equals("delay") || NodeFaults.isNameResolutionFault(fault);
     boolean wantsNoContainer = OF_SOME_LINKS.contains(fault) || NodeFaults.knows(fault);
     if ((wantsProxy && !network.equals("proxy"))
         || (wantsNoContainer && network.equals("docker"))) {
@@ -135,7 +135,7 @@ public final class Faults {
    * Returns true if the fault acts on individual messages, which may require a message-aware
    * network.
    */
-  public static boolean isOfMessages(String fault) {
+  public static boolean isMessageFault(String fault) {
     return OF_MESSAGES.contains(fault);
   }
 
@@ -143,25 +143,25 @@ public final class Faults {
    * Returns true if the fault changes a wall clock, which may require fault injection in the
    * server.
    */
-  public static boolean isOfClocks(String fault) {
-    return NodeFaults.isOfClocks(fault);
+  public static boolean isClockFault(String fault) {
+    return NodeFaults.isClockFault(fault);
   }
 
   /** Returns true if the fault affects a disk, which may require fault injection in the server. */
-  public static boolean isOfDisks(String fault) {
-    return NodeFaults.isOfDisks(fault);
+  public static boolean isDiskFault(String fault) {
+    return NodeFaults.isDiskFault(fault);
   }
 
   /** Returns true if the fault destroys data that may exist on only one replica. */
-  public static boolean isOfLoss(String fault) {
-    return NodeFaults.isOfLoss(fault);
+  public static boolean isDataLossFault(String fault) {
+    return NodeFaults.isDataLossFault(fault);
   }
 
   /**
    * Returns true if the fault destroys log data, which the server must then recover from its peers.
    */
-  public static boolean isOfLogs(String fault) {
-    return NodeFaults.isOfLogs(fault);
+  public static boolean isLogFault(String fault) {
+    return NodeFaults.isLogFault(fault);
   }
 
   /** Returns whether a fault needs a shard whose snapshot transfer outlasts a purge of the log. */
@@ -178,8 +178,8 @@ public final class Faults {
    * Returns true if the fault advances a monotonic clock, which may require fault injection in the
    * server.
    */
-  public static boolean isOfTime(String fault) {
-    return NodeFaults.isOfTime(fault);
+  public static boolean isLongPauseFault(String fault) {
+    return NodeFaults.isLongPauseFault(fault);
   }
 
   /**
@@ -187,7 +187,8 @@ public final class Faults {
    * several nodes, one node or no nodes are accepted.
    */
   private static void requireKindOf(String fault, List<String> on) {
-    boolean ofLinks = fault.startsWith("partition") || fault.equals("delay") || isOfMessages(fault);
+    boolean ofLinks =
+        fault.startsWith("partition") || fault.equals("delay") || isMessageFault(fault);
     boolean named = on.stream().anyMatch(name -> name.contains(Link.ARROW));
     boolean nodes = on.stream().anyMatch(name -> !name.contains(Link.ARROW));
     boolean single = NodeFaults.knows(fault);

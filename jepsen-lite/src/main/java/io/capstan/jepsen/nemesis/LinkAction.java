@@ -73,7 +73,7 @@ public final class LinkAction implements Action {
   @Override
   public OptionalLong bitesSince() {
     Map<Link, OptionalLong> bites = bites();
-    if (isOfMessages()) {
+    if (isMessageFault()) {
       return allEndsAreHit(bites) ? OptionalLong.of(ticker.nanos()) : OptionalLong.empty();
     }
     return bites.values().stream().allMatch(OptionalLong::isPresent)
@@ -104,7 +104,7 @@ public final class LinkAction implements Action {
     Map<Link, OptionalLong> bites = new TreeMap<>();
     for (Link link : links) {
       FaultyNetwork.Canary canary = canaries.get(link);
-      if (isOfMessages()) {
+      if (isMessageFault()) {
         long more = hit.getOrDefault(link, 0L) - hitBefore.getOrDefault(link, 0L);
         bites.put(link, more > 0 ? OptionalLong.of(ticker.nanos()) : OptionalLong.empty());
       } else {
@@ -114,7 +114,7 @@ public final class LinkAction implements Action {
     return bites;
   }
 
-  private boolean isOfMessages() {
+  private boolean isMessageFault() {
     return !(how instanceof Disturbance.Cut) && !(how instanceof Disturbance.Delay);
   }
 
@@ -163,7 +163,7 @@ public final class LinkAction implements Action {
 
   @Override
   public String evidence() {
-    return isOfMessages()
+    return isMessageFault()
         ? "messages of the store were hit, of those that each node sends and of those it is sent"
         : how instanceof Disturbance.Delay
             ? "canaries on every link travel as long"

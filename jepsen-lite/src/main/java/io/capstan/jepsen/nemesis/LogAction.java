@@ -68,7 +68,7 @@ final class LogAction implements Action {
     Map<String, Long> before = logs.lengths();
     writes.pauseOnce();
     victim.kill();
-    damaged = logs.damage(before);
+    damaged = logs.corrupt(before);
     damagedNanos = ticker.nanos();
     victim.start();
     away.forEach(Node::start);

@@ -179,7 +179,7 @@ public final class Nemesis {
       int look = 0;
       boolean shown;
       do {
-        done = done && succeeds("continued", action::goOn);
+        done = done && succeeds("continued", action::advance);
         if (done && bit.isEmpty()) {
           look();
         }

@@ -24,5 +24,5 @@ public interface NodeDisk {
    * Returns true if the disk is still in this condition and a write or sync has encountered it. For
    * {@code WELL}, returns true if the node has noticed that the disk is healthy.
    */
-  boolean wasMet(Condition condition);
+  boolean wasEncountered(Condition condition);
 }

@@ -46,25 +46,25 @@ record NodeFaults(FaultyNetwork network, Target target, Ticker ticker, RandomGen
   /** The real duration of a simulated 11-minute pause. */
   private static final Duration STOPPED = Duration.ofSeconds(4);
 
-  static boolean isOfClocks(String fault) {
+  static boolean isClockFault(String fault) {
     return fault.startsWith("clock");
   }
 
-  static boolean isOfDisks(String fault) {
+  static boolean isDiskFault(String fault) {
     return DISKS.containsKey(fault);
   }
 
   /** Returns true if the fault destroys data that may exist on only one replica. */
-  static boolean isOfLoss(String fault) {
+  static boolean isDataLossFault(String fault) {
     return fault.equals(LOG)
         || Kind.of(fault).filter(kind -> kind == Kind.DISK_LOST || kind == Kind.REJOIN).isPresent();
   }
 
-  static boolean isOfLogs(String fault) {
+  static boolean isLogFault(String fault) {
     return fault.equals(LOG) || Kind.of(fault).equals(Optional.of(Kind.REJOIN));
   }
 
-  static boolean isOfChanges(String fault) {
+  static boolean isNodeChangeFault(String fault) {
     return Kind.of(fault).isPresent();
   }
 
@@ -72,22 +72,22 @@ record NodeFaults(FaultyNetwork network, Target target, Ticker ticker, RandomGen
     return Kind.of(fault).filter(Kind::wantsSpare).isPresent();
   }
 
-  static boolean isOfNames(String fault) {
+  static boolean isNameResolutionFault(String fault) {
     return fault.equals(NAME);
   }
 
-  static boolean isOfTime(String fault) {
+  static boolean isLongPauseFault(String fault) {
     return fault.equals(STOP);
   }
 
   /** Returns true if this class handles the fault. */
   static boolean knows(String fault) {
-    return isOfClocks(fault)
-        || isOfDisks(fault)
-        || isOfLogs(fault)
-        || isOfNames(fault)
-        || isOfChanges(fault)
-        || isOfTime(fault);
+    return isClockFault(fault)
+        || isDiskFault(fault)
+        || isLogFault(fault)
+        || isNameResolutionFault(fault)
+        || isNodeChangeFault(fault)
+        || isLongPauseFault(fault);
   }
 
   /**
@@ -102,9 +102,10 @@ record NodeFaults(FaultyNetwork network, Target target, Ticker ticker, RandomGen
       case "clock-drift" -> clock(node, DRIFTS, true);
       case LOG -> logs(node);
       case NAME -> name(node);
-      case STOP -> new StopAction(ticker, node, time(node), pause(STOPPED), target::awaitServing);
+      case STOP ->
+          new LongPauseAction(ticker, node, time(node), pause(STOPPED), target::awaitServing);
       default ->
-          isOfChanges(fault)
+          isNodeChangeFault(fault)
               ? new ChangeAction(ticker, node, change(node, fault))
               : disk(node, fault);
     };
@@ -117,15 +118,15 @@ record NodeFaults(FaultyNetwork network, Target target, Ticker ticker, RandomGen
    */
   void require(String fault) {
     Node first = target.nodes().get(0);
-    if (isOfClocks(fault)) {
+    if (isClockFault(fault)) {
       var unused = possible(target::clock, first, "the clock of %s cannot be set");
-    } else if (isOfDisks(fault)) {
+    } else if (isDiskFault(fault)) {
       var unused = possible(target::disk, first, "cannot inject disk faults on %s");
-    } else if (isOfLogs(fault)) {
+    } else if (isLogFault(fault)) {
       var unused = possible(target::logs, first, "cannot corrupt the logs of %s");
-    } else if (isOfTime(fault)) {
+    } else if (isLongPauseFault(fault)) {
       var unused = time(first);
-    } else if (isOfChanges(fault)) {
+    } else if (isNodeChangeFault(fault)) {
       var unused = change(first, fault);
     }
   }

@@ -10,7 +10,7 @@ import java.util.Optional;
  */
 public interface NodeLogs {
   /**
-   * Returns the current length of each log in bytes, keyed by a name that {@link #damage} accepts.
+   * Returns the current length of each log in bytes, keyed by a name that {@link #corrupt} accepts.
    */
   Map<String, Long> lengths();
 
@@ -22,5 +22,5 @@ public interface NodeLogs {
    *     not in the map
    * @return a human-readable description, or empty if there was nothing to corrupt
    */
-  Optional<String> damage(Map<String, Long> whole);
+  Optional<String> corrupt(Map<String, Long> whole);
 }

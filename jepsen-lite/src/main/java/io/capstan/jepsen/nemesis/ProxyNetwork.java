@@ -122,7 +122,7 @@ public final class ProxyNetwork implements FaultyNetwork {
     plans.values().stream()
         .filter(other -> forgotten.contains(other.id()) && !other.id().equals(plan.id()))
         .forEach(other -> known.remove(other.host()));
-    new NameTable(known).write(plan.hostsFile().orElseThrow());
+    new HostsTable(known).write(plan.hostsFile().orElseThrow());
   }
 
   @Override
@@ -131,12 +131,12 @@ public final class ProxyNetwork implements FaultyNetwork {
     plans.values().forEach(this::writeTable);
   }
 
-  private NameTable seenFrom(String node) {
+  private HostsTable seenFrom(String node) {
     Map<String, String> addresses = new TreeMap<>();
     for (NodePlan other : plans.values()) {
       addresses.put(other.host(), hostBeside(node, other.id()));
     }
-    return new NameTable(addresses);
+    return new HostsTable(addresses);
   }
 
   @Override

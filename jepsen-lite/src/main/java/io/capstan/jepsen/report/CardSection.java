@@ -1,7 +1,7 @@
 package io.capstan.jepsen.report;
 
 import io.capstan.jepsen.checker.Verdict;
-import io.capstan.jepsen.checker.run.Service;
+import io.capstan.jepsen.checker.run.ServiceStats;
 import io.capstan.jepsen.checker.version.Staleness;
 import io.capstan.jepsen.workload.Guarantee;
 import java.util.ArrayList;
@@ -105,14 +105,14 @@ final class CardSection {
             + " p99 are the latencies of those requests."
             + (stale
                 ? " Stale: a lower bound on how out of date a read was. Versions: every read"
-                      + " returned one of this many latest versions."
+                    + " returned one of this many latest versions."
                 : ""));
   }
 
   private void numbers(LaneFacts lane, List<Period> periods, boolean stale) {
     lane(lane);
     for (Period period : periods) {
-      Service service = lane.result().service().get(period.key());
+      ServiceStats service = lane.result().service().get(period.key());
       if (service == null) {
         none(3);
       } else {
@@ -124,7 +124,7 @@ final class CardSection {
     }
   }
 
-  private void service(Service service) {
+  private void service(ServiceStats service) {
     int all = service.ok() + service.fail() + service.info();
     html.open("td.number.first").element("b", Numbers.served(service));
     html.element("small", Numbers.count(service.ok()) + " of " + Numbers.count(all)).close();

@@ -3,7 +3,7 @@ package io.capstan.jepsen.report;
 import com.fasterxml.jackson.core.JsonGenerator;
 import io.capstan.jepsen.checker.Verdict;
 import io.capstan.jepsen.checker.linear.KeyFinding;
-import io.capstan.jepsen.checker.run.Service;
+import io.capstan.jepsen.checker.run.ServiceStats;
 import io.capstan.jepsen.checker.version.Staleness;
 import io.capstan.jepsen.history.Operation;
 import io.capstan.jepsen.workload.Guarantee;
@@ -85,8 +85,9 @@ final class LaneJson {
 
   private void services(JsonGenerator json) throws IOException {
     json.writeObjectFieldStart("service");
-    for (Map.Entry<String, Service> entry : new TreeMap<>(facts.result().service()).entrySet()) {
-      Service service = entry.getValue();
+    for (Map.Entry<String, ServiceStats> entry :
+        new TreeMap<>(facts.result().service()).entrySet()) {
+      ServiceStats service = entry.getValue();
       json.writeObjectFieldStart(entry.getKey());
       counts(json, service.ok(), service.fail(), service.info());
       if (service.ok() + service.fail() + service.info() > 0) {

@@ -1,6 +1,6 @@
 package io.capstan.jepsen.report;
 
-import io.capstan.jepsen.checker.run.Service;
+import io.capstan.jepsen.checker.run.ServiceStats;
 import java.time.Duration;
 import java.util.Locale;
 
@@ -36,7 +36,7 @@ final class Numbers {
   }
 
   /** Formats the percentage of requests that were served. */
-  static String served(Service service) {
+  static String served(ServiceStats service) {
     return percent(service.ok(), service.ok() + service.fail() + service.info());
   }
 

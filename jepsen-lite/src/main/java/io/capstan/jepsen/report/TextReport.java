@@ -3,7 +3,7 @@ package io.capstan.jepsen.report;
 import io.capstan.client.shell.output.Table;
 import io.capstan.jepsen.checker.Verdict;
 import io.capstan.jepsen.checker.linear.KeyFinding;
-import io.capstan.jepsen.checker.run.Service;
+import io.capstan.jepsen.checker.run.ServiceStats;
 import io.capstan.jepsen.checker.version.Staleness;
 import io.capstan.jepsen.nemesis.Injection;
 import io.capstan.jepsen.run.RunResult;
@@ -19,14 +19,14 @@ import org.jspecify.annotations.Nullable;
 public final class TextReport {
   private final RunResult result;
   private final PrintStream out;
-  private final Paint paint;
+  private final VerdictColors paint;
   private final RunClock clock;
   private final List<LaneFacts> lanes;
 
   private TextReport(RunResult result, PrintStream out, boolean colours) {
     this.result = result;
     this.out = out;
-    this.paint = new Paint(colours);
+    this.paint = new VerdictColors(colours);
     this.clock = RunClock.of(result);
     this.lanes = LaneFacts.of(result);
   }
@@ -104,7 +104,7 @@ public final class TextReport {
     return cells;
   }
 
-  private static List<String> service(@Nullable Service service) {
+  private static List<String> service(@Nullable ServiceStats service) {
     if (service == null || service.ok() == 0) {
       String served = service == null ? Numbers.NONE : Numbers.served(service);
       return List.of(served, Numbers.NONE, Numbers.NONE);

@@ -109,7 +109,7 @@ public record Harness(
     Nemesis nemesis = new Nemesis(faults, target, recorder::nanos, progress);
     Run run = new Run(plan, target, workload, lanes, nemesis, enough, recorder, progress);
     Run.Recorded recorded = carryOut(run, directory, recorder);
-    Plan fitting = run.fitting();
+    Plan fitting = run.effectivePlan();
     directory.writePlan(directory.plan(), fitting);
     StoredRun stored =
         new StoredRun(fitting, Facts.of(version, begun, enough, lanes, recorded), recorded);
@@ -129,7 +129,8 @@ public record Harness(
 
   private List<Lane> lanes(Plan plan, Target target, Workload workload) {
     List<Lane> lanes = new ArrayList<>();
-    boolean oneForgets = plan.steps().stream().anyMatch(step -> Faults.isOfLoss(step.fault()));
+    boolean oneForgets =
+        plan.steps().stream().anyMatch(step -> Faults.isDataLossFault(step.fault()));
     List<String> names = target.lanes().stream().map(Lane::name).toList();
     for (String name : plan.lanes()) {
       if (!names.contains(name)) {
@@ -139,7 +140,8 @@ public record Harness(
     }
     boolean wrongClocks =
         plan.steps().stream()
-            .anyMatch(step -> Faults.isOfClocks(step.fault()) || Faults.isOfTime(step.fault()));
+            .anyMatch(
+                step -> Faults.isClockFault(step.fault()) || Faults.isLongPauseFault(step.fault()));
     boolean suitsUsual = target.lanes().stream().filter(target::isUsual).anyMatch(workload::suits);
     for (Lane lane : target.lanes()) {
       boolean chosen =
@@ -147,7 +149,7 @@ public record Harness(
               ? target.isUsual(lane) || !suitsUsual
               : plan.lanes().contains(lane.name());
       if (chosen && workload.suits(lane)) {
-        Lane kept = oneForgets ? target.whenOneForgets(lane) : lane;
+        Lane kept = oneForgets ? target.withReplicaDataLoss(lane) : lane;
         kept = wrongClocks ? kept.without(Guarantee.LEASE_TIME) : kept;
         lanes.add(promised.map(lane::promising).orElse(kept));
       } else if (chosen && !plan.lanes().isEmpty()) {
@@ -161,7 +163,7 @@ public record Harness(
   private Run.Recorded carryOut(Run run, RunDirectory directory, Recorder recorder)
       throws IOException {
     try (HistoryStream unused = HistoryStream.open(directory.history(), recorder)) {
-      return run.carryOut(needsVerdict);
+      return run.execute(needsVerdict);
     }
   }
 

@@ -2,7 +2,7 @@ package io.capstan.jepsen.run;
 
 import io.capstan.jepsen.checker.Verdict;
 import io.capstan.jepsen.checker.linear.Bounds;
-import io.capstan.jepsen.checker.run.Service;
+import io.capstan.jepsen.checker.run.ServiceStats;
 import io.capstan.jepsen.checker.run.Sufficiency;
 import io.capstan.jepsen.history.Event;
 import io.capstan.jepsen.history.History;
@@ -56,9 +56,9 @@ public record Judge(
     Judgement judgement = workload.judge(history, together);
     List<Injection> injections =
         recorded.outcomes().stream().map(Nemesis.Outcome::injection).toList();
-    Verdict sufficiency = new Telling(plan, enough).judge(lane, operations, recorded);
-    Map<String, Service> service =
-        Service.byGroup(before(operations, recorded), one -> period(one, injections));
+    Verdict sufficiency = new ConclusivenessCheck(plan, enough).judge(lane, operations, recorded);
+    Map<String, ServiceStats> service =
+        ServiceStats.byGroup(before(operations, recorded), one -> period(one, injections));
     return new LaneResult(
         lane, verdict(lane, judgement, sufficiency), sufficiency, judgement, operations, service);
   }

@@ -44,7 +44,7 @@ public final class Run {
   private final Recorder recorder;
   private final Consumer<String> progress;
   private final AtomicInteger processes = new AtomicInteger();
-  private Plan fitting;
+  private Plan effectivePlan;
 
   /**
    * The raw record of a run.
@@ -87,7 +87,7 @@ public final class Run {
       Recorder recorder,
       Consumer<String> progress) {
     this.plan = plan;
-    this.fitting = plan;
+    this.effectivePlan = plan;
     this.target = target;
     this.workload = workload;
     this.lanes = List.copyOf(lanes);
@@ -105,12 +105,12 @@ public final class Run {
    * @throws io.capstan.jepsen.nemesis.UnsupportedFaultException if a fault is unsupported
    * @throws io.capstan.client.shell.CommandFailed if the run is aborted after the warm-up
    */
-  public Recorded carryOut(boolean needsVerdict) {
+  public Recorded execute(boolean needsVerdict) {
     progress.accept("starting " + plan.nodes() + " nodes");
     target.start();
     nemesis.awaitCanaries();
     Planner planner = new Planner(plan, lanes.size(), enough);
-    fitting =
+    effectivePlan =
         new WarmUp(target, workload, planner, recorder::nanos, progress)
             .run(lanes, ids(), needsVerdict);
     List<Load> loads = lanes.stream().map(this::load).toList();
@@ -118,7 +118,7 @@ public final class Run {
     try (Ticks ticks = new Ticks().start()) {
       try {
         start(loads);
-        long end = recorder.nanos() + planner.limit(fitting.ratePerLane()).toNanos();
+        long end = recorder.nanos() + planner.limit(effectivePlan.ratePerLane()).toNanos();
         outcomes = doFaults(new UnderFault(loads, enough.underFaultMin()), planner);
         awaitEnough(loads, planner, end);
       } finally {
@@ -133,12 +133,12 @@ public final class Run {
   }
 
   /** Returns the effective plan, which has a lower rate and a longer duration on a slow machine. */
-  Plan fitting() {
-    return fitting;
+  Plan effectivePlan() {
+    return effectivePlan;
   }
 
   private Load load(Lane lane) {
-    return new Load(target, workload, lane, fitting, ids(), recorder, processes);
+    return new Load(target, workload, lane, effectivePlan, ids(), recorder, processes);
   }
 
   private List<String> ids() {
@@ -148,13 +148,13 @@ public final class Run {
   private List<Nemesis.Outcome> doFaults(UnderFault served, Planner planner) {
     List<Nemesis.Outcome> outcomes = new ArrayList<>();
     long start = recorder.nanos();
-    while (outcomes.size() < fitting.steps().size()) {
-      Plan.Step step = fitting.steps().get(outcomes.size());
+    while (outcomes.size() < effectivePlan.steps().size()) {
+      Plan.Step step = effectivePlan.steps().get(outcomes.size());
       long before = served.least();
       long at = start + step.at().toNanos();
       awaitUntil(at);
       long until = Math.max(at, recorder.nanos()) + step.length().toNanos();
-      boolean last = outcomes.size() + 1 == fitting.steps().size();
+      boolean last = outcomes.size() + 1 == effectivePlan.steps().size();
       outcomes.add(
           nemesis.run(
               outcomes.size(),
@@ -165,10 +165,11 @@ public final class Run {
       served.ended();
       if (last) {
         Duration now = Duration.ofNanos(recorder.nanos() - start);
-        fitting = planner.afterLastFault(fitting, now, served.least(), served.least() - before);
+        effectivePlan =
+            planner.afterLastFault(effectivePlan, now, served.least(), served.least() - before);
       }
     }
-    awaitUntil(start + fitting.length().toNanos());
+    awaitUntil(start + effectivePlan.length().toNanos());
     return outcomes;
   }
 
@@ -180,7 +181,7 @@ public final class Run {
     for (int client = 0; client < plan.processes(); client++) {
       loads.forEach(Load::start);
       boolean many = (client + 1) * loads.size() >= Throughput.CLIENTS_SAFE;
-      if (many && fitting.ratePerLane() < plan.ratePerLane()) {
+      if (many && effectivePlan.ratePerLane() < plan.ratePerLane()) {
         new Await(recorder::nanos, START_PAUSE).pauseOnce();
       }
     }
@@ -264,7 +265,7 @@ public final class Run {
     for (int attempt = 0; attempt < tries; attempt++) {
       Reply reply = load.ask(client, processes.getAndIncrement(), read);
       if (reply.type() == Event.Type.OK
-          && load.lane().tellsOf(read.node(), read.value(), reply.servedBy())) {
+          && load.lane().reflectsNode(read.node(), read.value(), reply.servedBy())) {
         return true;
       }
       new Await(recorder::nanos, LAST_READ_PAUSE).pauseOnce();

@@ -118,7 +118,7 @@ public record RunDirectory(Path root) {
   }
 
   /** Returns true if the directory contains a completed run. */
-  public boolean isWhole() {
+  public boolean isComplete() {
     return Files.exists(plan()) && Files.exists(facts()) && Files.exists(history());
   }
 

@@ -1,7 +1,7 @@
 package io.capstan.jepsen.run;
 
 import io.capstan.jepsen.checker.Verdict;
-import io.capstan.jepsen.checker.run.Service;
+import io.capstan.jepsen.checker.run.ServiceStats;
 import io.capstan.jepsen.history.Operation;
 import io.capstan.jepsen.nemesis.Injection;
 import io.capstan.jepsen.nemesis.Nemesis.LinkTimes;
@@ -55,7 +55,7 @@ public record RunResult(
       Verdict sufficiency,
       Judgement judgement,
       List<Operation> operations,
-      Map<String, Service> service) {
+      Map<String, ServiceStats> service) {
     public LaneResult {
       operations = List.copyOf(operations);
       service = Map.copyOf(service);

@@ -95,7 +95,7 @@ public record Stores(ServerJvm jvm, Map<String, String> settings, Duration timeo
     Map<String, String> settings = new TreeMap<>();
     settings.put("raft-log-flush-bytes", LOG_BYTES);
     settings.put("raft-log-bytes-max", LOG_BYTES);
-    if (plan.steps().stream().anyMatch(step -> Faults.isOfLogs(step.fault()))) {
+    if (plan.steps().stream().anyMatch(step -> Faults.isLogFault(step.fault()))) {
       settings.put("timeout-request-max", timeout.plus(REQUEST_SLACK).toMillis() + "ms");
     }
     return settings;
@@ -103,13 +103,13 @@ public record Stores(ServerJvm jvm, Map<String, String> settings, Duration timeo
 
   private static List<String> faults(Plan plan, List<String> serverFaults) {
     List<String> faults = new ArrayList<>(serverFaults);
-    if (plan.steps().stream().anyMatch(step -> Faults.isOfClocks(step.fault()))) {
+    if (plan.steps().stream().anyMatch(step -> Faults.isClockFault(step.fault()))) {
       faults.add(CapstanTarget.CLOCK_FAULT);
     }
-    if (plan.steps().stream().anyMatch(step -> Faults.isOfDisks(step.fault()))) {
+    if (plan.steps().stream().anyMatch(step -> Faults.isDiskFault(step.fault()))) {
       faults.add(CapstanTarget.DISK_FAULT);
     }
-    if (plan.steps().stream().anyMatch(step -> Faults.isOfTime(step.fault()))) {
+    if (plan.steps().stream().anyMatch(step -> Faults.isLongPauseFault(step.fault()))) {
       faults.add(CapstanTarget.TIME_FAULT);
     }
     return faults;
@@ -118,7 +118,7 @@ public record Stores(ServerJvm jvm, Map<String, String> settings, Duration timeo
   private static void requirePossible(Plan plan) {
     requireAmong(BACKENDS, "back-end", plan.backend());
     requireAmong(TARGETS, "target", plan.target());
-    plan.steps().forEach(step -> Faults.requireOf(plan.backend(), step.fault()));
+    plan.steps().forEach(step -> Faults.requireSupportedBy(plan.backend(), step.fault()));
     if (plan.target().equals(CapstanTarget.NAME) && plan.nodes() > REPLICAS_MAX) {
       throw new IllegalArgumentException(
           "%d nodes exceed the limit of %d: every node must hold a replica of all data"
@@ -143,7 +143,7 @@ public record Stores(ServerJvm jvm, Map<String, String> settings, Duration timeo
 
   /** Creates a network without nodes. The caller closes it. */
   FaultyNetwork network(Plan plan, Ticker ticker) {
-    boolean messages = plan.steps().stream().anyMatch(step -> Faults.isOfMessages(step.fault()));
+    boolean messages = plan.steps().stream().anyMatch(step -> Faults.isMessageFault(step.fault()));
     return switch (plan.backend()) {
       case "proxy" -> new ProxyNetwork(Randoms.system(), ticker, messages);
       case "netns" -> new NetnsNetwork(Randoms.system(), ticker);

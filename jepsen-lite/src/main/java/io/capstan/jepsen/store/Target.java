@@ -99,7 +99,7 @@ public interface Target extends AutoCloseable {
    * Returns the lane with only the guarantees that still hold if one replica loses unreplicated
    * data.
    */
-  default Lane whenOneForgets(Lane lane) {
+  default Lane withReplicaDataLoss(Lane lane) {
     return lane;
   }
 

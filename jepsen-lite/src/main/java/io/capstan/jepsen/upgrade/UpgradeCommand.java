@@ -75,7 +75,7 @@ public final class UpgradeCommand implements Callable<Integer> {
     ServerJvm earlier = present.withClasses(jars());
     Path directory = Files.createTempDirectory("kv-lab-upgrade-");
     List<String> faults = new ArrayList<>();
-    try (TwoReleases cluster = new TwoReleases(directory, earlier, present)) {
+    try (MixedVersionCluster cluster = new MixedVersionCluster(directory, earlier, present)) {
       terminal.say("three nodes of the other release are ready");
       cluster.startTraffic();
       cluster.use(BETWEEN);
@@ -110,7 +110,7 @@ public final class UpgradeCommand implements Callable<Integer> {
     }
   }
 
-  private void replaceAll(TwoReleases cluster, boolean byPresent, List<String> faults) {
+  private void replaceAll(MixedVersionCluster cluster, boolean byPresent, List<String> faults) {
     for (NodePlan plan : cluster.plans()) {
       cluster.replace(plan, byPresent);
       cluster.use(BETWEEN);
@@ -135,7 +135,7 @@ public final class UpgradeCommand implements Callable<Integer> {
    * Sends a request that release 1 cannot apply. A cluster that started with release 1 must refuse
    * the request, so that it can be downgraded; any other cluster must serve it throughout.
    */
-  private static void touch(TwoReleases cluster, List<String> faults) {
+  private static void touch(MixedVersionCluster cluster, List<String> faults) {
     try {
       var touched = cluster.client().keyspace("strong").touch(KEY, Duration.ofHours(1));
       if (cluster.startedWithRelease1()) {

@@ -25,8 +25,8 @@ final class CollectionJudge {
 
   static Judgement sets(LaneHistory lane, Bounds bounds) {
     LaneFindings findings = new LaneFindings(lane, bounds);
-    History readable = findings.understood(lane.history(), Elements::areIn);
-    History history = Retelling.emptyAs(EMPTY, readable);
+    History readable = findings.withoutUnparsable(lane.history(), Elements::areIn);
+    History history = HistoryTransforms.emptyAs(EMPTY, readable);
     List<Operation> operations = history.operations();
     List<Operation> last = lane.lastReads(operations);
     findings.orders(history, Specs.named("set", null));
@@ -38,8 +38,8 @@ final class CollectionJudge {
 
   static Judgement lists(LaneHistory lane, Bounds bounds) {
     LaneFindings findings = new LaneFindings(lane, bounds);
-    History readable = findings.understood(lane.history(), Elements::areIn);
-    History history = Retelling.emptyAs(EMPTY, readable);
+    History readable = findings.withoutUnparsable(lane.history(), Elements::areIn);
+    History history = HistoryTransforms.emptyAs(EMPTY, readable);
     List<Operation> operations = history.operations();
     List<Operation> last = lane.lastReads(operations);
     findings.orders(history, Specs.named("list-append", null));
@@ -66,7 +66,7 @@ final class CollectionJudge {
     Tally alien = new Tally("reads");
     for (Operation read : Convergence.reads(operations, 0)) {
       SetChecker checker = added.getOrDefault(read.invoke().key(), nothing);
-      Set<String> strange = checker.alien(Set.copyOf(Elements.of(read.end().value())));
+      Set<String> strange = checker.unexpected(Set.copyOf(Elements.of(read.end().value())));
       alien.look(!strange.isEmpty(), read + " shows " + strange);
     }
     findings.elementsInBound(operations);

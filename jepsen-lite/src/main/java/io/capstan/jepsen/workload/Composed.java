@@ -24,8 +24,8 @@ record Composed(Parts parts, Shape shape) implements Workload {
       String description,
       Predicate<Lane> fits,
       boolean hops,
-      Ask ask,
-      Ask.Words last,
+      OperationGenerator ask,
+      OperationGenerator.Words last,
       Judge judge) {}
 
   /** The checker of a lane's history. */
@@ -74,7 +74,7 @@ record Composed(Parts parts, Shape shape) implements Workload {
         node = client.anyOf(nodes);
       }
       String key = client.key();
-      Ask.Words words = parts.ask().draw(client, key);
+      OperationGenerator.Words words = parts.ask().draw(client, key);
       return new Request(words.operation(), key, words.value(), node);
     }
   }
@@ -86,10 +86,10 @@ record Composed(Parts parts, Shape shape) implements Workload {
 
   /** Returns one read per node for each key that was used. */
   static List<Request> ofEachKey(
-      List<Request> asked, List<String> nodes, Function<String, Ask.Words> read) {
+      List<Request> asked, List<String> nodes, Function<String, OperationGenerator.Words> read) {
     List<Request> reads = new ArrayList<>();
     for (String key : asked.stream().map(Request::key).distinct().sorted().toList()) {
-      Ask.Words last = read.apply(key);
+      OperationGenerator.Words last = read.apply(key);
       for (String node : nodes) {
         reads.add(new Request(last.operation(), key, last.value(), node));
       }

@@ -201,7 +201,7 @@ public final class Coordination implements Workload {
 
   @Override
   public List<Request> lastReads(List<Request> asked, List<String> nodes) {
-    return Composed.ofEachKey(asked, nodes, key -> Ask.read(Kind.of(key).read));
+    return Composed.ofEachKey(asked, nodes, key -> OperationGenerator.read(Kind.of(key).read));
   }
 
   @Override

@@ -16,8 +16,8 @@ final class CounterJudge {
 
   static Judgement judge(LaneHistory lane, Bounds bounds) {
     LaneFindings findings = new LaneFindings(lane, bounds);
-    History readable = findings.understood(lane.history(), CounterJudge::isNumber);
-    History history = Retelling.emptyAs("0", readable);
+    History readable = findings.withoutUnparsable(lane.history(), CounterJudge::isNumber);
+    History history = HistoryTransforms.emptyAs("0", readable);
     findings.orders(history, Specs.named("counter", null));
     List<Operation> operations = history.operations();
     List<Operation> last = lane.lastReads(operations);

@@ -133,7 +133,7 @@ public record Lane(
    * @param level the level that the read requested, or null for the default
    * @param servedBy the id of the responding node, or empty if unknown
    */
-  public boolean tellsOf(String node, @Nullable String level, String servedBy) {
+  public boolean reflectsNode(String node, @Nullable String level, String servedBy) {
     boolean local = localReads || EVENTUAL.equals(level);
     return !local || servedBy.equals(node);
   }

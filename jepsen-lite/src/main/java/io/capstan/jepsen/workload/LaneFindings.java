@@ -65,7 +65,7 @@ final class LaneFindings {
    * @param readable accepts the values that are well formed for this workload
    * @return the history without the unparsable values
    */
-  History understood(History history, Predicate<String> readable) {
+  History withoutUnparsable(History history, Predicate<String> readable) {
     Tally answers = new Tally("responses with a value");
     for (Operation operation : history.operations()) {
       String value = operation.acknowledged() ? operation.end().value() : null;
@@ -76,7 +76,7 @@ final class LaneFindings {
     if (answers.verdict().kind() == Verdict.Kind.INVALID) {
       put(Guarantee.NO_INVENTION, answers.verdict());
     }
-    return Retelling.ofReadable(readable, history);
+    return HistoryTransforms.ofReadable(readable, history);
   }
 
   /** Checks linearizability and sequential consistency. */
@@ -179,7 +179,7 @@ final class LaneFindings {
 
   /** Checks the final reads. */
   void quiet(List<Operation> operations, boolean deletes) {
-    QuietState found = QuietState.of(operations, lane.quietFrom(), lane::tells);
+    QuietState found = QuietState.of(operations, lane.quietFrom(), lane::reflectsTargetNode);
     put(Guarantee.CONVERGENCE, found.convergence());
     put(Guarantee.NO_INVENTION, found.noInvention());
     put(Guarantee.NO_LOST_WRITES, found.noLostWrites());

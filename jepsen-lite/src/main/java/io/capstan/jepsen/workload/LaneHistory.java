@@ -15,13 +15,15 @@ import java.util.List;
 public record LaneHistory(Lane lane, History history, int quietFrom) {
   /** Returns the acknowledged final reads that reflect the state of their target nodes. */
   List<Operation> lastReads(List<Operation> operations) {
-    return Convergence.reads(operations, quietFrom).stream().filter(this::tells).toList();
+    return Convergence.reads(operations, quietFrom).stream()
+        .filter(this::reflectsTargetNode)
+        .toList();
   }
 
   /** Returns true if a final read reflects the state of its target node. */
-  boolean tells(Operation read) {
+  boolean reflectsTargetNode(Operation read) {
     Event asked = read.invoke();
-    return lane.tellsOf(asked.node(), asked.value(), read.end().node());
+    return lane.reflectsNode(asked.node(), asked.value(), read.end().node());
   }
 
   /**

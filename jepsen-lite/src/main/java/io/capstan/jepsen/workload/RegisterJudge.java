@@ -41,9 +41,9 @@ final class RegisterJudge {
   static Judgement mixed(LaneHistory lane, Bounds bounds) {
     LaneFindings findings = new LaneFindings(lane, bounds);
     History history = lane.history();
-    History strong = Retelling.ofOnly(read -> isAt(read, Lane.STRONG), history);
+    History strong = HistoryTransforms.ofOnly(read -> isAt(read, Lane.STRONG), history);
     findings.linearizable(strong, TextSpec.register(null));
-    History session = Retelling.ofOnly(read -> !isAt(read, Lane.EVENTUAL), history);
+    History session = HistoryTransforms.ofOnly(read -> !isAt(read, Lane.EVENTUAL), history);
     findings.sessions(session.operations());
     var unused = findings.ages(history);
     findings.quiet(history.operations(), false);

@@ -7,7 +7,7 @@ import java.util.stream.Stream;
 
 /** The registry of workloads by name. */
 public final class Workloads {
-  private static final Ask.Words READ = Ask.read("read");
+  private static final OperationGenerator.Words READ = OperationGenerator.read("read");
   private static final List<Parts> ALL =
       List.of(
           new Parts(
@@ -15,7 +15,7 @@ public final class Workloads {
               "reads and writes; each client stays at one node",
               Lane::hasValues,
               false,
-              Ask.register(),
+              OperationGenerator.register(),
               READ,
               RegisterJudge::registers),
           new Parts(
@@ -23,7 +23,7 @@ public final class Workloads {
               "reads, writes and compare-and-set",
               Lane::conditional,
               false,
-              Ask.compareAndSet(),
+              OperationGenerator.compareAndSet(),
               READ,
               RegisterJudge::casRegisters),
           new Parts(
@@ -31,7 +31,7 @@ public final class Workloads {
               "adds elements to sets, and reads the sets",
               Lane::coversScans,
               false,
-              Ask.set(),
+              OperationGenerator.set(),
               READ,
               CollectionJudge::sets),
           new Parts(
@@ -39,7 +39,7 @@ public final class Workloads {
               "increments counters by 1 to 4, and reads them",
               Lane::counts,
               false,
-              Ask.counter(),
+              OperationGenerator.counter(),
               READ,
               CounterJudge::judge),
           new Parts(
@@ -47,7 +47,7 @@ public final class Workloads {
               "appends to lists, and reads them",
               Lane::conditional,
               false,
-              Ask.list(),
+              OperationGenerator.list(),
               READ,
               CollectionJudge::lists),
           new Parts(
@@ -55,7 +55,7 @@ public final class Workloads {
               "reads and writes of clients that hop between nodes",
               Lane::hasValues,
               true,
-              Ask.register(),
+              OperationGenerator.register(),
               READ,
               RegisterJudge::registers),
           new Parts(
@@ -63,7 +63,7 @@ public final class Workloads {
               "like session, with more keys at a time than a session token tracks",
               Lane::hasValues,
               true,
-              Ask.register(),
+              OperationGenerator.register(),
               READ,
               RegisterJudge::registers),
           new Parts(
@@ -71,7 +71,7 @@ public final class Workloads {
               "deletes, rewrites and reads keys",
               Lane::hasValues,
               false,
-              Ask.delete(),
+              OperationGenerator.delete(),
               READ,
               RegisterJudge::deletes),
           new Parts(
@@ -79,16 +79,16 @@ public final class Workloads {
               "writes all rows of a key in one batch, and reads them in one",
               Lane::conditional,
               false,
-              Ask.batch(),
-              Ask.read("read-all"),
+              OperationGenerator.batch(),
+              OperationGenerator.read("read-all"),
               RegisterJudge::registers),
           new Parts(
               "mixed",
               "writes, and reads of the same keys at several levels",
               lane -> lane.levels().containsAll(Lane.LEVELS),
               true,
-              Ask.mixed(),
-              new Ask.Words("read", Lane.EVENTUAL),
+              OperationGenerator.mixed(),
+              new OperationGenerator.Words("read", Lane.EVENTUAL),
               RegisterJudge::mixed));
 
   /** The shapes of the workloads that do not use the default. */

@@ -13,7 +13,7 @@ import io.capstan.jepsen.checker.CounterChecker;
 import io.capstan.jepsen.checker.Verdict;
 import io.capstan.jepsen.cluster.ProcessCluster;
 import io.capstan.jepsen.history.Operation;
-import io.capstan.jepsen.nemesis.DoublingProxies;
+import io.capstan.jepsen.nemesis.DuplicatingProxies;
 import io.capstan.runtime.Threads;
 import io.capstan.v1.Mode;
 import java.time.Duration;
@@ -46,7 +46,7 @@ class ExactlyOnceIT {
       throws InterruptedException {
     ProcessCluster cluster = lab.sharedCluster();
     Lab.createKeyspace(cluster, KEYSPACE, Mode.MODE_STRONG);
-    DoublingProxies proxies = lab.closing(new DoublingProxies(cluster.addresses()));
+    DuplicatingProxies proxies = lab.closing(new DuplicatingProxies(cluster.addresses()));
     CapstanClient client =
         lab.client(CapstanClient.builder().seeds(proxies.addresses()).deadline(INCREMENT_DEADLINE));
     Writes writes = lab.writes(client.keyspaceAsync(KEYSPACE), IN_FLIGHT);
@@ -105,7 +105,7 @@ class ExactlyOnceIT {
    */
   private static final class Failover {
     private final ProcessCluster cluster;
-    private final DoublingProxies proxies;
+    private final DuplicatingProxies proxies;
     private final CapstanClient prober;
     private final Writes writes;
     private final AtomicInteger inFlight = new AtomicInteger();
@@ -113,7 +113,8 @@ class ExactlyOnceIT {
     private final AtomicInteger enough = new AtomicInteger(Integer.MAX_VALUE);
     private final Thread thread = Threads.daemon("failover", this::run);
 
-    Failover(ProcessCluster cluster, DoublingProxies proxies, CapstanClient prober, Writes writes) {
+    Failover(
+        ProcessCluster cluster, DuplicatingProxies proxies, CapstanClient prober, Writes writes) {
       this.cluster = cluster;
       this.proxies = proxies;
       this.prober = prober;

@@ -4,6 +4,7 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
+import io.capstan.jepsen.lab.command.LabTestKit;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
@@ -60,15 +61,15 @@ class LabRunTest {
     run(kit.lab(9), "c", SEEDS, false);
     assertEquals(List.of(1L, 2L, 3L, 4L), kit.ran);
     assertEquals(8, ResultsFile.read(files.results()).size());
-    assertEquals("4 of 4", Standing.of(kit.lab(9), files).orElseThrow().progress());
+    assertEquals("4 of 4", LabStatus.of(kit.lab(9), files).orElseThrow().progress());
   }
 
   @Test
   void aSeedThatIsLeftOutStillCounts() {
     assertFalse(run(kit.lab(2), "c", SEEDS, false));
     assertFalse(run(kit.lab(9), "c", SEEDS, true));
-    Standing standing = Standing.of(kit.lab(9), files).orElseThrow();
-    assertFalse(standing.isWell());
+    LabStatus standing = LabStatus.of(kit.lab(9), files).orElseThrow();
+    assertFalse(standing.isHealthy());
     assertEquals("2 BAD, 2 GOOD; 2 not as expected", standing.verdicts());
   }
 
@@ -87,7 +88,7 @@ class LabRunTest {
     assertEquals(4, lines.size());
     assertEquals("ERROR", lines.get(1).outcome().verdict());
     assertEquals("java.io.IOException: no disk", lines.get(1).outcome().details().get("error"));
-    assertTrue(kit.err().contains("\tat io.capstan.jepsen.lab.Attempt"), kit.err());
+    assertTrue(kit.err().contains("\tat io.capstan.jepsen.lab.SeedRunner"), kit.err());
   }
 
   @Test
@@ -111,12 +112,12 @@ class LabRunTest {
             });
     org.junit.jupiter.api.Assertions.assertThrows(
         OutOfMemoryError.class, () -> run(dies, "c", SEEDS, false));
-    Standing standing = Standing.of(kit.lab(9), files).orElseThrow();
+    LabStatus standing = LabStatus.of(kit.lab(9), files).orElseThrow();
     assertEquals("2 of 4", standing.progress());
     assertEquals("ended early", standing.state());
-    assertFalse(standing.isWell());
+    assertFalse(standing.isHealthy());
     assertTrue(run(kit.lab(9), "c", SEEDS, true));
     assertEquals(List.of(3L, 4L), kit.ran);
-    assertEquals("finished", Standing.of(kit.lab(9), files).orElseThrow().state());
+    assertEquals("finished", LabStatus.of(kit.lab(9), files).orElseThrow().state());
   }
 }

@@ -7,6 +7,7 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.capstan.client.shell.CommandFailed;
 import io.capstan.client.shell.Exit;
+import io.capstan.jepsen.lab.command.LabTestKit;
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;

@@ -41,7 +41,7 @@ class ClockActionTest {
 
   private void pass(Duration time, ClockAction action) {
     nanos += time.toNanos();
-    action.goOn();
+    action.advance();
   }
 
   @Test

@@ -32,7 +32,7 @@ class DiskActionTest {
       }
 
       @Override
-      public boolean wasMet(Condition condition) {
+      public boolean wasEncountered(Condition condition) {
         return met.contains(condition);
       }
     };

@@ -25,7 +25,7 @@ class LogActionTest {
           }
 
           @Override
-          public Optional<String> damage(Map<String, Long> whole) {
+          public Optional<String> corrupt(Map<String, Long> whole) {
             done.add("damage behind " + whole);
             return damage;
           }

@@ -60,7 +60,7 @@ class NemesisTest {
     }
 
     @Override
-    public void goOn() {
+    public void advance() {
       assertTrue(injected && !ended);
       nanos += SECOND;
     }

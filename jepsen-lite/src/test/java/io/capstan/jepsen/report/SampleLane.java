@@ -5,7 +5,7 @@ import io.capstan.jepsen.checker.linear.Bounds;
 import io.capstan.jepsen.checker.linear.KeyFinding;
 import io.capstan.jepsen.checker.linear.Linearizability;
 import io.capstan.jepsen.checker.model.Specs;
-import io.capstan.jepsen.checker.run.Service;
+import io.capstan.jepsen.checker.run.ServiceStats;
 import io.capstan.jepsen.checker.version.SessionGuarantees;
 import io.capstan.jepsen.checker.version.Staleness;
 import io.capstan.jepsen.history.Event;
@@ -172,7 +172,7 @@ final class SampleLane {
         sufficiency,
         judgement,
         operations,
-        Service.byGroup(operations, this::period));
+        ServiceStats.byGroup(operations, this::period));
   }
 
   private String period(Operation operation) {

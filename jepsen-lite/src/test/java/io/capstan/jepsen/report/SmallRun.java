@@ -3,7 +3,7 @@ package io.capstan.jepsen.report;
 import io.capstan.jepsen.checker.HistoryText;
 import io.capstan.jepsen.checker.Verdict;
 import io.capstan.jepsen.checker.linear.KeyFinding;
-import io.capstan.jepsen.checker.run.Service;
+import io.capstan.jepsen.checker.run.ServiceStats;
 import io.capstan.jepsen.checker.version.Staleness;
 import io.capstan.jepsen.history.History;
 import io.capstan.jepsen.history.Operation;
@@ -48,12 +48,12 @@ final class SmallRun {
     return run(lane);
   }
 
-  private static Map<String, Service> services() {
+  private static Map<String, ServiceStats> services() {
     List<Duration> three = List.of(ms(1), ms(2), ms(4));
     return Map.of(
-        "healthy", new Service(3, 1, 0, three),
-        "majority", new Service(1, 0, 0, List.of(ms(7))),
-        "minority", new Service(0, 2, 3, List.of()));
+        "healthy", new ServiceStats(3, 1, 0, three),
+        "majority", new ServiceStats(1, 0, 0, List.of(ms(7))),
+        "minority", new ServiceStats(0, 2, 3, List.of()));
   }
 
   private static RunResult run(RunResult.LaneResult lane) {

@@ -115,7 +115,7 @@ class HarnessTest {
         result.injections().stream().map(one -> one.healedNanos().isPresent()).toList();
     assertEquals(List.of(false, true), healed);
     assertTrue(told().contains("kill could not be ended: n2 does not serve\n"), this::told);
-    assertTrue(directory.isWhole());
+    assertTrue(directory.isComplete());
     assertTrue(Files.exists(directory.root().resolve(Report.PAGE)));
   }
 

@@ -3,7 +3,7 @@ package io.capstan.jepsen.run;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 
 import io.capstan.jepsen.checker.linear.Bounds;
-import io.capstan.jepsen.checker.run.Service;
+import io.capstan.jepsen.checker.run.ServiceStats;
 import io.capstan.jepsen.checker.run.Sufficiency;
 import io.capstan.jepsen.history.Event;
 import io.capstan.jepsen.nemesis.Injection;
@@ -64,7 +64,8 @@ class JudgeTest {
             new Sufficiency(1, 1, 1),
             Bounds.usual(Ticker.system()));
     Map<String, Integer> served = new TreeMap<>();
-    for (Map.Entry<String, Service> period : judge.judge(recorded).get(0).service().entrySet()) {
+    for (Map.Entry<String, ServiceStats> period :
+        judge.judge(recorded).get(0).service().entrySet()) {
       served.put(period.getKey(), period.getValue().ok());
     }
     return served;

@@ -197,11 +197,11 @@ class JudgementTest {
 
   @Test
   void aReadAtALocalLevelTellsOfItsNodeOnlyWhereTheNodeServedIt() {
-    assertTrue(LANE.tellsOf("n1", null, "n2"));
-    assertTrue(LANE.tellsOf("n1", Lane.STRONG, "n2"));
-    assertFalse(LANE.tellsOf("n1", Lane.EVENTUAL, "n2"));
-    assertFalse(LANE.tellsOf("n1", Lane.EVENTUAL, ""));
-    assertTrue(LANE.tellsOf("n1", Lane.EVENTUAL, "n1"));
+    assertTrue(LANE.reflectsNode("n1", null, "n2"));
+    assertTrue(LANE.reflectsNode("n1", Lane.STRONG, "n2"));
+    assertFalse(LANE.reflectsNode("n1", Lane.EVENTUAL, "n2"));
+    assertFalse(LANE.reflectsNode("n1", Lane.EVENTUAL, ""));
+    assertTrue(LANE.reflectsNode("n1", Lane.EVENTUAL, "n1"));
   }
 
   @Test

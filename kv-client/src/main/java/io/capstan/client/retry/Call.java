@@ -21,21 +21,21 @@ import org.jspecify.annotations.Nullable;
  * <p>Attempts are made in rounds. Each round tries every replica at most once, following leader
  * hints. Between rounds the call backs off, unless another call discovers a new leader. Rounds
  * continue until the deadline even if every node reports too few replicas, because a replica may
- * still return and the deadline is how long the caller is willing to wait. {@link WriteFate}
+ * still return and the deadline is how long the caller is willing to wait. {@link WriteState}
  * decides whether a failed write is reported as definite or unknown.
  *
  * <p>A slow get is hedged by a second call to other nodes ({@link Hedges}), and the first response
  * wins.
  *
- * <p>Thread safety: one thread at a time runs the call, with handoff through {@link Turn}. Fields
- * are confined to that thread, except those that the sweep reads.
+ * <p>Thread safety: one thread at a time runs the call, with handoff through {@link CallOwnership}.
+ * Fields are confined to that thread, except those that the sweep reads.
  */
 final class Call implements Exchange.Listener, IdWaiter {
   private final CallContext context;
   private final Request request;
-  private final WriteFate write;
-  private final Itinerary itinerary;
-  private final Remedies remedies;
+  private final WriteState write;
+  private final CallRoute itinerary;
+  private final RecoveryActions remedies;
   private final Deadline deadline;
   private final CompletableFuture<Completion> future;
 
@@ -51,7 +51,7 @@ final class Call implements Exchange.Listener, IdWaiter {
    */
   private final boolean counted;
 
-  private final Turn turn = new Turn();
+  private final CallOwnership turn = new CallOwnership();
   private final Reason reason = new Reason();
   private int attempts;
   private int rounds;
@@ -60,7 +60,7 @@ final class Call implements Exchange.Listener, IdWaiter {
    * When to hedge, or null if this call is not eligible or was already hedged. Also read by the
    * sweep.
    */
-  private volatile @Nullable Alone alone;
+  private volatile @Nullable PendingHedge alone;
 
   private long sentNanos;
   private volatile boolean hedged;
@@ -73,7 +73,7 @@ final class Call implements Exchange.Listener, IdWaiter {
     this(
         context,
         request,
-        new WriteFate(request),
+        new WriteState(request),
         Deadline.in(request.deadlineNanos(), context.ticker),
         new CompletableFuture<>(),
         false,
@@ -85,7 +85,7 @@ final class Call implements Exchange.Listener, IdWaiter {
     this(
         context,
         held.request(),
-        new WriteFate(held),
+        new WriteState(held),
         Deadline.in(deadlineNanos, context.ticker),
         new CompletableFuture<>(),
         false,
@@ -93,23 +93,23 @@ final class Call implements Exchange.Listener, IdWaiter {
   }
 
   /** Creates the hedge of a slow get, which skips the node that has not responded. */
-  private Call(Call slow, Alone waiting) {
+  private Call(Call slow, PendingHedge waiting) {
     this(
         slow.context,
         slow.request,
-        new WriteFate(slow.request),
+        new WriteState(slow.request),
         slow.deadline,
         slow.future,
         true,
         slow.counted);
-    itinerary.leaveOut(waiting.nodeId());
+    itinerary.exclude(waiting.nodeId());
     attempts = waiting.attempts();
   }
 
   private Call(
       CallContext context,
       Request request,
-      WriteFate write,
+      WriteState write,
       Deadline deadline,
       CompletableFuture<Completion> future,
       boolean hedge,
@@ -117,8 +117,8 @@ final class Call implements Exchange.Listener, IdWaiter {
     this.context = context;
     this.request = request;
     this.write = write;
-    this.itinerary = new Itinerary(context, request);
-    this.remedies = new Remedies(write, itinerary);
+    this.itinerary = new CallRoute(context, request);
+    this.remedies = new RecoveryActions(write, itinerary);
     this.deadline = deadline;
     this.future = future;
     this.hedge = hedge;
@@ -130,7 +130,7 @@ final class Call implements Exchange.Listener, IdWaiter {
     return new Call(
         context,
         question,
-        new WriteFate(question),
+        new WriteState(question),
         Deadline.in(question.deadlineNanos(), context.ticker),
         new CompletableFuture<>(),
         false,
@@ -142,7 +142,7 @@ final class Call implements Exchange.Listener, IdWaiter {
    *
    * @param attempts the number of attempts so far, including this one
    */
-  private record Alone(String nodeId, int attempts, long untilNanos) {}
+  private record PendingHedge(String nodeId, int attempts, long untilNanos) {}
 
   CompletableFuture<Completion> start() {
     context.started(this, counted && !hedge);
@@ -164,7 +164,7 @@ final class Call implements Exchange.Listener, IdWaiter {
    * @param mayHedge false if the process was just paused, so responses may be waiting unread
    */
   void tick(long nowNanos, boolean mayHedge) {
-    Exchange out = turn.outTooLong(nowNanos);
+    Exchange out = turn.timedOutExchange(nowNanos);
     if (out != null) {
       timeOut(out);
     } else if (turn.isParkedTooLong(nowNanos) || pauseIsOver.getAsBoolean()) {
@@ -176,10 +176,10 @@ final class Call implements Exchange.Listener, IdWaiter {
 
   /** Sends the get to a second node if the first is too slow and the hedging budget allows it. */
   private void hedge(long nowNanos) {
-    Alone waiting = alone;
+    PendingHedge waiting = alone;
     if (waiting != null
         && nowNanos - waiting.untilNanos() >= 0
-        && turn.isOut()
+        && turn.isInFlight()
         && context.hedges.spend()) {
       hedged = true;
       alone = null;
@@ -222,7 +222,7 @@ final class Call implements Exchange.Listener, IdWaiter {
     } else if (request.needsOnlyTheView()) {
       succeed(ResponseFrame.Item.getDefaultInstance());
     } else {
-      goOn(view);
+      route(view);
     }
   }
 
@@ -245,7 +245,7 @@ final class Call implements Exchange.Listener, IdWaiter {
     }
   }
 
-  private void goOn(ClusterView view) {
+  private void route(ClusterView view) {
     Target known;
     try {
       request.session().ifPresent(session -> session.requireOf(view.newSession()));
@@ -348,9 +348,9 @@ final class Call implements Exchange.Listener, IdWaiter {
     sentNanos = context.ticker.nanos();
     alone =
         request.isGet() && !hedge && !hedged && context.envelope.servedByAny(view, known, request)
-            ? new Alone(to.getId(), attempts, sentNanos + context.hedges.delayNanos())
+            ? new PendingHedge(to.getId(), attempts, sentNanos + context.hedges.delayNanos())
             : null;
-    turn.fly(out, sentNanos + limit);
+    turn.awaitResponse(out, sentNanos + limit);
     stream.send(out);
   }
 
@@ -425,8 +425,8 @@ final class Call implements Exchange.Listener, IdWaiter {
   /**
    * Parks the call until it is resumed or {@code untilNanos} is reached.
    *
-   * @param register arranges the call to {@link Turn#resume}; it runs after parking, so it may
-   *     resume immediately
+   * @param register arranges the call to {@link CallOwnership#resume}; it runs after parking, so it
+   *     may resume immediately
    */
   private void park(long untilNanos, Runnable register) {
     turn.park(untilNanos);
@@ -455,7 +455,7 @@ final class Call implements Exchange.Listener, IdWaiter {
       return;
     }
     end();
-    write.letGo();
+    write.releaseIdentity();
     long elapsed = deadline.elapsedNanos();
     Completion completion =
         new Completion(
@@ -478,9 +478,9 @@ final class Call implements Exchange.Listener, IdWaiter {
       var unused = completion.getAsBoolean();
       return;
     }
-    context.underWay.decrementAndGet();
+    context.inFlight.decrementAndGet();
     if (!completion.getAsBoolean()) { // the other call of a hedged get completed first
-      context.underWay.incrementAndGet();
+      context.inFlight.incrementAndGet();
     }
   }
 
@@ -488,7 +488,7 @@ final class Call implements Exchange.Listener, IdWaiter {
     if (!isWatch()) {
       context.limit.timedOut();
     }
-    fail(FinalFailures.timeIsUp(reason.known(), deadline.totalMillis(), attempts));
+    fail(FinalFailures.deadlineExceeded(reason.known(), deadline.totalMillis(), attempts));
   }
 
   private void fail(CapstanException cause) {

@@ -35,7 +35,7 @@ final class CallContext {
   final Ticker ticker;
 
   /** The number of calls in flight, excluding hedges and uncounted calls. */
-  final AtomicInteger underWay = new AtomicInteger();
+  final AtomicInteger inFlight = new AtomicInteger();
 
   final LiveCalls live;
 
@@ -62,7 +62,7 @@ final class CallContext {
     this.backoff = backoff;
     this.limit = limit;
     this.ticker = ticker;
-    this.live = new LiveCalls(ticker, limit, underWay);
+    this.live = new LiveCalls(ticker, limit, inFlight);
     this.settler = new Settler(request -> Call.uncounted(this, request).start(), ticker);
   }
 
@@ -83,7 +83,7 @@ final class CallContext {
   void started(Call call, boolean counts) {
     live.add(call);
     if (counts) {
-      underWay.incrementAndGet();
+      inFlight.incrementAndGet();
     }
     backoff.requestStarted();
   }

@@ -64,8 +64,8 @@ final class CallLimit {
    * @param working the calls in flight excluding watch requests, or 0 if the new call is a watch
    *     request
    */
-  @Nullable CompletionException refusal(int underWay, int working) {
-    if (underWay >= callsMax) {
+  @Nullable CompletionException refusal(int inFlight, int working) {
+    if (inFlight >= callsMax) {
       return fixed.refusal();
     }
     Limit now = limit;

@@ -28,7 +28,7 @@ final class FinalFailures {
   }
 
   /** Returns whether retrying with the same request id could still reveal the outcome. */
-  static boolean aRetryMayTell(Failure failure) {
+  static boolean isResolvableByRetry(Failure failure) {
     return switch (failure) {
       case SESSION_EXPIRED, DUPLICATE_EXPIRED, STAMP_TOO_OLD, WRONG_CLUSTER -> false;
       default -> true;
@@ -40,7 +40,8 @@ final class FinalFailures {
    *
    * @param reason the underlying cause
    */
-  static CapstanException timeIsUp(CapstanException reason, long deadlineMillis, int attempts) {
+  static CapstanException deadlineExceeded(
+      CapstanException reason, long deadlineMillis, int attempts) {
     return CapstanException.of(
         whenTimeIsUp(reason.failure()),
         "not served within "

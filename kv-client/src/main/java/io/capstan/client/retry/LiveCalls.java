@@ -32,7 +32,7 @@ final class LiveCalls {
 
   private final Ticker ticker;
   private final CallLimit limit;
-  private final AtomicInteger underWay;
+  private final AtomicInteger inFlight;
 
   /**
    * The sweep removes completed calls. A hash table would never shrink, and each sweep would
@@ -58,7 +58,7 @@ final class LiveCalls {
    * @param underWay the shared count of calls in flight
    */
   LiveCalls(Ticker ticker, CallLimit limit, AtomicInteger underWay) {
-    this.underWay = underWay;
+    this.inFlight = underWay;
     this.ticker = ticker;
     this.limit = limit;
   }
@@ -112,7 +112,7 @@ final class LiveCalls {
 
   /** Returns the number of calls in flight, excluding watch requests. */
   int working() {
-    return underWay.get() - watchCalls.size();
+    return inFlight.get() - watchCalls.size();
   }
 
   /** Returns the sweep interval at the current load. */

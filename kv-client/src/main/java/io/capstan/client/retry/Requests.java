@@ -71,7 +71,7 @@ public final class Requests implements AutoCloseable {
   public CompletableFuture<Completion> submit(Request request) {
     CompletionException refusal =
         context.limit.refusal(
-            context.underWay.get(), request.isWatch() ? 0 : context.live.working());
+            context.inFlight.get(), request.isWatch() ? 0 : context.live.working());
     return refusal == null
         ? new Call(context, request).start()
         : CompletableFuture.failedFuture(refusal);

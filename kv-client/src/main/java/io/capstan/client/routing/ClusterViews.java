@@ -36,7 +36,7 @@ public final class ClusterViews {
   private final List<String> seeds;
   private final Function<String, CompletableFuture<GetClusterResponse>> fetch;
   private final Consumer<ClusterView> beforeUse;
-  private final AtomicReference<@Nullable CompletableFuture<ClusterView>> underWay =
+  private final AtomicReference<@Nullable CompletableFuture<ClusterView>> refreshInFlight =
       new AtomicReference<>();
   private volatile @Nullable ClusterView current;
   private volatile @Nullable String answeredLast;
@@ -70,7 +70,7 @@ public final class ClusterViews {
 
   private CompletableFuture<ClusterView> refresh(@Nullable String first) {
     CompletableFuture<ClusterView> mine = new CompletableFuture<>();
-    CompletableFuture<ClusterView> others = underWay.compareAndExchange(null, mine);
+    CompletableFuture<ClusterView> others = refreshInFlight.compareAndExchange(null, mine);
     if (others != null) {
       return others.copy();
     }
@@ -83,7 +83,7 @@ public final class ClusterViews {
       CompletableFuture<ClusterView> asked,
       @Nullable ClusterView view,
       @Nullable Throwable failure) {
-    underWay.set(null);
+    refreshInFlight.set(null);
     if (view != null) {
       asked.complete(view);
     } else if (failure != null) {
@@ -98,7 +98,7 @@ public final class ClusterViews {
    */
   public void epochSeen(long epoch, String address) {
     ClusterView view = current;
-    if (view != null && epoch > view.epoch() && underWay.get() == null) {
+    if (view != null && epoch > view.epoch() && refreshInFlight.get() == null) {
       CompletableFuture<ClusterView> unused = refresh(address);
     }
   }

@@ -34,7 +34,7 @@ public final class Router {
    */
   public record Preference(Optional<String> node, Optional<String> zone) {
     private List<Node> nodesOfZone(List<Node> nodes) {
-      return zone.isEmpty() ? List.of() : those(nodes, node -> node.getZone().equals(zone.get()));
+      return zone.isEmpty() ? List.of() : filter(nodes, node -> node.getZone().equals(zone.get()));
     }
   }
 
@@ -60,7 +60,7 @@ public final class Router {
       ClusterView view, Target target, Affinity affinity, Collection<String> tried) {
     String leader = target.eventual() ? null : leaders.leader(view.shards().get(target.number()));
     List<Node> untried = untried(view, view.replicasOf(target), tried);
-    List<Node> healthy = those(untried, this::isHealthy);
+    List<Node> healthy = filter(untried, this::isHealthy);
     List<Node> candidates = healthy.isEmpty() ? untried : healthy;
     if (candidates.isEmpty()) {
       return Optional.empty();
@@ -78,7 +78,7 @@ public final class Router {
     }
     List<Node> near = preference.nodesOfZone(candidates);
     List<Node> nodes = near.isEmpty() ? candidates : near;
-    List<Node> others = those(nodes, node -> !node.getId().equals(last));
+    List<Node> others = filter(nodes, node -> !node.getId().equals(last));
     return lessBusyOfTwo(others.isEmpty() ? nodes : others);
   }
 
@@ -116,7 +116,7 @@ public final class Router {
   }
 
   /** Filters nodes without a stream, because this runs for every request. */
-  private static List<Node> those(List<Node> nodes, Predicate<Node> wanted) {
+  private static List<Node> filter(List<Node> nodes, Predicate<Node> wanted) {
     List<Node> found = new ArrayList<>(nodes);
     found.removeIf(wanted.negate());
     return found;

@@ -9,7 +9,7 @@ import com.sun.net.httpserver.HttpServer;
 import com.sun.net.httpserver.HttpsConfigurator;
 import com.sun.net.httpserver.HttpsServer;
 import io.capstan.runtime.Threads;
-import io.capstan.server.admin.playground.Posted;
+import io.capstan.server.admin.playground.PostRequest;
 import io.capstan.server.admin.playground.Reply;
 import io.capstan.server.config.HostPort;
 import io.capstan.server.config.Listener;
@@ -175,16 +175,16 @@ public final class AdminHttp implements AutoCloseable {
         .or(() -> pages.playground().get(path).map(reply -> reply.thenApply(Page::of)));
   }
 
-  private static Posted posted(HttpExchange exchange) throws IOException {
+  private static PostRequest posted(HttpExchange exchange) throws IOException {
     Headers headers = exchange.getRequestHeaders();
-    return new Posted(
+    return new PostRequest(
         exchange.getRequestURI().getPath(),
         headers.getOrDefault("Content-Type", List.of("")).get(0),
         headers.getOrDefault("Host", List.of("")).get(0),
         headers.getOrDefault("Origin", List.of("")).get(0),
         headers.getOrDefault("Authorization", List.of("")).get(0),
         exchange.getRemoteAddress().getAddress().getHostAddress(),
-        ByteString.copyFrom(exchange.getRequestBody().readNBytes(Posted.BODY_MAX + 1)));
+        ByteString.copyFrom(exchange.getRequestBody().readNBytes(PostRequest.BODY_MAX + 1)));
   }
 
   /**

@@ -45,8 +45,8 @@ public final class ConsoleApi {
   private final BiFunction<String, GetNodeStatusRequest, CompletionStage<GetNodeStatusResponse>>
       members;
   private final Executor workers;
-  private final SharedAnswer now;
-  private final SharedAnswer recent;
+  private final CachedResponse now;
+  private final CachedResponse recent;
 
   /**
    * Creates the API.
@@ -69,8 +69,8 @@ public final class ConsoleApi {
     this.own = own;
     this.members = members;
     this.workers = workers;
-    this.now = new SharedAnswer(() -> answer(false, ClusterJson::write), ticker);
-    this.recent = new SharedAnswer(() -> answer(true, RequestsJson::write), ticker);
+    this.now = new CachedResponse(() -> answer(false, ClusterJson::write), ticker);
+    this.recent = new CachedResponse(() -> answer(true, RequestsJson::write), ticker);
   }
 
   /** Returns the JSON for a path, or empty if the path is unknown. */

@@ -174,8 +174,8 @@ public final class AdminService extends AdminGrpc.AdminImplBase {
         Need.KNOWN,
         () ->
             request.getLatest()
-                ? metadata.latest().thenApply(this::told)
-                : CompletableFuture.completedFuture(told(cluster.get())),
+                ? metadata.latest().thenApply(this::clusterResponse)
+                : CompletableFuture.completedFuture(clusterResponse(cluster.get())),
         answer);
   }
 
@@ -494,7 +494,7 @@ public final class AdminService extends AdminGrpc.AdminImplBase {
     }
   }
 
-  private GetClusterResponse told(ClusterState state) {
+  private GetClusterResponse clusterResponse(ClusterState state) {
     if (!state.formed()) {
       throw CapstanException.of(
           Failure.UNAVAILABLE, "this node has not formed or joined a cluster yet; try again");

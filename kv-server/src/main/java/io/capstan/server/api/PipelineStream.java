@@ -48,14 +48,14 @@ final class PipelineStream implements StreamObserver<RequestFrame> {
   private final String user;
   private final BiConsumer<RequestContext, RequestFrame.Item> allowed;
   private final LongPredicate isNew;
-  private final ArrivedFrames arrived;
+  private final InboundFrameQueue arrived;
   private final Ticker ticker;
   private final long longestNanos;
   private final int operationsMax;
   private final ServerCallStreamObserver<ResponseFrame> answers;
   private final Consumer<PipelineStream> gone;
 
-  private final AnswerFrames<ResponseFrame.Item, ResponseFrame> frames;
+  private final ResponseFramer<ResponseFrame.Item, ResponseFrame> frames;
   private final AtomicInteger unanswered = new AtomicInteger();
   private final AtomicLong answerBytes = new AtomicLong();
   private final AtomicInteger wanted = new AtomicInteger();
@@ -87,14 +87,14 @@ final class PipelineStream implements StreamObserver<RequestFrame> {
     this.user = user;
     this.allowed = allowed;
     this.isNew = isNew;
-    this.arrived = new ArrivedFrames(workers);
+    this.arrived = new InboundFrameQueue(workers);
     this.ticker = ticker;
     this.longestNanos = timeouts.requestDeadlineMax().toNanos();
     this.operationsMax = operationsMax;
     this.answers = answers;
     this.gone = gone;
     answers.disableAutoRequest();
-    this.frames = new AnswerFrames<>(answers, new Outgoing());
+    this.frames = new ResponseFramer<>(answers, new Outgoing());
     answers.setOnReadyHandler(frames::drain);
     answers.setOnCancelHandler(this::over);
     answers.request(1);
@@ -229,8 +229,8 @@ final class PipelineStream implements StreamObserver<RequestFrame> {
     frames.add(item);
   }
 
-  /** The callbacks for {@link AnswerFrames}. */
-  private final class Outgoing implements AnswerFrames.Stream<ResponseFrame.Item, ResponseFrame> {
+  /** The callbacks for {@link ResponseFramer}. */
+  private final class Outgoing implements ResponseFramer.Stream<ResponseFrame.Item, ResponseFrame> {
     @Override
     public boolean isOver() {
       return closed;

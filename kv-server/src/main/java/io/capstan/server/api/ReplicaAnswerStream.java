@@ -26,7 +26,7 @@ import org.jspecify.annotations.Nullable;
  * <p>Thread safety: gRPC serializes its callbacks; requests may complete on any thread.
  */
 final class ReplicaAnswerStream
-    implements StreamObserver<ReplicaFrame>, AnswerFrames.Stream<ReplicaAnswer, ReplicaAnswers> {
+    implements StreamObserver<ReplicaFrame>, ResponseFramer.Stream<ReplicaAnswer, ReplicaAnswers> {
   private static final int FORMAT = 1;
 
   /** The size of the response backlog above which reads are rejected. */
@@ -34,10 +34,10 @@ final class ReplicaAnswerStream
 
   private final String clusterId;
   private final Function<ReplicaRequest, CompletionStage<ReplicaAnswer>> replicas;
-  private final ArrivedFrames arrived;
+  private final InboundFrameQueue arrived;
   private final ServerCallStreamObserver<ReplicaAnswers> out;
   private final Consumer<ReplicaAnswerStream> gone;
-  private final AnswerFrames<ReplicaAnswer, ReplicaAnswers> frames;
+  private final ResponseFramer<ReplicaAnswer, ReplicaAnswers> frames;
   // The action that closes the stream, or null if no close was requested.
   private final AtomicReference<@Nullable Runnable> end = new AtomicReference<>();
   private final AtomicLong answerBytes = new AtomicLong();
@@ -51,10 +51,10 @@ final class ReplicaAnswerStream
       Consumer<ReplicaAnswerStream> gone) {
     this.clusterId = clusterId;
     this.replicas = replicas;
-    this.arrived = new ArrivedFrames(workers);
+    this.arrived = new InboundFrameQueue(workers);
     this.out = out;
     this.gone = gone;
-    this.frames = new AnswerFrames<>(out, this);
+    this.frames = new ResponseFramer<>(out, this);
     out.setOnReadyHandler(frames::drain);
     out.setOnCancelHandler(this::over);
   }

@@ -71,22 +71,22 @@ final class AdaptiveLimit {
     }
   }
 
-  /** Records a successful operation that completed with {@code underWay} operations in flight. */
-  void served(long beganNanos, long nowNanos, int underWay) {
+  /** Records a successful operation that completed with {@code inFlight} operations in flight. */
+  void served(long beganNanos, long nowNanos, int inFlight) {
     long latency = nowNanos - beganNanos;
     if (latency > targetNanos) {
-      if (targetNanos > 0 && underWay > OPERATIONS_MIN) {
-        slow(beganNanos, nowNanos, underWay);
+      if (targetNanos > 0 && inFlight > OPERATIONS_MIN) {
+        slow(beganNanos, nowNanos, inFlight);
       }
       return;
     }
     Limit limit = current(nowNanos);
     if (limit != null && quickAnswers.incrementAndGet() % ANSWERS_PER_STEP == 0) {
-      limit.onSample(beganNanos, latency, underWay, false);
+      limit.onSample(beganNanos, latency, inFlight, false);
     }
   }
 
-  private synchronized void slow(long beganNanos, long nowNanos, int underWay) {
+  private synchronized void slow(long beganNanos, long nowNanos, int inFlight) {
     Limit limit = current(nowNanos);
     if (limit != null && beganNanos - decreasedAt < 0) {
       overloadedAt = nowNanos;
@@ -98,7 +98,7 @@ final class AdaptiveLimit {
       return;
     }
     Limit lower = limit == null ? atMaximum() : limit;
-    lower.onSample(beganNanos, nowNanos - beganNanos, underWay, false);
+    lower.onSample(beganNanos, nowNanos - beganNanos, inFlight, false);
     slowAnswers = 0;
     decreasedAt = nowNanos;
     overloadedAt = nowNanos;

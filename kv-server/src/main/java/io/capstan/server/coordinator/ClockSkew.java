@@ -3,7 +3,7 @@ package io.capstan.server.coordinator;
 import io.capstan.error.CapstanException;
 import io.capstan.error.Failure;
 import io.capstan.server.core.Row;
-import io.capstan.server.replication.quorum.PeerClocks;
+import io.capstan.server.replication.clock.PeerClocks;
 import io.capstan.version.Stamp;
 import java.time.Duration;
 import java.util.OptionalLong;
@@ -58,8 +58,8 @@ public final class ClockSkew {
       throw refusal(
           Failure.CLOCK_SKEW,
           ("this node's clock is %d ms %s those of most nodes, measured %d ms ago; at most %d ms."
-               + " Synchronize it with NTP, or restart this node if its clock is correct and the"
-               + " others are unreachable")
+                  + " Synchronize it with NTP, or restart this node if its clock is correct and the"
+                  + " others are unreachable")
               .formatted(Math.abs(ahead), direction(ahead), compared.readAgoMillis(), limitMillis));
     }
     return compared.nowMillis();
@@ -100,7 +100,7 @@ public final class ClockSkew {
   }
 
   /** Returns a new expiry check for one response. */
-  Judge judge() {
+  Judge expiryCheck() {
     return new Judge();
   }
 

@@ -111,7 +111,7 @@ record EventualContext(ClusterState state, String self, Keyspace keyspace, Reque
    *     keyspace defers syncs, all of {@code seen} is reported as unsettled, because one power
    *     failure can remove a row from a majority
    */
-  void saySeen(OutcomeHeader.Builder header, SessionToken seen, SessionToken unsettled) {
+  void setSessionTokens(OutcomeHeader.Builder header, SessionToken seen, SessionToken unsettled) {
     ByteString all = ByteString.copyFrom(seen.toBytes());
     header.setSession(all);
     if (keyspace.getOptions().getSyncIntervalMillis() != 0) {

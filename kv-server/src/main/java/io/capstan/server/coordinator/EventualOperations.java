@@ -84,7 +84,9 @@ public final class EventualOperations {
               "keyspace '%s' is EVENTUAL: %s"
                   .formatted(
                       context.keyspace().getName(),
-                      context.keyspace().getSiblings() ? wayOutWithSiblings(kind) : wayOut(kind)));
+                      context.keyspace().getSiblings()
+                          ? alternativeWithSiblings(kind)
+                          : alternative(kind)));
     };
   }
 
@@ -109,13 +111,13 @@ public final class EventualOperations {
     }
   }
 
-  private static String wayOutWithSiblings(Operation.KindCase kind) {
+  private static String alternativeWithSiblings(Operation.KindCase kind) {
     return switch (kind) {
       case COMPARE_AND_SET ->
           "a compare-and-set needs a STRONG keyspace; update the siblings instead: a put replaces"
               + " only those that its writer has seen";
       case INCREMENT -> "an increment needs a STRONG keyspace; use a CRDT counter instead";
-      default -> wayOut(kind);
+      default -> alternative(kind);
     };
   }
 
@@ -123,7 +125,7 @@ public final class EventualOperations {
    * Returns the error text, with an alternative, for an operation that needs a total order of
    * writes.
    */
-  private static String wayOut(Operation.KindCase kind) {
+  private static String alternative(Operation.KindCase kind) {
     return switch (kind) {
       case COMPARE_AND_SET ->
           "a compare-and-set needs a STRONG keyspace; use a put instead (the last write wins)";

@@ -104,7 +104,7 @@ final class EventualReads {
             seen -> {
               compared.ifPresent(
                   atMillis -> checks.compare(seen.shownAt(context, atMillis), seen.bytes()));
-              GetResult result = result(seen, skew.judge());
+              GetResult result = result(seen, skew.expiryCheck());
               return response(
                   context, level, List.of(seen), Outcome.newBuilder().setGet(result).build());
             });
@@ -120,7 +120,7 @@ final class EventualReads {
         .thenApply(
             rows -> {
               var results = BatchGetResult.newBuilder();
-              ClockSkew.Judge judge = skew.judge();
+              ClockSkew.Judge judge = skew.expiryCheck();
               rows.forEach(row -> results.addResults(result(row, judge)));
               return response(
                   context, level, rows, Outcome.newBuilder().setBatchGet(results).build());
@@ -269,7 +269,7 @@ final class EventualReads {
     }
     var header = OutcomeHeader.newBuilder();
     if (!seen.isEmpty()) {
-      context.saySeen(header, seen, unsettled);
+      context.setSessionTokens(header, seen, unsettled);
     }
     if (context.header().getWantReceipt()) {
       header.setReceipt(receipt(context, given, rows, replicas));

@@ -122,7 +122,7 @@ final class EventualScans {
   }
 
   private ScanResult result(RowPage page, ScanOrder order) {
-    ClockSkew.Judge judge = skew.judge();
+    ClockSkew.Judge judge = skew.expiryCheck();
     var result = ScanResult.newBuilder();
     for (RowPage.Entry entry : page.rows()) {
       if (judge.isLive(entry.row())) {

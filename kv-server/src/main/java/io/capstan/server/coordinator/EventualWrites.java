@@ -137,7 +137,7 @@ final class EventualWrites {
                         return CompletableFuture.completedFuture(done.plus(also.get()));
                       }
                       return failure == null || also.isPresent() || !isDefinite(failure)
-                          ? CompletableFuture.<WriteResult>failedFuture(half())
+                          ? CompletableFuture.<WriteResult>failedFuture(partiallyAcknowledged())
                           : other.thenCombine(one, WriteResult::plus); // both failed
                     }))
         .thenCompose(Function.identity());
@@ -147,7 +147,7 @@ final class EventualWrites {
     return CapstanException.from(failure).failure().definite();
   }
 
-  private static CapstanException half() {
+  private static CapstanException partiallyAcknowledged() {
     return CapstanException.of(
         Failure.OUTCOME_UNKNOWN,
         "the slice is moving, and its current and next replicas did not both acknowledge the write"
@@ -211,7 +211,7 @@ final class EventualWrites {
       boolean settled) {
     var header = OutcomeHeader.newBuilder();
     SessionToken seen = context.seen(key.key(), stamp);
-    context.saySeen(header, seen, settled ? context.state().newSession() : seen);
+    context.setSessionTokens(header, seen, settled ? context.state().newSession() : seen);
     if (context.header().getWantReceipt()) {
       header.setReceipt(
           context

@@ -18,7 +18,7 @@ import java.util.concurrent.atomic.AtomicLong;
 final class HotKeys {
   static final long WINDOW_NANOS = 5_000_000_000L;
   private static final int COUNTERS = 256;
-  private static final int TOLD_MAX = 32;
+  private static final int REPORTED_MAX = 32;
 
   /** The base-2 logarithm of the sampling interval: one request in 16 is counted. */
   private static final int SAMPLE_BITS = 4;
@@ -79,14 +79,14 @@ final class HotKeys {
         counts.entrySet().stream()
             .filter(each -> windows == 1 && each.getValue() >= SAMPLES_MIN)
             .sorted(Map.Entry.<Key, Integer>comparingByValue().reversed())
-            .limit(TOLD_MAX)
-            .map(each -> told(each.getKey(), each.getValue()))
+            .limit(REPORTED_MAX)
+            .map(each -> toHotKey(each.getKey(), each.getValue()))
             .toList();
     counts.clear();
     windowNanos += windows * WINDOW_NANOS;
   }
 
-  private static HotKey told(Key key, long samples) {
+  private static HotKey toHotKey(Key key, long samples) {
     return HotKey.newBuilder()
         .setKeyspace(key.keyspace())
         .setKey(key.key())

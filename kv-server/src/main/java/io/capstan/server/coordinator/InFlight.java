@@ -71,9 +71,9 @@ public final class InFlight {
   void leave(Operation operation, boolean succeeded, long beganNanos, long nowNanos) {
     bytes.addAndGet(-operation.getSerializedSize());
     if (!isExempt(operation)) {
-      int underWay = operations.getAndDecrement();
+      int inFlight = operations.getAndDecrement();
       if (succeeded) {
-        limit.served(beganNanos, nowNanos, underWay);
+        limit.served(beganNanos, nowNanos, inFlight);
       }
     }
   }

@@ -16,7 +16,7 @@ import java.util.concurrent.atomic.AtomicLong;
  * <p>Thread safety: safe for concurrent use.
  */
 public final class Placements {
-  private static final Duration PATIENCE = Duration.ofMillis(100);
+  private static final Duration WAIT_TIMEOUT = Duration.ofMillis(100);
 
   private final MembershipView view;
   private final Executor workers;
@@ -32,7 +32,7 @@ public final class Placements {
     this(
         view,
         workers,
-        CompletableFuture.delayedExecutor(PATIENCE.toMillis(), TimeUnit.MILLISECONDS));
+        CompletableFuture.delayedExecutor(WAIT_TIMEOUT.toMillis(), TimeUnit.MILLISECONDS));
   }
 
   /** Creates a view that uses the given scheduler for timeouts. */
@@ -41,7 +41,7 @@ public final class Placements {
         view,
         workers,
         task -> {
-          var unused = timers.schedule(task, PATIENCE.toMillis(), TimeUnit.MILLISECONDS);
+          var unused = timers.schedule(task, WAIT_TIMEOUT.toMillis(), TimeUnit.MILLISECONDS);
         });
   }
 

@@ -132,7 +132,7 @@ final class Registers {
       return CompletableFuture.completedFuture(read);
     }
     Row row = read.row().get();
-    boolean expired = !row.isDeleted() && !skew.judge().isLive(row);
+    boolean expired = !row.isDeleted() && !skew.expiryCheck().isLive(row);
     if (!read.settled() || (expired && !skew.hasExpiredForAll(row))) {
       return stored(context, key, expired ? ExpiryMark.of(row) : row, read);
     }

@@ -20,7 +20,7 @@ public final class SlowRequests {
   private static final Logger LOG = LoggerFactory.getLogger("io.capstan.slow");
 
   private static final long SECOND = Duration.ofSeconds(1).toNanos();
-  private static final int A_SECOND_MAX = 10;
+  private static final int PER_SECOND_MAX = 10;
 
   private final long slowNanos;
   private final Supplier<Map<String, Duration>> replicas;
@@ -70,7 +70,7 @@ public final class SlowRequests {
     if (second.getAndSet(current) != current) {
       inSecond.set(0);
     }
-    return inSecond.incrementAndGet() <= A_SECOND_MAX;
+    return inSecond.incrementAndGet() <= PER_SECOND_MAX;
   }
 
   private static long millis(Duration duration) {

@@ -87,7 +87,7 @@ public final class StalenessChecks {
   }
 
   /** Sets the listener for subsequent measurements. */
-  public void tellTo(Listener told) {
+  public void setListener(Listener told) {
     listener = told;
   }
 

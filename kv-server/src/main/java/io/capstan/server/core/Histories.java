@@ -77,7 +77,7 @@ final class Histories {
     heads.forEach(
         (keyspace, head) -> {
           if (History.dueMillis(head) <= leaseTimeMillis) {
-            history(keyspace, rows).tend(latest(keyspace, new LogVersion(index, 0), rows));
+            history(keyspace, rows).expireLeases(latest(keyspace, new LogVersion(index, 0), rows));
           }
         });
   }

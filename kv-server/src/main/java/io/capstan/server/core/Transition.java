@@ -52,8 +52,8 @@ public final class Transition {
       case INCREMENT_OR_BEGIN ->
           increment(write.getIncrementOrBegin(), expiryMillis, live, version);
       case TOUCH -> touch(expiryMillis, live, version);
-      case GET_AND_SET -> telling(live, stored(write.getGetAndSet(), expiryMillis, version));
-      case GET_AND_DELETE -> telling(live, delete(live, version));
+      case GET_AND_SET -> withOldValue(live, stored(write.getGetAndSet(), expiryMillis, version));
+      case GET_AND_DELETE -> withOldValue(live, delete(live, version));
       case KIND_NOT_SET -> throw new UnknownCommandException("a write without a known kind");
     };
   }
@@ -179,7 +179,7 @@ public final class Transition {
    * Adds the previous value to the outcome of a change, or rejects the change if that value is too
    * large.
    */
-  private static Applied telling(@Nullable Row before, Applied change) {
+  private static Applied withOldValue(@Nullable Row before, Applied change) {
     if (before == null) {
       return change;
     }

@@ -105,7 +105,7 @@ public final class NodeDirectory implements AutoCloseable {
 
   /** Replaces the identity, effective from the next start, and rules out a downgrade. */
   public void replaceIdentity(Identity next) throws IOException {
-    WayBack.close(files, this);
+    DowngradeGuard.close(files, this);
     files.writeAtomically(root.resolve(IDENTITY), next.toBytes());
   }
 

@@ -166,7 +166,7 @@ public final class ClusterState {
   /** Returns an error if a member has the node's ID but a different disk, and empty otherwise. */
   public Optional<CapstanException> refusal(Node node) {
     try {
-      Newcomers.checkDisk(nodes(), node);
+      IdentityChecks.checkDisk(nodes(), node);
       return Optional.empty();
     } catch (CapstanException refusal) {
       return Optional.of(refusal);

@@ -127,7 +127,7 @@ public final class Formation {
           "initial-nodes says that '%s' is at %s, but the node there is '%s'"
               .formatted(node.getId(), node.getAddress(), answer.getId()));
     }
-    Newcomers.checkKnown(response.getMembersList(), self);
+    IdentityChecks.checkKnown(response.getMembersList(), self);
     checkNotWithoutThisNode(node, response.getMembersList());
     if (Joining.hasRejoined(response.getMembersList(), self)) {
       throw CapstanException.of(

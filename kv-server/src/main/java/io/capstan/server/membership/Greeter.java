@@ -85,10 +85,10 @@ public final class Greeter {
               .formatted(request.getNode().getId()));
     }
     if (state.formed()) {
-      Newcomers.checkDisk(state.nodes(), request.getNode());
+      IdentityChecks.checkDisk(state.nodes(), request.getNode());
       arrivals.accept(request.getNode());
     } else {
-      Newcomers.checkExpected(expected, request.getNode());
+      IdentityChecks.checkExpected(expected, request.getNode());
     }
     return HelloResponse.newBuilder()
         .setClusterId(greeting.clusterId())

@@ -90,7 +90,7 @@ public final class Joining {
                 (members, failure) -> {
                   if (failure == null) {
                     joined.complete(members);
-                  } else if (mayPass(CapstanException.from(failure).failure())) {
+                  } else if (isTransient(CapstanException.from(failure).failure())) {
                     if (attempts % ATTEMPTS_BETWEEN_REPORTS == 0) {
                       LOG.warn(
                           "Waiting to join the cluster through {}: {}",
@@ -124,7 +124,7 @@ public final class Joining {
     }
     CapstanException refusal = CapstanException.from(failure);
     LOG.debug("seed {} did not add this node: {}", seeds.get(at), refusal.getMessage());
-    boolean hopeless = !mayPass(refusal.failure()) && refusal.failure() != Failure.INTERNAL;
+    boolean hopeless = !isTransient(refusal.failure()) && refusal.failure() != Failure.INTERNAL;
     if (hopeless || at + 1 == seeds.size()) {
       return CompletableFuture.failedFuture(
           CapstanException.of(
@@ -139,7 +139,7 @@ public final class Joining {
    * Returns true for transient failures. Joining is idempotent, so unknown outcomes are retried
    * too.
    */
-  private static boolean mayPass(Failure failure) {
+  private static boolean isTransient(Failure failure) {
     return failure.retryable()
         || failure == Failure.OUTCOME_UNKNOWN
         || failure == Failure.DEADLINE_EXCEEDED;

@@ -50,7 +50,7 @@ public final class MembershipView implements Supplier<ClusterState> {
   public List<Node> members() {
     ClusterState state = get();
     List<Node> known = state.formed() ? state.nodes() : introduced;
-    return moved.isEmpty() ? known : known.stream().map(this::whereItIs).toList();
+    return moved.isEmpty() ? known : known.stream().map(this::withCurrentAddresses).toList();
   }
 
   /** Returns the ids of all members but one. */
@@ -59,11 +59,11 @@ public final class MembershipView implements Supplier<ClusterState> {
   }
 
   /** Returns the member with its most recently learned addresses. */
-  public Node whereItIs(Node member) {
+  public Node withCurrentAddresses(Node member) {
     Node now = moved.get(member.getId());
     return now == null || !now.getIncarnation().equals(member.getIncarnation())
         ? member
-        : Newcomers.withAddressesOf(member, now);
+        : IdentityChecks.withAddressesOf(member, now);
   }
 
   /** Records a member's new addresses, until a later state changes them. */
@@ -109,7 +109,7 @@ public final class MembershipView implements Supplier<ClusterState> {
           before
               .state()
               .node(node.getId())
-              .filter(known -> !Newcomers.sameAddresses(known, node))
+              .filter(known -> !IdentityChecks.sameAddresses(known, node))
               .isPresent();
       if (changed) {
         moved.remove(node.getId());

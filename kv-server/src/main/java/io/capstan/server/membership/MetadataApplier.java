@@ -162,7 +162,7 @@ public final class MetadataApplier implements LogApplier {
   public static void leave(RowStore store) {
     MetadataRecord record = read(store, ROW);
     if (record.getMetadata().getEpoch() > read(store, TOLD).getMetadata().getEpoch()) {
-      keepTold(store, record.getMetadata());
+      storeReceived(store, record.getMetadata());
     }
     store.write(new RowStore.Batch().delete(ROW));
     store.flush();
@@ -174,7 +174,7 @@ public final class MetadataApplier implements LogApplier {
   }
 
   /** Durably stores a state received from a peer. */
-  static void keepTold(RowStore store, ClusterMetadata metadata) {
+  static void storeReceived(RowStore store, ClusterMetadata metadata) {
     keep(store, TOLD, LogPosition.NOTHING, metadata);
   }
 

@@ -121,7 +121,7 @@ public final class MetadataFollower {
   private void accept(ClusterMetadata metadata) {
     if (metadata.getEpoch() > view.get().epoch()) {
       try {
-        MetadataApplier.keepTold(store.get(), metadata);
+        MetadataApplier.storeReceived(store.get(), metadata);
       } catch (StoreException | StoreClosedException e) {
         LOG.warn("Cannot persist the cluster state; it will be fetched again after a restart", e);
       }

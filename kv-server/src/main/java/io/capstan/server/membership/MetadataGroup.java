@@ -46,7 +46,7 @@ public final class MetadataGroup {
 
   private final MembershipView view;
   private final PeerClient peers;
-  private final Duration patience;
+  private final Duration timeout;
   private volatile @Nullable Log local;
   private volatile Consumer<ClusterMetadata> told = metadata -> {};
   private volatile Supplier<Optional<CapstanException>> newRefused = Optional::empty;
@@ -54,16 +54,16 @@ public final class MetadataGroup {
   /**
    * Creates the client for one node.
    *
-   * @param patience how long to wait for a committed change to reach this node
+   * @param timeout how long to wait for a committed change to reach this node
    */
-  public MetadataGroup(MembershipView view, PeerClient peers, Duration patience) {
+  public MetadataGroup(MembershipView view, PeerClient peers, Duration timeout) {
     this.view = view;
     this.peers = peers;
-    this.patience = patience;
+    this.timeout = timeout;
   }
 
   /** Sets the listener for the state in each response from the leader. */
-  public void tellTo(Consumer<ClusterMetadata> listener) {
+  public void setListener(Consumer<ClusterMetadata> listener) {
     told = listener;
   }
 
@@ -136,7 +136,7 @@ public final class MetadataGroup {
     long epoch = done.getMetadata().getEpoch();
     return view.reached(epoch)
         .toCompletableFuture()
-        .orTimeout(patience.toNanos(), TimeUnit.NANOSECONDS)
+        .orTimeout(timeout.toNanos(), TimeUnit.NANOSECONDS)
         .thenApply(state -> done)
         .exceptionallyCompose(late -> CompletableFuture.failedFuture(unheard(epoch)));
   }
@@ -147,7 +147,7 @@ public final class MetadataGroup {
         "the change was committed in epoch "
             + epoch
             + ", but has not reached this node within "
-            + patience.toMillis()
+            + timeout.toMillis()
             + " ms; check the cluster through another node before you repeat the change");
   }
 

@@ -142,7 +142,7 @@ public final class MetadataTransition {
 
   private static MetadataResult addNode(ClusterMetadata state, Node node) {
     try {
-      Newcomers.checkKnown(state.getNodesList(), node);
+      IdentityChecks.checkKnown(state.getNodesList(), node);
     } catch (CapstanException refusal) {
       return refused(state, refusal.failure(), refusal.error().getMessage());
     }
@@ -157,10 +157,10 @@ public final class MetadataTransition {
       Node known = state.getNodes(i);
       if (known.getId().equals(moved.getId())) {
         if (!known.getIncarnation().equals(moved.getIncarnation())) {
-          CapstanException refusal = Newcomers.taken(known, moved);
+          CapstanException refusal = IdentityChecks.taken(known, moved);
           return refused(state, refusal.failure(), refusal.error().getMessage());
         }
-        Node now = Newcomers.withAddressesOf(known, moved);
+        Node now = IdentityChecks.withAddressesOf(known, moved);
         return known.equals(now) ? done(state) : done(nextEpoch(state).setNodes(i, now).build());
       }
     }
@@ -198,9 +198,9 @@ public final class MetadataTransition {
           Failure.INVALID_ARGUMENT,
           registers
               ? "the writes of linearizable registers have an order, and leave no siblings; choose"
-                    + " one of the two"
+                  + " one of the two"
               : "siblings are for EVENTUAL keyspaces; in a STRONG one every write has seen the one"
-                    + " before it");
+                  + " before it");
     }
     if (request.hasHistory() && request.getMode() != Mode.MODE_STRONG) {
       return refused(

@@ -44,7 +44,7 @@ public final class RejoinTransition {
       return MetadataTransition.done(metadata);
     }
     Node rejoined =
-        Newcomers.withAddressesOf(member, node).toBuilder()
+        IdentityChecks.withAddressesOf(member, node).toBuilder()
             .setIncarnation(node.getIncarnation())
             .setMayRejoin(false)
             .setRejoined(true)
@@ -74,7 +74,7 @@ public final class RejoinTransition {
     // If the address differs, the original member may still be running.
     boolean optedIn = command.getOptedIn() && member.getAddress().equals(node.getAddress());
     if (!optedIn && !member.getMayRejoin()) {
-      throw Newcomers.taken(member, node);
+      throw IdentityChecks.taken(member, node);
     }
     requireRecoverable(state, node.getId());
   }

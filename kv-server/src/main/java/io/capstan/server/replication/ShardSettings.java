@@ -11,7 +11,7 @@ import java.time.Duration;
  * @param queueBytesMax the maximum total size of queued commands
  * @param readsMax the maximum number of reads waiting for the next leadership confirmation
  * @param retryAfterMillis the backoff suggested to clients when a queue is full
- * @param termCheckPatience the timeout of a leadership confirmation
+ * @param termCheckTimeout the timeout of a leadership confirmation
  * @param sessionWaitMax how long a SESSION read waits for this replica to catch up
  */
 public record ShardSettings(
@@ -22,7 +22,7 @@ public record ShardSettings(
     int queueBytesMax,
     int readsMax,
     int retryAfterMillis,
-    Duration termCheckPatience,
+    Duration termCheckTimeout,
     Duration sessionWaitMax) {
   public ShardSettings {
     if (entryCommandsMax < 1 || queueMax < entryCommandsMax || queueBytesMax < entryBytesTarget) {
@@ -55,7 +55,7 @@ public record ShardSettings(
         queueBytesMax,
         readsMax,
         retryAfterMillis,
-        termCheckPatience,
+        termCheckTimeout,
         sessionWaitMax);
   }
 
@@ -69,7 +69,7 @@ public record ShardSettings(
         bytesMax,
         max,
         retryAfterMillis,
-        termCheckPatience,
+        termCheckTimeout,
         sessionWaitMax);
   }
 }

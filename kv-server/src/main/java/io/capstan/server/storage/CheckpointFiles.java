@@ -55,7 +55,7 @@ public final class CheckpointFiles {
    *
    * @throws StoreException if the file is corrupt
    */
-  public static void requireWhole(Path path) {
+  public static void verifyChecksums(Path path) {
     try (Options options = new Options();
         SstFileReader reader = new SstFileReader(options)) {
       reader.open(path.toString());

@@ -54,11 +54,11 @@ final class PagedEntries implements Iterator<Entry> {
     next = 0;
     last = page.size() < limit.rows() && bytes(page) < limit.bytes();
     if (!last) {
-      goOnBehind(page.get(page.size() - 1).key());
+      continueAfter(page.get(page.size() - 1).key());
     }
   }
 
-  private void goOnBehind(byte[] key) {
+  private void continueAfter(byte[] key) {
     if (order == ScanOrder.FORWARD) {
       from = RowKey.successor(key);
     } else {

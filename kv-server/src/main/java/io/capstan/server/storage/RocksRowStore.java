@@ -156,7 +156,7 @@ public final class RocksRowStore implements RowStore {
                 bytes(
                     open,
                     prefix.toBytes(),
-                    prefix.toBytesBehindPrefix(),
+                    prefix.toPrefixEndBytes(),
                     SizeApproximationFlag.INCLUDE_FILES,
                     SizeApproximationFlag.INCLUDE_MEMTABLES);
           }
@@ -175,7 +175,7 @@ public final class RocksRowStore implements RowStore {
   @Override
   public void replace(List<RowKey> prefixes, Path staged) {
     Batch removal = new Batch();
-    prefixes.forEach(prefix -> removal.deleteRange(prefix.toBytes(), prefix.toBytesBehindPrefix()));
+    prefixes.forEach(prefix -> removal.deleteRange(prefix.toBytes(), prefix.toPrefixEndBytes()));
     write(removal);
     runWhileOpen(
         open -> {
@@ -185,7 +185,7 @@ public final class RocksRowStore implements RowStore {
           List<byte[]> ends = new ArrayList<>();
           for (RowKey prefix : prefixes) {
             ends.add(prefix.toBytes());
-            ends.add(prefix.toBytesBehindPrefix());
+            ends.add(prefix.toPrefixEndBytes());
           }
           open.db().deleteFilesInRanges(open.db().getDefaultColumnFamily(), ends, false);
           try (CompactRangeOptions beside =
@@ -195,7 +195,7 @@ public final class RocksRowStore implements RowStore {
                   .compactRange(
                       open.db().getDefaultColumnFamily(),
                       prefix.toBytes(),
-                      prefix.toBytesBehindPrefix(),
+                      prefix.toPrefixEndBytes(),
                       beside);
             }
           }

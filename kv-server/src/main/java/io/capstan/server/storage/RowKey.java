@@ -107,7 +107,7 @@ public record RowKey(Kind kind, int keyspaceIncarnation, int shard, ByteString r
   }
 
   /** Returns the lowest key that sorts after all keys with this prefix. */
-  public byte[] toBytesBehindPrefix() {
+  public byte[] toPrefixEndBytes() {
     return behindPrefix(toBytes());
   }
 

@@ -152,7 +152,7 @@ public interface RowStore extends AutoCloseable {
 
     /** Returns all entries with the given key prefix, in ascending key order. */
     default Iterable<Entry> entries(RowKey prefix, PageLimit page) {
-      return entries(prefix.toBytes(), prefix.toBytesBehindPrefix(), page);
+      return entries(prefix.toBytes(), prefix.toPrefixEndBytes(), page);
     }
 
     /** Returns one iterator per range, each loading one page at a time. */

@@ -138,7 +138,7 @@ final class PeerConnection implements AutoCloseable {
   }
 
   /** Drops an unresponsive connection, so that the next call reconnects. */
-  void giveUp() {
+  void disconnect() {
     channel.enterIdle();
   }
 
@@ -242,7 +242,7 @@ final class PeerConnection implements AutoCloseable {
     public void onError(Throwable thrown) {
       CapstanException failure = GrpcErrors.fromStatus(thrown);
       if (failure.failure() == Failure.DEADLINE_EXCEEDED) {
-        giveUp();
+        disconnect();
       }
       future.completeExceptionally(failure);
     }

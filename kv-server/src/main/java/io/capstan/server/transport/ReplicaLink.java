@@ -31,7 +31,7 @@ final class ReplicaLink {
   private final ReplicaFrame introduction;
   private final LongSupplier epoch;
   private final Duration helloTimeout;
-  private final long patienceNanos;
+  private final long timeoutNanos;
   private final Ticker ticker;
   private final AtomicBoolean opening = new AtomicBoolean();
   private volatile @Nullable ReplicaStream stream;
@@ -43,20 +43,20 @@ final class ReplicaLink {
    * Creates a link, which opens its stream on the first call to {@link #tend}.
    *
    * @param introduction the frame template, without requests or epoch
-   * @param patience how long the peer may send no response while requests are in flight
+   * @param timeout how long the peer may send no response while requests are in flight
    */
   ReplicaLink(
       PeerConnection connection,
       ReplicaFrame introduction,
       LongSupplier epoch,
       Duration helloTimeout,
-      Duration patience,
+      Duration timeout,
       Ticker ticker) {
     this.connection = connection;
     this.introduction = introduction;
     this.epoch = epoch;
     this.helloTimeout = helloTimeout;
-    this.patienceNanos = patience.toNanos();
+    this.timeoutNanos = timeout.toNanos();
     this.ticker = ticker;
   }
 
@@ -85,18 +85,18 @@ final class ReplicaLink {
     if (now == null || now.isBroken()) {
       open();
     } else if (!progresses(now)) {
-      now.breakOff(
+      now.abort(
           CapstanException.of(
               Failure.UNAVAILABLE,
               "the replica at " + connection.address() + " has stopped answering"));
-      connection.giveUp();
+      connection.disconnect();
     }
   }
 
   void close() {
     ReplicaStream now = stream;
     if (now != null) {
-      now.breakOff(CapstanException.of(Failure.UNAVAILABLE, "this node is shutting down"));
+      now.abort(CapstanException.of(Failure.UNAVAILABLE, "this node is shutting down"));
     }
   }
 
@@ -107,7 +107,7 @@ final class ReplicaLink {
       progressAtNanos = ticker.nanos();
       return true;
     }
-    return ticker.nanos() - progressAtNanos < patienceNanos;
+    return ticker.nanos() - progressAtNanos < timeoutNanos;
   }
 
   private void open() {

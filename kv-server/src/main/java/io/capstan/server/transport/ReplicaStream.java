@@ -104,7 +104,7 @@ final class ReplicaStream implements ClientResponseObserver<ReplicaFrame, Replic
   }
 
   /** Aborts the stream and fails all requests in flight. */
-  void breakOff(CapstanException cause) {
+  void abort(CapstanException cause) {
     if (failed.compareAndSet(false, true)) {
       broken = cause;
       drain();
@@ -139,12 +139,12 @@ final class ReplicaStream implements ClientResponseObserver<ReplicaFrame, Replic
 
   @Override
   public void onError(Throwable failure) {
-    breakOff(GrpcErrors.fromStatus(failure));
+    abort(GrpcErrors.fromStatus(failure));
   }
 
   @Override
   public void onCompleted() {
-    breakOff(CapstanException.of(Failure.UNAVAILABLE, "the peer ended the stream"));
+    abort(CapstanException.of(Failure.UNAVAILABLE, "the peer ended the stream"));
   }
 
   private void failAll() {

@@ -11,8 +11,8 @@ import io.capstan.server.core.quorum.PageQuorum;
 import io.capstan.server.core.quorum.SessionFloor;
 import io.capstan.server.files.ManualScheduler;
 import io.capstan.server.membership.MembershipView;
+import io.capstan.server.replication.clock.PeerClocks;
 import io.capstan.server.replication.quorum.PageRequest;
-import io.capstan.server.replication.quorum.PeerClocks;
 import io.capstan.server.replication.quorum.ReadResult;
 import io.capstan.server.replication.quorum.ReplicaKey;
 import io.capstan.server.replication.quorum.RowPage;
@@ -94,7 +94,7 @@ class StalenessChecksTest {
   @BeforeEach
   void begin() {
     view.advance(new OneNode().metadata);
-    checks.tellTo((keyspace, staleMillis) -> compared.add(keyspace + " " + staleMillis));
+    checks.setListener((keyspace, staleMillis) -> compared.add(keyspace + " " + staleMillis));
   }
 
   private static Stamp stamp(long millis) {

@@ -155,7 +155,7 @@ class MetadataGroupTest {
 
   @Test
   void whatTheLeaderAnswersIsToldAtOnce() {
-    group.tellTo(view::advance);
+    group.setListener(view::advance);
     group.open(new Replica("n1", CompletableFuture.completedFuture(DONE)));
     assertEquals(DONE, Await.result(group.propose(COMMAND)));
     assertEquals(DONE.getMetadata(), view.get().metadata());

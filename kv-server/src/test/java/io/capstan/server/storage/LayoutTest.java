@@ -53,8 +53,8 @@ class LayoutTest {
   void theEndOfAPrefixCarriesOverFullBytes() {
     RowKey last = new RowKey(Kind.ROW, -1, RowKey.SHARD_MAX, ByteString.EMPTY);
 
-    assertEquals("02", hex(last.toBytesBehindPrefix()));
-    assertEquals("01a0b0c0d00204", hex(KEYS.row(0xA0B0C0D0, text("")).toBytesBehindPrefix()));
+    assertEquals("02", hex(last.toPrefixEndBytes()));
+    assertEquals("01a0b0c0d00204", hex(KEYS.row(0xA0B0C0D0, text("")).toPrefixEndBytes()));
   }
 
   @Test

@@ -30,7 +30,7 @@ import org.junit.jupiter.api.Timeout;
 @Timeout(60)
 class ReplicaLinkTest {
   private static final Duration LONG = Duration.ofSeconds(20);
-  private static final Duration PATIENCE = Duration.ofSeconds(5);
+  private static final Duration TIMEOUT = Duration.ofSeconds(5);
   private static final ReplicaFrame INTRODUCTION =
       ReplicaFrame.newBuilder().setFormat(ReplicaStream.FORMAT).setClusterId("demo").build();
 
@@ -52,7 +52,7 @@ class ReplicaLinkTest {
             Ticker.system(),
             false,
             () -> {});
-    link = new ReplicaLink(connection, INTRODUCTION, () -> 1, LONG, PATIENCE, nanos::get);
+    link = new ReplicaLink(connection, INTRODUCTION, () -> 1, LONG, TIMEOUT, nanos::get);
   }
 
   @AfterEach
@@ -121,7 +121,7 @@ class ReplicaLinkTest {
     peer.silent(true);
     letPass(Duration.ZERO);
     CompletionStage<ReplicaAnswer> asked = link.send(read("k"));
-    letPass(PATIENCE.minusNanos(1));
+    letPass(TIMEOUT.minusNanos(1));
     assertTrue(link.isUp());
     letPass(Duration.ofNanos(1));
     assertFalse(link.isUp());
@@ -132,8 +132,8 @@ class ReplicaLinkTest {
   void aPeerThatIsAskedNothingStaysInReach() {
     awaitUp();
     peer.silent(true);
-    letPass(PATIENCE);
-    letPass(PATIENCE);
+    letPass(TIMEOUT);
+    letPass(TIMEOUT);
     assertTrue(link.isUp());
   }
 
@@ -143,10 +143,10 @@ class ReplicaLinkTest {
     for (int i = 0; i < 3; i++) {
       peer.silent(true);
       var unused = link.send(read("never answered"));
-      letPass(PATIENCE.dividedBy(2));
+      letPass(TIMEOUT.dividedBy(2));
       peer.silent(false);
       assertEquals("k", answer(link.send(read("k"))));
-      letPass(PATIENCE.dividedBy(2));
+      letPass(TIMEOUT.dividedBy(2));
       assertTrue(link.isUp());
     }
   }
@@ -157,7 +157,7 @@ class ReplicaLinkTest {
     peer.silent(true);
     letPass(Duration.ZERO);
     var unused = link.send(read("k"));
-    letPass(PATIENCE);
+    letPass(TIMEOUT);
     assertFalse(link.isUp());
     peer.silent(false);
     awaitUp();
@@ -185,7 +185,7 @@ class ReplicaLinkTest {
     held.add(stream.send(read(large)));
     assertEquals(Failure.OVERLOADED, Await.code(stream.send(read(large))));
     assertFalse(stream.isBroken());
-    stream.breakOff(CapstanException.of(Failure.UNAVAILABLE, "the test breaks it off"));
+    stream.abort(CapstanException.of(Failure.UNAVAILABLE, "the test breaks it off"));
     held.forEach(each -> assertEquals(Failure.UNAVAILABLE, Await.code(each)));
   }
 

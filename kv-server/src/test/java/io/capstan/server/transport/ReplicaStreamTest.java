@@ -25,7 +25,7 @@ class ReplicaStreamTest {
   @Test
   void aStreamThatBreaksWhileAFrameIsPackedIsCancelledAfterThatFrame() {
     stream.beforeStart(call);
-    call.beforeSending = () -> stream.breakOff(gone);
+    call.beforeSending = () -> stream.abort(gone);
 
     CompletableFuture<?> answer = stream.send(ReplicaRequest.newBuilder()).toCompletableFuture();
 
@@ -36,7 +36,7 @@ class ReplicaStreamTest {
   @Test
   void aBrokenStreamIsCancelledOnceAndSendsNothing() {
     stream.beforeStart(call);
-    stream.breakOff(gone);
+    stream.abort(gone);
     stream.onCompleted();
 
     assertTrue(

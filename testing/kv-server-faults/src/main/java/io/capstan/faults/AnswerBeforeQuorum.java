@@ -50,7 +50,7 @@ public final class AnswerBeforeQuorum implements BrokenMode {
     return new Quorums(own);
   }
 
-  private static final class Log extends AlteredLog {
+  private static final class Log extends ForwardingShardLog {
     Log(ShardLog own) {
       super(own);
     }
@@ -81,7 +81,7 @@ public final class AnswerBeforeQuorum implements BrokenMode {
     }
   }
 
-  private static final class Quorums extends AlteredQuorums {
+  private static final class Quorums extends ForwardingSliceQuorums {
     Quorums(SliceQuorums own) {
       super(own);
     }

@@ -46,7 +46,7 @@ public final class DirtyRead implements BrokenMode {
   private record Place(int keyspaceIncarnation, ByteString key) {}
 
   /** A log that tracks the in-flight writes. */
-  private static final class Log extends AlteredLog {
+  private static final class Log extends ForwardingShardLog {
     private final Map<Place, Row> undecided;
 
     Log(ShardLog own, Map<Place, Row> undecided) {

@@ -44,7 +44,7 @@ final class FaultyDisk {
     this.evidence = file.resolveSibling(file.getFileName() + ".hits");
     this.pause = pause;
     this.last = this.file.value();
-    tell();
+    writeHits();
   }
 
   /**
@@ -54,7 +54,7 @@ final class FaultyDisk {
    */
   void write() throws IOException {
     if (condition().kind() == DiskCondition.Kind.FULL) {
-      met();
+      recordHit();
       throw new IOException("No space left on device");
     }
   }
@@ -68,11 +68,11 @@ final class FaultyDisk {
     write();
     DiskCondition condition = condition();
     if (condition.kind() == DiskCondition.Kind.FSYNC_FAILS) {
-      met();
+      recordHit();
       throw new IOException("Input/output error");
     }
     if (condition.kind() == DiskCondition.Kind.SLOW) {
-      met();
+      recordHit();
       pause.accept(condition.slowMillis());
     }
   }
@@ -89,19 +89,19 @@ final class FaultyDisk {
     if (!now.equals(last)) {
       last = now;
       hits = 0;
-      tell();
+      writeHits();
     }
     return now;
   }
 
-  private synchronized void met() {
+  private synchronized void recordHit() {
     hits++;
     if (hits == 1 || ticker.nanos() - toldAtNanos >= TELL_NANOS) {
-      tell();
+      writeHits();
     }
   }
 
-  private synchronized void tell() {
+  private synchronized void writeHits() {
     toldAtNanos = ticker.nanos();
     Path written = evidence.resolveSibling(evidence.getFileName() + ".tmp");
     try {

@@ -32,7 +32,7 @@ public final class LocalStrongReads implements BrokenMode {
     return new ShardReplica(own.shard(), new Log(own.log()), own.rows());
   }
 
-  private static final class Log extends AlteredLog {
+  private static final class Log extends ForwardingShardLog {
     private volatile boolean ledLast;
 
     Log(ShardLog own) {

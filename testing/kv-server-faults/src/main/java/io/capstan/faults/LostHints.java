@@ -1,7 +1,7 @@
 package io.capstan.faults;
 
-import io.capstan.server.replication.quorum.Convergence;
 import io.capstan.server.replication.quorum.HintKeeper;
+import io.capstan.server.replication.quorum.merkle.KeyspaceSlice;
 import java.util.List;
 
 /**
@@ -27,7 +27,7 @@ public final class LostHints implements BrokenMode {
   }
 
   @Override
-  public List<Convergence.Shared> comparedSlices(List<Convergence.Shared> own) {
+  public List<KeyspaceSlice> comparedSlices(List<KeyspaceSlice> own) {
     return List.of();
   }
 }

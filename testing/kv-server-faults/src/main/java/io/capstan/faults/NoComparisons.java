@@ -1,6 +1,6 @@
 package io.capstan.faults;
 
-import io.capstan.server.replication.quorum.Convergence;
+import io.capstan.server.replication.quorum.merkle.KeyspaceSlice;
 import java.util.List;
 
 /**
@@ -19,7 +19,7 @@ public final class NoComparisons implements BrokenMode {
   }
 
   @Override
-  public List<Convergence.Shared> comparedSlices(List<Convergence.Shared> own) {
+  public List<KeyspaceSlice> comparedSlices(List<KeyspaceSlice> own) {
     return List.of();
   }
 }

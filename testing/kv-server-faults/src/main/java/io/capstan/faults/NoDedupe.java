@@ -36,7 +36,7 @@ public final class NoDedupe implements BrokenMode {
     return number -> true;
   }
 
-  private static final class Log extends AlteredLog {
+  private static final class Log extends ForwardingShardLog {
     Log(ShardLog own) {
       super(own);
     }

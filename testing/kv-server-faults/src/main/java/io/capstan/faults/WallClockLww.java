@@ -55,7 +55,7 @@ public final class WallClockLww implements BrokenMode {
     return new Quorums(own);
   }
 
-  private static final class Quorums extends AlteredQuorums {
+  private static final class Quorums extends ForwardingSliceQuorums {
     Quorums(SliceQuorums own) {
       super(own);
     }

@@ -9,23 +9,23 @@ import io.capstan.runtime.Ticker;
 import io.capstan.server.Substitutes;
 import io.capstan.server.core.Row;
 import io.capstan.server.core.quorum.SessionFloor;
-import io.capstan.server.replication.quorum.Convergence;
-import io.capstan.server.replication.quorum.HintStore;
-import io.capstan.server.replication.quorum.LocalReplica;
 import io.capstan.server.replication.quorum.PageRequest;
-import io.capstan.server.replication.quorum.Patience;
+import io.capstan.server.replication.quorum.PeerTimeout;
 import io.capstan.server.replication.quorum.QuorumOperations;
 import io.capstan.server.replication.quorum.ReadResult;
 import io.capstan.server.replication.quorum.Replica;
 import io.capstan.server.replication.quorum.ReplicaKey;
-import io.capstan.server.replication.quorum.ReplicaWriter;
 import io.capstan.server.replication.quorum.RowPage;
-import io.capstan.server.replication.quorum.SliceComparison;
 import io.capstan.server.replication.quorum.SliceQuorums;
-import io.capstan.server.replication.quorum.SliceRows;
-import io.capstan.server.replication.quorum.SliceSum;
 import io.capstan.server.replication.quorum.Stored;
 import io.capstan.server.replication.quorum.WriteResult;
+import io.capstan.server.replication.quorum.antientropy.SliceComparison;
+import io.capstan.server.replication.quorum.hints.HintStore;
+import io.capstan.server.replication.quorum.merkle.KeyspaceSlice;
+import io.capstan.server.replication.quorum.merkle.SliceSum;
+import io.capstan.server.replication.quorum.replica.LocalReplica;
+import io.capstan.server.replication.quorum.replica.ReplicaWriter;
+import io.capstan.server.replication.quorum.replica.SliceRows;
 import io.capstan.server.storage.MemoryRowStore;
 import io.capstan.version.HybridTime;
 import io.capstan.version.Stamp;
@@ -163,10 +163,10 @@ final class ThreeReplicas implements AutoCloseable {
   /** Compares a key's slice on n1 with another node's, if it is to be compared. */
   void compare(String key, String other) throws Exception {
     int slice = key(key).slice();
-    var shared = mode.comparedSlices(List.of(new Convergence.Shared(KEYSPACE, slice)));
+    var shared = mode.comparedSlices(List.of(new KeyspaceSlice(KEYSPACE, slice)));
     var comparison =
-        new SliceComparison(node("n1"), node(other), Patience.of(Duration.ofSeconds(30)));
-    for (Convergence.Shared each : shared) {
+        new SliceComparison(node("n1"), node(other), PeerTimeout.of(Duration.ofSeconds(30)));
+    for (KeyspaceSlice each : shared) {
       comparison.compare(each.keyspaceIncarnation(), each.slice());
     }
   }

@@ -139,7 +139,7 @@ final class SimCommand implements Callable<Integer> {
   }
 
   private void print(Outcome outcome) {
-    Plan least = Shrinking.of(Plan.of(outcome.seed()), plan -> run(plan).violation().isPresent());
+    Plan least = Shrinker.of(Plan.of(outcome.seed()), plan -> run(plan).violation().isPresent());
     String violation = run(least).violation().orElseThrow();
     if (json) {
       Json.print(

@@ -100,11 +100,11 @@ final class SimulatedCluster {
   Outcome run() {
     nodes.values().forEach(node -> node.start(false));
     carryOutFrom(0);
-    goOnUntil(Duration.ofMillis(plan.slower() * plan.lastsMillis()).toNanos());
-    mendAll();
+    runUntil(Duration.ofMillis(plan.slower() * plan.lastsMillis()).toNanos());
+    healAll();
     long limit = events.nowNanos() + SETTLES_WITHIN.toNanos();
     while (judge.violation().isEmpty() && !isSettled() && events.nowNanos() < limit) {
-      goOnUntil(events.nowNanos() + LOOK_NANOS);
+      runUntil(events.nowNanos() + LOOK_NANOS);
     }
     if (judge.violation().isEmpty()) {
       end.judge(judge);
@@ -119,7 +119,7 @@ final class SimulatedCluster {
         judge.purgedRows());
   }
 
-  private void goOnUntil(long nanos) {
+  private void runUntil(long nanos) {
     while (judge.violation().isEmpty() && events.runNext(nanos)) {
       // Each iteration runs one event.
     }
@@ -189,7 +189,7 @@ final class SimulatedCluster {
     node.start(true);
   }
 
-  private void mendAll() {
+  private void healAll() {
     network.cut(Set.of());
     network.disturb(0, Network.TWICE_USUAL);
     for (SimulatedNode node : nodes.values()) {

@@ -6,7 +6,7 @@ import io.capstan.log.v1.ClusterMetadata;
 import io.capstan.log.v1.MetadataCommand;
 import io.capstan.log.v1.MetadataResult;
 import io.capstan.log.v1.PurgeDeleted;
-import io.capstan.server.Decisions;
+import io.capstan.server.eventual.Decisions;
 import io.capstan.server.membership.ClusterState;
 import io.capstan.server.membership.MetadataTransition;
 import io.capstan.server.membership.MovePlan;
@@ -145,7 +145,7 @@ final class SimulatedMetadata {
   Decisions decisions(String node, SimulatedProcess process) {
     return new Decisions() {
       @Override
-      public boolean areMine() {
+      public boolean isInitiator() {
         long turn = cluster.events().nowNanos() / LEADS_NANOS;
         int number = nodes.indexOf(node);
         return (plan.purges() || plan.moves())

@@ -14,9 +14,9 @@ import io.capstan.server.membership.SliceHolders;
 import io.capstan.server.replication.LogDisk;
 import io.capstan.server.replication.ReplicaEvents;
 import io.capstan.server.replication.ReplicaRuntime;
-import io.capstan.server.replication.quorum.ClosedStamps;
-import io.capstan.server.replication.quorum.Completeness;
-import io.capstan.server.replication.quorum.Convergence;
+import io.capstan.server.replication.quorum.merkle.KeyspaceSlice;
+import io.capstan.server.replication.quorum.replica.ClosedStamps;
+import io.capstan.server.replication.quorum.replica.Completeness;
 import io.capstan.server.storage.RocksOptions;
 import io.capstan.server.storage.StoreException;
 import java.io.IOException;
@@ -158,8 +158,8 @@ final class SimulatedNode {
   private static Substitutes markingComparisons(SimulatedProcess process) {
     return new Substitutes() {
       @Override
-      public List<Convergence.Shared> comparedSlices(List<Convergence.Shared> own) {
-        process.goOnFor(SimulatedProcess.Occasion.COMPARISON);
+      public List<KeyspaceSlice> comparedSlices(List<KeyspaceSlice> own) {
+        process.setOccasion(SimulatedProcess.Occasion.COMPARISON);
         return own;
       }
     };

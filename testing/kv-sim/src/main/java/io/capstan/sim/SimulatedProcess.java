@@ -1,6 +1,6 @@
 package io.capstan.sim;
 
-import io.capstan.server.replication.quorum.Patience;
+import io.capstan.server.replication.quorum.PeerTimeout;
 import java.time.Duration;
 import java.util.List;
 import java.util.concurrent.AbstractExecutorService;
@@ -20,7 +20,7 @@ import java.util.random.RandomGenerator;
  * events until it can continue. No task runs after the process is killed.
  */
 final class SimulatedProcess extends AbstractExecutorService
-    implements ScheduledExecutorService, Patience.Waiting {
+    implements ScheduledExecutorService, PeerTimeout.Waiting {
   private static final int SWITCH_NANOS_MAX = 20_000;
 
   private final Events events;
@@ -88,7 +88,7 @@ final class SimulatedProcess extends AbstractExecutorService
   }
 
   /** Attributes the rest of the current task to a different cause. */
-  void goOnFor(Occasion from) {
+  void setOccasion(Occasion from) {
     occasion = from;
   }
 

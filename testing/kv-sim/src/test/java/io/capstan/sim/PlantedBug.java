@@ -1,19 +1,19 @@
 package io.capstan.sim;
 
 import com.google.protobuf.ByteString;
-import io.capstan.faults.AlteredQuorums;
+import io.capstan.faults.ForwardingSliceQuorums;
 import io.capstan.server.Substitutes;
 import io.capstan.server.coordinator.WriteStamps;
 import io.capstan.server.core.Row;
 import io.capstan.server.core.quorum.LastWriteWins;
 import io.capstan.server.core.quorum.SessionFloor;
-import io.capstan.server.replication.quorum.Convergence;
 import io.capstan.server.replication.quorum.ReadResult;
-import io.capstan.server.replication.quorum.Rebuild.Held;
 import io.capstan.server.replication.quorum.ReplicaKey;
-import io.capstan.server.replication.quorum.ReplicaRequests.Fence;
 import io.capstan.server.replication.quorum.SliceQuorums;
 import io.capstan.server.replication.quorum.WriteResult;
+import io.capstan.server.replication.quorum.antientropy.Rebuild.Held;
+import io.capstan.server.replication.quorum.merkle.KeyspaceSlice;
+import io.capstan.server.replication.quorum.remote.ReplicaRequests.Fence;
 import io.capstan.server.storage.RocksOptions;
 import io.capstan.server.storage.RowStore;
 import java.nio.file.Path;
@@ -157,7 +157,7 @@ enum PlantedBug {
     Substitutes plant() {
       return new Substitutes() {
         @Override
-        public List<Convergence.Shared> comparedSlices(List<Convergence.Shared> own) {
+        public List<KeyspaceSlice> comparedSlices(List<KeyspaceSlice> own) {
           return List.of();
         }
       };
@@ -186,7 +186,7 @@ enum PlantedBug {
     return both;
   }
 
-  private static final class HintCounted extends AlteredQuorums {
+  private static final class HintCounted extends ForwardingSliceQuorums {
     HintCounted(SliceQuorums own) {
       super(own);
     }
@@ -206,7 +206,7 @@ enum PlantedBug {
     }
   }
 
-  private static final class RepairSkipped extends AlteredQuorums {
+  private static final class RepairSkipped extends ForwardingSliceQuorums {
     RepairSkipped(SliceQuorums own) {
       super(own);
     }
@@ -235,7 +235,7 @@ enum PlantedBug {
     }
   }
 
-  private static final class EvictionIgnored extends AlteredQuorums {
+  private static final class EvictionIgnored extends ForwardingSliceQuorums {
     EvictionIgnored(SliceQuorums own) {
       super(own);
     }
@@ -248,7 +248,7 @@ enum PlantedBug {
     }
   }
 
-  private static final class ScalarFloor extends AlteredQuorums {
+  private static final class ScalarFloor extends ForwardingSliceQuorums {
     private @Nullable Row latest;
 
     ScalarFloor(SliceQuorums own) {

@@ -157,7 +157,7 @@ class SimulationTest {
     Substitutes broken = broken("wall-clock-lww");
     Plan plan = Plan.of(1);
 
-    Plan least = Shrinking.of(plan, each -> run(each, broken).violation().isPresent());
+    Plan least = Shrinker.of(plan, each -> run(each, broken).violation().isPresent());
 
     assertTrue(run(least, broken).violation().isPresent());
     assertTrue(least.steps().size() <= 4, () -> least.steps().toString());

@@ -17,10 +17,10 @@ final class BruteForce {
   }
 
   private static <S, T> boolean isLinearizable(List<Call<T>> calls, Model<S, T> model) {
-    return canGoOn(calls, model, model.initial());
+    return canComplete(calls, model, model.initial());
   }
 
-  private static <S, T> boolean canGoOn(List<Call<T>> left, Model<S, T> model, S state) {
+  private static <S, T> boolean canComplete(List<Call<T>> left, Model<S, T> model, S state) {
     if (left.stream().noneMatch(Call::required)) {
       return true;
     }
@@ -29,7 +29,7 @@ final class BruteForce {
       S after = tooEarly ? null : model.step(state, next.step());
       List<Call<T>> others = new ArrayList<>(left);
       others.remove(next);
-      if (after != null && canGoOn(others, model, after)) {
+      if (after != null && canComplete(others, model, after)) {
         return true;
       }
     }

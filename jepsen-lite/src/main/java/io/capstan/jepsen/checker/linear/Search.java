@@ -84,7 +84,7 @@ final class Search<S, T> {
         int state = transitions.next(choices.state(), stepOf[call]);
         take(call);
         enter(state, before);
-      } else if (call < 0 && !goBack()) {
+      } else if (call < 0 && !backtrack()) {
         return invalid();
       }
     }
@@ -145,7 +145,7 @@ final class Search<S, T> {
   }
 
   /** Backtracks one level. Returns false if no level remains. */
-  private boolean goBack() {
+  private boolean backtrack() {
     int takenBefore = choices.close();
     while (takenCount > takenBefore) {
       int call = taken[--takenCount];

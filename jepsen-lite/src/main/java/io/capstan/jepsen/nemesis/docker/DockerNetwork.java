@@ -53,7 +53,7 @@ public final class DockerNetwork implements FaultyNetwork {
 
   private static final int TAG_SPACE = 1 << 24;
 
-  private final Belongings belongings;
+  private final RunResources belongings;
   private final PeersNetwork peers;
   private final CanaryAgents agents;
   private final ClientLinks clientLinks;
@@ -77,8 +77,8 @@ public final class DockerNetwork implements FaultyNetwork {
             reason -> {
               throw new DockerException(reason);
             });
-    Belongings.removeAbandoned();
-    belongings = new Belongings("%06x".formatted(random.nextInt(TAG_SPACE)));
+    RunResources.removeAbandoned();
+    belongings = new RunResources("%06x".formatted(random.nextInt(TAG_SPACE)));
     atExit = Threads.daemon("remove-containers", belongings::remove);
     Runtime.getRuntime().addShutdownHook(atExit);
     createOuter();

@@ -15,7 +15,7 @@ record PeersNetwork(String name, String subnet) {
   private static final int ATTEMPTS_MAX = 5;
 
   /** Creates the network on a subnet that is unused on this machine. */
-  static PeersNetwork create(Belongings belongings) {
+  static PeersNetwork create(RunResources belongings) {
     String name = belongings.name("peers");
     for (int attempt = 1; ; attempt++) {
       // Static addresses require an explicit subnet, so first let Docker pick a free one.
@@ -34,7 +34,7 @@ record PeersNetwork(String name, String subnet) {
     }
   }
 
-  private static void create(Belongings belongings, String name, List<String> options) {
+  private static void create(RunResources belongings, String name, List<String> options) {
     List<String> command = new ArrayList<>(List.of("network", "create", "--internal"));
     command.addAll(belongings.labels());
     command.addAll(options);

@@ -96,7 +96,7 @@ final class CapstanLanes {
    * Removes the durability guarantees from a lane with W = ONE, whose writes do not survive data
    * loss on one replica.
    */
-  static Lane whenOneForgets(Lane lane) {
+  static Lane withReplicaDataLoss(Lane lane) {
     if (isOfEtcdApi(lane.name()) || !of(lane).quorum().equals(Quorum.ONE)) {
       return lane;
     }

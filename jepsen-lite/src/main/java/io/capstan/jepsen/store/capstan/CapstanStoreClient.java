@@ -55,7 +55,7 @@ final class CapstanStoreClient implements StoreClient {
   private final Ticker ticker;
   private final Clients clients;
   private final Map<String, CapstanClient> byNode = new HashMap<>();
-  private final MergingRequests merging = new MergingRequests();
+  private final CrdtRequests merging = new CrdtRequests();
   private @Nullable CapstanClient last;
   private @Nullable CoordinationRequests coordination;
   private long endNanos;

@@ -372,8 +372,8 @@ public final class CapstanTarget implements Target {
   }
 
   @Override
-  public Lane whenOneForgets(Lane lane) {
-    return CapstanLanes.whenOneForgets(lane);
+  public Lane withReplicaDataLoss(Lane lane) {
+    return CapstanLanes.withReplicaDataLoss(lane);
   }
 
   private static boolean runsWith(String fault, NodePlan plan) {

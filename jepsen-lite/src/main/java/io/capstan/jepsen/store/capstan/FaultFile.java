@@ -15,7 +15,7 @@ import java.nio.file.StandardCopyOption;
  */
 record FaultFile(Path path) {
   /** Replaces the file's content atomically. */
-  void say(String content) {
+  void write(String content) {
     try {
       Path written = path.resolveSibling(path.getFileName() + ".new");
       Files.writeString(written, content);

@@ -22,7 +22,7 @@ record FileClock(FaultFile file, URI metrics, HttpClient http) implements NodeCl
 
   @Override
   public void set(Duration offset) {
-    file.say(Long.toString(offset.toMillis()));
+    file.write(Long.toString(offset.toMillis()));
   }
 
   @Override

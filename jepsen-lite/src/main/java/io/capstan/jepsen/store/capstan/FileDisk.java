@@ -17,11 +17,11 @@ record FileDisk(FaultFile file) implements NodeDisk {
 
   @Override
   public void set(Condition condition) {
-    file.say(condition == Condition.WELL ? "" : word(condition));
+    file.write(condition == Condition.WELL ? "" : word(condition));
   }
 
   @Override
-  public boolean wasMet(Condition condition) {
+  public boolean wasEncountered(Condition condition) {
     String met = met();
     String word = word(condition) + " ";
     return met.startsWith(word)

@@ -16,7 +16,7 @@ import java.time.Duration;
 record FileTime(FaultFile file) implements NodeTime {
   @Override
   public void skip(Duration length) {
-    file.say(Long.toString(read(file.path()) + length.toMillis()));
+    file.write(Long.toString(read(file.path()) + length.toMillis()));
   }
 
   @Override

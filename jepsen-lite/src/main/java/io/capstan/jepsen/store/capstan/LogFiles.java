@@ -35,10 +35,10 @@ record LogFiles(Path data) implements NodeLogs {
   }
 
   @Override
-  public Optional<String> damage(Map<String, Long> whole) {
+  public Optional<String> corrupt(Map<String, Long> whole) {
     List<String> damaged = new ArrayList<>();
     newestRowLog()
-        .flatMap(log -> damage(log, whole.getOrDefault(log.toString(), 0L)))
+        .flatMap(log -> corrupt(log, whole.getOrDefault(log.toString(), 0L)))
         .ifPresent(damaged::add);
     for (Path segment : files(data.resolve("raft"), "log_inprogress_")) {
       if (RaftSegment.tear(segment)) {
@@ -48,7 +48,7 @@ record LogFiles(Path data) implements NodeLogs {
     return damaged.isEmpty() ? Optional.empty() : Optional.of(String.join("; ", damaged));
   }
 
-  private Optional<String> damage(Path log, long whole) {
+  private Optional<String> corrupt(Path log, long whole) {
     long length = size(log);
     long at = whole + INTO_RECORD;
     if (at >= length) {

@@ -3,8 +3,8 @@ package io.capstan.jepsen.checker.linear;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
+import io.capstan.jepsen.checker.HistoryMutations;
 import io.capstan.jepsen.checker.SimulatedStore;
-import io.capstan.jepsen.checker.SpoiltHistories;
 import io.capstan.jepsen.checker.Verdict;
 import io.capstan.jepsen.checker.model.Spec;
 import io.capstan.jepsen.checker.model.Specs;
@@ -33,7 +33,7 @@ class RandomHistoriesTest {
       Random random = new Random(seed);
       History history = store(random, SimulatedStore.register(0), "0");
       agreeOnZones(history, seed, counts);
-      agreeOnZones(SpoiltHistories.spoilt(history, random), seed, counts);
+      agreeOnZones(HistoryMutations.spoilt(history, random), seed, counts);
     }
     assertTrue(counts.values().stream().allMatch(count -> count > HISTORIES / 4), "" + counts);
   }
@@ -74,7 +74,7 @@ class RandomHistoriesTest {
     Spec<?> spec = Specs.named(model, initial);
     assertEquals(Verdict.Kind.VALID, searched(history, spec, true), model + " seed " + seed);
     assertEquals(Verdict.Kind.VALID, searched(history, spec, false), model + " seed " + seed);
-    History spoilt = SpoiltHistories.spoilt(history, random);
+    History spoilt = HistoryMutations.spoilt(history, random);
     assertEquals(
         searched(spoilt, spec, true), searched(spoilt, spec, false), model + " seed " + seed);
   }
@@ -83,8 +83,8 @@ class RandomHistoriesTest {
   @ParameterizedTest
   @CsvSource({"0, 90, 40", "3, 55, 10"})
   void spoiltHistoriesAreCaught(int values, int swappedMin, int droppedMin) {
-    double swapped = caught(values, SpoiltHistories::withTwoReadsSwapped);
-    double dropped = caught(values, SpoiltHistories::withoutAWrite);
+    double swapped = caught(values, HistoryMutations::withTwoReadsSwapped);
+    double dropped = caught(values, HistoryMutations::withoutAWrite);
     System.out.printf(
         "%s: caught %.1f %% of two reads swapped, %.1f %% of a write dropped%n",
         values == 0 ? "every value written once" : values + " values", swapped, dropped);

@@ -41,7 +41,7 @@ class DockerNetworkIT {
   private static final Disturbance CUT = new Disturbance.Cut();
   private static final Set<Link> AROUND_N1 = Link.around("n1", Set.of("n2", "n3"));
 
-  private static final String OWN = Belongings.OWNER + "=" + Owner.thisProcess().label();
+  private static final String OWN = RunResources.OWNER + "=" + Owner.thisProcess().label();
 
   /** So many that one link's silence is no chance. */
   private static final int CANARIES = 10;
@@ -128,8 +128,8 @@ class DockerNetworkIT {
     Process ended = new ProcessBuilder("true").start();
     assertEquals(0, ended.waitFor());
     List<String> own = ids(OWN);
-    String owner = Belongings.OWNER + "=" + new Owner(ended.pid(), 1).label();
-    String run = Belongings.RUN + "=left";
+    String owner = RunResources.OWNER + "=" + new Owner(ended.pid(), 1).label();
+    String run = RunResources.RUN + "=left";
     String unused = Docker.run("network", "create", "--label", owner, "--label", run, "left");
     unused =
         Docker.run(

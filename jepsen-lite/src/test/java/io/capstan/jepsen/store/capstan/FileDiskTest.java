@@ -46,21 +46,21 @@ class FileDiskTest {
   void aDiskThatIsSetIsMetOnceItIsUsed() {
     disk.set(Condition.FULL);
     Seams machine = machine();
-    assertFalse(disk.wasMet(Condition.FULL));
+    assertFalse(disk.wasEncountered(Condition.FULL));
     assertThrows(IOException.class, () -> sync(machine));
-    assertTrue(disk.wasMet(Condition.FULL));
+    assertTrue(disk.wasEncountered(Condition.FULL));
   }
 
   @Test
   void aNodeThatIsStartedAnewFindsItWell() throws IOException {
     disk.set(Condition.FSYNC_FAILS);
     assertThrows(IOException.class, () -> sync(machine()));
-    assertTrue(disk.wasMet(Condition.FSYNC_FAILS));
+    assertTrue(disk.wasEncountered(Condition.FSYNC_FAILS));
     disk.set(Condition.WELL);
-    assertFalse(disk.wasMet(Condition.WELL));
+    assertFalse(disk.wasEncountered(Condition.WELL));
     sync(machine());
-    assertTrue(disk.wasMet(Condition.WELL));
-    assertFalse(disk.wasMet(Condition.FSYNC_FAILS));
+    assertTrue(disk.wasEncountered(Condition.WELL));
+    assertFalse(disk.wasEncountered(Condition.FSYNC_FAILS));
   }
 
   @Test
@@ -68,7 +68,7 @@ class FileDiskTest {
     disk.set(Condition.SLOW);
     Seams machine = machine();
     sync(machine);
-    assertTrue(disk.wasMet(Condition.SLOW));
+    assertTrue(disk.wasEncountered(Condition.SLOW));
     assertEquals(
         Seams.system().files().totalBytes(directory), machine.files().totalBytes(directory));
   }
@@ -76,7 +76,7 @@ class FileDiskTest {
   @Test
   void beforeItsNodeRunsADiskIsMetInNoCondition() {
     for (Condition condition : Condition.values()) {
-      assertFalse(disk.wasMet(condition));
+      assertFalse(disk.wasEncountered(condition));
     }
   }
 }

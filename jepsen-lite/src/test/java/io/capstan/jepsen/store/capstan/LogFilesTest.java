@@ -40,7 +40,7 @@ class LogFilesTest {
     LogFiles logs = new LogFiles(killed);
     long length = whole.values().iterator().next();
     Optional<String> damaged =
-        logs.damage(Map.of(logs.lengths().keySet().iterator().next(), length));
+        logs.corrupt(Map.of(logs.lengths().keySet().iterator().next(), length));
     assertEquals("eventual/", damaged.orElseThrow().substring(0, 9));
     try (RowStore rows = RocksRowStore.open(rowsKilled, RocksOptions.EVENTUAL)) {
       assertNotNull(rows.get("before".getBytes(UTF_8)));
@@ -70,7 +70,7 @@ class LogFilesTest {
     Files.write(segment, Arrays.copyOf(records, ROOM));
     assertEquals(
         Optional.of("a torn record at the end of raft/group/current/log_inprogress_0"),
-        new LogFiles(data).damage(Map.of()));
+        new LogFiles(data).corrupt(Map.of()));
     byte[] torn = "RaftLog1\003abcSUM0\004defgSUM\0\004def".getBytes(UTF_8);
     assertArrayEquals(Arrays.copyOf(torn, ROOM), Files.readAllBytes(segment));
   }
@@ -78,6 +78,6 @@ class LogFilesTest {
   @Test
   void whereNothingWasLoggedNothingIsDamaged() throws IOException {
     Files.createDirectories(data.resolve("raft"));
-    assertEquals(Optional.empty(), new LogFiles(data).damage(Map.of()));
+    assertEquals(Optional.empty(), new LogFiles(data).corrupt(Map.of()));
   }
 }

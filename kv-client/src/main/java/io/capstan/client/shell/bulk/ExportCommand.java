@@ -10,7 +10,7 @@ import io.capstan.client.shell.CommandFailed;
 import io.capstan.client.shell.Exit;
 import io.capstan.client.shell.StopSignal;
 import io.capstan.client.shell.Terminal;
-import io.capstan.client.shell.bulk.Pace.Amount;
+import io.capstan.client.shell.bulk.ProgressMeter.Amount;
 import io.capstan.client.shell.data.ConnectionFlags;
 import io.capstan.client.shell.data.KeyspaceFlag;
 import io.capstan.client.shell.data.LevelFlag;
@@ -78,7 +78,7 @@ public final class ExportCommand implements Callable<Integer> {
       converter = Durations.class,
       defaultValue = "60s",
       description = "How long to retry a page that cannot be read: ${DEFAULT-VALUE}.")
-  private Duration patience = Duration.ofMinutes(1);
+  private Duration retryTimeout = Duration.ofMinutes(1);
 
   @Option(
       names = "--versions",
@@ -127,8 +127,8 @@ public final class ExportCommand implements Callable<Integer> {
           "name an earlier export");
     }
     var plan = LoadPlan.ofExport(format, formats.dialect(format));
-    try (Intake export = Intake.open(file, Encoding.BYTES)) {
-      var comparison = Comparison.with(export, plan, Clocks.system(), terminal);
+    try (NormalizedInput export = NormalizedInput.open(file, Encoding.BYTES)) {
+      var comparison = ExportVerifier.with(export, plan, Clocks.system(), terminal);
       return read(
           (pages, pace) -> new ExportJob(terminal, pages, pace, comparison).compare(comparison));
     }
@@ -136,14 +136,14 @@ public final class ExportCommand implements Callable<Integer> {
 
   /** An operation that consumes the scanned pages. */
   private interface Job {
-    Exit run(Pages pages, Pace pace) throws IOException, InterruptedException;
+    Exit run(Pages pages, ProgressMeter pace) throws IOException, InterruptedException;
   }
 
   private Exit read(Job job) throws IOException, InterruptedException {
     try (CapstanClient client = connection.open(terminal);
         var stop = new StopSignal();
-        var pace = new Pace(terminal, ticker, Amount.NOTHING, 0)) {
-      // Fail fast if the cluster is unreachable, instead of retrying for --patience.
+        var pace = new ProgressMeter(terminal, ticker, Amount.NOTHING, 0)) {
+      // Fail fast if the cluster is unreachable, instead of retrying for --retryTimeout.
       ClusterView cluster = client.cluster().toCompletableFuture().join();
       if (!verify
           && cluster.keyspace(keyspace.keyspace()).filter(each -> each.hasHistory()).isPresent()) {
@@ -159,13 +159,13 @@ public final class ExportCommand implements Callable<Integer> {
       var pages =
           new Pages(
               scanner,
-              patience,
+              retryTimeout,
               ticker,
               stop::asked,
               why ->
                   pace.say(
                       "kv: retrying for up to "
-                          + patience.toSeconds()
+                          + retryTimeout.toSeconds()
                           + " s: "
                           + why.getMessage()));
       return job.run(pages, pace);

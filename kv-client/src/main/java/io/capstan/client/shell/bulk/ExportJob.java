@@ -5,7 +5,7 @@ import io.capstan.client.ScanPage;
 import io.capstan.client.shell.CommandFailed;
 import io.capstan.client.shell.Exit;
 import io.capstan.client.shell.Terminal;
-import io.capstan.client.shell.bulk.Pace.Amount;
+import io.capstan.client.shell.bulk.ProgressMeter.Amount;
 import java.io.BufferedOutputStream;
 import java.io.IOException;
 import java.io.OutputStream;
@@ -26,12 +26,12 @@ final class ExportJob {
 
   private final Terminal terminal;
   private final Pages pages;
-  private final Pace pace;
+  private final ProgressMeter pace;
   private final RowWriter writer;
   private Amount done = Amount.NOTHING;
   private boolean complete;
 
-  ExportJob(Terminal terminal, Pages pages, Pace pace, RowWriter writer) {
+  ExportJob(Terminal terminal, Pages pages, ProgressMeter pace, RowWriter writer) {
     this.terminal = terminal;
     this.pages = pages;
     this.pace = pace;
@@ -54,7 +54,7 @@ final class ExportJob {
   }
 
   /** Feeds all rows to the comparison and returns its result. */
-  Exit compare(Comparison comparison) throws IOException, InterruptedException {
+  Exit compare(ExportVerifier comparison) throws IOException, InterruptedException {
     write(OutputStream.nullOutputStream());
     pace.close();
     return complete ? comparison.finish() : stopped();

@@ -42,11 +42,11 @@ record Header(List<String> names, List<String> asTheyStand) {
   }
 
   boolean has(String column) {
-    return hasAsItStands(column) || hasIn(names, plain(column));
+    return hasRawName(column) || hasIn(names, plain(column));
   }
 
   /** Returns true if an unnormalized column name equals {@code column}, ignoring case. */
-  boolean hasAsItStands(String column) {
+  boolean hasRawName(String column) {
     return hasIn(asTheyStand, column);
   }
 

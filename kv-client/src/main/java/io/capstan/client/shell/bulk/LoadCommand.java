@@ -126,7 +126,7 @@ public final class LoadCommand implements Callable<Integer> {
       converter = Durations.class,
       defaultValue = "60s",
       description = "How long to retry a row that cannot be written: ${DEFAULT-VALUE}.")
-  private Duration patience = Duration.ofMinutes(1);
+  private Duration retryTimeout = Duration.ofMinutes(1);
 
   @Option(
       names = "--max-rejects",
@@ -156,7 +156,7 @@ public final class LoadCommand implements Callable<Integer> {
     var plan = new LoadPlan(format, formats.dialect(format), header, key, value);
     requireRange("--in-flight", inFlight, IN_FLIGHT_MAX);
     requireRange("--max-rejects", rejectsMax + 1, Long.MAX_VALUE);
-    try (Intake source = open(encoding == null ? null : Encoding.named(encoding))) {
+    try (NormalizedInput source = open(encoding == null ? null : Encoding.named(encoding))) {
       Preamble preamble = Preamble.read(source.channel(), source.start(), skip);
       LoadPlan told =
           formats.namesDelimiter()
@@ -167,7 +167,7 @@ public final class LoadCommand implements Callable<Integer> {
                   .map(plan::with)
                   .orElse(plan);
       if (!formats.namesDialect()) {
-        told = DialectSearch.fitting(source.channel(), preamble.rows(), told);
+        told = DialectDetector.fitting(source.channel(), preamble.rows(), told);
       }
       Preview preview = Preview.of(source.channel(), preamble.rows(), told);
       terminal.say(preview.recognised(source.form()));
@@ -183,13 +183,13 @@ public final class LoadCommand implements Callable<Integer> {
     }
   }
 
-  private Intake open(@Nullable Encoding named) throws IOException {
+  private NormalizedInput open(@Nullable Encoding named) throws IOException {
     if (Streams.isStandardInput(file)) {
-      return Intake.copy(terminal.in(), named);
+      return NormalizedInput.copy(terminal.in(), named);
     }
     if (Streams.isDevice(file)) {
       try (InputStream stream = Files.newInputStream(file)) {
-        return Intake.copy(stream, named);
+        return NormalizedInput.copy(stream, named);
       }
     }
     if (!Files.isRegularFile(file)) {
@@ -197,7 +197,7 @@ public final class LoadCommand implements Callable<Integer> {
           file + (Files.exists(file) ? " is a directory" : " does not exist"),
           "name a file, or - for standard input");
     }
-    return Intake.open(file, named);
+    return NormalizedInput.open(file, named);
   }
 
   /**
@@ -213,7 +213,7 @@ public final class LoadCommand implements Callable<Integer> {
         : CheckpointFile.beside(file);
   }
 
-  private int load(Intake source, Preamble preamble, LoadPlan plan)
+  private int load(NormalizedInput source, Preamble preamble, LoadPlan plan)
       throws IOException, InterruptedException {
     try (CapstanClient client = connection.open(terminal)) {
       long bytes = file.toFile().length();
@@ -235,7 +235,7 @@ public final class LoadCommand implements Callable<Integer> {
         plan,
         target,
         checkpointFile(),
-        new Loader.Bounds(inFlight, patience, rejectsMax),
+        new Loader.Bounds(inFlight, retryTimeout, rejectsMax),
         new LoadJob.Choices(restart, rejects, json));
   }
 

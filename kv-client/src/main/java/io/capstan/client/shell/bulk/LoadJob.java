@@ -7,7 +7,7 @@ import io.capstan.client.shell.StopSignal;
 import io.capstan.client.shell.Terminal;
 import io.capstan.client.shell.bulk.Checkpoint.Target;
 import io.capstan.client.shell.bulk.Loader.End;
-import io.capstan.client.shell.bulk.Pace.Amount;
+import io.capstan.client.shell.bulk.ProgressMeter.Amount;
 import io.capstan.client.shell.output.Json;
 import io.capstan.runtime.Ticker;
 import java.io.IOException;
@@ -53,7 +53,7 @@ record LoadJob(
     LoadProgress begin =
         earlier(source).orElseGet(() -> LoadProgress.beginningAt(first.position()));
     RecordReader reader = reader(source, begin.acknowledged());
-    try (var pace = new Pace(terminal, ticker, amount(begin), source.size());
+    try (var pace = new ProgressMeter(terminal, ticker, amount(begin), source.size());
         var stop = new StopSignal()) {
       var watch = new Watch(source, pace);
       watch.save(begin);
@@ -146,7 +146,7 @@ record LoadJob(
     return new Amount(progress.loaded(), progress.acknowledged().offset());
   }
 
-  private Exit report(End end, LoadProgress begin, LoadProgress done, Pace pace) {
+  private Exit report(End end, LoadProgress begin, LoadProgress done, ProgressMeter pace) {
     if (choices.json()) {
       Json.print(
           terminal.out(),
@@ -181,7 +181,7 @@ record LoadJob(
     };
   }
 
-  private static String summary(LoadProgress begin, LoadProgress done, Pace pace) {
+  private static String summary(LoadProgress begin, LoadProgress done, ProgressMeter pace) {
     return String.format(
         Locale.ROOT,
         "%,d rows loaded%s, %,d lines rejected%s, in %.1f s (%s)",
@@ -201,10 +201,10 @@ record LoadJob(
   /** A listener that saves checkpoints and reports progress and rejected lines. */
   private final class Watch implements Loader.Events {
     private final FileChannel source;
-    private final Pace pace;
+    private final ProgressMeter pace;
     private long savedNanos = ticker.nanos();
 
-    Watch(FileChannel source, Pace pace) {
+    Watch(FileChannel source, ProgressMeter pace) {
       this.source = source;
       this.pace = pace;
     }

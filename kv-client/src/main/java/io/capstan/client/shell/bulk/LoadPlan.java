@@ -80,8 +80,8 @@ record LoadPlan(Format format, Dialect dialect, boolean header, String key, Stri
   }
 
   /** Returns true if a named column matches the header only after whitespace is trimmed. */
-  boolean needsSpacesGone(Header names) {
-    return named().anyMatch(column -> !names.hasAsItStands(column));
+  boolean needsTrimming(Header names) {
+    return named().anyMatch(column -> !names.hasRawName(column));
   }
 
   private Stream<String> named() {

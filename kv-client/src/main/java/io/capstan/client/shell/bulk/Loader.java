@@ -37,7 +37,7 @@ import org.jspecify.annotations.Nullable;
  * <p>Thread safety: confined to one thread. Responses arrive from other threads through a queue.
  */
 final class Loader {
-  private static final long BYTES_UNDER_WAY_MAX = 16L << 20;
+  private static final long BYTES_IN_FLIGHT_MAX = 16L << 20;
 
   /** The maximum number of records between the oldest unfinished record and the newest. */
   private static final int SPAN_MAX = 65_536;
@@ -54,11 +54,11 @@ final class Loader {
   private final BooleanSupplier stop;
   private final Ticker ticker;
   private final LoadWindow window;
-  private final Set<ByteBuffer> keysUnderWay = new HashSet<>();
+  private final Set<ByteBuffer> keysInFlight = new HashSet<>();
   private final LinkedBlockingQueue<Answer> answers = new LinkedBlockingQueue<>();
   private final PriorityQueue<Slot> retries =
       new PriorityQueue<>(Comparator.comparingLong((Slot slot) -> slot.dueNanos));
-  private long bytesUnderWay;
+  private long bytesInFlight;
   private long rejected;
   private End end = End.UNDER_WAY;
 
@@ -104,10 +104,10 @@ final class Loader {
    * The limits of a load.
    *
    * @param inFlight the maximum number of rows in flight
-   * @param patience how long to retry a failing row
+   * @param retryTimeout how long to retry a failing row
    * @param rejects the maximum number of rejected records
    */
-  record Bounds(int inFlight, Duration patience, long rejects) {}
+  record Bounds(int inFlight, Duration retryTimeout, long rejects) {}
 
   /** A listener for load events. Called on the loader's thread. */
   interface Events {
@@ -142,7 +142,7 @@ final class Loader {
       sendDueRetries();
       sendWhatFits();
       events.tick(window.progress());
-      if (end != End.UNDER_WAY && keysUnderWay.isEmpty()) {
+      if (end != End.UNDER_WAY && keysInFlight.isEmpty()) {
         return end;
       }
       takeAnswers();
@@ -168,17 +168,17 @@ final class Loader {
 
   private boolean hasRoom() {
     return end == End.UNDER_WAY
-        && keysUnderWay.size() < bounds.inFlight()
-        && bytesUnderWay < BYTES_UNDER_WAY_MAX
+        && keysInFlight.size() < bounds.inFlight()
+        && bytesInFlight < BYTES_IN_FLIGHT_MAX
         && window.size() < SPAN_MAX;
   }
 
   /** Sends the row's put. Returns false without sending if a put of the same key is in flight. */
   private boolean begin(RowToPut row) {
-    if (!keysUnderWay.add(ByteBuffer.wrap(row.key()))) {
+    if (!keysInFlight.add(ByteBuffer.wrap(row.key()))) {
       return false;
     }
-    bytesUnderWay += row.bytes();
+    bytesInFlight += row.bytes();
     send(window.add(row));
     return true;
   }
@@ -229,8 +229,8 @@ final class Loader {
   }
 
   private void release(RowToPut row) {
-    keysUnderWay.remove(ByteBuffer.wrap(row.key()));
-    bytesUnderWay -= row.bytes();
+    keysInFlight.remove(ByteBuffer.wrap(row.key()));
+    bytesInFlight -= row.bytes();
   }
 
   private void failed(Slot slot, Throwable thrown) throws IOException {
@@ -256,7 +256,7 @@ final class Loader {
   private void retryLater(Slot slot, CapstanException cause) {
     long now = ticker.nanos();
     slot.firstFailureNanos = slot.failures == 0 ? now : slot.firstFailureNanos;
-    if (now - slot.firstFailureNanos >= bounds.patience().toNanos()) {
+    if (now - slot.firstFailureNanos >= bounds.retryTimeout().toNanos()) {
       throw CommandFailed.unavailable(
           source.place(slot.row()) + " cannot be written: " + cause.getMessage(), source.advice());
     }

@@ -24,7 +24,7 @@ final class Pages {
   private static final int TICK_MILLIS = 100;
 
   private final Scanner scanner;
-  private final Duration patience;
+  private final Duration retryTimeout;
   private final Ticker ticker;
   private final BooleanSupplier stop;
   private final Consumer<CapstanException> waiting;
@@ -37,12 +37,12 @@ final class Pages {
    */
   Pages(
       Scanner scanner,
-      Duration patience,
+      Duration retryTimeout,
       Ticker ticker,
       BooleanSupplier stop,
       Consumer<CapstanException> waiting) {
     this.scanner = scanner;
-    this.patience = patience;
+    this.retryTimeout = retryTimeout;
     this.ticker = ticker;
     this.stop = stop;
     this.waiting = waiting;
@@ -61,7 +61,7 @@ final class Pages {
         return await(scanner.nextPage().toCompletableFuture());
       } catch (ExecutionException e) {
         CapstanException cause = GrpcErrors.fromStatus(e);
-        if (!cause.failure().retryable() || ticker.nanos() - begun >= patience.toNanos()) {
+        if (!cause.failure().retryable() || ticker.nanos() - begun >= retryTimeout.toNanos()) {
           throw cause;
         }
         if (!told) {

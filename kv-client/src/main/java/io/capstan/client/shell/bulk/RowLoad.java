@@ -7,7 +7,7 @@ import io.capstan.client.shell.StopSignal;
 import io.capstan.client.shell.Terminal;
 import io.capstan.client.shell.bulk.LoadedLine.RowToPut;
 import io.capstan.client.shell.bulk.Loader.End;
-import io.capstan.client.shell.bulk.Pace.Amount;
+import io.capstan.client.shell.bulk.ProgressMeter.Amount;
 import io.capstan.client.shell.output.Bytes;
 import io.capstan.runtime.Ticker;
 import java.io.IOException;
@@ -20,10 +20,10 @@ import org.jspecify.annotations.Nullable;
  *
  * <p>Thread safety: confined to one thread.
  *
- * @param patience how long to retry a failing row
+ * @param retryTimeout how long to retry a failing row
  * @param retry tells the user how to continue after a failure
  */
-public record RowLoad(Terminal terminal, Duration patience, String retry) {
+public record RowLoad(Terminal terminal, Duration retryTimeout, String retry) {
   private static final int IN_FLIGHT = 1024;
 
   /** A source of rows. */
@@ -50,14 +50,14 @@ public record RowLoad(Terminal terminal, Duration patience, String retry) {
    */
   public Loaded run(AsyncKeyspace keyspace, Rows rows) throws IOException, InterruptedException {
     Ticker ticker = Ticker.system();
-    try (var pace = new Pace(terminal, ticker, Amount.NOTHING, 0);
+    try (var pace = new ProgressMeter(terminal, ticker, Amount.NOTHING, 0);
         var stop = new StopSignal()) {
       var loader =
           new Loader(
               keyspace,
               new Numbered(rows, retry),
               LoadProgress.beginningAt(Position.START),
-              new Loader.Bounds(IN_FLIGHT, patience, 0),
+              new Loader.Bounds(IN_FLIGHT, retryTimeout, 0),
               new Shown(pace, retry),
               stop::asked,
               ticker);
@@ -99,7 +99,7 @@ public record RowLoad(Terminal terminal, Duration patience, String retry) {
     }
   }
 
-  private record Shown(Pace pace, String retry) implements Loader.Events {
+  private record Shown(ProgressMeter pace, String retry) implements Loader.Events {
     @Override
     public void rejected(long line, String reason) {
       throw CommandFailed.usage(

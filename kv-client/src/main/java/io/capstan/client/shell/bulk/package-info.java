@@ -1,7 +1,7 @@
 /**
- * Bulk import and export: {@code kv load} and {@code kv export}. {@code Intake} normalizes the
- * input's compression and encoding, {@code RecordReader} splits it into records, and {@code Loader}
- * writes the rows.
+ * Bulk import and export: {@code kv load} and {@code kv export}. {@code NormalizedInput} normalizes
+ * the input's compression and encoding, {@code RecordReader} splits it into records, and {@code
+ * Loader} writes the rows.
  */
 @NullMarked
 package io.capstan.client.shell.bulk;

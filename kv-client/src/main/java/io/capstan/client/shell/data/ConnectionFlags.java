@@ -157,11 +157,14 @@ public final class ConnectionFlags {
   }
 
   private void secure(Terminal terminal, CapstanClient.Builder builder) {
-    Optional<Path> ca = said(authority, "KV_TLS_CA", terminal);
+    Optional<Path> ca = flagOrEnvironment(authority, "KV_TLS_CA", terminal);
     boolean byFlags = namesUser(); // flags override credentials in the environment
     Optional<Path> ownCertificate =
-        byFlags ? Optional.ofNullable(certificate) : said(null, "KV_TLS_CERT", terminal);
-    Optional<Path> ownKey = byFlags ? Optional.ofNullable(key) : said(null, "KV_TLS_KEY", terminal);
+        byFlags
+            ? Optional.ofNullable(certificate)
+            : flagOrEnvironment(null, "KV_TLS_CERT", terminal);
+    Optional<Path> ownKey =
+        byFlags ? Optional.ofNullable(key) : flagOrEnvironment(null, "KV_TLS_KEY", terminal);
     Optional<String> token = byFlags && tokenFile == null ? Optional.empty() : token(terminal);
     if (ownCertificate.isPresent() != ownKey.isPresent()) {
       throw CommandFailed.usage(
@@ -181,14 +184,15 @@ public final class ConnectionFlags {
     token.ifPresent(builder::token);
   }
 
-  private static Optional<Path> said(@Nullable Path flag, String variable, Terminal terminal) {
+  private static Optional<Path> flagOrEnvironment(
+      @Nullable Path flag, String variable, Terminal terminal) {
     String set = terminal.environment().getOrDefault(variable, "");
     return flag != null || set.isEmpty() ? Optional.ofNullable(flag) : Optional.of(Path.of(set));
   }
 
   private Optional<String> token(Terminal terminal) {
     String set = terminal.environment().getOrDefault("KV_TOKEN", "");
-    Optional<Path> file = said(tokenFile, "KV_TOKEN_FILE", terminal);
+    Optional<Path> file = flagOrEnvironment(tokenFile, "KV_TOKEN_FILE", terminal);
     if (tokenFile == null && !set.isEmpty()) {
       return Optional.of(set);
     }

@@ -163,12 +163,12 @@ public final class ScanCommand implements Callable<Integer> {
       answers.print(receipts, json -> {}, () -> {});
     }
     if (page.last()) {
-      page.next().ifPresent(this::sayWhereItGoesOn);
+      page.next().ifPresent(this::printContinuation);
     }
     return Exit.OK.code();
   }
 
-  private void sayWhereItGoesOn(ScanPosition next) {
+  private void printContinuation(ScanPosition next) {
     if (request.json()) {
       Json.print(terminal.out(), json -> json.writeStringField("continue", next.toString()));
     } else {

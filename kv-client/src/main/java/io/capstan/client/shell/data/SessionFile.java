@@ -65,7 +65,7 @@ public final class SessionFile implements SessionStore {
   @Override
   public SessionToken read() {
     SessionToken stored = stored();
-    if (!isOfTheNameOnly(stored)) {
+    if (!isFromSameNamedCluster(stored)) {
       return stored;
     }
     terminal.say(
@@ -77,7 +77,7 @@ public final class SessionFile implements SessionStore {
    * Returns true if the token is from another cluster with the same name, most likely a predecessor
    * that no longer exists.
    */
-  private boolean isOfTheNameOnly(SessionToken stored) {
+  private boolean isFromSameNamedCluster(SessionToken stored) {
     return newSession.isForeign(stored)
         && newSession.clusterFingerprint() == stored.clusterFingerprint();
   }
@@ -120,7 +120,7 @@ public final class SessionFile implements SessionStore {
       if (unusable && Files.exists(path) && Files.size(path) > 0) {
         return; // do not overwrite what may be an unrelated file
       }
-      byte[] merged = (isOfTheNameOnly(stored) ? newSession : stored).merge(seen).toBytes();
+      byte[] merged = (isFromSameNamedCluster(stored) ? newSession : stored).merge(seen).toBytes();
       if (lock.isValid() && !Arrays.equals(merged, stored.toBytes())) {
         replace(merged);
       }

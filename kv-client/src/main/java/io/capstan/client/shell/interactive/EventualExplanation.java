@@ -17,7 +17,7 @@ import java.util.stream.IntStream;
  * slice's N replicas.
  */
 record EventualExplanation(
-    Explanation to, Sketch request, Keyspace keyspace, SessionToken session) {
+    Explanation to, RequestDescription request, Keyspace keyspace, SessionToken session) {
   private static final String SEEN_MAYBE =
       "session: too many keys seen to track this one, so all replicas must answer";
 

@@ -51,7 +51,7 @@ final class ExplainCommand implements Callable<Integer> {
       parsed.commandSpec().commandLine().usage(terminal.out());
       return Exit.OK.code();
     }
-    Sketch request = Sketch.of(parsed, connection.connection().node());
+    RequestDescription request = RequestDescription.of(parsed, connection.connection().node());
     Session seen = connection.use(CapstanClient::session);
     ClusterView view = connection.now();
     SessionToken session = floors(request, view, seen);
@@ -60,7 +60,8 @@ final class ExplainCommand implements Callable<Integer> {
   }
 
   /** Returns the session token that the request would be sent with. */
-  private static SessionToken floors(Sketch request, ClusterView view, Session session) {
+  private static SessionToken floors(
+      RequestDescription request, ClusterView view, Session session) {
     return view.keyspace(request.keyspace())
         .filter(keyspace -> keyspace.getMode() == Mode.MODE_EVENTUAL)
         .flatMap(

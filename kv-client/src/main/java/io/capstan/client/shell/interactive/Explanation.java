@@ -30,7 +30,7 @@ final class Explanation {
    *
    * @param session the session token, which sets the minimum freshness of reads
    */
-  static List<String> of(Sketch request, ClusterView view, SessionToken session) {
+  static List<String> of(RequestDescription request, ClusterView view, SessionToken session) {
     Keyspace keyspace =
         view.keyspace(request.keyspace()).orElseThrow(() -> unknown(request.keyspace()));
     boolean eventual = keyspace.getMode() == Mode.MODE_EVENTUAL;
@@ -77,7 +77,7 @@ final class Explanation {
   }
 
   /** Returns the effective read level: the request's, else the keyspace default, else SESSION. */
-  static Level level(Sketch request, Keyspace keyspace) {
+  static Level level(RequestDescription request, Keyspace keyspace) {
     Level asked = request.level().kind().proto();
     Level meant =
         asked == Level.LEVEL_UNSPECIFIED ? keyspace.getOptions().getDefaultLevel() : asked;

@@ -30,7 +30,7 @@ final class Shell {
   private final ShellSettings settings;
   private final ShellCommands commands;
   private final Ticker ticker;
-  private volatile @Nullable Running running;
+  private volatile @Nullable RunningCommand running;
 
   /** Creates a shell whose commands share the connection through {@code terminal}. */
   Shell(
@@ -73,8 +73,8 @@ final class Shell {
   }
 
   private int run(List<String> words) {
-    Running command =
-        Running.start(
+    RunningCommand command =
+        RunningCommand.start(
             terminal, own -> commands.line(own, words).execute(words.toArray(String[]::new)));
     running = command;
     try {
@@ -105,7 +105,7 @@ final class Shell {
 
   /** Stops the running command, if any. The shell keeps running. */
   void stop() {
-    Running command = running;
+    RunningCommand command = running;
     if (command != null) {
       command.stop();
     }

@@ -77,14 +77,14 @@ final class ShellConnection implements SharedClient, AutoCloseable {
     if (file.isEmpty() && !RequestFlags.NO_SESSION.equals(sessionChoice)) {
       recall(shared.session());
     }
-    return orConnectAnew(() -> work.apply(shared));
+    return resetOnWrongCluster(() -> work.apply(shared));
   }
 
   /**
    * Runs {@code work}. If it fails because the cluster was replaced, closes the client before
    * rethrowing, so that the next command connects to the new cluster with a new session.
    */
-  private <T> T orConnectAnew(Supplier<T> work) {
+  private <T> T resetOnWrongCluster(Supplier<T> work) {
     try {
       return work.get();
     } catch (RuntimeException failure) {
@@ -161,7 +161,7 @@ final class ShellConnection implements SharedClient, AutoCloseable {
 
   /** Fetches the current cluster view. */
   ClusterView now() {
-    return orConnectAnew(() -> refresh().join());
+    return resetOnWrongCluster(() -> refresh().join());
   }
 
   private CompletableFuture<ClusterView> refresh() {

@@ -11,7 +11,8 @@ import java.util.List;
 import java.util.stream.Collectors;
 
 /** The {@code explain} output for a STRONG keyspace, which has one Raft group per shard. */
-record StrongExplanation(Explanation to, Sketch request, Keyspace keyspace, SessionToken session) {
+record StrongExplanation(
+    Explanation to, RequestDescription request, Keyspace keyspace, SessionToken session) {
 
   void explain() {
     request.bytes().ifPresentOrElse(this::explainKey, this::explainScan);

@@ -64,7 +64,7 @@ public final class ArchiveTraining {
     List<LocalNode> nodes = Stream.of("n1", "n2").map(ArchiveTraining::node).toList();
     nodes.forEach(node -> start(node, nodes));
     try (var channels = new PlaintextChannels(1)) {
-      Readiness readiness = new Readiness(new NodeProbe(channels, NodeProbe.PATIENCE));
+      Readiness readiness = new Readiness(new NodeProbe(channels, NodeProbe.DEFAULT_TIMEOUT));
       require(Poll.system().until(TIMEOUT, () -> readiness.await(nodes).isEmpty()), "readiness");
     }
     String seed = nodes.get(0).address();

@@ -75,7 +75,7 @@ final class ClusterStart {
     directory.write(cluster);
     var server = ServerCommand.ofThisProcess(terminal.environment());
     try (var channels = directory.channels()) {
-      var probe = new NodeProbe(channels, NodeProbe.PATIENCE);
+      var probe = new NodeProbe(channels, NodeProbe.DEFAULT_TIMEOUT);
       Set<LocalNode> joining = withNewDisk(directory, cluster, missing, probe);
       var launcher = new Launcher(directory, cluster, server, joining);
       new ClusterStart(terminal, directory, launcher)
@@ -99,8 +99,8 @@ final class ClusterStart {
   private static List<LocalNode> admitted(
       ClusterDirectory directory, LocalCluster cluster, List<LocalNode> chosen) {
     try (var channels = directory.channels()) {
-      Outsiders outsiders =
-          new Outsiders(directory, cluster, new NodeProbe(channels, NodeProbe.PATIENCE));
+      RemovedNodes outsiders =
+          new RemovedNodes(directory, cluster, new NodeProbe(channels, NodeProbe.DEFAULT_TIMEOUT));
       chosen.forEach(outsiders::admit);
       return List.copyOf(chosen);
     }
@@ -111,7 +111,7 @@ final class ClusterStart {
       Terminal terminal, ClusterDirectory directory, LocalCluster cluster) {
     try (var channels = directory.channels()) {
       Set<LocalNode> outsiders =
-          new Outsiders(directory, cluster, new NodeProbe(channels, NodeProbe.PATIENCE))
+          new RemovedNodes(directory, cluster, new NodeProbe(channels, NodeProbe.DEFAULT_TIMEOUT))
               .among(stopped(directory, cluster.nodes()));
       outsiders.forEach(
           node ->

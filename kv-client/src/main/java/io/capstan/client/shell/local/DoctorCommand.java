@@ -106,7 +106,7 @@ public final class DoctorCommand implements Callable<Integer> {
 
   private static Finding readiness(ClusterDirectory directory, LocalCluster cluster) {
     try (var channels = directory.channels()) {
-      var probe = new NodeProbe(channels, NodeProbe.PATIENCE);
+      var probe = new NodeProbe(channels, NodeProbe.DEFAULT_TIMEOUT);
       List<String> missing = new Readiness(probe).missing(cluster.nodes());
       List<String> full =
           cluster.nodes().stream()

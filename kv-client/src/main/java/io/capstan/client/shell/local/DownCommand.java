@@ -30,8 +30,8 @@ import picocli.CommandLine.Parameters;
       "  kv down n2     one node; kv up starts it again"
     })
 public final class DownCommand implements Callable<Integer> {
-  private static final Duration PATIENCE = Duration.ofSeconds(20);
-  private static final Duration KILL_PATIENCE = Duration.ofSeconds(5);
+  private static final Duration STOP_TIMEOUT = Duration.ofSeconds(20);
+  private static final Duration KILL_TIMEOUT = Duration.ofSeconds(5);
 
   @Parameters(paramLabel = "NODE", arity = "0..*", description = "The nodes to stop; default: all.")
   private List<String> nodes = List.of();
@@ -67,7 +67,7 @@ public final class DownCommand implements Callable<Integer> {
     if (!stopped.isEmpty() && stopped.size() < cluster.nodes().size()) {
       try (var channels = directory.channels()) {
         var unused =
-            new Outsiders(directory, cluster, new NodeProbe(channels, NodeProbe.PATIENCE))
+            new RemovedNodes(directory, cluster, new NodeProbe(channels, NodeProbe.DEFAULT_TIMEOUT))
                 .among(stopped);
       }
     }
@@ -84,7 +84,7 @@ public final class DownCommand implements Callable<Integer> {
     }
     running.values().forEach(ProcessHandle::destroy);
     running.values().forEach(NodeProcess::resume);
-    if (!awaitEnd(directory, running.keySet(), PATIENCE)) {
+    if (!awaitEnd(directory, running.keySet(), STOP_TIMEOUT)) {
       kill(directory, running);
     }
     for (LocalNode node : chosen) {
@@ -109,7 +109,7 @@ public final class DownCommand implements Callable<Integer> {
   private static void requireSilent(ClusterDirectory directory, List<LocalNode> nodes) {
     List<LocalNode> serving;
     try (var channels = directory.channels()) {
-      var probe = new NodeProbe(channels, NodeProbe.PATIENCE);
+      var probe = new NodeProbe(channels, NodeProbe.DEFAULT_TIMEOUT);
       String clusterId = directory.require().clusterId();
       serving =
           nodes.stream()
@@ -148,12 +148,12 @@ public final class DownCommand implements Callable<Integer> {
                     + " (process "
                     + process.pid()
                     + ") did not exit within "
-                    + PATIENCE.toSeconds()
+                    + STOP_TIMEOUT.toSeconds()
                     + " s and is killed");
             process.destroyForcibly();
           }
         });
-    if (!awaitEnd(directory, running.keySet(), KILL_PATIENCE)) {
+    if (!awaitEnd(directory, running.keySet(), KILL_TIMEOUT)) {
       throw CommandFailed.unavailable(
           ids(stillRunning(directory, running.keySet())) + " did not exit even when killed",
           "a hung disk may be the cause; see kv status");

@@ -49,7 +49,7 @@ final class Launcher {
               .redirectInput(Redirect.from(Path.of("/dev/null").toFile()))
               .redirectOutput(Redirect.appendTo(log.toFile()))
               .redirectErrorStream(true);
-      builder.environment().keySet().removeAll(overruled(cluster));
+      builder.environment().keySet().removeAll(overridingVariables(cluster));
       Process process = builder.start();
       NodeProcess.remember(directory, node, process.toHandle());
       return process;
@@ -63,7 +63,7 @@ final class Launcher {
    * Returns the environment variables to remove because they would override the node's
    * configuration file: those for {@code --set} settings and for per-node settings.
    */
-  static Set<String> overruled(LocalCluster cluster) {
+  static Set<String> overridingVariables(LocalCluster cluster) {
     Stream<String> own = Stream.of("seeds", "node-id", "port", "raft-port", "admin-port");
     Stream<String> shared = cluster.nodes().size() > 1 ? Stream.of("directory") : Stream.of();
     return Stream.of(own, shared, cluster.settings().keySet().stream())

@@ -26,21 +26,21 @@ import java.util.function.Supplier;
  */
 final class NodeProbe {
   /** The default timeout for a local node, which may be busy. */
-  static final Duration PATIENCE = Duration.ofSeconds(5);
+  static final Duration DEFAULT_TIMEOUT = Duration.ofSeconds(5);
 
   private final ChannelFactory factory;
-  private final Duration patience;
+  private final Duration timeout;
   private final Map<String, ManagedChannel> channels = new HashMap<>();
 
   /**
    * Creates a probe.
    *
    * @param factory the channel factory, which the caller closes
-   * @param patience the timeout of each request
+   * @param timeout the timeout of each request
    */
-  NodeProbe(ChannelFactory factory, Duration patience) {
+  NodeProbe(ChannelFactory factory, Duration timeout) {
     this.factory = factory;
-    this.patience = patience;
+    this.timeout = timeout;
   }
 
   /** Requests the node's status. The result is empty on failure or timeout. */
@@ -65,7 +65,7 @@ final class NodeProbe {
     Future<T> answer =
         question.apply(
             AdminGrpc.newFutureStub(channel)
-                .withDeadlineAfter(patience.toMillis(), TimeUnit.MILLISECONDS));
+                .withDeadlineAfter(timeout.toMillis(), TimeUnit.MILLISECONDS));
     return () -> await(answer);
   }
 

@@ -50,7 +50,7 @@ record ServerCommand(
     line.add("-Xms" + smaller(heap));
     line.add("-Xmx" + heap);
     if (processors <= FEW_PROCESSORS) {
-      line.addAll(SharedProcessors.switches());
+      line.addAll(SharedCpuOptions.switches());
     }
     line.addAll(archive);
     line.add("-XX:+ExitOnOutOfMemoryError");

@@ -48,7 +48,7 @@ public final class StatusCommand implements Callable<Integer> {
       converter = Durations.class,
       defaultValue = "5s",
       description = "How long to wait for a node's answer: ${DEFAULT-VALUE}.")
-  private Duration timeout = NodeProbe.PATIENCE;
+  private Duration timeout = NodeProbe.DEFAULT_TIMEOUT;
 
   private final Terminal terminal;
 
@@ -134,7 +134,7 @@ public final class StatusCommand implements Callable<Integer> {
               .map(line -> isOfAnother(cluster, line, probe) ? line.unanswered() : line)
               .toList();
       List<LocalNode> down = lines.stream().filter(NodeLine::isDown).map(NodeLine::node).toList();
-      Set<LocalNode> outsiders = new Outsiders(directory, cluster, probe).among(down);
+      Set<LocalNode> outsiders = new RemovedNodes(directory, cluster, probe).among(down);
       return lines.stream()
           .map(line -> outsiders.contains(line.node()) ? line.notMember() : line)
           .toList();

@@ -29,7 +29,7 @@ final class LoaderTest {
   private static final Duration GENEROUS = Duration.ofMinutes(1);
 
   /** How long the loader retries a row. */
-  private Duration patience = GENEROUS;
+  private Duration retryTimeout = GENEROUS;
 
   /** The file that the rows are of: {@code KEY=VALUE}, one a line. */
   private final List<String> lines = new ArrayList<>();
@@ -141,7 +141,7 @@ final class LoaderTest {
     try (var cluster = new FakeCluster(1);
         var client = cluster.client().ticker(ticker).deadline(Duration.ofMillis(100)).build()) {
       client.connect(GENEROUS);
-      patience = Duration.ofMillis(300);
+      retryTimeout = Duration.ofMillis(300);
       atTick = progress -> timeRuns.set(progress.loaded() > 0);
       cluster.node(1).next(Behaviour.honest());
       for (int node = 1; node <= 3; node++) {
@@ -191,7 +191,7 @@ final class LoaderTest {
         client.keyspaceAsync("k"),
         source,
         begin,
-        new Loader.Bounds(inFlight, patience, 10),
+        new Loader.Bounds(inFlight, retryTimeout, 10),
         new Recorded(),
         () -> stop,
         Ticker.system());

@@ -113,7 +113,7 @@ final class ExplanationTest {
     has(
         "refused   cas needs an order of all writes, which only STRONG has",
         explain("cas", "e", Level.STRONG, EMPTY));
-    Sketch one = sketch("put", "e", Level.KEYSPACE_DEFAULT, Optional.of("ONE"));
+    RequestDescription one = sketch("put", "e", Level.KEYSPACE_DEFAULT, Optional.of("ONE"));
     has("refused   W = 1 is below the keyspace's min_write 2", explain(one, EMPTY));
     has(
         "quorum    W = 2 of 3 replicas have it before the answer, on disk within 20 ms; 1 may be down",
@@ -134,7 +134,7 @@ final class ExplanationTest {
     has(
         "level     strong: a majority tells the highest stamp first, and the write's is higher",
         explain("put", "e", Level.KEYSPACE_DEFAULT, EMPTY));
-    Sketch one = sketch("put", "e", Level.KEYSPACE_DEFAULT, Optional.of("one"));
+    RequestDescription one = sketch("put", "e", Level.KEYSPACE_DEFAULT, Optional.of("one"));
     has("refused   linearizable registers are written to a majority at least", explain(one, EMPTY));
     has(
         "refused   an EVENTUAL keyspace is not scanned at level strong",
@@ -160,7 +160,7 @@ final class ExplanationTest {
     has(
         "quorum    all replicas, as the session has seen rows that fewer than a majority had; 0 may be down",
         explain("scan", "e", Level.SESSION, seen));
-    Sketch one = sketch("scan", "e", Level.EVENTUAL, Optional.of("one"));
+    RequestDescription one = sketch("scan", "e", Level.EVENTUAL, Optional.of("one"));
     has(
         "quorum    the rows of R = 1 of 3 replicas of each slice; 2 may be down",
         explain(one, seen));
@@ -202,14 +202,15 @@ final class ExplanationTest {
     return explain(sketch(verb, keyspace, level, Optional.empty()), session);
   }
 
-  private List<String> explain(Sketch request, SessionToken session) {
+  private List<String> explain(RequestDescription request, SessionToken session) {
     return Explanation.of(request, new ClusterView(cluster.build()), session);
   }
 
-  private static Sketch sketch(String verb, String keyspace, Level level, Optional<String> quorum) {
+  private static RequestDescription sketch(
+      String verb, String keyspace, Level level, Optional<String> quorum) {
     Optional<byte[]> key =
         verb.equals("scan") ? Optional.empty() : Optional.of("a".getBytes(UTF_8));
-    return new Sketch(verb, keyspace, "a", key, level, quorum, Optional.empty());
+    return new RequestDescription(verb, keyspace, "a", key, level, quorum, Optional.empty());
   }
 
   private static void has(String line, List<String> lines) {

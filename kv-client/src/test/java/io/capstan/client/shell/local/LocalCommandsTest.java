@@ -143,7 +143,7 @@ class LocalCommandsTest {
   }
 
   private static Set<String> overruled(int nodes, Map<String, String> settings) {
-    return Launcher.overruled(
+    return Launcher.overridingVariables(
         new LocalCluster(
             "id",
             Instant.EPOCH,
@@ -270,7 +270,7 @@ class LocalCommandsTest {
 
   @Test
   void hugePagesAreAskedForOnLinuxAlone() {
-    assertTrue(SharedProcessors.switches("Linux").contains("-XX:+UseTransparentHugePages"));
-    assertFalse(SharedProcessors.switches("Mac OS X").contains("-XX:+UseTransparentHugePages"));
+    assertTrue(SharedCpuOptions.switches("Linux").contains("-XX:+UseTransparentHugePages"));
+    assertFalse(SharedCpuOptions.switches("Mac OS X").contains("-XX:+UseTransparentHugePages"));
   }
 }

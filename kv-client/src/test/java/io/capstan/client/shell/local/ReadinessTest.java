@@ -65,7 +65,7 @@ class ReadinessTest {
   }
 
   private List<String> missing() {
-    return new Readiness(new NodeProbe(node.channels(), NodeProbe.PATIENCE)).missing(ONE);
+    return new Readiness(new NodeProbe(node.channels(), NodeProbe.DEFAULT_TIMEOUT)).missing(ONE);
   }
 
   private static GetNodeStatusResponse status(boolean ready, String because) {

@@ -25,7 +25,7 @@ import java.util.function.Supplier;
 record Links(
     String self,
     Optional<HostPort> cutter,
-    Neighbours neighbours,
+    ConsoleProxy neighbours,
     Supplier<ClusterState> cluster,
     Access access) {
   private static final Set<String> FIELDS = Set.of("action", "node");

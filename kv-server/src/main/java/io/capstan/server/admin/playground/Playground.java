@@ -49,9 +49,9 @@ public final class Playground {
   private final ConsoleConfig config;
   private final Supplier<ClusterState> cluster;
   private final HttpCallers callers;
-  private final OwnPages ownPages;
+  private final SameOriginGuard ownPages;
   private final Rows rows;
-  private final Neighbours neighbours;
+  private final ConsoleProxy neighbours;
   private final Links links;
   private final Executor workers;
 
@@ -74,9 +74,9 @@ public final class Playground {
     this.config = config.console();
     this.cluster = cluster;
     this.callers = new HttpCallers(access, config.security().users());
-    this.ownPages = OwnPages.of(config.listen().host(), config.listen().advertisedHost());
+    this.ownPages = SameOriginGuard.of(config.listen().host(), config.listen().advertisedHost());
     this.rows = new Rows(self, cluster, operations, ticker);
-    this.neighbours = new Neighbours(tls, workers);
+    this.neighbours = new ConsoleProxy(tls, workers);
     this.links = new Links(self, config.console().links(), neighbours, cluster, access);
     this.workers = workers;
   }
@@ -96,7 +96,7 @@ public final class Playground {
   }
 
   /** Handles a POST request. The returned stage never fails: errors become error responses. */
-  public CompletionStage<Reply> post(Posted posted) {
+  public CompletionStage<Reply> post(PostRequest posted) {
     return answered(
         () -> {
           check(posted);
@@ -110,7 +110,7 @@ public final class Playground {
         });
   }
 
-  private void check(Posted posted) {
+  private void check(PostRequest posted) {
     if (!config.playground()) {
       throw CapstanException.of(
           Failure.PERMISSION_DENIED,
@@ -120,7 +120,7 @@ public final class Playground {
     ownPages.check(posted);
   }
 
-  private CompletionStage<Reply> neighbour(String node, Posted posted) {
+  private CompletionStage<Reply> neighbour(String node, PostRequest posted) {
     HostPort address = config.nodes().get(node);
     if (address == null) {
       throw CapstanException.of(

@@ -47,7 +47,7 @@ public final class ChangeReads {
         break;
       }
       if (KeyRanges.contains(request.getKeys(), stored.value().getKey())) {
-        Change change = told(view, stored, request.getWantBefore());
+        Change change = toChange(view, stored, request.getWantBefore());
         changes.add(change);
         bytes += change.getSerializedSize();
       }
@@ -73,7 +73,7 @@ public final class ChangeReads {
     return HistoryKeys.position(reached.getRevision(), 0);
   }
 
-  private static Change told(HistoryView view, Keyed<ChangeRecord> stored, boolean wantBefore) {
+  private static Change toChange(HistoryView view, Keyed<ChangeRecord> stored, boolean wantBefore) {
     ChangeRecord change = stored.value();
     Change.Builder told =
         Change.newBuilder()

@@ -80,7 +80,7 @@ public final class History {
   }
 
   /** Expires the leases that are due. Called before the entry's commands are applied. */
-  public void tend(LatestValues latest) {
+  public void expireLeases(LatestValues latest) {
     if (orNever(head.getLeasesDueMillis()) <= timeMillis) {
       leases.expire(budget, latest);
     }

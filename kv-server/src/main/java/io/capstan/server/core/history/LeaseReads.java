@@ -31,7 +31,7 @@ public final class LeaseReads {
     if (lease == null) {
       throw unknown(id);
     }
-    var result = HistoryResult.OneLease.newBuilder().setLease(told(id, lease, nowMillis));
+    var result = HistoryResult.OneLease.newBuilder().setLease(toLease(id, lease, nowMillis));
     List<ByteString> keys =
         request.getWantKeys() ? keys(view.records(), id, request.getStart(), PAGE + 1) : List.of();
     return keys.size() > PAGE
@@ -50,7 +50,7 @@ public final class LeaseReads {
       if (page.getLeasesCount() == PAGE) {
         return page.setNext(id).build();
       }
-      page.addLeases(told(id, lease.value(), nowMillis));
+      page.addLeases(toLease(id, lease.value(), nowMillis));
     }
     return page.build();
   }
@@ -75,7 +75,7 @@ public final class LeaseReads {
         "lease " + Long.toHexString(id) + " has ended, or was not granted in this shard");
   }
 
-  private static Lease told(long id, LeaseRecord lease, long nowMillis) {
+  private static Lease toLease(long id, LeaseRecord lease, long nowMillis) {
     long left = Math.max(0, Math.min(lease.getTtlMillis(), lease.getEndMillis() - nowMillis));
     return Lease.newBuilder()
         .setId(id)

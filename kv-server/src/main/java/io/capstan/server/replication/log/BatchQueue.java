@@ -125,10 +125,10 @@ final class BatchQueue {
   }
 
   /** Returns true if a duplicate of the write is queued. */
-  boolean hasTwinOf(Pending pending) {
+  boolean hasDuplicateOf(Pending pending) {
     lock.lock();
     try {
-      return queue.stream().anyMatch(pending::isTwinOf);
+      return queue.stream().anyMatch(pending::isDuplicateOf);
     } finally {
       lock.unlock();
     }

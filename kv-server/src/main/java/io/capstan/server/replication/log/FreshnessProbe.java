@@ -31,7 +31,7 @@ import org.slf4j.LoggerFactory;
  */
 public final class FreshnessProbe implements AutoCloseable {
   private static final Logger LOG = LoggerFactory.getLogger(FreshnessProbe.class);
-  private static final long PATIENCE_NANOS = Duration.ofSeconds(1).toNanos();
+  private static final long TIMEOUT_NANOS = Duration.ofSeconds(1).toNanos();
 
   private final String nodeId;
   private final String clusterId;
@@ -98,7 +98,7 @@ public final class FreshnessProbe implements AutoCloseable {
     Staleness.Mark mark = shard.staleness().mark();
     shard
         .reads()
-        .confirmByTerm(runtime.ticker().nanos() + PATIENCE_NANOS)
+        .confirmByTerm(runtime.ticker().nanos() + TIMEOUT_NANOS)
         .thenAccept(point -> shard.staleness().proved(mark));
   }
 
@@ -136,7 +136,7 @@ public final class FreshnessProbe implements AutoCloseable {
         probed
             .shard()
             .group()
-            .awaitApplied(index.getIndex(), runtime.ticker().nanos() + PATIENCE_NANOS)
+            .awaitApplied(index.getIndex(), runtime.ticker().nanos() + TIMEOUT_NANOS)
             .thenAccept(applied -> probed.shard().staleness().proved(probed.mark()));
       }
     }

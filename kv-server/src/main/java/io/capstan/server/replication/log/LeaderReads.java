@@ -157,7 +157,7 @@ public final class LeaderReads {
           new TermRound(group.lineage(), group.leadership(), runtime.random().nextLong());
       rounds.increment();
       round.ask(
-          group.peerId(), clusterId, first, peers, runtime, settings.termCheckPatience().toNanos());
+          group.peerId(), clusterId, first, peers, runtime, settings.termCheckTimeout().toNanos());
       return round;
     } catch (RuntimeException failure) {
       CapstanException refusal = CapstanException.from(failure);

@@ -16,7 +16,7 @@ sealed interface Pending {
   void fail(CapstanException failure);
 
   /** Returns true if the other request is a duplicate of this write (same session and sequence). */
-  default boolean isTwinOf(Pending other) {
+  default boolean isDuplicateOf(Pending other) {
     return this instanceof Write one
         && other instanceof Write another
         && one.promise() != another.promise()

@@ -107,8 +107,8 @@ public final class StrongShard implements ShardLog, AutoCloseable {
   }
 
   private CompletionStage<ReadPoint> session(long floorIndex, long start, long deadlineNanos) {
-    long patience = Math.min(deadlineNanos - start, settings.sessionWaitMax().toNanos());
-    return group.awaitApplied(floorIndex, start + patience).thenCompose(applied -> local());
+    long timeout = Math.min(deadlineNanos - start, settings.sessionWaitMax().toNanos());
+    return group.awaitApplied(floorIndex, start + timeout).thenCompose(applied -> local());
   }
 
   private CompletionStage<ReadPoint> bounded(long boundMillis, long deadlineNanos) {
@@ -127,7 +127,7 @@ public final class StrongShard implements ShardLog, AutoCloseable {
 
   private CompletionStage<ReadPoint> local() {
     CapstanException stopped = group.stopped();
-    CapstanException refusal = stopped == null ? group.behindItself() : stopped;
+    CapstanException refusal = stopped == null ? group.catchUpError() : stopped;
     if (refusal != null) {
       return CompletableFuture.failedFuture(refusal);
     }

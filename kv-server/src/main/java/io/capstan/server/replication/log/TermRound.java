@@ -4,7 +4,7 @@ import io.capstan.peer.v1.TermCheckRequest;
 import io.capstan.peer.v1.TermCheckResponse;
 import io.capstan.server.replication.ReplicaRuntime;
 import io.capstan.server.replication.ratis.Leadership;
-import io.capstan.server.replication.ratis.RaftPeerSpec;
+import io.capstan.server.replication.ratis.transport.RaftPeerSpec;
 import java.util.HashSet;
 import java.util.List;
 import java.util.Set;
@@ -83,14 +83,14 @@ final class TermRound {
       Set<String> first,
       PeerTerms peers,
       ReplicaRuntime runtime,
-      long patienceNanos) {
+      long timeoutNanos) {
     Set<String> others = votes.voters();
     boolean voting = others.remove(selfPeerId);
     synchronized (lock) {
       outstanding = others.size() + 1;
       unasked.addAll(others);
     }
-    unlessOver(runtime, patienceNanos, () -> confirmed.complete(false));
+    unlessOver(runtime, timeoutNanos, () -> confirmed.complete(false));
     TermCheckRequest request =
         TermCheckRequest.newBuilder()
             .setClusterId(clusterId)
@@ -101,7 +101,7 @@ final class TermRound {
     Runnable askTheRest =
         () -> takeUnasked(others).forEach(peerId -> ask(peers, peerId, request, () -> {}));
     if (votes.confirmedBy(first)) {
-      unlessOver(runtime, Math.min(FIRST_ALONE_NANOS, patienceNanos / 2), askTheRest);
+      unlessOver(runtime, Math.min(FIRST_ALONE_NANOS, timeoutNanos / 2), askTheRest);
       takeUnasked(first).forEach(peerId -> ask(peers, peerId, request, askTheRest));
     } else {
       askTheRest.run();

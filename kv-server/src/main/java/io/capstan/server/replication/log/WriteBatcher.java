@@ -37,7 +37,7 @@ import org.slf4j.LoggerFactory;
 public final class WriteBatcher implements AutoCloseable {
   private static final Logger LOG = LoggerFactory.getLogger(WriteBatcher.class);
   private static final long EXPIRY_INTERVAL_MILLIS = 20;
-  private static final long CLOSE_PATIENCE_MILLIS = 2000;
+  private static final long CLOSE_TIMEOUT_MILLIS = 2000;
 
   private final String name;
   private final EntryLog log;
@@ -120,7 +120,7 @@ public final class WriteBatcher implements AutoCloseable {
         CapstanException.of(
             Failure.OUTCOME_UNKNOWN, "the node shut down while the log entry was in flight"));
     try {
-      thread.join(CLOSE_PATIENCE_MILLIS);
+      thread.join(CLOSE_TIMEOUT_MILLIS);
     } catch (InterruptedException e) {
       Thread.currentThread().interrupt();
     }
@@ -205,7 +205,7 @@ public final class WriteBatcher implements AutoCloseable {
     fail(
         queue.removeExpired(now),
         pending ->
-            hasTwin(pending)
+            hasDuplicate(pending)
                 ? unknown("the deadline passed, but a duplicate of the request is still pending")
                 : refused("the deadline passed while the request waited for the shard's log"));
     List<Pending> late =
@@ -214,8 +214,8 @@ public final class WriteBatcher implements AutoCloseable {
         late, pending -> unknown("the deadline passed before the entry was known to be committed"));
   }
 
-  private boolean hasTwin(Pending pending) {
-    return inFlight.stream().anyMatch(pending::isTwinOf) || queue.hasTwinOf(pending);
+  private boolean hasDuplicate(Pending pending) {
+    return inFlight.stream().anyMatch(pending::isDuplicateOf) || queue.hasDuplicateOf(pending);
   }
 
   private void fail(List<Pending> failed, Function<Pending, CapstanException> reason) {

@@ -1,6 +1,9 @@
 package io.capstan.server.replication.quorum;
 
 import io.capstan.server.core.Row;
+import io.capstan.server.replication.quorum.merkle.MerkleRequest;
+import io.capstan.server.replication.quorum.merkle.MerkleResponse;
+import io.capstan.server.replication.quorum.merkle.SliceSum;
 import java.util.Optional;
 import java.util.concurrent.CompletionStage;
 
@@ -9,10 +12,10 @@ import java.util.concurrent.CompletionStage;
  *
  * <p>Thread safety: safe for concurrent use.
  */
-abstract class ForwardingReplica implements Replica {
+public abstract class ForwardingReplica implements Replica {
   private final Replica forwarded;
 
-  ForwardingReplica(Replica forwarded) {
+  public ForwardingReplica(Replica forwarded) {
     this.forwarded = forwarded;
   }
 
@@ -52,7 +55,7 @@ abstract class ForwardingReplica implements Replica {
   }
 
   @Override
-  public CompletionStage<TreeAnswer> tree(TreeQuestion question) {
+  public CompletionStage<MerkleResponse> tree(MerkleRequest question) {
     return forwarded.tree(question);
   }
 }

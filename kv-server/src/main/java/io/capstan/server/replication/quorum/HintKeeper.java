@@ -3,7 +3,7 @@ package io.capstan.server.replication.quorum;
 import io.capstan.server.core.Row;
 
 /**
- * A sink for the hints of writes that a replica could not store. Implemented by {@link HintStore}.
+ * A sink for the hints of writes that a replica could not store. Implemented by {@code HintStore}.
  *
  * <p>Thread safety: safe for concurrent use; never blocks.
  */

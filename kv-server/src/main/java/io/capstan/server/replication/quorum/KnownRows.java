@@ -4,6 +4,7 @@ import com.google.protobuf.ByteString;
 import io.capstan.limits.Limits;
 import io.capstan.ring.Token;
 import io.capstan.server.core.quorum.LastWriteWins;
+import io.capstan.server.replication.quorum.merkle.SliceParts;
 import io.capstan.server.storage.ScanOrder;
 import java.util.ArrayList;
 import java.util.HashSet;
@@ -32,7 +33,7 @@ public record KnownRows(
   }
 
   /** Returns a request for a versions-only page of the given parts. */
-  static PageRequest page(
+  public static PageRequest page(
       int keyspaceIncarnation, int slice, SliceParts parts, ByteString start, ByteString end) {
     return new PageRequest(
             keyspaceIncarnation,
@@ -52,7 +53,7 @@ public record KnownRows(
    *
    * @param start the page's start key
    */
-  static KnownRows of(
+  public static KnownRows of(
       int keyspaceIncarnation, int slice, SliceParts parts, ByteString start, RowPage page) {
     Set<Integer> rows = new HashSet<>();
     page.rows().forEach(entry -> rows.add(hash(entry)));
@@ -77,7 +78,7 @@ public record KnownRows(
     return new Others(new RowPage(others, page.next()), missing);
   }
 
-  static int hash(RowPage.Entry entry) {
+  public static int hash(RowPage.Entry entry) {
     byte[] stamp = LastWriteWins.stamp(entry.row()).toBytes();
     return (int) Token.of(entry.key().concat(ByteString.copyFrom(stamp)).toByteArray());
   }
@@ -98,7 +99,7 @@ public record KnownRows(
     /**
      * Returns the first key that the response does not cover, or null if it covers the whole range.
      */
-    @Nullable ByteString next() {
+    public @Nullable ByteString next() {
       return rows.next();
     }
   }

@@ -1,6 +1,7 @@
 package io.capstan.server.replication.quorum;
 
 import com.google.protobuf.ByteString;
+import io.capstan.server.replication.quorum.merkle.SliceParts;
 import io.capstan.server.storage.ScanOrder;
 import java.util.List;
 
@@ -65,7 +66,7 @@ public record PageRequest(
   }
 
   /** Returns a copy with the given timeout. */
-  PageRequest within(long millis) {
+  public PageRequest within(long millis) {
     return new PageRequest(
         keyspaceIncarnation,
         slices,
@@ -81,7 +82,7 @@ public record PageRequest(
   }
 
   /** Returns a copy restricted to the given parts. */
-  PageRequest of(SliceParts some) {
+  public PageRequest of(SliceParts some) {
     return new PageRequest(
         keyspaceIncarnation,
         slices,

@@ -36,7 +36,7 @@ public final class QuorumOperations implements SliceQuorums, AutoCloseable {
   private final ReplicaTimes times;
   private final long hedgeNanos;
   private final IntPredicate hasRegisters;
-  private final RunsUnderWay runs;
+  private final InFlightRuns runs;
 
   /** An in-flight operation. */
   interface Run {
@@ -82,7 +82,7 @@ public final class QuorumOperations implements SliceQuorums, AutoCloseable {
     this.ticker = ticker;
     this.times = new ReplicaTimes(ticker);
     this.hedgeNanos = hedgeAfter.toNanos();
-    this.runs = new RunsUnderWay(ticker, timers);
+    this.runs = new InFlightRuns(ticker, timers);
   }
 
   /** Creates a per-request view of a coordinator that wraps each node's replica. */

@@ -3,6 +3,9 @@ package io.capstan.server.replication.quorum;
 import io.capstan.error.CapstanException;
 import io.capstan.error.Failure;
 import io.capstan.server.core.Row;
+import io.capstan.server.replication.quorum.merkle.MerkleRequest;
+import io.capstan.server.replication.quorum.merkle.MerkleResponse;
+import io.capstan.server.replication.quorum.merkle.SliceSum;
 import io.capstan.server.tracing.Span;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
@@ -40,7 +43,7 @@ public interface Replica {
   CompletionStage<SliceSum> sum(int keyspaceIncarnation, int slice);
 
   /** Returns the Merkle tree digests of parts of a slice. */
-  default CompletionStage<TreeAnswer> tree(TreeQuestion question) {
+  default CompletionStage<MerkleResponse> tree(MerkleRequest question) {
     return CompletableFuture.failedFuture(
         CapstanException.of(
             Failure.OPERATION_UNSUPPORTED, "this replica does not support Merkle trees"));

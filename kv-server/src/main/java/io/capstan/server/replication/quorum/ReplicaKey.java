@@ -11,7 +11,7 @@ import io.capstan.server.storage.ShardKeys;
  */
 public record ReplicaKey(int keyspaceIncarnation, int slice, ByteString key) {
   /** Returns the storage key. */
-  byte[] toBytes() {
+  public byte[] toBytes() {
     return new ShardKeys(slice).row(keyspaceIncarnation, key).toBytes();
   }
 }

@@ -13,7 +13,7 @@ import java.util.concurrent.ConcurrentHashMap;
  */
 public final class ReplicaTimes {
   /** The age at which a measurement expires. */
-  public static final Duration LATELY = Duration.ofSeconds(10);
+  public static final Duration WINDOW = Duration.ofSeconds(10);
 
   private final Ticker ticker;
   private final Map<String, Longest> longest = new ConcurrentHashMap<>();
@@ -36,7 +36,7 @@ public final class ReplicaTimes {
   }
 
   private static boolean isOld(Longest known, long now) {
-    return now - known.atNanos > LATELY.toNanos();
+    return now - known.atNanos > WINDOW.toNanos();
   }
 
   /** Returns the maximum response time of each recently contacted node. */

@@ -26,13 +26,13 @@ public record RowPage(List<Entry> rows, @Nullable ByteString next) {
   /** A row and its user key. */
   public record Entry(ByteString key, Row row) {
     /** Returns the size of the key and payload. */
-    int bytes() {
+    public int bytes() {
       return key.size() + row.payload().size();
     }
   }
 
   /** Returns the approximate in-memory size of the rows. */
-  long bytes() {
+  public long bytes() {
     return rows.stream().mapToLong(Entry::bytes).sum();
   }
 

@@ -12,7 +12,7 @@ import java.util.function.Function;
  *
  * <p>Thread safety: safe for concurrent use.
  */
-final class TracedReplica extends ForwardingReplica {
+public final class TracedReplica extends ForwardingReplica {
   private final Function<String, Span> begin;
   private final Function<Span, Replica> replica;
 
@@ -38,7 +38,7 @@ final class TracedReplica extends ForwardingReplica {
   }
 
   /** Returns a replica-side wrapper, whose spans cover only the local work. */
-  static Replica answering(Replica own, Span question) {
+  public static Replica answering(Replica own, Span question) {
     return new TracedReplica(
         own, verb -> question.begin(Span.Kind.SERVER, verb, ""), unused -> own);
   }

@@ -28,7 +28,7 @@ import org.jspecify.annotations.Nullable;
  * <p>Thread safety: safe for concurrent use, but only one thread may call {@link #begin} and {@link
  * #advance}.
  */
-final class AppliedIndex {
+public final class AppliedIndex {
   private final ReplicaRuntime runtime;
   private final int waitersMax;
 
@@ -47,7 +47,7 @@ final class AppliedIndex {
 
   private volatile boolean compared;
 
-  AppliedIndex(ReplicaRuntime runtime, int waitersMax) {
+  public AppliedIndex(ReplicaRuntime runtime, int waitersMax) {
     this.runtime = runtime;
     this.waitersMax = waitersMax;
   }
@@ -91,7 +91,7 @@ final class AppliedIndex {
   /**
    * Returns NOT_CAUGHT_UP if the rows may be older than those served before the restart, or null.
    */
-  @Nullable CapstanException behindItself() {
+  @Nullable CapstanException catchUpError() {
     LogPosition last = missing;
     return last == null ? null : behind(last);
   }

@@ -8,7 +8,7 @@ import org.apache.ratis.util.LifeCycle;
  * A trigger that makes a follower start an election immediately, as Ratis does on an election
  * timeout. The replica starts with a pre-vote, and enters a new term only if a majority grants it.
  */
-final class Candidacy {
+public final class Candidacy {
   private Candidacy() {}
 
   /**
@@ -16,7 +16,7 @@ final class Candidacy {
    * then it must not start an early election or transfer leadership, because Ratis may still be
    * finishing an earlier election (protocols.md R3, open risk).
    */
-  static boolean isFarFromTheLast(RaftServer.Division replica) {
+  public static boolean hasStableRole(RaftServer.Division replica) {
     return replica.getInfo().getRoleInfoProto().getRoleElapsedTimeMs()
         >= replica.properties().minRpcTimeoutMs();
   }
@@ -27,7 +27,7 @@ final class Candidacy {
    *
    * @throws IllegalStateException if this version of Ratis does not support it
    */
-  static void stand(RaftServer.Division replica, long term) {
+  public static void startElection(RaftServer.Division replica, long term) {
     synchronized (replica) { // Ratis also holds this lock from the role check to the transition
       DivisionInfo info = replica.getInfo();
       if (info.getLifeCycleState() == LifeCycle.State.RUNNING

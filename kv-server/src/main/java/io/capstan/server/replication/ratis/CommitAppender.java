@@ -1,5 +1,6 @@
 package io.capstan.server.replication.ratis;
 
+import io.capstan.server.replication.ratis.transport.NamedVotersRpc;
 import java.io.IOException;
 import java.util.List;
 import java.util.Set;
@@ -45,10 +46,10 @@ import org.slf4j.LoggerFactory;
  *
  * <p>Thread safety: same as the superclass. The fields are confined to the appender's thread.
  */
-final class CommitAppender extends GrpcLogAppender {
+public final class CommitAppender extends GrpcLogAppender {
   private static final Logger LOG = LoggerFactory.getLogger(CommitAppender.class);
-  private static final long PATIENCE_MILLIS_MIN = 1;
-  private static final long PATIENCE_MILLIS_MAX = 10;
+  private static final long TIMEOUT_MILLIS_MIN = 1;
+  private static final long TIMEOUT_MILLIS_MAX = 10;
   private static final long PAUSE_MILLIS = 500;
   private static final int DOUBLINGS_MAX = 7;
   private static final TimeDuration READING_MAX = TimeDuration.ONE_SECOND;
@@ -57,7 +58,7 @@ final class CommitAppender extends GrpcLogAppender {
   private Timestamp toldAt = Timestamp.currentTime();
   private long noticed = -1;
   private Timestamp noticedAt = Timestamp.currentTime();
-  private long patienceMillis = PATIENCE_MILLIS_MIN;
+  private long timeoutMillis = TIMEOUT_MILLIS_MIN;
 
   /** The index and send time of the last entry sent. */
   private long sentTo = -1;
@@ -80,7 +81,7 @@ final class CommitAppender extends GrpcLogAppender {
   /** Whether the follower is a new replica that is no longer wanted. Set by any thread. */
   private volatile boolean abandoned;
 
-  CommitAppender(RaftServer.Division server, LeaderState leader, FollowerInfo follower) {
+  public CommitAppender(RaftServer.Division server, LeaderState leader, FollowerInfo follower) {
     super(server, leader, follower);
   }
 
@@ -194,8 +195,8 @@ final class CommitAppender extends GrpcLogAppender {
         noticed = committed;
         noticedAt = Timestamp.currentTime();
         long twice = sentAt.elapsedTime().multiply(2).toLong(TimeUnit.MILLISECONDS);
-        patienceMillis = Math.max(PATIENCE_MILLIS_MIN, Math.min(PATIENCE_MILLIS_MAX, twice));
-      } else if (noticedAt.elapsedTimeMs() >= patienceMillis) {
+        timeoutMillis = Math.max(TIMEOUT_MILLIS_MIN, Math.min(TIMEOUT_MILLIS_MAX, twice));
+      } else if (noticedAt.elapsedTimeMs() >= timeoutMillis) {
         request = super.newAppendEntriesRequest(callId, true);
       }
     }
@@ -281,7 +282,7 @@ final class CommitAppender extends GrpcLogAppender {
       return wait;
     }
     return Math.min(
-        wait, isNewsDue() ? Math.max(1, patienceMillis - noticedAt.elapsedTimeMs()) : PAUSE_MILLIS);
+        wait, isNewsDue() ? Math.max(1, timeoutMillis - noticedAt.elapsedTimeMs()) : PAUSE_MILLIS);
   }
 
   private boolean isNewsDue() {

@@ -9,7 +9,7 @@ import org.apache.ratis.protocol.RaftGroupMemberId;
  * only three seconds for the log writer, and does not stop the cache evictor if the log fails to
  * open.
  */
-final class DivisionThreads {
+public final class DivisionThreads {
   /** The grace period for a thread that has finished its work and is about to exit. */
   private static final Duration LAST_STEPS = Duration.ofMillis(500);
 
@@ -21,7 +21,7 @@ final class DivisionThreads {
   }
 
   /** Interrupts the cache evictor, which would otherwise retain a log that failed to open. */
-  static void endCacheEviction(RaftGroupMemberId replica) {
+  public static void endCacheEviction(RaftGroupMemberId replica) {
     named(replica + "-cacheEviction").forEach(Thread::interrupt);
   }
 
@@ -31,7 +31,7 @@ final class DivisionThreads {
   }
 
   /** Waits up to {@code limit} for a thread to exit, and returns whether it did. */
-  static boolean ends(Thread thread, Duration limit) {
+  public static boolean ends(Thread thread, Duration limit) {
     try {
       thread.join(limit.toMillis());
     } catch (InterruptedException e) {

@@ -11,7 +11,7 @@ import io.capstan.server.replication.LogSize;
  * <p>Thread safety: safe for concurrent use, but {@link #applied} and {@link #flush} must each be
  * called by a single thread.
  */
-final class DurableRows {
+public final class DurableRows {
   private final LogApplier applier;
   private volatile LogPosition position = LogPosition.NOTHING;
   private volatile LogSize applied = LogSize.NONE;
@@ -32,28 +32,28 @@ final class DurableRows {
   }
 
   /** Returns the position of the last entry whose rows are flushed. */
-  LogPosition position() {
+  public LogPosition position() {
     return position;
   }
 
   /**
    * Returns the amount of log applied since the last flush, which a crash may force to be replayed.
    */
-  LogSize inMemory() {
+  public LogSize inMemory() {
     return applied.minus(flushed);
   }
 
   /** Captures the current position. Must be called before the rows are flushed. */
-  Flush flush() {
+  public Flush flush() {
     // Read the size first, so that entries applied in between count as unflushed.
     LogSize size = applied;
     return new Flush(this, size, applier.recorded());
   }
 
   /** A flush in progress. */
-  record Flush(DurableRows rows, LogSize size, LogPosition recorded) {
+  public record Flush(DurableRows rows, LogSize size, LogPosition recorded) {
     /** Records that the flush succeeded. */
-    void done() {
+    public void done() {
       rows.flushed = size;
       rows.position = recorded;
     }

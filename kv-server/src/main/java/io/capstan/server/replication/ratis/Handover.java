@@ -2,6 +2,7 @@ package io.capstan.server.replication.ratis;
 
 import io.capstan.runtime.Poll;
 import io.capstan.runtime.Ticker;
+import io.capstan.server.replication.ratis.transport.RaftPeerSpec;
 import java.io.IOException;
 import java.time.Duration;
 import java.util.Collection;
@@ -33,7 +34,7 @@ import org.slf4j.LoggerFactory;
  * Leadership transfer before a node stops (Ongaro's dissertation, section 3.10). Ratis rejects
  * writes during a transfer, and clients retry.
  */
-final class Handover {
+public final class Handover {
   private static final Logger LOG = LoggerFactory.getLogger(Handover.class);
 
   /** The transfer timeout. A healthy, up-to-date follower takes over within milliseconds. */
@@ -49,11 +50,11 @@ final class Handover {
    *
    * @param heirs tests whether a node may become the leader
    */
-  static void of(Collection<RaftServer.Division> replicas, Predicate<String> heirs) {
+  public static void of(Collection<RaftServer.Division> replicas, Predicate<String> heirs) {
     List<RaftServer.Division> led =
         replicas.stream()
             .filter(replica -> replica.getInfo().getLifeCycleState() == LifeCycle.State.RUNNING)
-            .filter(replica -> replica.getInfo().isLeader() && Candidacy.isFarFromTheLast(replica))
+            .filter(replica -> replica.getInfo().isLeader() && Candidacy.hasStableRole(replica))
             .toList();
     CompletableFuture<?>[] transfers =
         led.stream().map(replica -> transfer(replica, heirs)).toArray(CompletableFuture<?>[]::new);

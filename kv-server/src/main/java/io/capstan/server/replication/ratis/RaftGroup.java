@@ -6,6 +6,9 @@ import io.capstan.runtime.Threads;
 import io.capstan.server.replication.EntryLog;
 import io.capstan.server.replication.LogPosition;
 import io.capstan.server.replication.LogSize;
+import io.capstan.server.replication.ratis.storage.LogPurge;
+import io.capstan.server.replication.ratis.storage.RaftDirectory;
+import io.capstan.server.replication.ratis.transport.RaftPeerSpec;
 import java.io.IOException;
 import java.time.Duration;
 import java.util.Collection;
@@ -59,7 +62,7 @@ public final class RaftGroup implements EntryLog {
   private volatile String notReopened = "";
   private volatile boolean rowsReopened;
 
-  RaftGroup(
+  public RaftGroup(
       long lineage,
       RaftServer.Division division,
       RatisStateMachine machine,
@@ -86,7 +89,7 @@ public final class RaftGroup implements EntryLog {
   }
 
   /** Returns the underlying Ratis replica. */
-  RaftServer.Division division() {
+  public RaftServer.Division division() {
     return division;
   }
 
@@ -101,13 +104,13 @@ public final class RaftGroup implements EntryLog {
   }
 
   /** Returns the last entry of the log, or of the snapshot if the log is empty. */
-  LogPosition lastEntry() {
+  public LogPosition lastEntry() {
     TermIndex last = division.getRaftLog().getLastEntryTermIndex();
     return last == null ? applied() : new LogPosition(last.getTerm(), last.getIndex());
   }
 
   /** See {@link RaftDirectory#deletedLogEnd}. */
-  long deletedLogEnd() {
+  public long deletedLogEnd() {
     return deletedLogEnd;
   }
 
@@ -126,7 +129,7 @@ public final class RaftGroup implements EntryLog {
 
   /**
    * Assumes that the commands now in the log may have been applied before the restart. Until they
-   * are reapplied, {@link #behindItself} returns an error and {@link #awaitApplied} waits.
+   * are reapplied, {@link #catchUpError} returns an error and {@link #awaitApplied} waits.
    */
   public void regainLog() {
     LogPosition last = machine.isComplete() ? LogPosition.NOTHING : lastUnreadCommand();
@@ -135,9 +138,9 @@ public final class RaftGroup implements EntryLog {
     }
   }
 
-  /** See {@link AppliedIndex#behindItself}. */
-  public @Nullable CapstanException behindItself() {
-    return machine.applied().behindItself();
+  /** See {@link AppliedIndex#catchUpError}. */
+  public @Nullable CapstanException catchUpError() {
+    return machine.applied().catchUpError();
   }
 
   /**
@@ -239,8 +242,8 @@ public final class RaftGroup implements EntryLog {
   }
 
   /** Returns the node from which this replica needs a snapshot, or empty if it needs none. */
-  public Optional<String> copyWantedFrom() {
-    return running() || isJoining() ? machine.copyWantedFrom() : Optional.empty();
+  public Optional<String> snapshotSource() {
+    return running() || isJoining() ? machine.snapshotSource() : Optional.empty();
   }
 
   /** Records that the snapshot transfer failed. */
@@ -249,7 +252,7 @@ public final class RaftGroup implements EntryLog {
   }
 
   /** Returns the tracker of the flushed position. */
-  DurableRows rows() {
+  public DurableRows rows() {
     return machine.rows();
   }
 
@@ -258,7 +261,7 @@ public final class RaftGroup implements EntryLog {
    *
    * @param held see {@link LogPurge#of}
    */
-  void purgeLog(LogSize kept, long held) throws IOException {
+  public void purgeLog(LogSize kept, long held) throws IOException {
     LogPurge.of(division, directory.log(lineage), machine.rows().position(), held, kept);
   }
 
@@ -268,7 +271,7 @@ public final class RaftGroup implements EntryLog {
   }
 
   /** Returns the action needed to restart a closed replica, or empty if it is not closed. */
-  Optional<Remedy> remedy() {
+  public Optional<Remedy> remedy() {
     if (division.getInfo().getLifeCycleState() != LifeCycle.State.CLOSED) {
       return Optional.empty();
     }
@@ -277,7 +280,7 @@ public final class RaftGroup implements EntryLog {
   }
 
   /** Records that the row store was reopened after this replica stopped. */
-  void rowsReopened() {
+  public void rowsReopened() {
     rowsReopened = true;
   }
 
@@ -287,21 +290,21 @@ public final class RaftGroup implements EntryLog {
    *
    * @throws IOException if the replica may still write to its log
    */
-  void requireEnded() throws IOException {
+  public void requireEnded() throws IOException {
     if (remedy().isEmpty() || !DivisionThreads.writersHaveEnded(division.getMemberId())) {
       throw new IOException("group " + lineage + " is still closing");
     }
   }
 
   /** Closes this replica on a new thread, unless it is already closed, and returns the thread. */
-  Thread close() {
+  public Thread close() {
     Thread closing = Threads.daemon("close-group-" + lineage, division::close);
     closing.start();
     return closing;
   }
 
   /** Records why this replica could not be reopened. */
-  void notReopened(String reason) {
+  public void notReopened(String reason) {
     notReopened = reason;
   }
 
@@ -317,7 +320,7 @@ public final class RaftGroup implements EntryLog {
   }
 
   /** Returns the peers in this replica's current configuration. */
-  Collection<RaftPeer> peers() {
+  public Collection<RaftPeer> peers() {
     return division.getRaftConf().getAllPeers();
   }
 

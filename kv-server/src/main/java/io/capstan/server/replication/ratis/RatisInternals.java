@@ -15,7 +15,7 @@ import org.jspecify.annotations.Nullable;
  * <p>Every method throws {@link IllegalStateException} if this version of Ratis lacks the method or
  * the call fails.
  */
-final class RatisInternals {
+public final class RatisInternals {
   private RatisInternals() {}
 
   /** Starts an election, beginning with the pre-vote phase. */
@@ -25,12 +25,12 @@ final class RatisInternals {
   }
 
   /** Returns the peer that the replica has voted for in its current term, or null. */
-  static @Nullable RaftPeerId votedFor(RaftServer.Division replica) {
+  public static @Nullable RaftPeerId votedFor(RaftServer.Division replica) {
     return (RaftPeerId) call(state(replica), "getVotedFor", List.of());
   }
 
   /** Enters a term as a follower, and persists a vote in that term. */
-  static void grantVote(RaftServer.Division replica, long term, RaftPeerId candidate) {
+  public static void grantVote(RaftServer.Division replica, long term, RaftPeerId candidate) {
     boolean allowListener = false;
     call(
         replica,

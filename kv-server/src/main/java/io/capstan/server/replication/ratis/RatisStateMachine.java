@@ -9,6 +9,8 @@ import io.capstan.server.replication.LogDisk;
 import io.capstan.server.replication.LogPosition;
 import io.capstan.server.replication.ReplicaEvents;
 import io.capstan.server.replication.ReplicaRuntime;
+import io.capstan.server.replication.ratis.storage.LogSegments;
+import io.capstan.server.replication.ratis.transport.RaftPeerSpec;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.nio.file.Path;
@@ -58,7 +60,7 @@ import org.slf4j.LoggerFactory;
  * <p>Thread safety: Ratis applies entries on one thread. {@link #failure} and {@link #applied} may
  * be called from any thread.
  */
-final class RatisStateMachine extends BaseStateMachine {
+public final class RatisStateMachine extends BaseStateMachine {
   private static final Logger LOG = LoggerFactory.getLogger(RatisStateMachine.class);
 
   private final long lineage;
@@ -80,7 +82,7 @@ final class RatisStateMachine extends BaseStateMachine {
   /** A pending request for a snapshot from the given node. */
   private record CopyWanted(String nodeId, CompletableFuture<@Nullable TermIndex> installed) {}
 
-  RatisStateMachine(
+  public RatisStateMachine(
       long lineage, LogApplier applier, AppliedIndex applied, ReplicaRuntime runtime) {
     this.lineage = lineage;
     this.applier = applier;
@@ -104,7 +106,7 @@ final class RatisStateMachine extends BaseStateMachine {
   }
 
   /** Releases the directory lock of a group that failed to open, which Ratis leaves held. */
-  void unlock() throws IOException {
+  public void unlock() throws IOException {
     RaftStorage locked = storage;
     if (locked != null) {
       locked.close();
@@ -121,7 +123,7 @@ final class RatisStateMachine extends BaseStateMachine {
   }
 
   /** Returns the tracker of the flushed position. */
-  DurableRows rows() {
+  public DurableRows rows() {
     return rows;
   }
 
@@ -146,7 +148,7 @@ final class RatisStateMachine extends BaseStateMachine {
    *
    * @throws IOException with a message for the operator, if the log or the rows are corrupt
    */
-  void restore(Path log) throws IOException {
+  public void restore(Path log) throws IOException {
     LogPosition position;
     try {
       position = applier.restore();
@@ -154,7 +156,7 @@ final class RatisStateMachine extends BaseStateMachine {
       throw new IOException(
           "the rows of group " + lineage + " cannot be restored: " + e.getMessage(), e);
     }
-    LogSegments.in(log).requireWhole(position);
+    LogSegments.in(log).requireIntact(position);
     begin(position);
   }
 
@@ -262,7 +264,7 @@ final class RatisStateMachine extends BaseStateMachine {
 
   /**
    * Stops the replica, because Ratis would continue with entries that are only in memory. Until the
-   * division closes, {@link FlushedAnswers} prevents them from being acknowledged.
+   * division closes, {@code DurableAckGuard} prevents them from being acknowledged.
    */
   @Override
   public void notifyLogFailed(Throwable cause, @Nullable LogEntryProto entry) {
@@ -272,7 +274,7 @@ final class RatisStateMachine extends BaseStateMachine {
   }
 
   /** Returns the last durable log index, or -1 if the group is not open. */
-  long flushedIndex() {
+  public long flushedIndex() {
     RaftServer server = getServer().getNow(null);
     // Read the ceiling first: once it is lifted, the flush index is accurate.
     long ceiling = truncations.ceiling();
@@ -334,7 +336,7 @@ final class RatisStateMachine extends BaseStateMachine {
   }
 
   /** Returns the node from which a snapshot is needed, or empty if none is needed. */
-  Optional<String> copyWantedFrom() {
+  Optional<String> snapshotSource() {
     CopyWanted wanted = copyWanted;
     return wanted == null ? Optional.empty() : Optional.of(wanted.nodeId());
   }

@@ -7,7 +7,7 @@ import java.io.IOException;
 import org.jspecify.annotations.Nullable;
 
 /** The action needed to restart a replica that has stopped. */
-enum Remedy {
+public enum Remedy {
   /** Reopen the group from disk, because the failure may be transient. */
   GROUP,
   /** Reopen both the group and the row store, which rejects writes until it is reopened. */

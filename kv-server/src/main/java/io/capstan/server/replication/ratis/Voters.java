@@ -2,6 +2,7 @@ package io.capstan.server.replication.ratis;
 
 import io.capstan.error.CapstanException;
 import io.capstan.error.Failure;
+import io.capstan.server.replication.ratis.transport.RaftPeerSpec;
 import java.io.IOException;
 import java.util.ArrayList;
 import java.util.Collection;
@@ -47,7 +48,7 @@ public final class Voters {
 
   /**
    * Replicates the log to a new replica and makes it a voter once it has caught up. The replica
-   * must have been opened with {@link RaftHost#openToJoin}. The group remains available.
+   * must have been opened with {@code RaftHost.openToJoin}. The group remains available.
    *
    * @param expected the expected current voters; if they differ, nothing is changed
    * @return a stage that fails with NOT_LEADER, or with OUTCOME_UNKNOWN if the caller should check

@@ -108,7 +108,7 @@ final class ExpiryIndex {
 
   private List<RowKey> page(RowStore.View view, int keyspace, PageLimit limit) {
     RowKey notes = keys.expiries(keyspace);
-    List<Entry> page = view.scan(notes.toBytes(), notes.toBytesBehindPrefix(), limit);
+    List<Entry> page = view.scan(notes.toBytes(), notes.toPrefixEndBytes(), limit);
     return page.stream().map(note -> RowKey.parse(note.key())).toList();
   }
 }

@@ -189,7 +189,7 @@ final class PendingRows implements Rows, AutoCloseable {
 
   void addTo(RowStore.Batch batch) {
     for (RowKey prefix : droppedPrefixes) {
-      batch.deleteRange(prefix.toBytes(), prefix.toBytesBehindPrefix());
+      batch.deleteRange(prefix.toBytes(), prefix.toPrefixEndBytes());
     }
     effects.forEach((rowKey, effect) -> add(rowKey, effect, batch));
     histories.values().forEach(history -> history.addTo(batch));

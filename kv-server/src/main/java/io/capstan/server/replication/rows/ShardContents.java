@@ -44,7 +44,7 @@ public final class ShardContents {
     RowStore.Batch all = new RowStore.Batch();
     try (RowStore.View view = store.snapshot()) {
       for (RowKey prefix : prefixes(view, keys)) {
-        all.deleteRange(prefix.toBytes(), prefix.toBytesBehindPrefix());
+        all.deleteRange(prefix.toBytes(), prefix.toPrefixEndBytes());
       }
     }
     store.write(all);

@@ -192,8 +192,7 @@ public final class ShardRows implements RowReader, HistoryReader {
 
   /** Returns the exclusive end key of the range. */
   static byte[] endKey(ShardKeys keys, ScanRange range) {
-    byte[] behindPrefix =
-        keys.row(range.keyspaceIncarnation(), range.prefix()).toBytesBehindPrefix();
+    byte[] behindPrefix = keys.row(range.keyspaceIncarnation(), range.prefix()).toPrefixEndBytes();
     if (range.end().isEmpty()) {
       return behindPrefix;
     }

@@ -122,7 +122,7 @@ public final class ShardSnapshots {
     for (RowKey prefix : snapshot.prefixes) {
       byte[] start = prefix.toBytes();
       byte[] first = Arrays.compareUnsigned(from, start) > 0 ? from : start;
-      for (Entry entry : snapshot.view.entries(first, prefix.toBytesBehindPrefix(), STEP)) {
+      for (Entry entry : snapshot.view.entries(first, prefix.toPrefixEndBytes(), STEP)) {
         ByteString key = UnsafeByteOperations.unsafeWrap(entry.key());
         if (bytes >= PART_BYTES) {
           return part.setNext(key);

@@ -27,8 +27,7 @@ public final class StoredKeyspaces {
 
   private static OptionalInt from(RowStore.View view, RowKey.Kind kind, int incarnation) {
     byte[] from = new RowKey(kind, incarnation, 0, ByteString.EMPTY).toBytes();
-    byte[] behindLast =
-        new RowKey(kind, -1, RowKey.SHARD_MAX, ByteString.EMPTY).toBytesBehindPrefix();
+    byte[] behindLast = new RowKey(kind, -1, RowKey.SHARD_MAX, ByteString.EMPTY).toPrefixEndBytes();
     List<Entry> first = view.scan(from, behindLast, PageLimit.FIRST);
     return first.isEmpty()
         ? OptionalInt.empty()

@@ -80,14 +80,14 @@ class PlaygroundTest {
 
   @Test
   void aRequestThatIsTooLongIsNotRead() {
-    Posted much = Playgrounds.posted(Playground.ROWS, "x".repeat(Posted.BODY_MAX + 1));
+    PostRequest much = Playgrounds.posted(Playground.ROWS, "x".repeat(PostRequest.BODY_MAX + 1));
     assertRefused(playground, much, 400, "more than 65536 bytes");
   }
 
   @Test
   void aNodeThatWasNotToldToWritesNothing() {
     Playground off = Playgrounds.off();
-    Posted put = Playgrounds.posted(Playgrounds.HOST, "", JSON, "");
+    PostRequest put = Playgrounds.posted(Playgrounds.HOST, "", JSON, "");
     assertRefused(off, put, 403, "playground=true");
     assertEquals("{\"on\":false}\n", Await.result(off.get(Playground.ROWS).orElseThrow()).json());
   }
@@ -118,7 +118,7 @@ class PlaygroundTest {
   void aNodeIsKnownByTheNameThatItAdvertises() {
     Playground named =
         new Playgrounds().with("--playground=true", "--advertise=DB1.example").open();
-    Posted put = Playgrounds.posted("db1.example:7600", "http://db1.example:7600", JSON, "");
+    PostRequest put = Playgrounds.posted("db1.example:7600", "http://db1.example:7600", JSON, "");
     assertEquals(200, Playgrounds.send(named, put).status());
   }
 
@@ -138,7 +138,7 @@ class PlaygroundTest {
     assertEquals(200, Playgrounds.send(secured, put("Bearer " + writer.token())).status());
   }
 
-  private static Posted put(String authorization) {
+  private static PostRequest put(String authorization) {
     return Playgrounds.posted(Playgrounds.HOST, "", JSON, authorization);
   }
 
@@ -149,7 +149,7 @@ class PlaygroundTest {
   }
 
   /** With apostrophes for the quotation marks outside of texts that have those. */
-  private static Posted row(String fields) {
+  private static PostRequest row(String fields) {
     StringBuilder json = new StringBuilder();
     String[] parts = fields.split("\"", -1);
     for (int i = 0; i < parts.length; i++) {
@@ -158,7 +158,7 @@ class PlaygroundTest {
     return Playgrounds.posted(Playground.ROWS, "{" + json + "}");
   }
 
-  private void assertServed(Posted posted) {
+  private void assertServed(PostRequest posted) {
     Reply reply = Playgrounds.send(playground, posted);
     assertEquals(200, reply.status(), reply.json());
     assertFalse(reply.json().contains("\"error\""), reply.json());
@@ -168,7 +168,8 @@ class PlaygroundTest {
     assertRefused(playground, row(fields), status, because);
   }
 
-  private static void assertRefused(Playground asked, Posted posted, int status, String because) {
+  private static void assertRefused(
+      Playground asked, PostRequest posted, int status, String because) {
     Reply reply = Playgrounds.send(asked, posted);
     assertEquals(status, reply.status(), reply.json());
     assertTrue(reply.json().replace("\\\"", "\"").contains(because), reply.json());

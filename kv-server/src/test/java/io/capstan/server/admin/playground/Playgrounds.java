@@ -78,8 +78,8 @@ public final class Playgrounds {
   }
 
   /** What the page of this node sends to a path. */
-  static Posted posted(String path, String body) {
-    return new Posted(
+  static PostRequest posted(String path, String body) {
+    return new PostRequest(
         path,
         "application/json",
         HOST,
@@ -90,14 +90,15 @@ public final class Playgrounds {
   }
 
   /** The same from another page, or to another name of this node. */
-  static Posted posted(String host, String origin, String contentType, String authorization) {
+  static PostRequest posted(String host, String origin, String contentType, String authorization) {
     ByteString body =
         ByteString.copyFromUtf8(
             "{\"keyspace\":\"eventual\",\"verb\":\"put\",\"key\":\"k\",\"value\":\"v\"}");
-    return new Posted(Playground.ROWS, contentType, host, origin, authorization, "127.0.0.1", body);
+    return new PostRequest(
+        Playground.ROWS, contentType, host, origin, authorization, "127.0.0.1", body);
   }
 
-  static Reply send(Playground playground, Posted posted) {
+  static Reply send(Playground playground, PostRequest posted) {
     return Await.result(playground.post(posted));
   }
 }

@@ -220,8 +220,8 @@ class LeaderReadsTest {
     ReplicaRuntime runtime = cluster.runtime();
     try (StrongShard shard =
         StrongShard.start(leader.group(), cluster.peers(), clusterId, settings, runtime)) {
-      FreshnessAnswerer answerer =
-          new FreshnessAnswerer(lineage -> Optional.of(shard), clusterId, runtime);
+      FreshnessHandler answerer =
+          new FreshnessHandler(lineage -> Optional.of(shard), clusterId, runtime);
       FreshnessRequest followers =
           FreshnessRequest.newBuilder()
               .setClusterId(clusterId)

@@ -219,7 +219,7 @@ class StrongShardTest {
   @Test
   void aTermAnswerIsZeroForAGroupThatDoesNotRunHere() {
     RaftCluster.Node node = cluster.awaitFollower();
-    TermAnswerer terms = new TermAnswerer(node.host.orElseThrow(), RaftCluster.CLUSTER_ID);
+    TermCheckHandler terms = new TermCheckHandler(node.host.orElseThrow(), RaftCluster.CLUSTER_ID);
     TermCheckRequest request =
         TermCheckRequest.newBuilder()
             .setClusterId(RaftCluster.CLUSTER_ID)
@@ -238,7 +238,7 @@ class StrongShardTest {
   void aFailedReplicaServesNoReadAndAnswersTermZero() {
     useOwnCluster();
     RaftCluster.Node node = cluster.awaitFollower();
-    TermAnswerer terms = new TermAnswerer(node.host.orElseThrow(), RaftCluster.CLUSTER_ID);
+    TermCheckHandler terms = new TermCheckHandler(node.host.orElseThrow(), RaftCluster.CLUSTER_ID);
     node.disk.refuseAll();
     Await.result(leader.write(ShardEntries.put("k"), cluster.inSeconds(30)));
     Await.until("the replica failed", () -> node.group().status().failure() != null);
@@ -263,8 +263,8 @@ class StrongShardTest {
         .probe();
   }
 
-  private FreshnessAnswerer answerer(StrongShard shard) {
-    return new FreshnessAnswerer(
+  private FreshnessHandler answerer(StrongShard shard) {
+    return new FreshnessHandler(
         lineage -> lineage == shard.group().lineage() ? Optional.of(shard) : Optional.empty(),
         RaftCluster.CLUSTER_ID,
         cluster.runtime());

@@ -5,6 +5,15 @@ import io.capstan.error.Failure;
 import io.capstan.runtime.Ticker;
 import io.capstan.server.core.Row;
 import io.capstan.server.files.FakeDisk;
+import io.capstan.server.replication.quorum.merkle.MerkleRequest;
+import io.capstan.server.replication.quorum.merkle.MerkleResponse;
+import io.capstan.server.replication.quorum.merkle.SliceSum;
+import io.capstan.server.replication.quorum.purge.Purge;
+import io.capstan.server.replication.quorum.replica.ClosedStamps;
+import io.capstan.server.replication.quorum.replica.LocalReplica;
+import io.capstan.server.replication.quorum.replica.RepairingReplica;
+import io.capstan.server.replication.quorum.replica.ReplicaWriter;
+import io.capstan.server.replication.quorum.replica.SliceRows;
 import io.capstan.server.storage.MemoryRowStore;
 import io.capstan.server.storage.RowStore;
 import java.io.IOException;
@@ -76,7 +85,7 @@ public final class FakeReplica implements Replica, AutoCloseable {
   }
 
   /** It refuses everything so. */
-  FakeReplica failing(Failure refusal) {
+  public FakeReplica failing(Failure refusal) {
     failing = refusal;
     return this;
   }
@@ -107,14 +116,14 @@ public final class FakeReplica implements Replica, AutoCloseable {
   }
 
   /** The same rows as the node has them that asks others about what is old. */
-  MendingReplica among(List<FakeReplica> others) {
-    return among(others, MendingReplica.Part.WHOLE);
+  public RepairingReplica among(List<FakeReplica> others) {
+    return among(others, RepairingReplica.Part.WHOLE);
   }
 
   /** The same, of a node that may have a part of the slice alone. */
-  MendingReplica among(List<FakeReplica> others, MendingReplica.Part part) {
-    return new MendingReplica(
-        real, key -> new MendingReplica.Others(List.copyOf(others), 2), closed, slice -> part);
+  public RepairingReplica among(List<FakeReplica> others, RepairingReplica.Part part) {
+    return new RepairingReplica(
+        real, key -> new RepairingReplica.Others(List.copyOf(others), 2), closed, slice -> part);
   }
 
   public ReplicaWriter writer() {
@@ -152,7 +161,7 @@ public final class FakeReplica implements Replica, AutoCloseable {
   }
 
   @Override
-  public CompletionStage<TreeAnswer> tree(TreeQuestion question) {
+  public CompletionStage<MerkleResponse> tree(MerkleRequest question) {
     return answer(() -> real.tree(question));
   }
 
@@ -166,7 +175,7 @@ public final class FakeReplica implements Replica, AutoCloseable {
         real,
         () -> Long.MAX_VALUE,
         Optional::empty,
-        Patience.of(Duration.ofSeconds(10)),
+        PeerTimeout.of(Duration.ofSeconds(10)),
         () -> 0, // so that it need not rest
         Runnable::run);
   }

@@ -8,6 +8,8 @@ import io.capstan.runtime.Threads;
 import io.capstan.runtime.Ticker;
 import io.capstan.server.core.Row;
 import io.capstan.server.replication.Await;
+import io.capstan.server.replication.quorum.hints.HintStore;
+import io.capstan.server.replication.quorum.replica.HintTotals;
 import io.capstan.version.HybridTime;
 import io.capstan.version.Stamp;
 import java.time.Duration;
@@ -108,7 +110,7 @@ class FullDisksTest {
     Await.result(hints.delivered("c", hints.some("c", 1).get(0)));
     HintTotals.Total left = HintTotals.of(a.store).of("c");
     assertEquals(new HintTotals.Total(1, hints.totalBytes()), left);
-    HintTotals.distrust(a.store);
+    HintTotals.invalidate(a.store);
     assertEquals(1, HintTotals.of(a.store).of("c").rows());
   }
 }

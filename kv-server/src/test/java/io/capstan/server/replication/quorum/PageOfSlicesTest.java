@@ -7,6 +7,7 @@ import io.capstan.error.Failure;
 import io.capstan.peer.v1.ReplicaAnswer;
 import io.capstan.peer.v1.ReplicaRequest;
 import io.capstan.server.replication.Await;
+import io.capstan.server.replication.quorum.remote.ReplicaRequests;
 import io.capstan.server.tracing.Tracing;
 import java.util.HashSet;
 import java.util.List;

@@ -12,6 +12,10 @@ import io.capstan.server.core.Row;
 import io.capstan.server.core.quorum.PageQuorum.Need;
 import io.capstan.server.core.quorum.SessionFloor;
 import io.capstan.server.replication.Await;
+import io.capstan.server.replication.quorum.antientropy.SliceComparison;
+import io.capstan.server.replication.quorum.hints.HintDelivery;
+import io.capstan.server.replication.quorum.hints.HintStore;
+import io.capstan.server.replication.quorum.replica.HintTotals;
 import io.capstan.server.storage.RowStore;
 import io.capstan.server.storage.ScanOrder;
 import io.capstan.version.HybridTime;
@@ -240,7 +244,7 @@ class QuorumOperationsTest {
     }
     Await.result(
         a.writer().store(KEY.toBytes(), row(9, "only a"), Duration.ZERO).toCompletableFuture());
-    var comparison = new SliceComparison(a, b, Patience.of(Duration.ofSeconds(10)));
+    var comparison = new SliceComparison(a, b, PeerTimeout.of(Duration.ofSeconds(10)));
     assertTrue(comparison.compare(2, 7) > 0);
     assertEquals(
         Await.result(a.sum(2, 7).toCompletableFuture()),
@@ -256,7 +260,7 @@ class QuorumOperationsTest {
       Row stored = i % 5 == 0 ? Row.tombstone(row(i, "a").version()) : row(i, "a".repeat(500));
       Await.result(b.writer().store(key.toBytes(), stored, Duration.ZERO).toCompletableFuture());
     }
-    var comparison = new SliceComparison(a, b, Patience.of(Duration.ofSeconds(10)));
+    var comparison = new SliceComparison(a, b, PeerTimeout.of(Duration.ofSeconds(10)));
     assertEquals(2500, comparison.compare(2, 7));
     assertEquals(
         Await.result(a.sum(2, 7).toCompletableFuture()),

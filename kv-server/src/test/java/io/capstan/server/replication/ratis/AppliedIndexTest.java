@@ -90,11 +90,11 @@ class AppliedIndexTest {
     CompletableFuture<LogPosition> waiting = waitFor(2);
     applied.advance(at(8));
     assertFalse(waiting.isDone());
-    assertTrue(String.valueOf(applied.behindItself()).contains("up to index 8"));
+    assertTrue(String.valueOf(applied.catchUpError()).contains("up to index 8"));
 
     applied.advance(at(9));
     assertEquals(at(9), waiting.join());
-    assertNull(applied.behindItself());
+    assertNull(applied.catchUpError());
     assertTrue(waitFor(2).isDone());
   }
 
@@ -109,16 +109,16 @@ class AppliedIndexTest {
     applied.advance(first);
     assertEquals(first, waiting.join());
     assertFalse(later.isDone());
-    assertNull(applied.behindItself());
+    assertNull(applied.catchUpError());
   }
 
   @Test
   void whoHasAllThatItHadIsNotBehind() {
     applied.advance(at(3));
     applied.regain(at(3));
-    assertNull(applied.behindItself());
+    assertNull(applied.catchUpError());
     applied.regain(LogPosition.NOTHING);
-    assertNull(applied.behindItself());
+    assertNull(applied.catchUpError());
   }
 
   private CompletableFuture<LogPosition> waitFor(long index) {

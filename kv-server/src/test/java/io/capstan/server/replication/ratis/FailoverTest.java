@@ -52,7 +52,7 @@ class FailoverTest {
   }
 
   private static boolean isSettled(RaftServer.Division replica) {
-    return replica.getInfo().getLeaderId() != null && Candidacy.isFarFromTheLast(replica);
+    return replica.getInfo().getLeaderId() != null && Candidacy.hasStableRole(replica);
   }
 
   private Stream<RaftServer.Division> followers() {
@@ -73,7 +73,7 @@ class FailoverTest {
     RaftCluster.Node leader = cluster.awaitLeader();
     long term = leader.group().term();
     RaftServer.Division mistaken = followers().findFirst().orElseThrow();
-    Candidacy.stand(mistaken, term);
+    Candidacy.startElection(mistaken, term);
     Await.until("it follows again", () -> leads(leader, mistaken));
     assertEquals(2, cluster.submit("after"));
     assertTrue(leader.group().leads(term));

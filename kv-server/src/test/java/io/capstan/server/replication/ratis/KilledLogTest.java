@@ -5,6 +5,8 @@ import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.capstan.server.replication.Await;
+import io.capstan.server.replication.ratis.host.RaftHost;
+import io.capstan.server.replication.ratis.storage.RaftDirectory;
 import java.io.IOException;
 import java.nio.channels.FileChannel;
 import java.nio.file.Files;

@@ -28,7 +28,7 @@ import org.junit.jupiter.api.io.TempDir;
 @Timeout(60)
 class LateEntriesTest {
   private static final Duration NEVER = Duration.ofMinutes(10);
-  private static final Duration PATIENCE = Duration.ofMillis(300);
+  private static final Duration TIMEOUT = Duration.ofMillis(300);
 
   @TempDir private Path directory = Path.of("");
 
@@ -67,7 +67,7 @@ class LateEntriesTest {
     CompletableFuture.anyOf(
             answer,
             new CompletableFuture<>()
-                .completeOnTimeout(this, PATIENCE.toMillis(), TimeUnit.MILLISECONDS))
+                .completeOnTimeout(this, TIMEOUT.toMillis(), TimeUnit.MILLISECONDS))
         .join();
     first.hangUp();
     second.hangUp();

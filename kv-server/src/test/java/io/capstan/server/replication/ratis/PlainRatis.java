@@ -1,5 +1,6 @@
 package io.capstan.server.replication.ratis;
 
+import io.capstan.server.replication.ratis.transport.RaftPeerSpec;
 import java.io.IOException;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;

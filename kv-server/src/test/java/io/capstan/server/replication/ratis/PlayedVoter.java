@@ -3,6 +3,8 @@ package io.capstan.server.replication.ratis;
 import static java.nio.charset.StandardCharsets.UTF_8;
 
 import io.capstan.server.replication.LogPosition;
+import io.capstan.server.replication.ratis.transport.Endpoint;
+import io.capstan.server.replication.ratis.transport.RaftPeerSpec;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.net.InetSocketAddress;
@@ -35,14 +37,14 @@ import org.apache.ratis.thirdparty.io.grpc.stub.StreamObserver;
  * A voter that a test plays: it sends one real replica what the test says, and accepts connections
  * without ever answering on them.
  */
-final class PlayedVoter implements AutoCloseable {
+public final class PlayedVoter implements AutoCloseable {
   private final RaftPeerSpec self;
   private final RaftPeerSpec other;
   private final ServerSocket silent = new ServerSocket();
   private final ManagedChannel channel;
   private final RaftServerProtocolServiceStub replica;
 
-  PlayedVoter(RaftPeerSpec self, RaftPeerSpec other) throws IOException {
+  public PlayedVoter(RaftPeerSpec self, RaftPeerSpec other) throws IOException {
     this.self = self;
     this.other = other;
     silent.bind(address(self));
@@ -65,7 +67,7 @@ final class PlayedVoter implements AutoCloseable {
   }
 
   /** Tells the replica to stand for election at once. */
-  CompletableFuture<StartLeaderElectionReplyProto> startElection() {
+  public CompletableFuture<StartLeaderElectionReplyProto> startElection() {
     Answer<StartLeaderElectionReplyProto> answer = new Answer<>();
     replica.startLeaderElection(
         StartLeaderElectionRequestProto.newBuilder()
@@ -77,12 +79,12 @@ final class PlayedVoter implements AutoCloseable {
   }
 
   /** Asks for the replica's vote, with an empty log. */
-  CompletableFuture<RequestVoteReplyProto> stand(long term) {
+  public CompletableFuture<RequestVoteReplyProto> stand(long term) {
     return stand(term, new LogPosition(0, 0));
   }
 
   /** Asks for the replica's vote, with a log that ends at a position. */
-  CompletableFuture<RequestVoteReplyProto> stand(long term, LogPosition last) {
+  public CompletableFuture<RequestVoteReplyProto> stand(long term, LogPosition last) {
     Answer<RequestVoteReplyProto> answer = new Answer<>();
     replica.requestVote(
         RequestVoteRequestProto.newBuilder()
@@ -96,7 +98,7 @@ final class PlayedVoter implements AutoCloseable {
   }
 
   /** Sends the first entry of a log, as the leader of its term. */
-  CompletableFuture<AppendEntriesReplyProto> appendFirst(long term) {
+  public CompletableFuture<AppendEntriesReplyProto> appendFirst(long term) {
     Answer<AppendEntriesReplyProto> answer = new Answer<>();
     replica
         .appendEntries(answer)
@@ -111,7 +113,7 @@ final class PlayedVoter implements AutoCloseable {
   }
 
   /** Sends entries from index 0 on, as the leader of term 1. The replica is not a voter yet. */
-  CompletableFuture<AppendEntriesReplyProto> stage(List<LogEntryProto> entries) {
+  public CompletableFuture<AppendEntriesReplyProto> stage(List<LogEntryProto> entries) {
     Answer<AppendEntriesReplyProto> answer = new Answer<>();
     replica
         .appendEntries(answer)
@@ -127,7 +129,7 @@ final class PlayedVoter implements AutoCloseable {
   }
 
   /** Tells the replica to install a snapshot, and that this voter is the only one. */
-  CompletableFuture<InstallSnapshotReplyProto> notifyOfSnapshot(long term) {
+  public CompletableFuture<InstallSnapshotReplyProto> notifyOfSnapshot(long term) {
     Answer<InstallSnapshotReplyProto> answer = new Answer<>();
     InstallSnapshotRequestProto.Builder request =
         InstallSnapshotRequestProto.newBuilder()
@@ -139,7 +141,7 @@ final class PlayedVoter implements AutoCloseable {
     return answer.future;
   }
 
-  static LogEntryProto configuration(
+  public static LogEntryProto configuration(
       long index, List<RaftPeerSpec> voters, List<RaftPeerSpec> previous) {
     LogEntryProto.Builder entry = LogEntryProto.newBuilder().setTerm(1).setIndex(index);
     voters.forEach(
@@ -150,7 +152,7 @@ final class PlayedVoter implements AutoCloseable {
     return entry.build();
   }
 
-  static LogEntryProto entry(long term, long index) {
+  public static LogEntryProto entry(long term, long index) {
     StateMachineLogEntryProto data =
         StateMachineLogEntryProto.newBuilder()
             .setClientId(ByteString.copyFrom(new byte[16]))

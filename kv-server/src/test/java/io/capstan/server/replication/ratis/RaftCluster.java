@@ -13,7 +13,11 @@ import io.capstan.server.replication.RaftSettings;
 import io.capstan.server.replication.ReplicaEvents;
 import io.capstan.server.replication.ReplicaRuntime;
 import io.capstan.server.replication.log.PeerTerms;
-import io.capstan.server.replication.log.TermAnswerer;
+import io.capstan.server.replication.log.TermCheckHandler;
+import io.capstan.server.replication.ratis.host.GroupSpec;
+import io.capstan.server.replication.ratis.host.RaftHost;
+import io.capstan.server.replication.ratis.transport.RaftPeerSpec;
+import io.capstan.server.replication.ratis.transport.RaftTransport;
 import io.capstan.transport.UnusedPorts;
 import java.io.IOException;
 import java.io.UncheckedIOException;
@@ -250,7 +254,7 @@ public final class RaftCluster implements AutoCloseable {
     return (nodeId, request) ->
         node(nodeId)
             .host
-            .map(host -> new TermAnswerer(host, CLUSTER_ID).answer(request))
+            .map(host -> new TermCheckHandler(host, CLUSTER_ID).answer(request))
             .map(CompletableFuture::completedStage)
             .orElseGet(
                 () ->

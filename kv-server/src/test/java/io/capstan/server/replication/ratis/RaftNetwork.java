@@ -1,5 +1,7 @@
 package io.capstan.server.replication.ratis;
 
+import io.capstan.server.replication.ratis.transport.RaftPeerSpec;
+import io.capstan.server.replication.ratis.transport.RaftTransport;
 import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Set;

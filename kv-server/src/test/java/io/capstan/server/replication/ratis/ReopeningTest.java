@@ -8,6 +8,8 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.capstan.server.replication.Await;
 import io.capstan.server.replication.LogDisk;
+import io.capstan.server.replication.ratis.host.GroupSpec;
+import io.capstan.server.replication.ratis.host.RaftHost;
 import io.capstan.server.storage.StoreException;
 import java.io.IOException;
 import java.nio.file.Files;

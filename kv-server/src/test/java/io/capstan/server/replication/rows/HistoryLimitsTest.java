@@ -186,7 +186,7 @@ class HistoryLimitsTest {
     try (RowStore.View view = history.store.snapshot()) {
       var all = Replica.KEYS.history(KEYSPACE, ByteString.EMPTY);
       return view.scan(
-              all.toBytes(), all.toBytesBehindPrefix(), new RowStore.PageLimit(100_000, 1 << 30))
+              all.toBytes(), all.toPrefixEndBytes(), new RowStore.PageLimit(100_000, 1 << 30))
           .size();
     }
   }

@@ -142,7 +142,7 @@ class RemovedRangeTest {
     var notes = KEYS.expiries(KEYSPACE);
     return store
         .snapshot()
-        .scan(notes.toBytes(), notes.toBytesBehindPrefix(), new PageLimit(1_000, 1 << 20))
+        .scan(notes.toBytes(), notes.toPrefixEndBytes(), new PageLimit(1_000, 1 << 20))
         .stream()
         .map(note -> ByteString.copyFrom(note.key()))
         .toList();

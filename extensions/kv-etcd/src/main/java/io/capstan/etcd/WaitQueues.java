@@ -1,0 +1,40 @@
+package io.capstan.etcd;
+
+import static java.util.concurrent.CompletableFuture.completedFuture;
+
+import com.google.protobuf.ByteString;
+import io.capstan.client.recipes.WaitQueue;
+import java.time.Duration;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CompletionStage;
+
+/** The wait queues of locks and elections, which use the same keys as etcd's own recipes. */
+final class WaitQueues {
+  /** The lease TTL for a request that specifies no lease, as in etcd. */
+  private static final Duration LEASE = Duration.ofSeconds(60);
+
+  private WaitQueues() {}
+
+  static WaitQueue queue(Store store, ByteString name) {
+    return new WaitQueue(store.history(), store.keys().prefix().concat(name));
+  }
+
+  /**
+   * Joins a queue and completes when the caller is at its head.
+   *
+   * @param gone completes when the client cancels the call
+   */
+  static CompletionStage<WaitQueue.Members> await(
+      Store store, ByteString name, long lease, ByteString value, CompletionStage<?> gone) {
+    CompletionStage<Long> held =
+        lease != 0
+            ? completedFuture(lease)
+            : store.history().grant(0, LEASE).thenApply(made -> made.getLease().getLease().getId());
+    return held.thenCompose(
+        id -> {
+          CompletableFuture<WaitQueue.Members> turn = queue(store, name).awaitTurn(id, value);
+          var unused = gone.thenRun(() -> turn.cancel(false));
+          return turn;
+        });
+  }
+}

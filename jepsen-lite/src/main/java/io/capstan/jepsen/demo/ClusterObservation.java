@@ -1,0 +1,176 @@
+package io.capstan.jepsen.demo;
+
+import com.fasterxml.jackson.core.JsonGenerator;
+import io.capstan.jepsen.demo.Result.Verdict;
+import io.capstan.jepsen.nemesis.Link;
+import java.io.IOException;
+import java.time.Duration;
+import java.util.Collection;
+import java.util.Map;
+import java.util.Optional;
+import java.util.TreeMap;
+import java.util.stream.Collectors;
+
+/**
+ * An observation about the cluster as a whole.
+ *
+ * @param what a short name for the kind of observation
+ * @param facts the fields for JSON output: numbers, booleans and strings
+ */
+record ClusterObservation(
+    int act, String what, String line, Optional<String> contradiction, Map<String, Object> facts)
+    implements Observation {
+  ClusterObservation {
+    facts = new TreeMap<>(facts);
+  }
+
+  private static ClusterObservation of(
+      int act, String what, String line, boolean expected, String instead, Map<String, ?> facts) {
+    Optional<String> contradiction = expected ? Optional.empty() : Optional.of(instead);
+    return new ClusterObservation(act, what, line, contradiction, new TreeMap<>(facts));
+  }
+
+  /**
+   * Creates an observation of whether the links were cut.
+   *
+   * @param open the links on which canaries still arrive
+   * @param took the time until the last canary arrived; meaningless if any link is open
+   */
+  static ClusterObservation bite(Collection<Link> links, Collection<Link> open, Duration took) {
+    return of(
+        2,
+        "bite",
+        open.isEmpty()
+            ? "%s are cut: no canary arrived later than %s after the cut"
+                .formatted(names(links), Observation.millis(took))
+            : "canaries still arrive on " + names(open),
+        open.isEmpty(),
+        "the links %s should have been cut, but canaries still arrive on %s"
+            .formatted(names(links), names(open)),
+        Map.of("links", names(links), "open", names(open), "last_canary_millis", took.toMillis()));
+  }
+
+  /** Creates an observation of whether the links have healed. */
+  static ClusterObservation healing(
+      Collection<Link> links, Collection<Link> silent, Duration took) {
+    return of(
+        3,
+        "healing",
+        silent.isEmpty()
+            ? "%s have healed: a canary arrived on each within %s"
+                .formatted(names(links), Observation.millis(took))
+            : "no canary arrives on " + names(silent),
+        silent.isEmpty(),
+        "the links %s should have healed within %s"
+            .formatted(names(silent), Observation.millis(took)),
+        Map.of("links", names(links), "silent", names(silent), "millis", took.toMillis()));
+  }
+
+  private static String names(Collection<Link> links) {
+    return links.stream().sorted().map(Link::toString).collect(Collectors.joining(", "));
+  }
+
+  /**
+   * Creates an observation of which node serves STRONG puts after the partition.
+   *
+   * @param before the previous leader
+   */
+  static ClusterObservation successor(String before, RequestObservation put) {
+    String by = put.receipt().map(receipt -> receipt.getServedBy()).orElse("nobody");
+    long term = put.receipt().map(receipt -> receipt.getTerm()).orElse(0L);
+    String after = Observation.millis(put.took());
+    return of(
+        2,
+        "successor",
+        put.isServed()
+            ? "%s serves a STRONG put after %s, as leader of term %d (previous leader: %s)"
+                .formatted(by, after, term, before)
+            : "no node has served a STRONG put after " + after,
+        put.isServed() && !by.equals(before),
+        "a node other than %s should have become leader, but %s served the STRONG put"
+            .formatted(before, by),
+        Map.of("before", before, "leader", by, "term", term, "millis", put.took().toMillis()));
+  }
+
+  /** Creates an observation of how reads of one row differ between the two sides. */
+  static ClusterObservation difference(RequestObservation here, RequestObservation there) {
+    String both =
+        "the row '%s' of the %s keyspace: %s beside %s (%s), %s beside %s (%s)"
+            .formatted(
+                here.question().key(),
+                here.question().mode(),
+                here.shown(),
+                here.scene().beside(),
+                here.question().label(),
+                there.shown(),
+                there.scene().beside(),
+                there.question().label());
+    boolean differ = !here.shown().equals(there.shown());
+    return of(
+        2,
+        "difference",
+        both,
+        differ,
+        "the two sides should have differed in " + both,
+        Map.of("row", here.question().key(), "here", here.shown(), "there", there.shown()));
+  }
+
+  /**
+   * Creates an observation of whether the STRONG put on the minority side took effect.
+   *
+   * @param told the put and the result that its client received
+   * @param read a STRONG read of its row after the partition healed
+   */
+  static ClusterObservation fate(RequestObservation told, Result read) {
+    String value = told.scene().stage().value();
+    Optional<String> found =
+        read instanceof Result.Served served ? served.value() : Optional.of("(not served)");
+    boolean happened = found.equals(Optional.of(value));
+    boolean known = happened || found.equals(Optional.of(Stage.TOGETHER.value()));
+    return of(
+        3,
+        "fate",
+        "the STRONG put of '%s' beside %s, which ended as %s, has %s: its row is %s"
+            .formatted(
+                value,
+                told.scene().beside(),
+                told.verdict().word(),
+                happened ? "happened" : "not happened",
+                found.map(row -> "'" + row + "'").orElse("absent")),
+        known && !(happened && told.verdict() == Verdict.REFUSED),
+        "after the put of '%s', which ended as %s, the row should not be %s"
+            .formatted(value, told.verdict().word(), found.orElse("missing")),
+        Map.of("told", told.verdict().word(), "happened", happened));
+  }
+
+  /** Creates an observation of whether the digests of all replicas became equal. */
+  static ClusterObservation equality(boolean equal, Duration took) {
+    return of(
+        3,
+        "equality",
+        "the replicas on all nodes are %s %s after the partition healed (digests compared)"
+            .formatted(equal ? "equal" : "not equal", Observation.millis(took)),
+        equal,
+        "the replicas should have converged within " + Observation.millis(took),
+        Map.of("equal", equal, "millis", took.toMillis()));
+  }
+
+  /** Creates an observation of the verdict of the report card run. */
+  static ClusterObservation card(String verdict, String reason, String report) {
+    return of(
+        4,
+        "report card",
+        "the run is %s; its report: %s".formatted(verdict, report),
+        verdict.equals("VALID"),
+        "the run should have been VALID, but is %s: %s".formatted(verdict, reason),
+        Map.of("verdict", verdict, "reason", reason, "report", report));
+  }
+
+  @Override
+  public void writeTo(JsonGenerator json) throws IOException {
+    json.writeStringField("saw", what);
+    for (Map.Entry<String, Object> fact : facts.entrySet()) {
+      json.writeObjectField(fact.getKey(), fact.getValue());
+    }
+  }
+}

@@ -1,0 +1,149 @@
+package io.capstan.jepsen.failover;
+
+import io.capstan.client.CapstanClient;
+import io.capstan.client.Keyspace;
+import io.capstan.client.RequestOptions;
+import io.capstan.jepsen.cluster.Await;
+import io.capstan.jepsen.cluster.Directories;
+import io.capstan.jepsen.cluster.LoopbackNetwork;
+import io.capstan.jepsen.cluster.ProcessCluster;
+import io.capstan.jepsen.cluster.ServerJvm;
+import io.capstan.jepsen.cluster.ServerProcess;
+import io.capstan.jepsen.failover.SteadyWrites.Write;
+import io.capstan.runtime.Ticker;
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.util.Collection;
+import java.util.List;
+import java.util.Map;
+import java.util.OptionalLong;
+
+/**
+ * A three-node cluster in a temporary directory, with a constant write load on a STRONG keyspace.
+ *
+ * <p>Thread safety: confined to one thread.
+ */
+final class ClusterUnderLoad implements AutoCloseable {
+  private static final int NODES = 3;
+  private static final byte[] ROW = {'k'};
+  private static final Duration ANSWER_MAX = Duration.ofSeconds(30);
+  private static final Duration SETTLING = Duration.ofSeconds(2);
+
+  private final Ticker ticker = Ticker.system();
+  private final Await await = new Await(ticker, Duration.ofMillis(20));
+  private final Path directory;
+  private final LoopbackNetwork network = new LoopbackNetwork();
+  private final ProcessCluster cluster;
+  private final CapstanClient client;
+  private final Keyspace rows;
+  private final SteadyWrites writes;
+
+  private ClusterUnderLoad(Path directory) {
+    this.directory = directory;
+    Map<String, String> settings = Map.of("replication", Integer.toString(NODES));
+    this.cluster =
+        new ProcessCluster(
+            directory, "failover", NODES, ServerJvm.ofThisProcess(), settings, network);
+    this.client = CapstanClient.builder().seeds(cluster.addresses()).deadline(ANSWER_MAX).build();
+    this.rows = client.keyspace("strong");
+    this.writes = new SteadyWrites(client.keyspaceAsync("strong"), ticker);
+  }
+
+  /** Starts the nodes, waits until they are ready, starts the load and waits for the warm-up. */
+  static ClusterUnderLoad start(Duration warmUp) throws IOException {
+    ClusterUnderLoad started = new ClusterUnderLoad(Files.createTempDirectory("kv-lab-failover-"));
+    try {
+      started.cluster.start();
+      var unused = started.leader();
+      started.writes.start();
+      started.pause(warmUp);
+      return started;
+    } catch (RuntimeException e) {
+      started.close();
+      throw e;
+    }
+  }
+
+  Collection<ServerProcess> nodes() {
+    return cluster.nodes();
+  }
+
+  /** Returns the shard's current leader. */
+  ServerProcess leader() {
+    return cluster.node(
+        rows.with(RequestOptions.DEFAULT.withReceipt(true))
+            .put(ROW, ROW)
+            .receipt()
+            .orElseThrow()
+            .served()
+            .getServedBy());
+  }
+
+  /**
+   * The effect of killing a node on the writes.
+   *
+   * @param firstNanos the time from the signal to the first acknowledgment of a write sent after
+   *     the process exited
+   * @param slowestNanos the maximum write latency
+   * @param failed the number of writes that returned an error
+   */
+  record Outage(long firstNanos, long slowestNanos, long failed) {}
+
+  /** Kills a node and restarts it after the other nodes have served writes for a while. */
+  Outage kill(ServerProcess node) {
+    long before = ticker.nanos();
+    node.kill();
+    long gone = ticker.nanos();
+    await.until(() -> "a write is acknowledged", ANSWER_MAX, () -> firstAnswer(gone).isPresent());
+    long first = firstAnswer(gone).orElseThrow();
+    pause(SETTLING);
+    List<Write> met = writes.since(before);
+    restart(node);
+    return new Outage(
+        first - before, met.stream().mapToLong(Write::nanos).max().orElseThrow(), failed(met));
+  }
+
+  private OptionalLong firstAnswer(long since) {
+    return writes.since(since).stream()
+        .filter(write -> !write.failed())
+        .mapToLong(Write::endedNanos)
+        .min();
+  }
+
+  static long failed(List<Write> writes) {
+    return writes.stream().filter(Write::failed).count();
+  }
+
+  /** Stops a node with SIGTERM, restarts it, and returns the writes made in the meantime. */
+  List<Write> stop(ServerProcess node) {
+    long before = ticker.nanos();
+    node.stop();
+    restart(node);
+    return writes.since(before);
+  }
+
+  private void restart(ServerProcess node) {
+    node.start();
+    cluster.awaitReady(node.id());
+    pause(SETTLING);
+  }
+
+  private void pause(Duration time) {
+    new Await(ticker, time).pauseOnce();
+  }
+
+  @Override
+  public void close() {
+    writes.close();
+    client.close();
+    cluster.close();
+    network.close();
+    try {
+      Directories.remove(directory);
+    } catch (IOException e) {
+      throw new java.io.UncheckedIOException(e);
+    }
+  }
+}

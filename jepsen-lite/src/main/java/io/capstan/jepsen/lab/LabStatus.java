@@ -1,0 +1,97 @@
+package io.capstan.jepsen.lab;
+
+import com.fasterxml.jackson.core.JsonGenerator;
+import java.io.IOException;
+import java.util.Collection;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.TreeMap;
+import java.util.stream.Collectors;
+import java.util.stream.Stream;
+
+/**
+ * The status of a lab's latest run.
+ *
+ * @param running whether the run is in progress
+ * @param done the latest result of each completed seed
+ * @param objections the reasons why those results fail the lab
+ */
+public record LabStatus(
+    String lab, RunState run, boolean running, List<ResultLine> done, List<String> objections) {
+  public LabStatus {
+    done = List.copyOf(done);
+    objections = List.copyOf(objections);
+  }
+
+  /** Returns the status, or empty if the lab has never run or its files were removed. */
+  public static Optional<LabStatus> of(Lab lab, LabFiles files) {
+    return RunState.read(files.state()).map(run -> of(lab, files, run));
+  }
+
+  private static LabStatus of(Lab lab, LabFiles files, RunState run) {
+    // Check this first, so that all results are seen if the run ends concurrently.
+    boolean running = ResultsFile.isOpen(files.results());
+    List<ResultLine> lines = ResultsFile.read(files.results());
+    List<ResultLine> done = List.copyOf(run.done(lab.name(), lines).values());
+    return new LabStatus(lab.name(), run, running, done, lab.objections(done));
+  }
+
+  /** Returns true if the lab has not failed and the run is in progress or complete. */
+  public boolean isHealthy() {
+    return objections.isEmpty() && (running || done.size() == run.seeds().count());
+  }
+
+  public String state() {
+    if (running) {
+      return "process " + run.pid();
+    }
+    return done.size() == run.seeds().count() ? "finished" : "ended early";
+  }
+
+  public String progress() {
+    return done.size() + " of " + run.seeds().count();
+  }
+
+  public String verdicts() {
+    return verdicts(done, objections);
+  }
+
+  /** Returns the count of each verdict, followed by the reasons for failure. */
+  static String verdicts(Collection<ResultLine> lines, List<String> objections) {
+    String counts =
+        counts(lines).entrySet().stream()
+            .map(count -> count.getValue() + " " + count.getKey())
+            .collect(Collectors.joining(", "));
+    return Stream.concat(Stream.of(counts), objections.stream()).collect(Collectors.joining("; "));
+  }
+
+  private static Map<String, Long> counts(Collection<ResultLine> lines) {
+    return lines.stream()
+        .collect(
+            Collectors.groupingBy(
+                line -> line.outcome().verdict(), TreeMap::new, Collectors.counting()));
+  }
+
+  public void write(JsonGenerator json) throws IOException {
+    json.writeStringField("lab", lab);
+    json.writeBooleanField("running", running);
+    if (running) {
+      json.writeNumberField("pid", run.pid());
+    }
+    json.writeStringField("commit", run.commit());
+    json.writeStringField("seeds", run.seeds().toString());
+    json.writeNumberField("done", done.size());
+    json.writeNumberField("of", run.seeds().count());
+    json.writeArrayFieldStart("objections");
+    for (String objection : objections) {
+      json.writeString(objection);
+    }
+    json.writeEndArray();
+    json.writeObjectFieldStart("verdicts");
+    for (Map.Entry<String, Long> count : counts(done).entrySet()) {
+      json.writeNumberField(count.getKey(), count.getValue());
+    }
+    json.writeEndObject();
+  }
+}

@@ -1,0 +1,75 @@
+package io.capstan.jepsen.lab.command;
+
+import io.capstan.client.shell.CommandFailed;
+import io.capstan.client.shell.Spelling;
+import io.capstan.jepsen.lab.Lab;
+import io.capstan.jepsen.lab.scenario.BackupLab;
+import io.capstan.jepsen.lab.scenario.BrokenLab;
+import io.capstan.jepsen.lab.scenario.CheckerLab;
+import io.capstan.jepsen.lab.scenario.ChurnLab;
+import io.capstan.jepsen.lab.scenario.ConflictsLab;
+import io.capstan.jepsen.lab.scenario.CoordinationLab;
+import io.capstan.jepsen.lab.scenario.CrashLab;
+import io.capstan.jepsen.lab.scenario.DeletesLab;
+import io.capstan.jepsen.lab.scenario.ExpansionLab;
+import io.capstan.jepsen.lab.scenario.GrowthLab;
+import io.capstan.jepsen.lab.scenario.HonestLab;
+import io.capstan.jepsen.lab.scenario.JournalLab;
+import io.capstan.jepsen.lab.scenario.LargeMoveLab;
+import io.capstan.jepsen.lab.scenario.MovesLab;
+import io.capstan.jepsen.lab.scenario.PartitionLab;
+import io.capstan.jepsen.lab.scenario.RebuildLab;
+import io.capstan.jepsen.lab.scenario.SoakLab;
+import io.capstan.jepsen.lab.scenario.TombstonesLab;
+import io.capstan.jepsen.lab.scenario.WatchersLab;
+import java.util.List;
+
+/** The available labs, in display order. */
+record Labs(List<Lab> each) {
+  Labs {
+    each = List.copyOf(each);
+  }
+
+  static Labs all() {
+    return new Labs(
+        List.of(
+            new CheckerLab(),
+            new HonestLab(),
+            new BrokenLab(),
+            new ChurnLab(),
+            new CoordinationLab(),
+            new WatchersLab(),
+            new BackupLab(),
+            new CrashLab(),
+            new MovesLab(),
+            new LargeMoveLab(),
+            new ExpansionLab(),
+            new GrowthLab(),
+            new RebuildLab(),
+            new DeletesLab(),
+            new TombstonesLab(),
+            new PartitionLab(),
+            new JournalLab(),
+            new ConflictsLab(),
+            new SoakLab()));
+  }
+
+  /**
+   * Returns the lab with the given name.
+   *
+   * @throws CommandFailed if there is no such lab
+   */
+  Lab named(String name) {
+    return each.stream()
+        .filter(lab -> lab.name().equals(name))
+        .findFirst()
+        .orElseThrow(
+            () -> CommandFailed.usage("unknown lab '" + name + "'", meant(name) + "see: kv lab"));
+  }
+
+  private String meant(String name) {
+    return Spelling.nearest(name, each.stream().map(Lab::name).toList())
+        .map(near -> "did you mean '" + near + "'? ")
+        .orElse("");
+  }
+}

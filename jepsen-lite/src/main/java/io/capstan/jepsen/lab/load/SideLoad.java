@@ -1,0 +1,105 @@
+package io.capstan.jepsen.lab.load;
+
+import io.capstan.client.bench.Workload;
+import io.capstan.jepsen.lab.LabCluster;
+import io.capstan.jepsen.lab.LabContext;
+import io.capstan.jepsen.nemesis.ProxyNetwork;
+import io.capstan.runtime.Ticker;
+import java.time.Duration;
+import java.util.List;
+import java.util.Locale;
+import java.util.Map;
+
+/**
+ * A fixed-rate load of reads and writes at quorum ONE on an EVENTUAL keyspace, from one client per
+ * node on one side of a partition.
+ *
+ * <p>Thread safety: not thread-safe.
+ */
+public final class SideLoad implements AutoCloseable {
+  private static final int VALUE_BYTES = 200;
+  private static final Duration ANSWERED_WITHIN = Duration.ofSeconds(10);
+
+  private final String name;
+  private final SideClients clients;
+  private final SteadyLoad reads;
+  private final SteadyLoad writes;
+  private SteadyLoad.Stretch ofReads;
+  private SteadyLoad.Stretch ofWrites;
+
+  /**
+   * Starts the load.
+   *
+   * @param nodes the nodes on this side
+   * @param rows the number of rows
+   * @param perSecond the rate of reads, and also of writes
+   */
+  public SideLoad(
+      String name,
+      List<String> nodes,
+      LabCluster cluster,
+      ProxyNetwork network,
+      int rows,
+      double perSecond) {
+    this.name = name;
+    clients = new SideClients(nodes, cluster, network);
+    reads = new SteadyLoad(workloads(rows, 0), perSecond, Ticker.system());
+    writes = new SteadyLoad(workloads(rows, 100), perSecond, Ticker.system());
+    ofReads = reads.begin();
+    ofWrites = writes.begin();
+  }
+
+  private List<Workload> workloads(int rows, int putPercent) {
+    return clients.each().stream()
+        .map(client -> new Workload(SideClients.atOne(client), rows, putPercent, VALUE_BYTES))
+        .toList();
+  }
+
+  /** Starts a new measurement window. */
+  public void begin() {
+    ofReads = reads.begin();
+    ofWrites = writes.begin();
+  }
+
+  /** Returns the number of requests in the current measurement window. */
+  public long requests() {
+    return ofReads.due() + ofWrites.due();
+  }
+
+  /** Returns the lower of the success ratios of reads and writes. */
+  public double leastServed() {
+    return Math.min(served(ofReads), served(ofWrites));
+  }
+
+  private static double served(SteadyLoad.Stretch stretch) {
+    return stretch.due() == 0 ? 0 : (double) stretch.served() / stretch.due();
+  }
+
+  /** Adds the success ratios to the results and reports them as progress. */
+  public void note(Map<String, String> results, LabContext context) {
+    note("reads", ofReads, results, context);
+    note("writes", ofWrites, results, context);
+  }
+
+  private void note(
+      String what, SteadyLoad.Stretch stretch, Map<String, String> results, LabContext context) {
+    String percent = String.format(Locale.ROOT, "%.2f", 100 * served(stretch));
+    results.put("side_of_%s_%s_percent".formatted(name, what), percent);
+    String why = stretch.firstFailure();
+    context
+        .progress()
+        .accept(
+            "side of %s: %s %% of %,d %s were served%s"
+                .formatted(name, percent, stretch.due(), what, why.isEmpty() ? "" : "; " + why));
+  }
+
+  /** Stops sending and waits for the outstanding responses. */
+  @Override
+  public void close() throws InterruptedException {
+    reads.close();
+    writes.close();
+    ofReads.awaitAnswers(ANSWERED_WITHIN);
+    ofWrites.awaitAnswers(ANSWERED_WITHIN);
+    clients.close();
+  }
+}

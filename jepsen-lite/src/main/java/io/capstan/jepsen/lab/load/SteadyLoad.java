@@ -1,0 +1,147 @@
+package io.capstan.jepsen.lab.load;
+
+import io.capstan.client.bench.LatencyRecorder;
+import io.capstan.client.bench.Workload;
+import io.capstan.runtime.Poll;
+import io.capstan.runtime.Threads;
+import io.capstan.runtime.Ticker;
+import java.time.Duration;
+import java.util.List;
+import java.util.concurrent.CompletionStage;
+import java.util.concurrent.atomic.AtomicLong;
+import java.util.function.LongFunction;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * An open-loop load generator that sends requests at a fixed rate regardless of response times.
+ * Latency is measured from each request's scheduled time, which avoids coordinated omission.
+ *
+ * <p>Thread safety: not thread-safe.
+ */
+public final class SteadyLoad implements AutoCloseable {
+  private static final Duration STEP = Duration.ofMillis(1);
+  private static final double NANOS = 1e9;
+
+  private final LongFunction<CompletionStage<?>> requests;
+  private final double perSecond;
+  private final Ticker ticker;
+  private final Thread sender;
+  private final AtomicLong failures = new AtomicLong();
+  private volatile LatencyRecorder latencies = new LatencyRecorder();
+  private volatile Stretch stretch = new Stretch();
+  private volatile boolean stopped;
+
+  /** The counters for the requests sent during one measurement window. */
+  public static final class Stretch {
+    private final AtomicLong due = new AtomicLong();
+    private final AtomicLong served = new AtomicLong();
+    private final AtomicLong failed = new AtomicLong();
+    private volatile String firstFailure = ""; // any one of concurrent failures
+
+    private void ended(@Nullable Throwable failure) {
+      if (failure == null) {
+        served.incrementAndGet();
+      } else {
+        firstFailure = firstFailure.isEmpty() ? "" + failure.getMessage() : firstFailure;
+        failed.incrementAndGet();
+      }
+    }
+
+    /** Returns the number of requests sent. */
+    public long due() {
+      return due.get();
+    }
+
+    /** Returns the number of requests that have succeeded so far. */
+    public long served() {
+      return served.get();
+    }
+
+    /** Returns the message of the first failure, or an empty string if none failed. */
+    public String firstFailure() {
+      return firstFailure;
+    }
+
+    /**
+     * Waits until all requests have completed. Those still in flight at the limit count as not
+     * served.
+     */
+    public void awaitAnswers(Duration limit) {
+      boolean unused = Poll.system().until(limit, () -> served.get() + failed.get() == due.get());
+    }
+  }
+
+  /**
+   * Starts the load.
+   *
+   * @param workloads the workloads, used round-robin
+   */
+  public SteadyLoad(List<Workload> workloads, double perSecond, Ticker ticker) {
+    this(number -> workloads.get((int) (number % workloads.size())).next(), perSecond, ticker);
+  }
+
+  /**
+   * Starts a load of arbitrary requests.
+   *
+   * @param requests starts the request with the given zero-based sequence number
+   */
+  public SteadyLoad(LongFunction<CompletionStage<?>> requests, double perSecond, Ticker ticker) {
+    this.requests = requests;
+    this.perSecond = perSecond;
+    this.ticker = ticker;
+    this.sender = Threads.start("lab-steady-load", this::send);
+  }
+
+  private void send() {
+    Poll poll = new Poll(ticker, STEP);
+    long start = ticker.nanos();
+    long sent = 0;
+    while (!stopped && poll.pause()) {
+      long lastDue = (long) ((ticker.nanos() - start) / NANOS * perSecond);
+      for (; sent <= lastDue; sent++) {
+        request(start + (long) (sent / perSecond * NANOS), sent);
+      }
+    }
+  }
+
+  private void request(long dueNanos, long number) {
+    Stretch now = stretch;
+    now.due.incrementAndGet();
+    var unused =
+        requests
+            .apply(number)
+            .whenComplete(
+                (answer, failure) -> {
+                  latencies.record(ticker.nanos() - dueNanos);
+                  now.ended(failure);
+                  if (failure != null) {
+                    failures.incrementAndGet();
+                  }
+                });
+  }
+
+  /** Starts a new measurement window and returns its counters. */
+  public Stretch begin() {
+    Stretch begun = new Stretch();
+    stretch = begun;
+    return begun;
+  }
+
+  /** Returns the latencies recorded since the previous call. */
+  public LatencyRecorder take() {
+    LatencyRecorder taken = latencies;
+    latencies = new LatencyRecorder();
+    return taken;
+  }
+
+  /** Returns the number of requests that were refused or whose outcome is unknown. */
+  public long failures() {
+    return failures.get();
+  }
+
+  @Override
+  public void close() throws InterruptedException {
+    stopped = true;
+    sender.join();
+  }
+}

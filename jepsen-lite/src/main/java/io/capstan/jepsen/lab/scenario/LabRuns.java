@@ -1,0 +1,90 @@
+package io.capstan.jepsen.lab.scenario;
+
+import io.capstan.jepsen.checker.run.FailureCodes;
+import io.capstan.jepsen.checker.run.Sufficiency;
+import io.capstan.jepsen.lab.LabContext;
+import io.capstan.jepsen.report.Report;
+import io.capstan.jepsen.run.Harness;
+import io.capstan.jepsen.run.Plan;
+import io.capstan.jepsen.run.RunDirectory;
+import io.capstan.jepsen.run.RunResult;
+import io.capstan.jepsen.run.Schedule;
+import io.capstan.jepsen.run.Stores;
+import io.capstan.runtime.Clocks;
+import io.capstan.runtime.Randoms;
+import java.io.IOException;
+import java.time.Duration;
+import java.time.Instant;
+import java.util.List;
+import java.util.Optional;
+
+/** Helpers for labs whose seeds are complete {@code kv jepsen run} tests. */
+final class LabRuns {
+  private static final Duration TIMEOUT = Duration.ofSeconds(2);
+
+  private LabRuns() {}
+
+  /**
+   * Returns a plan that tests Capstan over the proxy network.
+   *
+   * @param lanes the lane names, or empty for all lanes that the workload supports
+   */
+  static Plan plan(
+      String workload,
+      List<String> lanes,
+      List<String> faults,
+      int nodes,
+      int processes,
+      int ratePerLane,
+      Duration length,
+      long seed) {
+    return new Plan(
+        "capstan",
+        "proxy",
+        workload,
+        lanes,
+        nodes,
+        processes,
+        ratePerLane,
+        length,
+        seed,
+        Schedule.of(faults, length, Randoms.seeded(seed)));
+  }
+
+  /**
+   * Executes a plan and writes its report to the seed's directory.
+   *
+   * @param serverFaults the bugs to enable in the servers; the checkers are not told about them
+   */
+  static RunResult run(Plan plan, List<String> serverFaults, Sufficiency enough, LabContext context)
+      throws IOException {
+    Instant now = Clocks.system().instant();
+    RunDirectory directory = RunDirectory.create(context.directory(), plan, now);
+    Harness harness =
+        new Harness(
+            Stores.of(plan, serverFaults, Optional.empty(), TIMEOUT),
+            Optional.empty(),
+            enough,
+            Runtime.getRuntime().maxMemory(),
+            Harness.release(),
+            context.progress());
+    RunResult result = harness.run(plan, directory, now);
+    Report.write(result, "kv jepsen replay " + directory.plan(), directory.root());
+    return result;
+  }
+
+  /** Returns a summary of the error codes of failed requests across all lanes. */
+  static String failures(RunResult result) {
+    return FailureCodes.of(
+            result.lanes().stream().flatMap(lane -> lane.operations().stream()).toList())
+        .toString();
+  }
+
+  /** Returns the number of acknowledged requests. */
+  static long acknowledged(RunResult result) {
+    return result.lanes().stream()
+        .flatMap(lane -> lane.operations().stream())
+        .filter(operation -> operation.acknowledged())
+        .count();
+  }
+}

@@ -1,0 +1,198 @@
+package io.capstan.jepsen.lab.scenario;
+
+import io.capstan.client.CapstanClient;
+import io.capstan.client.Keyspace;
+import io.capstan.client.Level;
+import io.capstan.client.Quorum;
+import io.capstan.client.RequestOptions;
+import io.capstan.client.bench.Distribution;
+import io.capstan.client.bench.Workload;
+import io.capstan.jepsen.cluster.LocalProcess;
+import io.capstan.jepsen.cluster.ServerProcess;
+import io.capstan.jepsen.lab.Lab;
+import io.capstan.jepsen.lab.LabCluster;
+import io.capstan.jepsen.lab.LabContext;
+import io.capstan.jepsen.lab.Outcome;
+import io.capstan.jepsen.lab.Seeds;
+import io.capstan.jepsen.lab.load.Ledger;
+import io.capstan.jepsen.lab.load.SteadyLoad;
+import io.capstan.runtime.Poll;
+import io.capstan.runtime.Ticker;
+import java.io.IOException;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Map;
+import java.util.TreeMap;
+import java.util.concurrent.CompletionStage;
+import java.util.function.Supplier;
+
+/**
+ * A soak test that runs puts and gets in both modes for hours while killing n2 and n3 alternately,
+ * one per minute. No acknowledged write may be lost, and all replicas must converge. The resource
+ * usage of n1, which is never restarted, must not grow; see {@link LeakDetector}.
+ */
+public final class SoakLab implements Lab {
+  /** The environment variable that sets the duration. */
+  private static final String MINUTES = "KV_SOAK_MINUTES";
+
+  private static final int MINUTES_USUAL = 240;
+
+  /** In shorter runs caches are still filling, so growth is reported but does not fail the lab. */
+  private static final int MINUTES_JUDGED_MIN = 60;
+
+  /**
+   * Leaves enough of two CPUs to restart a node within a minute. At 1,000, a starting node gets too
+   * little CPU time to catch up.
+   */
+  private static final int REQUESTS_PER_SECOND = 400;
+
+  /**
+   * Storage limits small enough that caches fill within minutes and that flushes, compactions and
+   * log purges happen constantly. With the defaults, a cache that fills for hours would look like a
+   * leak.
+   */
+  private static final Map<String, String> SMALL_STORES =
+      Map.of(
+          "storage-memtable", "4MiB",
+          "storage-block-cache", "8MiB",
+          "raft-log-flush-bytes", "4MiB",
+          "raft-log-bytes-max", "16MiB");
+
+  private static final Duration DOWN = Duration.ofSeconds(5);
+
+  private final Ticker ticker = Ticker.system();
+
+  @Override
+  public String name() {
+    return "soak";
+  }
+
+  @Override
+  public String description() {
+    return "four hours of load with a kill every minute lose no write and leak nothing";
+  }
+
+  @Override
+  public Duration typicalDuration() {
+    return Duration.ofMinutes(MINUTES_USUAL);
+  }
+
+  @Override
+  public Seeds defaultSeeds() {
+    return Seeds.parse("1..1");
+  }
+
+  @Override
+  public Outcome run(long seed, boolean brief, LabContext context)
+      throws IOException, InterruptedException {
+    int minutes =
+        brief ? 1 : Integer.parseInt(System.getenv().getOrDefault(MINUTES, "" + MINUTES_USUAL));
+    if (minutes < 1) {
+      throw new IllegalArgumentException(MINUTES + " must be at least 1");
+    }
+    try (LabCluster cluster = new LabCluster(context.directory(), name(), SMALL_STORES)) {
+      Duration each = Duration.ofSeconds(brief ? 15 : 60);
+      return run(cluster, brief ? each : Duration.ofMinutes(minutes), each, context);
+    }
+  }
+
+  /**
+   * Runs rounds until {@code length} has elapsed. A slow restart makes a round longer than {@code
+   * each}, so fewer rounds run.
+   */
+  private Outcome run(LabCluster cluster, Duration length, Duration each, LabContext context)
+      throws IOException, InterruptedException {
+    List<Ledger> ledgers = new ArrayList<>();
+    List<Supplier<CompletionStage<?>>> requests = new ArrayList<>();
+    for (Keyspace rows : keyspaces(cluster.client())) {
+      Ledger ledger = new Ledger(rows);
+      Workload mixed = new Workload(rows.async(), 100_000, Distribution.ZIPFIAN, 30, 10, 1_000);
+      ledgers.add(ledger);
+      requests.addAll(List.of(ledger::write, mixed::next, mixed::next, mixed::next));
+    }
+    LeakDetector growth = new LeakDetector();
+    long acknowledged = 0;
+    long lost = 0;
+    long failed = 0;
+    long begun = ticker.nanos();
+    int rounds = 0;
+    while (ticker.nanos() - begun < length.toNanos()) {
+      failed += round(cluster, "n" + (2 + rounds % 2), requests, each);
+      rounds++;
+      for (Ledger ledger : ledgers) {
+        acknowledged += ledger.acknowledged();
+        lost += ledger.endRound();
+      }
+      Map<String, Long> now = new TreeMap<>(held(cluster));
+      growth.add(now);
+      context
+          .progress()
+          .accept(
+              "kill %d: %,d writes checked, %,d lost, %,d requests failed; n1 has %s"
+                  .formatted(rounds, acknowledged, lost, failed, now));
+    }
+    cluster.awaitEqual();
+    boolean grows = length.toMinutes() >= MINUTES_JUDGED_MIN && growth.isTooMuch();
+    Map<String, String> results = new TreeMap<>(growth.summary());
+    results.put("kills", Integer.toString(rounds));
+    results.put("lost_writes", Long.toString(lost));
+    results.put("failures", Long.toString(failed));
+    String verdict = lost > 0 ? "lost" : grows ? "grows" : "complete";
+    return new Outcome(acknowledged, verdict, lost == 0 && !grows && acknowledged > 0, results);
+  }
+
+  private static List<Keyspace> keyspaces(CapstanClient client) {
+    return List.of(
+        client.keyspace("strong").with(RequestOptions.DEFAULT.withLevel(Level.STRONG)),
+        client
+            .keyspace("eventual")
+            .with(RequestOptions.DEFAULT.withLevel(Level.EVENTUAL).withQuorum(Quorum.MAJORITY)));
+  }
+
+  /** Kills and restarts one node under load, and returns the number of failed requests. */
+  private long round(
+      LabCluster cluster, String victim, List<Supplier<CompletionStage<?>>> requests, Duration each)
+      throws InterruptedException {
+    long begun = ticker.nanos();
+    SteadyLoad.Stretch stretch;
+    SteadyLoad load =
+        new SteadyLoad(
+            number -> requests.get((int) (number % requests.size())).get(),
+            REQUESTS_PER_SECOND,
+            ticker);
+    try (load) {
+      stretch = load.begin();
+      boolean unused = new Poll(ticker, DOWN).pause();
+      cluster.nodes().node(victim).kill();
+      unused = new Poll(ticker, DOWN).pause();
+      var unusedToo = cluster.start(victim);
+      unused = new Poll(ticker, each.minusNanos(ticker.nanos() - begun)).pause();
+    }
+    stretch.awaitAnswers(Duration.ofMinutes(1));
+    return load.failures();
+  }
+
+  /** Returns the resource usage of n1 after a full garbage collection. */
+  private static Map<String, Long> held(LabCluster cluster)
+      throws IOException, InterruptedException {
+    ServerProcess node = cluster.nodes().node("n1");
+    ProcessHandle process = ((LocalProcess) node).handle();
+    Path jcmd = Path.of(System.getProperty("java.home"), "bin", "jcmd");
+    Process collection =
+        new ProcessBuilder(jcmd.toString(), Long.toString(process.pid()), "GC.run")
+            .redirectErrorStream(true)
+            .redirectOutput(ProcessBuilder.Redirect.DISCARD)
+            .start();
+    if (collection.waitFor() != 0) {
+      throw new IOException(jcmd + " failed to trigger a garbage collection on n1");
+    }
+    Footprint footprint = Footprint.of(process);
+    return Map.of(
+        "heap_mib", cluster.metric(node, "capstan_jvm_heap_used_bytes") >> 20,
+        "resident_mib", footprint.residentMebibytes(),
+        "threads", footprint.threads(),
+        "files", footprint.files());
+  }
+}

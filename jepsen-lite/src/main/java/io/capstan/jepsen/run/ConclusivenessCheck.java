@@ -1,0 +1,86 @@
+package io.capstan.jepsen.run;
+
+import io.capstan.jepsen.checker.Verdict;
+import io.capstan.jepsen.checker.run.Sufficiency;
+import io.capstan.jepsen.history.Event;
+import io.capstan.jepsen.history.Operation;
+import io.capstan.jepsen.nemesis.Faults;
+import io.capstan.jepsen.nemesis.Injection;
+import io.capstan.jepsen.nemesis.Nemesis;
+import io.capstan.jepsen.workload.Lane;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Map;
+import java.util.TreeMap;
+
+/**
+ * The check that a lane's history is conclusive: enough requests succeeded, each fault took effect
+ * and healed, each leader fault caused a leader change, the replicas converged, and every final
+ * read succeeded. Immutable.
+ */
+record ConclusivenessCheck(Plan plan, Sufficiency enough) {
+  /**
+   * Checks one lane.
+   *
+   * @param operations all operations of the lane
+   * @return VALID, or UNKNOWN with a list of the unmet conditions
+   */
+  Verdict judge(Lane lane, List<Operation> operations, Run.Recorded recorded) {
+    List<String> missing = new ArrayList<>();
+    List<Sufficiency.Bite> bites = new ArrayList<>();
+    for (Nemesis.Outcome outcome : recorded.outcomes()) {
+      look(outcome.injection(), missing, bites);
+    }
+    if (!recorded.settled()) {
+      missing.add("the replicas were not observed to converge");
+    }
+    long unanswered = unansweredLastReads(lane, operations, recorded.quietNanos());
+    if (unanswered > 0) {
+      missing.add(unanswered + " final reads failed or were served by a different node");
+    }
+    List<String> scheduled = plan.steps().stream().map(Plan.Step::fault).distinct().toList();
+    Verdict served = enough.judge(operations, scheduled, bites);
+    if (!served.isValid()) {
+      missing.add(0, served.reason());
+    }
+    return missing.isEmpty()
+        ? served
+        : new Verdict(Verdict.Kind.UNKNOWN, String.join("; ", missing));
+  }
+
+  private static void look(
+      Injection injection, List<String> missing, List<Sufficiency.Bite> bites) {
+    String fault = injection.fault() + " (" + injection.what() + ")";
+    if (injection.bitNanos().isPresent()) {
+      long from = injection.bitNanos().getAsLong();
+      long until = Math.max(from, injection.healedNanos().orElse(injection.endedNanos()));
+      bites.add(new Sufficiency.Bite(injection.fault(), from, until));
+    } else {
+      missing.add(fault + " was not observed to be in effect until its end");
+    }
+    if (injection.healedNanos().isEmpty()) {
+      missing.add(fault + " was not observed to heal");
+    }
+    if (Faults.hitsLeader(injection.fault())
+        && (injection.leaderBefore().isEmpty()
+            || injection.leaderAfter().isEmpty()
+            || injection.leaderAfter().equals(injection.leaderBefore()))) {
+      missing.add(fault + ": no leader change was observed");
+    }
+  }
+
+  /** Returns the number of (node, key) pairs for which no final read attempt succeeded. */
+  private static long unansweredLastReads(Lane lane, List<Operation> operations, long quietNanos) {
+    Map<String, Boolean> answered = new TreeMap<>();
+    for (Operation operation : operations) {
+      if (operation.invoke().nanos() >= quietNanos) {
+        Event asked = operation.invoke();
+        boolean told =
+            operation.acknowledged()
+                && lane.reflectsNode(asked.node(), asked.value(), operation.end().node());
+        answered.merge(asked.node() + " " + asked.key(), told, Boolean::logicalOr);
+      }
+    }
+    return answered.values().stream().filter(read -> !read).count();
+  }
+}

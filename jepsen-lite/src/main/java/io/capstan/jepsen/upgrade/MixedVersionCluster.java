@@ -1,0 +1,187 @@
+package io.capstan.jepsen.upgrade;
+
+import static java.nio.charset.StandardCharsets.UTF_8;
+
+import io.capstan.client.CapstanClient;
+import io.capstan.client.Keyspace;
+import io.capstan.client.Level;
+import io.capstan.client.NodeDigest;
+import io.capstan.client.Quorum;
+import io.capstan.client.RequestOptions;
+import io.capstan.client.Row;
+import io.capstan.client.ScanRange;
+import io.capstan.error.CapstanException;
+import io.capstan.jepsen.cluster.Await;
+import io.capstan.jepsen.cluster.LoopbackNetwork;
+import io.capstan.jepsen.cluster.NodePlan;
+import io.capstan.jepsen.cluster.ProcessCluster;
+import io.capstan.jepsen.cluster.ServerJvm;
+import io.capstan.jepsen.cluster.ServerProcess;
+import io.capstan.runtime.Ticker;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.HashSet;
+import java.util.Iterator;
+import java.util.List;
+import java.util.Map;
+import java.util.Set;
+import java.util.concurrent.CompletionException;
+
+/**
+ * A three-node cluster in which each node runs one of two releases, under constant load from
+ * clients of the current release.
+ *
+ * <p>Thread safety: not thread-safe.
+ */
+final class MixedVersionCluster implements AutoCloseable {
+  private static final int NODES = 3;
+
+  /** Longer than a leader election takes on a busy machine. */
+  private static final Duration ANSWER_MAX = Duration.ofSeconds(30);
+
+  private static final Duration AGREEMENT_MAX = Duration.ofMinutes(1);
+
+  /** Small enough that the current release would purge its logs if it were allowed to. */
+  private static final String LOG_FLUSH_BYTES = "16KiB";
+
+  private final ServerJvm earlier;
+  private final ServerJvm present;
+  private final LoopbackNetwork network = new LoopbackNetwork();
+  private final ProcessCluster cluster;
+  private final CapstanClient client;
+  private final List<NodePlan> plans;
+  private final List<RowTraffic> traffic = new ArrayList<>();
+  private final boolean startedWithRelease1;
+
+  /** Starts the nodes with the earlier release and waits until they are ready. */
+  MixedVersionCluster(Path directory, ServerJvm earlier, ServerJvm present) {
+    this.earlier = earlier;
+    this.present = present;
+    this.cluster = new ProcessCluster(directory, "upgrade", NODES, earlier, Map.of(), network);
+    this.plans = cluster.nodes().stream().map(ServerProcess::plan).toList();
+    this.client = client(CapstanClient.builder());
+    cluster.start();
+    this.startedWithRelease1 = !reportsUpgradeState();
+  }
+
+  /** Returns true if n1 reports whether its upgrade is finished, as all but release 1 do. */
+  private boolean reportsUpgradeState() {
+    try {
+      return client.admin().nodeStatus("n1").toCompletableFuture().join().hasUpgradeFinished();
+    } catch (CompletionException failure) {
+      close();
+      throw CapstanException.from(failure);
+    }
+  }
+
+  boolean startedWithRelease1() {
+    return startedWithRelease1;
+  }
+
+  private CapstanClient client(CapstanClient.Builder settings) {
+    return settings.seeds(cluster.addresses()).deadline(ANSWER_MAX).build();
+  }
+
+  CapstanClient client() {
+    return client;
+  }
+
+  /** Returns the node configurations for the earlier release. */
+  List<NodePlan> plans() {
+    return plans;
+  }
+
+  void startTraffic() {
+    RequestOptions usual = RequestOptions.DEFAULT;
+    traffic.add(RowTraffic.start(client, "strong", usual.withLevel(Level.STRONG)));
+    traffic.add(RowTraffic.start(client, "eventual", usual));
+  }
+
+  /** Sleeps for the given time while the clients keep running. */
+  void use(Duration time) {
+    new Await(Ticker.system(), time).pauseOnce();
+  }
+
+  /**
+   * Stops a node with SIGTERM and restarts it on the same data with the current or earlier release.
+   */
+  void replace(NodePlan plan, boolean byPresent) {
+    cluster.node(plan.id()).stop();
+    ServerProcess next =
+        byPresent
+            ? cluster.add(plan.with("raft-log-flush-bytes", LOG_FLUSH_BYTES), present)
+            : cluster.add(plan, earlier);
+    next.start();
+    cluster.awaitReady();
+  }
+
+  /** Runs the earlier release's {@code kv} against the given node. The command must succeed. */
+  void earlierKv(String id, String... words) {
+    List<String> all = new ArrayList<>(List.of(words));
+    all.addAll(List.of("--server", cluster.node(id).address(), "--session", "none"));
+    all.addAll(List.of("--timeout", ANSWER_MAX.toSeconds() + "s"));
+    cluster.kv(id, all);
+  }
+
+  /** Stops the clients, checks every node for lost rows, and returns the problems found. */
+  List<String> judge() throws InterruptedException {
+    List<String> faults = new ArrayList<>();
+    for (RowTraffic each : traffic) {
+      each.stop();
+      faults.addAll(each.faults());
+    }
+    awaitAgreement();
+    for (NodePlan plan : plans) {
+      try (CapstanClient through = client(CapstanClient.builder().prefer(plan.id()))) {
+        traffic.forEach(each -> faults.addAll(missing(each, through, plan.id())));
+      }
+    }
+    return faults;
+  }
+
+  private static List<String> missing(RowTraffic written, CapstanClient through, String node) {
+    RequestOptions own = RequestOptions.DEFAULT.withLevel(Level.EVENTUAL);
+    boolean eventual = written.keyspace().equals("eventual");
+    Keyspace rows =
+        through.keyspace(written.keyspace()).with(eventual ? own.withQuorum(Quorum.ONE) : own);
+    Set<String> found = new HashSet<>();
+    for (Iterator<Row> all = rows.scan(ScanRange.all()); all.hasNext(); ) {
+      found.add(new String(all.next().key(), UTF_8));
+    }
+    return written.missing(found).stream()
+        .map(key -> "%s %s: lost on %s".formatted(written.keyspace(), key, node))
+        .toList();
+  }
+
+  /** Waits until all replicas are equal, since hinted handoff may still be in progress. */
+  private void awaitAgreement() {
+    var unused = Await.system().until(() -> "the replicas are equal", AGREEMENT_MAX, this::agree);
+  }
+
+  private boolean agree() {
+    try {
+      List<NodeDigest> digests = client.admin().digest().toCompletableFuture().join();
+      return digests.size() == NODES
+          && digests.stream().map(NodeDigest::shards).distinct().count() == 1
+          && digests.stream().map(NodeDigest::slices).distinct().count() == 1;
+    } catch (CompletionException notYet) {
+      if (CapstanException.from(notYet).failure().retryable()) {
+        return false;
+      }
+      throw notYet;
+    }
+  }
+
+  /** Returns the number of acknowledged writes. */
+  int rows() {
+    return traffic.stream().mapToInt(RowTraffic::size).sum();
+  }
+
+  @Override
+  public void close() {
+    client.close();
+    cluster.close();
+    network.close();
+  }
+}

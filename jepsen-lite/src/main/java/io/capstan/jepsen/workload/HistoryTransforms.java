@@ -1,0 +1,74 @@
+package io.capstan.jepsen.workload;
+
+import io.capstan.jepsen.history.Event;
+import io.capstan.jepsen.history.History;
+import java.util.ArrayList;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.function.BinaryOperator;
+import java.util.function.Predicate;
+
+/** Transformations that prepare a history for a checker. All events keep their positions. */
+final class HistoryTransforms {
+  private HistoryTransforms() {}
+
+  /** Replaces null read results with the given empty value. */
+  static History emptyAs(String empty, History history) {
+    return ofReads(
+        history,
+        (invoke, end) -> end.value() == null ? end.end(Event.Type.OK, end.nanos(), empty) : end);
+  }
+
+  /**
+   * Discards the results of reads that do not match the predicate, by marking them indeterminate.
+   */
+  static History ofOnly(Predicate<Event> reads, History history) {
+    return ofReads(
+        history,
+        (invoke, end) -> reads.test(invoke) ? end : end.end(Event.Type.INFO, end.nanos(), null));
+  }
+
+  /**
+   * Discards unparsable result values. A read becomes indeterminate; any other operation stays OK
+   * without a value.
+   */
+  static History ofReadable(Predicate<String> readable, History history) {
+    return ofAnswers(
+        history,
+        (invoke, end) -> {
+          if (end.value() == null || readable.test(end.value())) {
+            return end;
+          }
+          Event.Type type = isRead(invoke) ? Event.Type.INFO : Event.Type.OK;
+          return end.end(type, end.nanos(), null);
+        });
+  }
+
+  private static boolean isRead(Event invoke) {
+    return invoke.operation().equals("read");
+  }
+
+  private static History ofReads(History history, BinaryOperator<Event> change) {
+    return ofAnswers(history, (invoke, end) -> isRead(invoke) ? change.apply(invoke, end) : end);
+  }
+
+  /**
+   * Transforms every OK event.
+   *
+   * @param change maps an invocation and its OK event to the replacement event
+   */
+  private static History ofAnswers(History history, BinaryOperator<Event> change) {
+    Map<Integer, Event> latest = new HashMap<>();
+    List<Event> told = new ArrayList<>(history.events().size());
+    for (Event event : history.events()) {
+      Event invoke = latest.get(event.process());
+      if (event.type() == Event.Type.INVOKE) {
+        latest.put(event.process(), event);
+      }
+      boolean answer = event.type() == Event.Type.OK && invoke != null;
+      told.add(answer ? change.apply(invoke, event) : event);
+    }
+    return new History(told, history.positions(), history.clockSlackNanos());
+  }
+}

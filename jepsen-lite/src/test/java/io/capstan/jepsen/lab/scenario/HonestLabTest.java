@@ -1,0 +1,33 @@
+package io.capstan.jepsen.lab.scenario;
+
+import static org.junit.jupiter.api.Assertions.assertTrue;
+
+import io.capstan.jepsen.run.Plan;
+import java.util.List;
+import java.util.stream.LongStream;
+import org.junit.jupiter.api.Test;
+
+class HonestLabTest {
+  private static List<Plan> plansWith(String fault) {
+    return LongStream.rangeClosed(1, 20)
+        .mapToObj(seed -> new HonestLab().plan(seed, false))
+        .filter(plan -> plan.steps().stream().anyMatch(step -> step.fault().equals(fault)))
+        .toList();
+  }
+
+  @Test
+  void twentySeedsHaveEachOfTheRarerFaultsSeveralTimes() {
+    for (String fault : List.of("pause-long", "log-damage", "name-lost")) {
+      assertTrue(plansWith(fault).size() >= 6, fault);
+    }
+  }
+
+  @Test
+  void logsAreDamagedAlsoWhereAMajorityOfReplicasAnswers() {
+    long several =
+        plansWith("log-damage").stream()
+            .filter(plan -> plan.lanes().contains("eventual-majority"))
+            .count();
+    assertTrue(several >= 3, () -> several + " seeds");
+  }
+}

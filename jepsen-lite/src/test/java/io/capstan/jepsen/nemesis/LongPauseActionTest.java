@@ -1,0 +1,60 @@
+package io.capstan.jepsen.nemesis;
+
+import static org.junit.jupiter.api.Assertions.assertEquals;
+
+import io.capstan.jepsen.cluster.Await;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.OptionalLong;
+import org.junit.jupiter.api.Test;
+
+class LongPauseActionTest {
+  /** What happened to the node and its time. */
+  private final List<String> done = new ArrayList<>();
+
+  private boolean measured;
+  private long nanos;
+
+  private final NodeTime time =
+      new NodeTime() {
+        @Override
+        public void skip(Duration length) {
+          done.add("skip " + length);
+        }
+
+        @Override
+        public boolean wasMeasured() {
+          return measured;
+        }
+      };
+
+  private final Action action =
+      new LongPauseAction(
+          () -> nanos,
+          new ToldNode("n1", done),
+          time,
+          new Await(() -> nanos, Duration.ZERO),
+          node -> done.add("await " + node.id()));
+
+  @Test
+  void timeIsSkippedWhileTheNodeStandsStill() {
+    action.inject();
+    assertEquals(List.of("pause n1", "skip PT11M", "resume n1"), done);
+  }
+
+  @Test
+  void itBitesSinceTheNodeHasMeasuredItAndHasHealedWhenTheNodeServes() {
+    action.inject();
+    assertEquals(OptionalLong.empty(), action.bitesSince());
+    measured = true;
+    nanos = 5;
+    assertEquals(OptionalLong.of(5), action.bitesSince());
+    assertEquals(OptionalLong.empty(), action.healedSince());
+    nanos = 9;
+    action.end();
+    assertEquals("await n1", done.get(3));
+    assertEquals(OptionalLong.of(9), action.healedSince());
+    assertEquals(OptionalLong.of(5), action.bitesSince());
+  }
+}

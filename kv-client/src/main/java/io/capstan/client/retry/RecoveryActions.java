@@ -1,0 +1,102 @@
+package io.capstan.client.retry;
+
+import io.capstan.error.CapstanException;
+import io.capstan.error.Failure;
+
+/**
+ * The recovery actions of one call. After a rejection, it corrects the call's routing or session
+ * state and decides how the call continues.
+ *
+ * <p>Thread safety: not thread-safe; confined to its call.
+ */
+final class RecoveryActions {
+  private final WriteState write;
+  private final CallRoute itinerary;
+  private boolean refreshed;
+  private boolean sessionChanged;
+
+  RecoveryActions(WriteState write, CallRoute itinerary) {
+    this.write = write;
+    this.itinerary = itinerary;
+  }
+
+  /** The call's next step. */
+  enum Then {
+    /** Fail with the rejection. */
+    FAIL,
+    /** Try the next node immediately. */
+    GO_ON,
+    /** Back off, then start a new round. */
+    BACK_OFF,
+    /** Wait for a refreshed cluster view. */
+    AWAIT_VIEW
+  }
+
+  /**
+   * Applies the immediate part of a recovery action and returns the call's next step.
+   *
+   * @param next the action that {@link RetryRules} chose for the rejection
+   */
+  Then apply(RetryRules.Next next, CapstanException refusal) {
+    return switch (next) {
+      case FAIL -> Then.FAIL;
+      case HINTED -> follow(refusal.error().getTryNode());
+      case ELSEWHERE -> Then.GO_ON;
+      case LATER -> Then.BACK_OFF;
+      case REFRESH -> refresh(refusal);
+      case NEW_SESSION -> changeSession();
+    };
+  }
+
+  private Then follow(String hint) {
+    itinerary.refusedWith(hint);
+    return Then.GO_ON;
+  }
+
+  /**
+   * Requests a view refresh, at most once per call. After that, a rejection is final unless it is
+   * retryable or the node lags behind the view.
+   */
+  private Then refresh(CapstanException refusal) {
+    if (refreshed) {
+      lookAgain(); // an even newer view may have arrived since the refresh
+      return refusal.failure().retryable() || isKnownHere(refusal) ? Then.GO_ON : Then.FAIL;
+    }
+    refreshed = true;
+    itinerary.newRound();
+    lookAgain();
+    return Then.AWAIT_VIEW;
+  }
+
+  /**
+   * Discards the target and identity, because a newer view may have a different placement or mode.
+   * Both are kept if the write may have been applied.
+   */
+  private void lookAgain() {
+    if (!write.mayHaveHappened()) {
+      write.releaseIdentity();
+      itinerary.resetTarget();
+    }
+  }
+
+  /**
+   * Returns whether the node rejected a keyspace that the view has and the node does not know yet.
+   */
+  private boolean isKnownHere(CapstanException refusal) {
+    return refusal.failure() == Failure.KEYSPACE_UNKNOWN && itinerary.seesTheKeyspace();
+  }
+
+  /**
+   * Switches to a new shard session, retrying immediately the first time and with backoff
+   * afterward.
+   */
+  private Then changeSession() {
+    write.sessionExpired();
+    if (sessionChanged) {
+      return Then.BACK_OFF;
+    }
+    sessionChanged = true;
+    itinerary.newRound();
+    return Then.GO_ON;
+  }
+}

@@ -1,0 +1,114 @@
+package io.capstan.client.retry;
+
+import io.capstan.error.CapstanException;
+import io.capstan.error.Failure;
+import java.util.function.Function;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * The write state of one call: its identity, and whether any attempt may have been applied. It is
+ * unused for reads.
+ *
+ * <p>A write fails definitely only if no attempt can have been applied. Once an attempt was sent
+ * without a response, or failed indefinitely, {@link #mayHaveHappened} stays true, because a later
+ * rejection says nothing about that attempt (protocols.md R7).
+ *
+ * <p>Thread safety: not thread-safe; confined to its call.
+ */
+final class WriteState {
+  private final Request request;
+  private final @Nullable UnknownWrite held;
+  private @Nullable Identity identity;
+  private boolean mayHaveHappened;
+
+  /** Creates the state of a request that has not been sent. */
+  WriteState(Request request) {
+    this.request = request;
+    this.held = null;
+  }
+
+  /** Creates the state for retrying a write of unknown outcome. */
+  WriteState(UnknownWrite held) {
+    this.request = held.request();
+    this.held = held;
+    this.identity = held.identity();
+    this.mayHaveHappened = true;
+  }
+
+  /** Returns the identity sent with each attempt, or null for a read or before one is assigned. */
+  @Nullable Identity identity() {
+    return identity;
+  }
+
+  /** Returns whether {@link #identify} must be called before the next attempt. */
+  boolean needsIdentity() {
+    return request.isWrite() && identity == null;
+  }
+
+  void identify(Identity given) {
+    identity = given;
+  }
+
+  boolean mayHaveHappened() {
+    return mayHaveHappened;
+  }
+
+  /** Records that an attempt was sent and its outcome is unknown. */
+  void unanswered() {
+    mayHaveHappened |= request.isWrite();
+  }
+
+  /** Records an error response to an attempt. */
+  void refused(Failure failure) {
+    if (!failure.definite()) {
+      unanswered();
+    }
+  }
+
+  /**
+   * Discards the identity because the shard no longer knows its session. No attempt was applied.
+   */
+  void sessionExpired() {
+    if (identity instanceof Identity.Remembered remembered) {
+      remembered.id().sessionExpired();
+    }
+    releaseIdentity();
+  }
+
+  /** Releases the identity, because the write has finished or continues under a new one. */
+  void releaseIdentity() {
+    if (held != null) {
+      held.settle();
+    } else if (identity != null) {
+      identity.release();
+    }
+    identity = null;
+  }
+
+  /**
+   * Ends the write with a failure. The identity is retained if a retry could reveal the outcome,
+   * and released otherwise.
+   *
+   * @param cause the reason the call ends
+   * @param requestId formats an identity as text
+   * @return the exception to report to the caller
+   */
+  CapstanException failed(CapstanException cause, Function<Identity, String> requestId) {
+    Identity sentUnder = identity;
+    if (!mayHaveHappened || FinalFailures.isOutcomeOfTheId(cause.failure()) || sentUnder == null) {
+      releaseIdentity();
+      return cause;
+    }
+    CapstanException unknown = FinalFailures.unknown(cause);
+    if (!FinalFailures.isResolvableByRetry(cause.failure())) {
+      releaseIdentity();
+      return unknown;
+    }
+    UnknownWrite write = held;
+    if (write == null) {
+      write = new UnknownWrite(request, sentUnder, requestId.apply(sentUnder));
+    }
+    write.hold();
+    return new UnknownWriteException(unknown.error(), write);
+  }
+}

@@ -1,0 +1,84 @@
+package io.capstan.client.shell.interactive;
+
+import io.capstan.client.Level;
+import io.capstan.client.shell.CommandFailed;
+import io.capstan.client.shell.data.KeyForm;
+import java.util.List;
+import java.util.Optional;
+import java.util.stream.Stream;
+import picocli.CommandLine.ParseResult;
+
+/**
+ * An unsent request, as described by its command line.
+ *
+ * @param verb the command name
+ * @param key the key as typed; empty for a scan
+ * @param bytes the decoded key; empty for a scan
+ * @param quorum the quorum as typed, or empty for the keyspace's default
+ * @param node the preferred node, if any
+ */
+record RequestDescription(
+    String verb,
+    String keyspace,
+    String key,
+    Optional<byte[]> bytes,
+    Level level,
+    Optional<String> quorum,
+    Optional<String> node) {
+
+  private static final List<String> STRONG_ONLY =
+      List.of("cas", "incr", "getset", "getdel", "touch");
+  private static final List<String> WITH_A_KEY =
+      Stream.concat(Stream.of("put", "get", "del"), STRONG_ONLY.stream()).toList();
+  private static final String SCAN = "scan";
+
+  /**
+   * Extracts the request from a parsed command line.
+   *
+   * @param shellNode the shell's preferred node
+   * @throws CommandFailed if the command is neither a single-key request nor a scan
+   */
+  static RequestDescription of(ParseResult command, Optional<String> shellNode) {
+    String verb = command.commandSpec().name();
+    boolean keyed = WITH_A_KEY.contains(verb);
+    if (!keyed && !verb.equals(SCAN)) {
+      throw CommandFailed.usage(
+          "'" + verb + "' does not read or write rows, so there is nothing to explain",
+          "explain supports " + String.join(", ", WITH_A_KEY) + " and " + SCAN);
+    }
+    if (keyed && command.matchedPositionals().isEmpty()) {
+      throw CommandFailed.usage("explain does not support range deletion", "name one key");
+    }
+    String key = keyed ? command.matchedPositionalValue(0, "") : "";
+    return new RequestDescription(
+        verb,
+        value(command, "--keyspace", "strong"),
+        key,
+        keyed ? Optional.of(bytes(command, key)) : Optional.empty(),
+        value(command, "--level", Level.KEYSPACE_DEFAULT),
+        Optional.ofNullable(command.matchedOptionValue("--quorum", (Object) null))
+            .map(Object::toString),
+        Optional.ofNullable(command.matchedOptionValue("--node", (String) null))
+            .or(() -> shellNode));
+  }
+
+  /** Returns true if EVENTUAL keyspaces do not support the request. */
+  boolean isStrongOnly() {
+    return STRONG_ONLY.contains(verb);
+  }
+
+  boolean isWrite() {
+    return !verb.equals("get") && !verb.equals(SCAN);
+  }
+
+  /** Returns the option's value, else the shell's default, else {@code unless}. */
+  private static <T> T value(ParseResult command, String option, T unless) {
+    T value = command.commandSpec().findOption(option).getValue();
+    return value == null ? unless : value;
+  }
+
+  private static byte[] bytes(ParseResult command, String key) {
+    return KeyForm.bytes(
+        key, command.hasMatchedOption("--key-hex"), command.hasMatchedOption("--key-base64"));
+  }
+}

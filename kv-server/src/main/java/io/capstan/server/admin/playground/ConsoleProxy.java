@@ -1,0 +1,113 @@
+package io.capstan.server.admin.playground;
+
+import static java.nio.charset.StandardCharsets.UTF_8;
+
+import io.capstan.error.CapstanException;
+import io.capstan.error.Failure;
+import io.capstan.server.config.HostPort;
+import java.net.ConnectException;
+import java.net.URI;
+import java.net.http.HttpClient;
+import java.net.http.HttpRequest;
+import java.net.http.HttpRequest.BodyPublishers;
+import java.net.http.HttpResponse.BodyHandlers;
+import java.time.Duration;
+import java.util.Optional;
+import java.util.concurrent.CompletionException;
+import java.util.concurrent.CompletionStage;
+import java.util.concurrent.Executor;
+import javax.net.ssl.SSLContext;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * A proxy for the console's requests to other nodes and to the fault controller, which the
+ * browser's same-origin policy prevents it from calling directly.
+ *
+ * <p>Thread safety: safe for concurrent use.
+ */
+final class ConsoleProxy {
+  /** The HTTP timeout, which is longer than a node's deadline for a playground request. */
+  private static final Duration TIMEOUT = Duration.ofSeconds(5);
+
+  private final Optional<SSLContext> tls;
+  private final Executor workers;
+  private @Nullable HttpClient http;
+
+  /**
+   * Creates the proxy.
+   *
+   * @param tls the TLS context for the nodes' admin ports, or empty for plain HTTP
+   */
+  ConsoleProxy(Optional<SSLContext> tls, Executor workers) {
+    this.tls = tls;
+    this.workers = workers;
+  }
+
+  /** Returns the HTTP client, which is created lazily because it starts a thread. */
+  private synchronized HttpClient http() {
+    HttpClient made = http;
+    if (made == null) {
+      HttpClient.Builder builder =
+          HttpClient.newBuilder()
+              .version(HttpClient.Version.HTTP_1_1)
+              .proxy(HttpClient.Builder.NO_PROXY)
+              .connectTimeout(TIMEOUT)
+              .executor(workers);
+      tls.ifPresent(builder::sslContext);
+      made = builder.build();
+      http = made;
+    }
+    return made;
+  }
+
+  /** Forwards a row request to another node. */
+  CompletionStage<Reply> ask(String node, HostPort address, PostRequest asked) {
+    HttpRequest.Builder request =
+        request(tls.isPresent() ? "https" : "http", address, Playground.ROWS)
+            .header("Content-Type", asked.contentType())
+            .POST(BodyPublishers.ofByteArray(asked.body().toByteArray()));
+    if (!asked.authorization().isEmpty()) {
+      request.header("Authorization", asked.authorization());
+    }
+    return send(node, request);
+  }
+
+  /** Fetches the state of the links from the fault controller. */
+  CompletionStage<Reply> links(HostPort address) {
+    return send("the link controller", request("http", address, "/").GET());
+  }
+
+  /** Sends a command to the fault controller. */
+  CompletionStage<Reply> change(HostPort address, String path) {
+    return send(
+        "the link controller", request("http", address, path).POST(BodyPublishers.noBody()));
+  }
+
+  /**
+   * Converts an HTTP failure to an error. Only a connection failure is definite; any other request
+   * may have taken effect.
+   */
+  private static CapstanException silence(String who, Throwable failure) {
+    Throwable cause = failure instanceof CompletionException ? failure.getCause() : failure;
+    boolean called = !(cause instanceof ConnectException);
+    return CapstanException.of(
+        called ? Failure.DEADLINE_EXCEEDED : Failure.UNAVAILABLE,
+        who + (called ? " has not answered in time" : " cannot be reached"));
+  }
+
+  private static HttpRequest.Builder request(String scheme, HostPort address, String path) {
+    return HttpRequest.newBuilder(URI.create(scheme + "://" + address + path)).timeout(TIMEOUT);
+  }
+
+  private CompletionStage<Reply> send(String who, HttpRequest.Builder request) {
+    return http()
+        .sendAsync(request.build(), BodyHandlers.ofString(UTF_8))
+        .handle(
+            (answer, failure) -> {
+              if (failure != null) {
+                throw silence(who, failure);
+              }
+              return new Reply(answer.statusCode(), answer.body());
+            });
+  }
+}

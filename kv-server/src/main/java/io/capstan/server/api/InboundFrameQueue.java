@@ -1,0 +1,70 @@
+package io.capstan.server.api;
+
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Queue;
+import java.util.concurrent.ConcurrentLinkedQueue;
+import java.util.concurrent.Executor;
+import java.util.concurrent.atomic.AtomicBoolean;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * The inbound queue of one stream, which hands frames to worker threads. Frames that queue up while
+ * waiting for a worker are processed by one task, so that many small frames produce a few large
+ * batches downstream.
+ *
+ * <p>Thread safety: safe for concurrent use.
+ */
+final class InboundFrameQueue {
+  private static final Logger LOG = LoggerFactory.getLogger(InboundFrameQueue.class);
+
+  /**
+   * The operation count at which a task stops taking frames. The rest go to a new task, which may
+   * run in parallel.
+   */
+  static final int OPERATIONS_PER_TASK = 256;
+
+  private final Executor workers;
+  private final Queue<Frame> waiting = new ConcurrentLinkedQueue<>();
+  private final AtomicBoolean workerCalled = new AtomicBoolean();
+
+  private record Frame(int operations, Runnable serve) {}
+
+  InboundFrameQueue(Executor workers) {
+    this.workers = workers;
+  }
+
+  void add(int operations, Runnable serve) {
+    waiting.add(new Frame(operations, serve));
+    callWorker();
+  }
+
+  private void callWorker() {
+    if (workerCalled.compareAndSet(false, true)) {
+      workers.execute(this::serve);
+    }
+  }
+
+  private void serve() {
+    List<Frame> taken = new ArrayList<>();
+    for (int operations = 0; operations < OPERATIONS_PER_TASK && !waiting.isEmpty(); ) {
+      Frame frame = waiting.remove();
+      taken.add(frame);
+      operations += Math.max(1, frame.operations());
+    }
+    // Clear the flag before checking the queue: a frame that arrives in between either schedules
+    // its own task or is seen here.
+    workerCalled.set(false);
+    if (!waiting.isEmpty()) {
+      callWorker();
+    }
+    for (Frame frame : taken) {
+      try {
+        frame.serve().run();
+      } catch (RuntimeException e) {
+        LOG.error("Failed to process a frame", e);
+      }
+    }
+  }
+}

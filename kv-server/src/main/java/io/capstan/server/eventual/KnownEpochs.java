@@ -1,0 +1,16 @@
+package io.capstan.server.eventual;
+
+import io.capstan.v1.Node;
+import java.util.Collection;
+import java.util.Map;
+import java.util.concurrent.CompletionStage;
+
+/**
+ * A query for the metadata epochs that other nodes are using.
+ *
+ * <p>Thread safety: implementations are safe for concurrent use.
+ */
+public interface KnownEpochs {
+  /** Returns the epoch of each member that responds in time, by node ID. The stage never fails. */
+  CompletionStage<Map<String, Long>> of(Collection<Node> members);
+}

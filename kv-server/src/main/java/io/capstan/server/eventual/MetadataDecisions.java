@@ -1,0 +1,42 @@
+package io.capstan.server.eventual;
+
+import io.capstan.log.v1.MetadataCommand;
+import io.capstan.server.membership.ClusterState;
+import io.capstan.server.membership.MembershipView;
+import io.capstan.server.membership.MetadataGroup;
+import io.capstan.server.replication.ratis.RaftGroup;
+import io.capstan.server.replication.ratis.host.RaftHost;
+import java.util.concurrent.CompletionStage;
+import java.util.function.LongPredicate;
+
+/**
+ * Decisions about EVENTUAL keyspaces that are made through the metadata log.
+ *
+ * <p>Thread safety: safe for concurrent use.
+ *
+ * @param leads tests whether this node leads the Raft group with a given lineage
+ */
+public record MetadataDecisions(LongPredicate leads, MembershipView view, MetadataGroup metadata)
+    implements Decisions {
+  public MetadataDecisions(RaftHost host, MembershipView view, MetadataGroup metadata) {
+    this(lineage -> host.group(lineage).filter(RaftGroup::leads).isPresent(), view, metadata);
+  }
+
+  @Override
+  public boolean isInitiator() {
+    ClusterState state = view.get();
+    return state.formed() && leads.test(state.metadataGroup().getLineage());
+  }
+
+  /** Proposes the command. A GC decision requires that every node holding data supports it. */
+  @Override
+  public CompletionStage<?> propose(MetadataCommand command) {
+    if (!command.hasPurgeDeleted() || command.getPurgeDeleted().getAbandon()) {
+      // An abandon needs no check: all holders supported GC when the round began.
+      return metadata.propose(command);
+    }
+    ClusterState state = view.get();
+    return metadata.proposeTo(
+        state.nodes().stream().filter(node -> state.holdsAnything(node.getId())).toList(), command);
+  }
+}

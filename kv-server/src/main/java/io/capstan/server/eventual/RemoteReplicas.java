@@ -1,0 +1,76 @@
+package io.capstan.server.eventual;
+
+import io.capstan.error.CapstanException;
+import io.capstan.error.Failure;
+import io.capstan.peer.v1.ReplicaAnswer;
+import io.capstan.peer.v1.ReplicaRequest;
+import io.capstan.runtime.Ticker;
+import io.capstan.server.coordinator.Placements;
+import io.capstan.server.membership.MembershipView;
+import io.capstan.server.replication.quorum.Replica;
+import io.capstan.server.replication.quorum.remote.AntiEntropyTraffic;
+import io.capstan.server.replication.quorum.remote.RemoteReplica;
+import io.capstan.server.transport.ReplicaPeers;
+import java.util.Map;
+import java.util.Optional;
+import java.util.concurrent.CompletionStage;
+import java.util.concurrent.ConcurrentHashMap;
+import java.util.function.Function;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * The other nodes' replicas of EVENTUAL keyspaces. Each request carries this node's epoch, and a
+ * rejection of that epoch is reported to {@link Placements}.
+ *
+ * <p>Thread safety: safe for concurrent use.
+ */
+public final class RemoteReplicas {
+  private final ReplicaPeers links;
+  private final MembershipView view;
+  private final Placements placements;
+  private final Ticker ticker;
+  private final Map<String, Replica> plain = new ConcurrentHashMap<>();
+  private final Map<String, Replica> compared = new ConcurrentHashMap<>();
+  private final AntiEntropyTraffic comparedBytes = new AntiEntropyTraffic();
+
+  public RemoteReplicas(
+      ReplicaPeers links, MembershipView view, Placements placements, Ticker ticker) {
+    this.links = links;
+    this.view = view;
+    this.placements = placements;
+    this.ticker = ticker;
+  }
+
+  public Replica of(String node) {
+    return plain.computeIfAbsent(node, each -> remote(each, request -> ask(each, request)));
+  }
+
+  /** Returns a node's replica for anti-entropy, which counts the bytes transferred. Never empty. */
+  public Optional<Replica> forComparison(String node) {
+    return Optional.of(
+        compared.computeIfAbsent(
+            node, each -> remote(each, comparedBytes.counting(request -> ask(each, request)))));
+  }
+
+  /** Returns the bytes that anti-entropy has sent and received since the node started. */
+  public long comparedBytes() {
+    return comparedBytes.total();
+  }
+
+  private Replica remote(
+      String node, Function<ReplicaRequest.Builder, CompletionStage<ReplicaAnswer>> peer) {
+    return new RemoteReplica(() -> links.isReachable(node), peer, ticker);
+  }
+
+  private CompletionStage<ReplicaAnswer> ask(String node, ReplicaRequest.Builder request) {
+    return links
+        .replicate(node, request.setEpoch(view.get().epoch()))
+        .whenComplete((answer, failure) -> note(failure));
+  }
+
+  private void note(@Nullable Throwable failure) {
+    if (failure != null && CapstanException.from(failure).failure() == Failure.EPOCH_STALE) {
+      placements.refused();
+    }
+  }
+}

@@ -1,0 +1,92 @@
+package io.capstan.server.metrics;
+
+import io.capstan.runtime.Poll;
+import io.capstan.runtime.Ticker;
+import java.time.Duration;
+import java.util.concurrent.Executor;
+import java.util.concurrent.atomic.AtomicLong;
+
+/**
+ * A probe of the worker pool's queuing delay, measured with a no-op task. Background work uses it
+ * to yield to client requests.
+ *
+ * <p>Thread safety: safe for concurrent use; {@link #run} is called by one thread at a time.
+ */
+public final class WorkerLagProbe {
+  /** The queuing delay above which load is high. An undelayed request takes 1 to 2 ms. */
+  private static final long HIGH_NANOS = Duration.ofMillis(10).toNanos();
+
+  /** How long the delay must stay low before background work stops pausing. */
+  private static final long CALM_NANOS = Duration.ofSeconds(5).toNanos();
+
+  /** Ratio of a pause to the work before it. */
+  private static final int REST = 3;
+
+  /**
+   * Maximum ratio of pause to work under sustained load, so that small jobs still finish quickly.
+   */
+  private static final int REST_MAX = 20;
+
+  private static final Duration STEP = Duration.ofMillis(5);
+  private static final long NOT_WAITING = Long.MIN_VALUE;
+
+  private final Executor workers;
+  private final Ticker ticker;
+  private final AtomicLong waitingSince = new AtomicLong(NOT_WAITING);
+  private volatile long waitedNanos;
+  private volatile long highAt;
+
+  /** Creates a probe for {@code workers}, the executor of client requests. */
+  public WorkerLagProbe(Executor workers, Ticker ticker) {
+    this.workers = workers;
+    this.ticker = ticker;
+    this.highAt = ticker.nanos() - CALM_NANOS;
+  }
+
+  /** Submits a probe task unless one is pending. Called periodically. */
+  public void run() {
+    long now = ticker.nanos();
+    if (isHigh()) {
+      highAt = now;
+    }
+    if (waitingSince.compareAndSet(NOT_WAITING, now)) {
+      workers.execute(
+          () -> {
+            waitedNanos = ticker.nanos() - now;
+            waitingSince.set(NOT_WAITING);
+          });
+    }
+  }
+
+  /** Returns true if the last or the pending probe task has waited longer than the threshold. */
+  public boolean isHigh() {
+    long since = waitingSince.get();
+    return waitedNanos > HIGH_NANOS
+        || (since != NOT_WAITING && ticker.nanos() - since > HIGH_NANOS);
+  }
+
+  /**
+   * Pauses after a unit of background work if requests have recently been delayed. Requests then
+   * get most of the time, while the background work still makes progress.
+   *
+   * @param startedNanos when the unit of work started, by this object's ticker
+   * @param limit the maximum pause
+   * @return false if the thread was interrupted
+   */
+  public boolean yieldToRequests(long startedNanos, Duration limit) {
+
+    long end = ticker.nanos();
+    long worked = end - startedNanos;
+    long rest = REST * worked;
+    Duration longest = Duration.ofNanos(Math.min(limit.toNanos(), REST_MAX * worked));
+    var unused =
+        new Poll(ticker, STEP)
+            .until(longest, () -> isCalm() || (!isHigh() && ticker.nanos() - end >= rest));
+    return !Thread.currentThread().isInterrupted();
+  }
+
+  /** Returns true if the queuing delay has not been high recently. */
+  public boolean isCalm() {
+    return !isHigh() && ticker.nanos() - highAt >= CALM_NANOS;
+  }
+}

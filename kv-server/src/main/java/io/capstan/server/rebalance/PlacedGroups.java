@@ -1,0 +1,148 @@
+package io.capstan.server.rebalance;
+
+import io.capstan.server.membership.ClusterState;
+import io.capstan.server.membership.MetadataGroup;
+import io.capstan.server.replication.ratis.host.RaftHost;
+import io.capstan.v1.Shard;
+import java.io.IOException;
+import java.io.UncheckedIOException;
+import java.util.List;
+import java.util.Set;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CompletionStage;
+import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.Executor;
+import java.util.function.LongConsumer;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * The reconciler of this node's Raft groups with the placement in the metadata (protocols.md R16).
+ * It opens a metadata replica that is moving to this node, removes replicas of any group that have
+ * moved away, and connects to the groups' voters. {@code LocalShards} opens the shards.
+ *
+ * <p>The local membership view may be stale, and a voting replica must never be removed. The latest
+ * metadata is therefore read through the log twice: before closing the replica, because a majority
+ * may need it, and again before deleting it. A replica that is later moved back starts empty.
+ *
+ * <p>Thread safety: {@link #run} is called only on the single thread of {@code background}.
+ */
+public final class PlacedGroups {
+  private static final Logger LOG = LoggerFactory.getLogger(PlacedGroups.class);
+
+  private final String self;
+  private final RaftHost host;
+  private final MetadataGroup metadata;
+  private final LongConsumer closing;
+  private final Executor background;
+  private final Set<Long> asked = ConcurrentHashMap.newKeySet();
+
+  /**
+   * Creates the reconciler.
+   *
+   * @param closing called with a group's lineage just before the group closes
+   */
+  public PlacedGroups(
+      String self,
+      RaftHost host,
+      MetadataGroup metadata,
+      LongConsumer closing,
+      Executor background) {
+    this.self = self;
+    this.host = host;
+    this.metadata = metadata;
+    this.closing = closing;
+    this.background = background;
+  }
+
+  /** Opens and removes replicas as needed. Called periodically, so failures are retried. */
+  public void run(ClusterState state) {
+    if (!state.formed()) {
+      return;
+    }
+    openMetadata(state);
+    host.connect();
+    for (Shard group : state.groups()) {
+      if (mayGo(state, group) && asked.add(group.getLineage())) {
+        var unused =
+            close(group)
+                .whenComplete(
+                    (done, failure) -> {
+                      asked.remove(group.getLineage());
+                      if (failure != null) {
+                        LOG.info(
+                            "Cannot remove the local replica of group {} yet; will retry",
+                            group.getLineage(),
+                            failure);
+                      }
+                    });
+      }
+    }
+  }
+
+  private void openMetadata(ClusterState state) {
+    Shard group = state.metadataGroup();
+    if (ClusterState.takesPart(group, self) && state.hasMoved(group.getLineage())) {
+      try {
+        var unused = host.openToJoin(group.getLineage());
+      } catch (IOException | RuntimeException e) {
+        LOG.warn("Cannot open the metadata group on this node; will retry", e);
+      }
+    }
+  }
+
+  private boolean mayGo(ClusterState state, Shard group) {
+    return !ClusterState.takesPart(group, self)
+        && state.hasMoved(group.getLineage())
+        && host.group(group.getLineage()).isPresent();
+  }
+
+  private CompletionStage<Void> close(Shard group) {
+    long lineage = group.getLineage();
+    return metadata
+        .latest()
+        .thenComposeAsync(
+            latest ->
+                mayGo(latest, lineage)
+                    ? closeForNow(lineage)
+                    : CompletableFuture.completedFuture(null),
+            background);
+  }
+
+  private CompletionStage<Void> closeForNow(long lineage) {
+    try {
+      closing.accept(lineage);
+      host.closeToLeave(lineage);
+    } catch (IOException | RuntimeException e) {
+      return CompletableFuture.failedFuture(e);
+    }
+    return metadata
+        .latest()
+        .thenAcceptAsync(latest -> leave(latest, lineage), background)
+        .whenComplete(
+            (done, failure) -> {
+              if (failure != null) {
+                host.stay(lineage);
+              }
+            });
+  }
+
+  private boolean mayGo(ClusterState latest, long lineage) {
+    return mayGo(latest, latest.group(lineage));
+  }
+
+  private void leave(ClusterState latest, long lineage) {
+    if (!mayGo(latest, lineage)) {
+      host.stay(lineage);
+      return;
+    }
+    try {
+      closing.accept(lineage); // Notify again: the shard may have been reattached in the meantime.
+      host.leave(lineage);
+    } catch (IOException e) {
+      throw new UncheckedIOException(e);
+    }
+    List<String> holders = latest.group(lineage).getReplicasList();
+    LOG.info("Group {} has left this node; it is held by {}", lineage, holders);
+  }
+}

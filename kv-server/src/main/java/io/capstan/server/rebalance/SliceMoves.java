@@ -1,0 +1,210 @@
+package io.capstan.server.rebalance;
+
+import io.capstan.log.v1.AdvanceSlices;
+import io.capstan.log.v1.MetadataCommand;
+import io.capstan.runtime.Ticker;
+import io.capstan.server.core.quorum.Quorums;
+import io.capstan.server.eventual.Decisions;
+import io.capstan.server.eventual.KnownEpochs;
+import io.capstan.server.membership.ClusterState;
+import io.capstan.server.membership.MembershipView;
+import io.capstan.server.membership.SliceHolders;
+import io.capstan.server.metrics.WorkerLagProbe;
+import io.capstan.v1.Keyspace;
+import io.capstan.v1.Mode;
+import io.capstan.v1.Slice;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.Collections;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Set;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CompletionStage;
+import java.util.concurrent.atomic.AtomicBoolean;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * The task that starts and finishes slice moves of EVENTUAL keyspaces, on the leader of the
+ * metadata group (protocols.md Q6). The receiving node performs the steps in between; see {@link
+ * SliceTransfers}.
+ *
+ * <p>Slices move in batches, because every metadata change makes all nodes flush their STRONG rows
+ * and all clients refresh their view. Starting a new move as soon as each slice arrived would cost
+ * several changes per slice.
+ *
+ * <p>While client requests are queuing, concurrency is reduced: Raft groups move first, and each
+ * node sends the slices of a batch to only one other node.
+ *
+ * <p>Thread safety: safe for concurrent use.
+ */
+public final class SliceMoves {
+  private static final Logger LOG = LoggerFactory.getLogger(SliceMoves.class);
+
+  /** Maximum number of slices that move at a time. */
+  private static final int AT_ONCE = 64;
+
+  /** Maximum time that stalled moves delay the next batch. */
+  private static final long BATCH_NANOS_MAX = Duration.ofSeconds(30).toNanos();
+
+  private final MembershipView view;
+  private final Decisions decisions;
+  private final KnownEpochs epochs;
+  private final WorkerLagProbe strain;
+  private final Ticker ticker;
+  private final UnresponsiveNodes silent;
+  private final AtomicBoolean busy = new AtomicBoolean();
+
+  /** The last time at which this node saw a batch start or had no slices to move. */
+  private volatile long begunNanos;
+
+  public SliceMoves(
+      MembershipView view,
+      Decisions decisions,
+      KnownEpochs epochs,
+      WorkerLagProbe strain,
+      Ticker ticker) {
+    this.view = view;
+    this.decisions = decisions;
+    this.epochs = epochs;
+    this.strain = strain;
+    this.ticker = ticker;
+    this.begunNanos = ticker.nanos();
+    this.silent = new UnresponsiveNodes(UnresponsiveNodes.LOST_AFTER, ticker);
+  }
+
+  /** Proposes the move steps that are due. Called periodically; never blocks. */
+  public void run() {
+    ClusterState state = view.get();
+    if (state.metadata().getSlicesList().stream().noneMatch(SliceMoves::isConcerned)) {
+      begunNanos = ticker.nanos();
+      return;
+    }
+    if (!decisions.isInitiator() || !busy.compareAndSet(false, true)) {
+      return;
+    }
+    var unused =
+        epochs
+            .of(state.nodes())
+            .thenCompose(known -> advance(state, due(state, known)))
+            .whenComplete(
+                (advanced, failure) -> {
+                  busy.set(false);
+                  if (failure != null) {
+                    LOG.info("Cannot advance slice moves; will retry: {}", failure.getMessage());
+                  } else if (advanced) {
+                    run(); // More steps may be due.
+                  }
+                });
+  }
+
+  private static boolean isConcerned(Slice slice) {
+    return slice.getPlannedReplicasCount() + slice.getNextReplicasCount() > 0;
+  }
+
+  /** Advances the given slices. The result is true if there were any. */
+  private CompletionStage<Boolean> advance(ClusterState state, List<Integer> due) {
+    return due.isEmpty()
+        ? CompletableFuture.completedFuture(false)
+        : decisions.propose(command(state, due, true)).thenApply(done -> true);
+  }
+
+  /**
+   * Builds a command that advances each slice by one step, unless the slice has changed since
+   * {@code state}.
+   *
+   * @param needNoRows whether to advance only slices for which no node still awaits rows
+   */
+  static MetadataCommand command(ClusterState state, List<Integer> slices, boolean needNoRows) {
+    AdvanceSlices.Builder advance = AdvanceSlices.newBuilder();
+    for (int slice : slices) {
+      advance
+          .addSlicesBuilder()
+          .setSlice(slice)
+          .setNeedsNoRows(needNoRows)
+          .setChangedEpoch(state.metadata().getSlices(slice).getChangedEpoch());
+    }
+    return MetadataCommand.newBuilder().setAdvanceSlices(advance).build();
+  }
+
+  private List<Integer> due(ClusterState state, Map<String, Long> known) {
+    silent.note(state.nodes(), known.keySet());
+    List<Slice> slices = state.metadata().getSlicesList();
+    List<Integer> due = new ArrayList<>();
+    int moving = 0;
+    for (int i = 0; i < slices.size(); i++) {
+      Slice slice = slices.get(i);
+      if (slice.getNextReplicasCount() > 0) {
+        moving++;
+        if (slice.getNextAreRead()
+            ? mayEnd(state, slice, known)
+            : new SliceHolders(slice).needNoRows()) {
+          due.add(i);
+        }
+      }
+    }
+    boolean calm = strain.isCalm();
+    boolean groupsMove =
+        state.groups().stream().anyMatch(group -> group.getPlannedReplicasCount() > 0);
+    if ((moving == 0 && (calm || !groupsMove)) || ticker.nanos() - begunNanos > BATCH_NANOS_MAX) {
+      due.addAll(batch(slices, AT_ONCE - moving, calm ? Set.of() : known.keySet()));
+    }
+    return due;
+  }
+
+  /**
+   * Selects the next batch of slices to move.
+   *
+   * @param spared nodes that should send to only one other node at a time. Must exclude lost nodes:
+   *     each receiver waits a while for a lost node, and the slices are one replica short meanwhile
+   */
+  private List<Integer> batch(List<Slice> slices, int max, Set<String> spared) {
+    List<Integer> batch = new ArrayList<>();
+    Map<List<String>, List<String>> receivers = new HashMap<>();
+    for (int i = 0; i < slices.size() && batch.size() < max; i++) {
+      Slice slice = slices.get(i);
+      if (slice.getNextReplicasCount() == 0 && slice.getPlannedReplicasCount() > 0) {
+        List<String> givers = without(slice.getReplicasList(), slice.getPlannedReplicasList());
+        List<String> newcomers = without(slice.getPlannedReplicasList(), slice.getReplicasList());
+        if (Collections.disjoint(givers, spared)
+            || receivers.computeIfAbsent(givers, first -> newcomers).equals(newcomers)) {
+          batch.add(i);
+          begunNanos = ticker.nanos();
+        }
+      }
+    }
+    return batch;
+  }
+
+  private static List<String> without(List<String> nodes, List<String> others) {
+    return nodes.stream().filter(node -> !others.contains(node)).sorted().toList();
+  }
+
+  /**
+   * Returns true if the move can finish, so that writes no longer need to reach the old replicas.
+   * This requires that the old replicas that still accept reads by the old placement are too few to
+   * form a read quorum.
+   */
+  private boolean mayEnd(ClusterState state, Slice slice, Map<String, Long> known) {
+    int replicas = slice.getReplicasCount();
+    long behind =
+        slice.getReplicasList().stream()
+            .filter(
+                node -> {
+                  Long epoch = known.get(node);
+                  return epoch == null ? !silent.isLost(node) : epoch < slice.getChangedEpoch();
+                })
+            .count();
+    return state.metadata().getKeyspacesList().stream()
+        .filter(keyspace -> keyspace.getMode() == Mode.MODE_EVENTUAL)
+        .allMatch(keyspace -> behind < leastRead(keyspace, replicas));
+  }
+
+  /** Returns the smallest read quorum that is guaranteed to see every write. */
+  private static int leastRead(Keyspace keyspace, int replicas) {
+    int written = Math.max(1, Math.min(replicas, keyspace.getOptions().getMinWrite()));
+    return Math.min(Quorums.majority(replicas), Quorums.overlapping(replicas, written));
+  }
+}

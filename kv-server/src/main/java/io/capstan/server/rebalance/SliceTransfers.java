@@ -1,0 +1,316 @@
+package io.capstan.server.rebalance;
+
+import io.capstan.error.CapstanException;
+import io.capstan.error.Failure;
+import io.capstan.runtime.Ticker;
+import io.capstan.server.core.quorum.Quorums;
+import io.capstan.server.eventual.Decisions;
+import io.capstan.server.eventual.EventualSlices;
+import io.capstan.server.eventual.KnownEpochs;
+import io.capstan.server.membership.ClusterState;
+import io.capstan.server.membership.MembershipView;
+import io.capstan.server.membership.SliceHolders;
+import io.capstan.server.metrics.WorkerLagProbe;
+import io.capstan.server.replication.quorum.PeerTimeout;
+import io.capstan.server.replication.quorum.Replica;
+import io.capstan.server.replication.quorum.ReplicaLostException;
+import io.capstan.server.replication.quorum.antientropy.SliceComparison;
+import io.capstan.server.replication.quorum.replica.ReplicaWriter;
+import io.capstan.server.replication.quorum.replica.SliceRows;
+import io.capstan.v1.Keyspace;
+import io.capstan.v1.Mode;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.Set;
+import java.util.TreeMap;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.ExecutionException;
+import java.util.concurrent.Executor;
+import java.util.concurrent.atomic.AtomicBoolean;
+import java.util.function.Function;
+import java.util.function.IntPredicate;
+import java.util.function.UnaryOperator;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * The task that fetches the rows of slices moving to this node, and deletes the rows of slices that
+ * have moved away (protocols.md Q5, Q6).
+ *
+ * <p>Deletion runs before fetching, on the same thread, so a node that gets back a slice it has
+ * just given up starts from the other replicas' rows.
+ *
+ * <p>Thread safety: safe for concurrent use.
+ */
+public final class SliceTransfers {
+  private static final Logger LOG = LoggerFactory.getLogger(SliceTransfers.class);
+
+  /** Number of slices merged concurrently. */
+  public static final int AT_ONCE = 2;
+
+  private final String self;
+  private final MembershipView view;
+  private final Decisions decisions;
+  private final KnownEpochs epochs;
+  private final Replica here;
+  private final Function<String, Optional<Replica>> replicas;
+  private final SliceRows rows;
+  private final ReplicaWriter writer;
+  private final Runnable gotSlices;
+  private final PeerTimeout timeout;
+  private final WorkerLagProbe strain;
+  private final UnaryOperator<IntPredicate> aroundMerge;
+  private final Ticker ticker;
+  private final Executor blocking;
+  private final Executor merging;
+  private final AtomicBoolean busy = new AtomicBoolean();
+  private final UnresponsiveNodes silent;
+
+  /** Nodes that have reported a corrupt row. */
+  private final Set<String> damaged = ConcurrentHashMap.newKeySet();
+
+  /**
+   * The epoch up to which all rows of slices that this node does not hold have been deleted.
+   * Confined to {@link #blocking}.
+   */
+  private long cleanedEpoch;
+
+  /** The epoch being cleaned up, and when its cleanup started. Confined to {@link #blocking}. */
+  private long leftEpoch;
+
+  private long leftNanos;
+
+  /**
+   * Creates the task.
+   *
+   * @param here the local replica
+   * @param gotSlices called before this node counts as a replica of the received slices
+   * @param timeout the timeout for each request to another node
+   * @param blocking runs one round of transfers at a time, and may be blocked
+   * @param merging has {@link #AT_ONCE} threads for the slices of a round, and may be blocked
+   */
+  public SliceTransfers(
+      String self,
+      MembershipView view,
+      Decisions decisions,
+      KnownEpochs epochs,
+      Replica here,
+      Function<String, Optional<Replica>> replicas,
+      SliceRows rows,
+      ReplicaWriter writer,
+      Runnable gotSlices,
+      PeerTimeout timeout,
+      WorkerLagProbe strain,
+      UnaryOperator<IntPredicate> aroundMerge,
+      Ticker ticker,
+      Executor blocking,
+      Executor merging) {
+    this.self = self;
+    this.view = view;
+    this.decisions = decisions;
+    this.epochs = epochs;
+    this.here = here;
+    this.replicas = replicas;
+    this.rows = rows;
+    this.writer = writer;
+    this.gotSlices = gotSlices;
+    this.timeout = timeout;
+    this.strain = strain;
+    this.aroundMerge = aroundMerge;
+    this.ticker = ticker;
+    this.silent = new UnresponsiveNodes(UnresponsiveNodes.LOST_AFTER, ticker);
+    this.blocking = blocking;
+    this.merging = merging;
+  }
+
+  /**
+   * Starts a round of transfers unless one is running. Called periodically, so failures are
+   * retried.
+   */
+  public void run() {
+    ClusterState state = view.get();
+    if (state.slicesChanged() > 0 && busy.compareAndSet(false, true)) {
+      blocking.execute(
+          () -> {
+            transfer(state);
+            busy.set(false);
+            if (view.get().slicesChanged() != state.slicesChanged()) {
+              run(); // More slices have moved in the meantime.
+            }
+          });
+    }
+  }
+
+  private void transfer(ClusterState state) {
+    try {
+      leave(state);
+      take(state);
+    } catch (InterruptedException e) {
+      Thread.currentThread().interrupt(); // The node is shutting down.
+    } catch (ExecutionException | RuntimeException e) {
+      LOG.warn("Slice transfer failed; will retry", e);
+    }
+  }
+
+  /**
+   * Deletes the rows of slices that this node does not hold. The check runs after every epoch, even
+   * one that moves no slice: until this node learned of the epoch, it accepted rows of any slice
+   * from callers that already knew it.
+   */
+  private void leave(ClusterState state) throws InterruptedException, ExecutionException {
+    if (cleanedEpoch >= state.epoch()) {
+      return;
+    }
+    if (leftEpoch == cleanedEpoch || leftEpoch < state.slicesChanged()) {
+      leftEpoch = state.epoch();
+      leftNanos = ticker.nanos();
+    }
+    // Writes that were in flight when a slice moved away can arrive after its rows are deleted.
+    boolean clean = ticker.nanos() - leftNanos > 2 * timeout.limit().toNanos();
+    if (!clean && cleanedEpoch >= state.slicesChanged()) {
+      return;
+    }
+    boolean removed = false;
+    for (int slice = 0; slice < state.metadata().getSlicesCount(); slice++) {
+      if (!state.holdersOfSlice(slice).include(self) && hasRows(state, slice)) {
+        boolean gone = remove(state, slice);
+        removed |= gone;
+        clean &= gone;
+      }
+    }
+    if (removed) {
+      // Without a flush, a disk failure could resurrect the rows.
+      timeout.awaitEnd(writer.flush());
+    }
+    if (clean) {
+      cleanedEpoch = leftEpoch;
+    }
+  }
+
+  /**
+   * Deletes a slice's rows after merging them with a majority of its replicas. Returns false if the
+   * deletion must be retried.
+   */
+  private boolean remove(ClusterState state, int slice)
+      throws InterruptedException, ExecutionException {
+    List<String> holders = state.holdersOfSlice(slice).read();
+    boolean safe = merge(state, slice, holders).size() >= Quorums.majority(holders.size());
+    if (!safe || view.get().holdersOfSlice(slice).include(self)) {
+      return false;
+    }
+    timeout.awaitEnd(writer.removeSlice(slice));
+    return true;
+  }
+
+  private boolean hasRows(ClusterState state, int slice) {
+    return eventual(state).stream()
+        .anyMatch(keyspace -> rows.hasRows(keyspace.getIncarnation(), slice));
+  }
+
+  private void take(ClusterState state) throws InterruptedException, ExecutionException {
+    List<Integer> wanted = new ArrayList<>();
+    for (int slice = 0; slice < state.metadata().getSlicesCount(); slice++) {
+      if (state.holdersOfSlice(slice).awaitRowsAt(self)) {
+        wanted.add(slice);
+      }
+    }
+    if (wanted.isEmpty()) {
+      return;
+    }
+    Map<String, Long> known = timeout.awaitEnd(epochs.of(state.nodes()));
+    silent.note(state.nodes(), known.keySet());
+    damaged.clear();
+    IntPredicate merge = aroundMerge.apply(slice -> take(state, slice, known));
+    Map<Integer, CompletableFuture<Boolean>> taken = new TreeMap<>();
+    for (int slice : wanted) {
+      taken.put(slice, CompletableFuture.supplyAsync(() -> merge.test(slice), merging));
+    }
+    List<Integer> complete = new ArrayList<>();
+    for (Map.Entry<Integer, CompletableFuture<Boolean>> each : taken.entrySet()) {
+      if (timeout.awaitEnd(each.getValue())) {
+        complete.add(each.getKey());
+      }
+    }
+    if (!complete.isEmpty()) {
+      gotSlices.run();
+      var unused = timeout.awaitEnd(decisions.propose(SliceMoves.command(state, complete, false)));
+      LOG.info("Received {} slices", complete.size());
+    }
+  }
+
+  /**
+   * Merges a slice with its current replicas. Only replicas that know of the move are used: the
+   * others may still accept writes that bypass this node, and those writes would be missed.
+   *
+   * @return true if this node now has all the rows that it needs
+   */
+  private boolean take(ClusterState state, int slice, Map<String, Long> known) {
+    SliceHolders holders = state.holdersOfSlice(slice);
+    List<String> present = holders.placed().getReplicasList();
+    long changed = holders.placed().getChangedEpoch();
+    List<String> informed =
+        present.stream().filter(node -> known.getOrDefault(node, -1L) >= changed).toList();
+    List<String> merged = merge(state, slice, informed);
+    boolean leaverMissing =
+        present.stream()
+            .filter(node -> !holders.placed().getNextReplicasList().contains(node))
+            .anyMatch(
+                node -> !merged.contains(node) && !silent.isLost(node) && !damaged.contains(node));
+    int needed =
+        eventual(state).stream()
+            .mapToInt(keyspace -> EventualSlices.needed(keyspace, present.size()))
+            .max()
+            .orElse(0);
+    return merged.size() >= needed && !leaverMissing;
+  }
+
+  /** Merges a slice with the given nodes, and returns those with which the merge succeeded. */
+  private List<String> merge(ClusterState state, int slice, List<String> nodes) {
+    List<String> merged = new ArrayList<>();
+    for (String node : nodes) {
+      Optional<Replica> there = replicas.apply(node).filter(Replica::isReachable);
+      if (there.isPresent() && merge(state, slice, node, there.get())) {
+        merged.add(node);
+      }
+    }
+    return merged;
+  }
+
+  private boolean merge(ClusterState state, int slice, String node, Replica there) {
+    for (Keyspace keyspace : eventual(state)) {
+      SliceThrottle pace = new SliceThrottle(strain, ticker);
+      SliceComparison comparison =
+          state.holdersOfSlice(slice).include(self)
+              ? SliceComparison.forMove(here, there, timeout, pace)
+              : SliceComparison.forLeaving(here, there, timeout, pace);
+      try {
+        var unused = comparison.compare(keyspace.getIncarnation(), slice);
+      } catch (InterruptedException e) {
+        Thread.currentThread().interrupt(); // The node is shutting down.
+        return false;
+      } catch (ReplicaLostException e) {
+        Optional<Failure> refusal = e.refusal().map(CapstanException::failure);
+        if (refusal.filter(Failure.CORRUPT_ROW::equals).isPresent()) {
+          damaged.add(node);
+        }
+        if (refusal.filter(Failure.KEYSPACE_GONE::equals).isEmpty()) {
+          LOG.debug("slice {} cannot be merged with {} now", slice, node, e);
+          return false;
+        }
+      }
+      if (!pace.afterSlice()) {
+        return false;
+      }
+    }
+    return true;
+  }
+
+  private static List<Keyspace> eventual(ClusterState state) {
+    return state.metadata().getKeyspacesList().stream()
+        .filter(keyspace -> keyspace.getMode() == Mode.MODE_EVENTUAL)
+        .toList();
+  }
+}

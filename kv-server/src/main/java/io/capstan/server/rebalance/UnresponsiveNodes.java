@@ -1,0 +1,45 @@
+package io.capstan.server.rebalance;
+
+import io.capstan.runtime.Ticker;
+import io.capstan.v1.Node;
+import java.time.Duration;
+import java.util.Collection;
+import java.util.Map;
+import java.util.Set;
+import java.util.concurrent.ConcurrentHashMap;
+
+/**
+ * A failure detector that considers a member lost once it has been unresponsive for a given time.
+ *
+ * <p>Thread safety: safe for concurrent use.
+ */
+final class UnresponsiveNodes {
+  /** The timeout used during moves, which have already been requested. */
+  static final Duration LOST_AFTER = Duration.ofSeconds(30);
+
+  private final Duration lostAfter;
+  private final Ticker ticker;
+  private final Map<String, Long> since = new ConcurrentHashMap<>();
+
+  UnresponsiveNodes(Duration lostAfter, Ticker ticker) {
+    this.lostAfter = lostAfter;
+    this.ticker = ticker;
+  }
+
+  /** Records which members responded to the latest probe. */
+  void note(Collection<Node> members, Set<String> answered) {
+    for (Node member : members) {
+      if (answered.contains(member.getId())) {
+        since.remove(member.getId());
+      } else {
+        since.putIfAbsent(member.getId(), ticker.nanos());
+      }
+    }
+  }
+
+  /** Returns true if the node has been unresponsive for at least the timeout. */
+  boolean isLost(String node) {
+    Long silent = since.get(node);
+    return silent != null && ticker.nanos() - silent >= lostAfter.toNanos();
+  }
+}

@@ -1,0 +1,5 @@
+/** Moves replicas and leaders until they match the planned placement, and replaces failed nodes. */
+@NullMarked
+package io.capstan.server.rebalance;
+
+import org.jspecify.annotations.NullMarked;

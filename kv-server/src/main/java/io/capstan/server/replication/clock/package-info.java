@@ -1,0 +1,7 @@
+/**
+ * Compares this node's wall clock with those of its peers, and limits the effect of clock jumps.
+ */
+@NullMarked
+package io.capstan.server.replication.clock;
+
+import org.jspecify.annotations.NullMarked;

@@ -1,0 +1,49 @@
+package io.capstan.server.replication.log;
+
+import io.capstan.peer.v1.TermCheckRequest;
+import io.capstan.peer.v1.TermCheckResponse;
+import io.capstan.peer.v1.TermCheckResponse.GroupTerm;
+import io.capstan.server.replication.ratis.RaftGroup;
+import io.capstan.server.replication.ratis.host.RaftHost;
+
+/**
+ * The handler for a leader's term check. It responds with the current terms of this node's
+ * replicas.
+ *
+ * <p>Thread safety: safe for concurrent use; never blocks.
+ */
+public final class TermCheckHandler {
+  private final RaftHost host;
+  private final String clusterId;
+
+  public TermCheckHandler(RaftHost host, String clusterId) {
+    this.host = host;
+    this.clusterId = clusterId;
+  }
+
+  /**
+   * Returns the current term of each requested group, or 0 if it has no running replica on this
+   * node.
+   */
+  public TermCheckResponse answer(TermCheckRequest request) {
+    TermCheckResponse.Builder answer = TermCheckResponse.newBuilder().setNonce(request.getNonce());
+    if (request.getClusterId().equals(clusterId)) {
+      request.getGroupsList().forEach(group -> answer.addTerms(term(group)));
+    }
+    return answer.build();
+  }
+
+  private GroupTerm term(long lineage) {
+    return host.group(lineage)
+        .map(TermCheckHandler::term)
+        .orElseGet(() -> GroupTerm.newBuilder().setGroup(lineage).build());
+  }
+
+  private static GroupTerm term(RaftGroup group) {
+    return GroupTerm.newBuilder()
+        .setGroup(group.lineage())
+        .setTerm(group.running() ? group.term() : 0)
+        .setPeerId(group.peerId())
+        .build();
+  }
+}

@@ -1,0 +1,69 @@
+package io.capstan.server.replication.quorum.antientropy;
+
+import io.capstan.error.Failure;
+import io.capstan.server.replication.quorum.PeerTimeout;
+import io.capstan.server.replication.quorum.Replica;
+import io.capstan.server.replication.quorum.ReplicaLostException;
+import io.capstan.server.replication.quorum.merkle.MerkleRequest;
+import io.capstan.server.replication.quorum.merkle.MerkleResponse;
+import io.capstan.server.replication.quorum.merkle.SliceParts;
+import java.util.concurrent.CompletionStage;
+
+/**
+ * A top-down Merkle tree comparison that finds the parts of a slice in which two replicas differ
+ * (DeCandia et al., <em>Dynamo</em>, 2007, section 4.7).
+ *
+ * <p>Thread safety: confined to one thread, which it blocks.
+ *
+ * @param isProof whether to use long digests, so that equal digests can be relied on
+ */
+public record DifferingParts(Replica here, Replica there, PeerTimeout timeout, boolean isProof) {
+  private static final int STEP_BITS = 4;
+
+  /**
+   * Returns the parts that differ. They are checked twice, to filter out differences caused by
+   * in-flight writes.
+   *
+   * @param salt the digest salt, which should differ between attempts
+   * @return the differing parts, or {@link SliceParts#ALL} if either replica does not support
+   *     Merkle trees
+   */
+  public SliceParts find(int keyspaceIncarnation, int slice, long salt)
+      throws ReplicaLostException, InterruptedException {
+    SliceParts parts = SliceParts.ALL;
+    int leafBits = STEP_BITS;
+    try {
+      while (parts.bits() < leafBits && !parts.isEmpty()) {
+        int below = Math.min(STEP_BITS, leafBits - parts.bits());
+        MerkleRequest question =
+            new MerkleRequest(keyspaceIncarnation, slice, parts, below, salt, isProof);
+        Answers answers = ask(question);
+        parts = answers.differing(question);
+        leafBits = Math.min(answers.mine().leafBits(), answers.theirs().leafBits());
+      }
+      if (!parts.isEmpty()) {
+        MerkleRequest again =
+            new MerkleRequest(keyspaceIncarnation, slice, parts, 0, salt, isProof);
+        parts = ask(again).differing(again);
+      }
+    } catch (ReplicaLostException e) {
+      if (e.refusal().filter(why -> why.failure() == Failure.OPERATION_UNSUPPORTED).isPresent()) {
+        return SliceParts.ALL; // a release without Merkle trees
+      }
+      throw e;
+    }
+    return parts;
+  }
+
+  private Answers ask(MerkleRequest question) throws ReplicaLostException, InterruptedException {
+    CompletionStage<MerkleResponse> ours = here.tree(question);
+    MerkleResponse theirs = timeout.answer(there.tree(question));
+    return new Answers(timeout.answer(ours), theirs);
+  }
+
+  private record Answers(MerkleResponse mine, MerkleResponse theirs) {
+    SliceParts differing(MerkleRequest question) {
+      return question.parts().differing(question.below(), mine.sums(), theirs.sums());
+    }
+  }
+}

@@ -1,0 +1,57 @@
+package io.capstan.server.replication.quorum.antientropy;
+
+import io.capstan.runtime.Ticker;
+import io.capstan.server.replication.quorum.PeerTimeout;
+import java.time.Duration;
+import java.util.function.LongSupplier;
+
+/**
+ * A byte-rate limiter shared by a node's anti-entropy and rebuild. The size of a response is known
+ * only afterward, so each step waits for the bytes that it has already transferred.
+ *
+ * <p>Thread safety: safe for concurrent use; blocks the calling thread.
+ */
+public final class RepairBudget implements SliceComparison.Pace {
+  private static final long SECOND_NANOS = Duration.ofSeconds(1).toNanos();
+
+  private final long bytesPerSecond;
+  private final LongSupplier movedBytes;
+  private final Ticker ticker;
+  private final PeerTimeout timeout;
+
+  // Guarded by this.
+  private long chargedBytes;
+  private long paidUntilNanos;
+
+  /**
+   * Creates a limiter that starts with its maximum burst of one second's worth of bytes.
+   *
+   * @param movedBytes supplies the total number of bytes transferred so far
+   */
+  public RepairBudget(
+      long bytesPerSecond, LongSupplier movedBytes, Ticker ticker, PeerTimeout timeout) {
+    this.bytesPerSecond = bytesPerSecond;
+    this.movedBytes = movedBytes;
+    this.ticker = ticker;
+    this.timeout = timeout;
+    this.paidUntilNanos = ticker.nanos() - SECOND_NANOS;
+  }
+
+  @Override
+  public void afterPage() throws InterruptedException {
+    long debtNanos = charge();
+    if (debtNanos > 0) {
+      timeout.pause(Duration.ofNanos(debtNanos));
+    }
+  }
+
+  private synchronized long charge() {
+    long now = ticker.nanos();
+    long bytes = movedBytes.getAsLong() - chargedBytes;
+    chargedBytes += bytes;
+    long costNanos = (long) ((double) bytes * SECOND_NANOS / bytesPerSecond);
+    long debtNanos = Math.max(paidUntilNanos - now, -SECOND_NANOS) + costNanos;
+    paidUntilNanos = now + debtNanos;
+    return debtNanos;
+  }
+}

@@ -1,0 +1,419 @@
+package io.capstan.server.replication.quorum.antientropy;
+
+import com.google.protobuf.ByteString;
+import io.capstan.error.CapstanException;
+import io.capstan.error.Failure;
+import io.capstan.limits.Limits;
+import io.capstan.server.core.Row;
+import io.capstan.server.core.quorum.LastWriteWins;
+import io.capstan.server.replication.quorum.KnownRows;
+import io.capstan.server.replication.quorum.PageRequest;
+import io.capstan.server.replication.quorum.PeerTimeout;
+import io.capstan.server.replication.quorum.Replica;
+import io.capstan.server.replication.quorum.ReplicaKey;
+import io.capstan.server.replication.quorum.ReplicaLostException;
+import io.capstan.server.replication.quorum.RowPage;
+import io.capstan.server.replication.quorum.merkle.SliceParts;
+import io.capstan.server.replication.quorum.merkle.SliceSum;
+import io.capstan.server.storage.ScanOrder;
+import java.util.ArrayList;
+import java.util.Comparator;
+import java.util.List;
+import java.util.Map;
+import java.util.NavigableMap;
+import java.util.TreeMap;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CompletionStage;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Anti-entropy for one slice between two nodes. Where their Merkle trees differ, it compares the
+ * rows in key order and copies the newer row of each key to the other side. This repairs whatever
+ * hinted handoff and read repair have missed.
+ *
+ * <p>Concurrent writes appear as differences and cost at most a redundant store.
+ *
+ * <p>Thread safety: confined to one thread, which it blocks.
+ */
+public final class SliceComparison {
+  private static final Comparator<ByteString> ORDER =
+      ByteString.unsignedLexicographicalComparator();
+
+  /** The limit on concurrent row copies, each of which may carry a maximum-size value. */
+  private static final int COPIES_AT_ONCE = 16;
+
+  /** The lower limit on concurrent row copies, for comparisons that run in parallel. */
+  private static final int COPIES_OF_ONE = 4;
+
+  /** The maximum size of the rows in flight during a bulk copy. */
+  private static final long PAGE_BYTES = 256 << 10;
+
+  /** A final page with fewer rows than this is not followed by a pause. */
+  private static final int FEW_ROWS = 32;
+
+  private final Replica here;
+  private final Replica there;
+  private final PeerTimeout timeout;
+  private final Purpose purpose;
+  private final Pace pace;
+
+  private enum Purpose {
+    REPAIR,
+    MOVE,
+    LEAVE,
+    REBUILD
+  }
+
+  /** A throttle for comparisons. */
+  public interface Pace {
+    /** Called after a page of rows has been copied. May block. */
+    void afterPage() throws InterruptedException;
+  }
+
+  /**
+   * Creates an unthrottled comparison.
+   *
+   * @param timeout the timeout of each request
+   */
+  public SliceComparison(Replica here, Replica there, PeerTimeout timeout) {
+    this(here, there, timeout, Purpose.REPAIR, () -> {});
+  }
+
+  private SliceComparison(
+      Replica here, Replica there, PeerTimeout timeout, Purpose purpose, Pace pace) {
+    this.here = here;
+    this.there = there;
+    this.timeout = timeout;
+    this.purpose = purpose;
+    this.pace = pace;
+  }
+
+  /** Returns a comparison for routine anti-entropy. */
+  static SliceComparison forRepair(Replica here, Replica there, PeerTimeout timeout, Pace pace) {
+    return new SliceComparison(here, there, timeout, Purpose.REPAIR, pace);
+  }
+
+  /** Returns a comparison for a slice that is moving to this node. Several may run in parallel. */
+  public static SliceComparison forMove(
+      Replica here, Replica there, PeerTimeout timeout, Pace pace) {
+    return new SliceComparison(here, there, timeout, Purpose.MOVE, pace);
+  }
+
+  /**
+   * Returns a comparison for a slice that has moved off this node. It never bulk-copies the slice
+   * back.
+   */
+  public static SliceComparison forLeaving(
+      Replica here, Replica there, PeerTimeout timeout, Pace pace) {
+    return new SliceComparison(here, there, timeout, Purpose.LEAVE, pace);
+  }
+
+  /**
+   * Returns a comparison for a rebuild, which succeeds once this node has the peer's rows, even if
+   * the peer's disk is full or failing. It fails, to be retried, if the peer cannot yet tell
+   * whether an old row was purged.
+   */
+  static SliceComparison forRebuild(Replica here, Replica there, PeerTimeout timeout, Pace pace) {
+    return new SliceComparison(here, there, timeout, Purpose.REBUILD, pace);
+  }
+
+  /**
+   * Compares one slice of a keyspace and repairs the differences.
+   *
+   * @return the number of rows stored on either side
+   * @throws ReplicaLostException if a request to either replica fails or times out
+   */
+  public int compare(int keyspaceIncarnation, int slice)
+      throws ReplicaLostException, InterruptedException {
+    Sums sums = sums(keyspaceIncarnation, slice);
+    if (!needsAll(sums)) {
+      return repairDifferences(keyspaceIncarnation, slice, sums);
+    }
+    if (purpose == Purpose.LEAVE) {
+      return giveAll(keyspaceIncarnation, slice);
+    }
+    int taken = takeAll(keyspaceIncarnation, slice);
+    return sums.mine().rows() == 0
+        ? taken
+        : taken + repairDifferences(keyspaceIncarnation, slice, sums(keyspaceIncarnation, slice));
+  }
+
+  /**
+   * Returns true if the whole slice should be copied. A new replica is rarely empty, because
+   * clients write to it before the copy. An established replica with few rows may simply have
+   * purged first.
+   */
+  private boolean needsAll(Sums sums) {
+    long rows = sums.mine().rows();
+    return 2 * rows < sums.theirs().rows() && (rows == 0 || purpose != Purpose.REPAIR);
+  }
+
+  /** Finds the differing rows with the Merkle trees and copies them individually. */
+  private int repairDifferences(int keyspaceIncarnation, int slice, Sums sums)
+      throws ReplicaLostException, InterruptedException {
+    if (sums.mine().equals(sums.theirs())) {
+      return 0;
+    }
+    SliceParts parts =
+        new DifferingParts(here, there, timeout, false)
+            .find(keyspaceIncarnation, slice, sums.salt());
+    if (parts.isEmpty() && sums.equals(sums(keyspaceIncarnation, slice))) {
+      parts = SliceParts.ALL; // the roots are unchanged, so the short digests collided
+    }
+    if (parts.isEmpty()) {
+      return 0;
+    }
+    if (parts.equals(SliceParts.ALL)) {
+      return walk(keyspaceIncarnation, slice);
+    }
+    int repaired = exchange(keyspaceIncarnation, slice, parts);
+    // Two different rows may have the same short hash, so fall back to a full scan.
+    return repaired > 0 || !sums.equals(sums(keyspaceIncarnation, slice))
+        ? repaired
+        : walk(keyspaceIncarnation, slice);
+  }
+
+  private Sums sums(int keyspaceIncarnation, int slice)
+      throws ReplicaLostException, InterruptedException {
+    CompletionStage<SliceSum> ours = here.sum(keyspaceIncarnation, slice);
+    // Wait for the peer first, because a rejection arrives immediately.
+    SliceSum theirs = timeout.answer(there.sum(keyspaceIncarnation, slice));
+    return new Sums(timeout.answer(ours), theirs);
+  }
+
+  private record Sums(SliceSum mine, SliceSum theirs) {
+
+    long salt() {
+      return mine.high() + Long.rotateLeft(theirs.low(), 1);
+    }
+  }
+
+  /** Copies all of the peer's rows page by page, for a local replica that lacks most of them. */
+  private int takeAll(int keyspaceIncarnation, int slice)
+      throws ReplicaLostException, InterruptedException {
+    int taken = 0;
+    ByteString from = ByteString.EMPTY;
+    while (from != null) {
+      RowPage page =
+          timeout.answer(there.page(page(keyspaceIncarnation, slice, from, PAGE_BYTES, false)));
+      List<CompletionStage<Boolean>> copies = new ArrayList<>();
+      for (RowPage.Entry row : page.rows()) {
+        ReplicaKey key = new ReplicaKey(keyspaceIncarnation, slice, row.key());
+        copies.add(stored(key, row.row(), there, here));
+      }
+      taken += awaitAll(copies);
+      from = page.next();
+      if (from != null || page.rows().size() >= FEW_ROWS) {
+        pace.afterPage();
+      }
+    }
+    return taken;
+  }
+
+  /** Copies the few local rows to the peer without fetching any. */
+  private int giveAll(int keyspaceIncarnation, int slice)
+      throws ReplicaLostException, InterruptedException {
+    int given = 0;
+    ByteString from = ByteString.EMPTY;
+    while (from != null) {
+      RowPage mine =
+          timeout.answer(here.page(page(keyspaceIncarnation, slice, from, PAGE_BYTES, true)));
+      given += repair(keyspaceIncarnation, slice, before(mine, null), new TreeMap<>(ORDER));
+      from = mine.next();
+    }
+    return given;
+  }
+
+  /** Scans both replicas and copies the rows whose versions differ. */
+  private int walk(int keyspaceIncarnation, int slice)
+      throws ReplicaLostException, InterruptedException {
+    int repaired = 0;
+    ByteString from = ByteString.EMPTY;
+    while (from != null) {
+      PageRequest page = page(keyspaceIncarnation, slice, from, Limits.SCAN_BYTES_MAX, true);
+      CompletionStage<RowPage> remote = there.page(page);
+      RowPage mine = timeout.answer(here.page(page));
+      RowPage other = timeout.answer(remote);
+      ByteString end = earlier(mine.next(), other.next());
+      NavigableMap<ByteString, Row> ours = before(mine, end);
+      NavigableMap<ByteString, Row> theirs = before(other, end);
+      removeEqual(ours, theirs);
+      repaired += repair(keyspaceIncarnation, slice, ours, theirs);
+      from = end;
+    }
+    return repaired;
+  }
+
+  /**
+   * Sends the peer a summary of the local rows in the given parts, and repairs the differences that
+   * it reports.
+   */
+  private int exchange(int keyspaceIncarnation, int slice, SliceParts parts)
+      throws ReplicaLostException, InterruptedException {
+    int repaired = 0;
+    ByteString from = ByteString.EMPTY;
+    while (from != null) {
+      RowPage mine =
+          timeout.answer(
+              here.page(KnownRows.page(keyspaceIncarnation, slice, parts, from, ByteString.EMPTY)));
+      KnownRows.Others others =
+          timeout.answer(there.others(KnownRows.of(keyspaceIncarnation, slice, parts, from, mine)));
+      List<RowPage.Entry> missing =
+          mine.rows().stream()
+              .filter(entry -> others.missing().contains(KnownRows.hash(entry)))
+              .toList();
+      ByteString end = earlier(mine.next(), others.next());
+      repaired +=
+          repair(
+              keyspaceIncarnation,
+              slice,
+              before(new RowPage(missing, null), end),
+              before(others.rows(), end));
+      from = end;
+    }
+    return repaired;
+  }
+
+  private static PageRequest page(
+      int incarnation, int slice, ByteString from, long bytes, boolean versionsOnly) {
+    return new PageRequest(
+        incarnation,
+        List.of(slice),
+        ByteString.EMPTY,
+        from,
+        ByteString.EMPTY,
+        ScanOrder.FORWARD,
+        Limits.SCAN_ROWS_MAX,
+        bytes,
+        versionsOnly);
+  }
+
+  private static NavigableMap<ByteString, Row> before(RowPage page, @Nullable ByteString end) {
+    TreeMap<ByteString, Row> rows = new TreeMap<>(ORDER);
+    for (RowPage.Entry entry : page.rows()) {
+      if (end == null || ORDER.compare(entry.key(), end) < 0) {
+        rows.put(entry.key(), entry.row());
+      }
+    }
+    return rows;
+  }
+
+  private static void removeEqual(Map<ByteString, Row> mine, Map<ByteString, Row> other) {
+    for (Map.Entry<ByteString, Row> ours : Map.copyOf(mine).entrySet()) {
+      Row theirs = other.get(ours.getKey());
+      if (theirs != null && theirs.version().equals(ours.getValue().version())) {
+        mine.remove(ours.getKey());
+        other.remove(ours.getKey());
+      }
+    }
+  }
+
+  /**
+   * Copies the differing rows. The peer may have sent only the times of its stamps, so rows with
+   * equal times are copied in both directions.
+   */
+  private int repair(
+      int incarnation,
+      int slice,
+      NavigableMap<ByteString, Row> mine,
+      NavigableMap<ByteString, Row> other)
+      throws ReplicaLostException, InterruptedException {
+    int repaired = 0;
+    TreeMap<ByteString, Row> all = new TreeMap<>(mine);
+    all.putAll(other);
+    List<CompletionStage<Boolean>> copies = new ArrayList<>();
+    for (ByteString key : all.keySet()) {
+      int order = order(mine.get(key), other.get(key));
+      ReplicaKey at = new ReplicaKey(incarnation, slice, key);
+      if (order >= 0) {
+        copies.add(copyThere(at));
+      }
+      if (order <= 0) {
+        copies.add(copy(at, there, here));
+      }
+      if (copies.size() >= (purpose == Purpose.REPAIR ? COPIES_AT_ONCE : COPIES_OF_ONE)) {
+        repaired += awaitAll(copies);
+        keepToBudget();
+      }
+    }
+    repaired += awaitAll(copies);
+    keepToBudget();
+    return repaired;
+  }
+
+  /**
+   * Applies the throttle, except during a move, which has no byte budget and whose pauses are too
+   * long for a few rows.
+   */
+  private void keepToBudget() throws InterruptedException {
+    if (purpose != Purpose.MOVE && purpose != Purpose.LEAVE) {
+      pace.afterPage();
+    }
+  }
+
+  private static int order(@Nullable Row a, @Nullable Row b) {
+    if (a == null || b == null) {
+      return a == null ? -1 : 1;
+    }
+    return LastWriteWins.stamp(a).time().compareTo(LastWriteWins.stamp(b).time());
+  }
+
+  private CompletionStage<Boolean> copyThere(ReplicaKey key) {
+    CompletionStage<Boolean> copy = copy(key, here, there);
+    return purpose == Purpose.REBUILD
+        ? copy.exceptionallyCompose(
+            refusal ->
+                CapstanException.from(refusal).failure() == Failure.UNAVAILABLE
+                    ? CompletableFuture.failedFuture(refusal)
+                    : CompletableFuture.completedFuture(false))
+        : copy;
+  }
+
+  /**
+   * Copies a key's current row, which may no longer exist if its keyspace was dropped. If the
+   * target rejects the row as too old, most replicas have purged it, so it is deleted at the source
+   * too (protocols.md Q4).
+   *
+   * @return whether anything changed
+   */
+  private static CompletionStage<Boolean> copy(ReplicaKey key, Replica from, Replica to) {
+    return from.read(key)
+        .thenCompose(
+            row ->
+                row.isPresent()
+                    ? stored(key, row.get(), from, to)
+                    : CompletableFuture.completedFuture(false));
+  }
+
+  private static CompletionStage<Boolean> stored(
+      ReplicaKey key, Row row, Replica from, Replica to) {
+    return to.store(key, row)
+        .thenApply(stored -> !stored.superseded())
+        .exceptionallyCompose(refusal -> refused(key, row, from, refusal));
+  }
+
+  private static CompletionStage<Boolean> refused(
+      ReplicaKey key, Row row, Replica from, Throwable refusal) {
+    return CapstanException.from(refusal).failure() == Failure.STAMP_TOO_OLD
+        ? from.store(key, LastWriteWins.deletionOf(row)).thenApply(stored -> true)
+        : CompletableFuture.failedFuture(refusal);
+  }
+
+  /** Waits for the copies, clears the list, and returns how many of them changed a row. */
+  private int awaitAll(List<CompletionStage<Boolean>> copies)
+      throws ReplicaLostException, InterruptedException {
+    int news = 0;
+    for (CompletionStage<Boolean> copy : copies) {
+      news += timeout.answer(copy) ? 1 : 0;
+    }
+    copies.clear();
+    return news;
+  }
+
+  private static @Nullable ByteString earlier(@Nullable ByteString a, @Nullable ByteString b) {
+    if (a == null || b == null) {
+      return a == null ? b : a;
+    }
+    return ORDER.compare(a, b) <= 0 ? a : b;
+  }
+}

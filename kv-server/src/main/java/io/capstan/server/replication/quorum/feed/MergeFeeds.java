@@ -1,0 +1,98 @@
+package io.capstan.server.replication.quorum.feed;
+
+import io.capstan.runtime.Ticker;
+import io.capstan.server.core.Row;
+import io.capstan.server.replication.quorum.merkle.MerkleTrees;
+import io.capstan.server.storage.RowKey;
+import io.capstan.v1.ReadMergesRequest;
+import io.capstan.v1.ReadMergesResponse;
+import java.time.Duration;
+import java.util.HashSet;
+import java.util.List;
+import java.util.Map;
+import java.util.Set;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CompletionStage;
+import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.Executor;
+import java.util.concurrent.TimeUnit;
+
+/**
+ * The change feeds that serve watches on EVENTUAL keyspaces (protocols.md Q12). A keyspace has a
+ * feed only while it is being watched.
+ *
+ * <p>Thread safety: safe for concurrent use.
+ */
+public final class MergeFeeds {
+  static final Duration UNREAD_MAX = Duration.ofMinutes(1);
+  private static final long WAIT_MILLIS_MAX = 1_000;
+
+  private final Ticker ticker;
+  private final Executor readers;
+  private final Map<Integer, InUse> feeds = new ConcurrentHashMap<>();
+
+  private record InUse(MergeFeed feed, long readNanos) {}
+
+  /**
+   * Creates an instance with no feeds.
+   *
+   * @param readers resumes reads after a wait
+   */
+  public MergeFeeds(Ticker ticker, Executor readers) {
+    this.ticker = ticker;
+    this.readers = readers;
+  }
+
+  /** Returns a page of changes, long-polling if there are none. */
+  public CompletionStage<ReadMergesResponse> read(int keyspace, ReadMergesRequest request) {
+    long now = ticker.nanos();
+    forgetUnread(now);
+    MergeFeed feed =
+        feeds
+            .compute(
+                keyspace,
+                (unused, known) ->
+                    new InUse(known == null ? new MergeFeed(now) : known.feed(), now))
+            .feed();
+    long millis = Math.min(WAIT_MILLIS_MAX, Integer.toUnsignedLong(request.getWaitMillis()));
+    return read(feed, request, now + TimeUnit.MILLISECONDS.toNanos(millis));
+  }
+
+  private CompletionStage<ReadMergesResponse> read(
+      MergeFeed feed, ReadMergesRequest request, long endNanos) {
+    ReadMergesResponse page = feed.page(request);
+    long left = endNanos - ticker.nanos();
+    if (page.getChangesCount() > 0 || page.getGap() || !request.hasFrom() || left <= 0) {
+      return CompletableFuture.completedFuture(page);
+    }
+    ReadMergesRequest rest = request.toBuilder().setFrom(page.getNext()).build();
+    return feed.await(page.getNext().getNext(), left)
+        .thenComposeAsync(woken -> read(feed, rest, endNanos), readers);
+  }
+
+  /**
+   * Publishes the rows written by a batch. Purged rows are skipped, because their deletion happened
+   * long before.
+   */
+  public void merged(List<MerkleTrees.Change> rows) {
+    if (feeds.isEmpty()) {
+      return;
+    }
+    forgetUnread(ticker.nanos());
+    Set<MergeFeed> changed = new HashSet<>();
+    for (MerkleTrees.Change change : rows) {
+      RowKey key = RowKey.parse(change.diskKey());
+      InUse used = feeds.get(key.keyspaceIncarnation());
+      Row row = change.after();
+      if (used != null && row != null) {
+        used.feed().add(key.rest(), row);
+        changed.add(used.feed());
+      }
+    }
+    changed.forEach(MergeFeed::wake);
+  }
+
+  private void forgetUnread(long nowNanos) {
+    feeds.values().removeIf(used -> nowNanos - used.readNanos() > UNREAD_MAX.toNanos());
+  }
+}

@@ -1,0 +1,148 @@
+package io.capstan.server.replication.quorum.hints;
+
+import io.capstan.error.CapstanException;
+import io.capstan.error.Failure;
+import io.capstan.server.replication.quorum.Replica;
+import io.capstan.server.replication.quorum.replica.CountedReplica;
+import io.capstan.server.storage.CorruptRowException;
+import io.capstan.server.storage.StoreUnreadableException;
+import java.util.List;
+import java.util.Optional;
+import java.util.Set;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CompletionStage;
+import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.Executor;
+import java.util.concurrent.ScheduledExecutorService;
+import java.util.concurrent.ScheduledFuture;
+import java.util.concurrent.TimeUnit;
+import java.util.function.Function;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * The delivery side of hinted handoff. It sends hints as soon as their target is reachable, one
+ * page at a time per node, so that a returning node is not flooded.
+ *
+ * <p>Thread safety: safe for concurrent use.
+ */
+public final class HintDelivery implements AutoCloseable {
+  private static final Logger LOG = LoggerFactory.getLogger(HintDelivery.class);
+  private static final int PAGE_ROWS = 512;
+  private static final long INTERVAL_MILLIS = 200;
+
+  private final HintStore hints;
+  private final Function<String, Optional<Replica>> replicas;
+  private final Executor background;
+  private final Set<String> busy = ConcurrentHashMap.newKeySet();
+  // Nodes whose hints failed to read, with no successful read since. Suppresses repeated warnings,
+  // because corruption may extend beyond the discarded hints.
+  private final Set<String> warned = ConcurrentHashMap.newKeySet();
+  private final ScheduledFuture<?> rounds;
+
+  /** Creates and starts the delivery service. */
+  public HintDelivery(
+      HintStore hints,
+      Function<String, Optional<Replica>> replicas,
+      Executor background,
+      ScheduledExecutorService timers) {
+    this.hints = hints;
+    this.replicas = replicas;
+    this.background = background;
+    this.rounds =
+        timers.scheduleWithFixedDelay(
+            this::round, INTERVAL_MILLIS, INTERVAL_MILLIS, TimeUnit.MILLISECONDS);
+  }
+
+  private void round() {
+    if (!hints.isHealthy()) {
+      return;
+    }
+    for (String node : hints.pending().keySet()) {
+      replicas
+          .apply(node)
+          .filter(Replica::isReachable)
+          .filter(replica -> busy.add(node))
+          .ifPresent(replica -> background.execute(() -> deliver(node, replica)));
+    }
+  }
+
+  private void deliver(String node, Replica replica) {
+    try {
+      List<HintStore.Hint> page = hints.some(node, PAGE_ROWS);
+      warned.remove(node);
+      CompletableFuture<?>[] all =
+          page.stream().map(hint -> deliver(node, replica, hint)).toArray(CompletableFuture[]::new);
+      var unused =
+          CompletableFuture.allOf(all)
+              .whenComplete((done, failure) -> next(node, replica, page.size(), failure));
+    } catch (CorruptRowException | StoreUnreadableException e) {
+      giveUp(node, e);
+    } catch (RuntimeException e) {
+      if (warned.add(node)) {
+        LOG.warn("Cannot read the hints for {}; will retry", node, e);
+      }
+      busy.remove(node);
+    }
+  }
+
+  /** Discards a node's hints, because a retry could not get past the corruption. */
+  private void giveUp(String node, RuntimeException damage) {
+    var unused =
+        hints
+            .discard(node)
+            .whenComplete(
+                (done, failure) -> {
+                  if (failure == null && warned.add(node)) {
+                    LOG.warn(
+                        "Discarded the unreadable hints for {}; anti-entropy will deliver those"
+                            + " rows",
+                        node,
+                        damage);
+                  }
+                  busy.remove(node);
+                });
+  }
+
+  private CompletableFuture<?> deliver(String node, Replica replica, HintStore.Hint hint) {
+    if (!replica.hasRoomFor(hint.row())) {
+      return later(node).toCompletableFuture();
+    }
+    return replica
+        .store(hint.key(), hint.row())
+        .handle((stored, failure) -> failure == null || isOver(failure))
+        .thenCompose(over -> over ? hints.delivered(node, hint) : later(node))
+        .toCompletableFuture();
+  }
+
+  /**
+   * Returns true if a hint can be deleted despite the failure: its keyspace was dropped, its slice
+   * has moved off the node, it is older than the purge time, or the node stored it without counting
+   * toward quorums.
+   */
+  private static boolean isOver(Throwable failure) {
+    Failure refusal = CapstanException.from(failure).failure();
+    return refusal == Failure.KEYSPACE_GONE
+        || refusal == Failure.NOT_A_REPLICA
+        || refusal == Failure.STAMP_TOO_OLD
+        || CountedReplica.isStoredUncounted(failure);
+  }
+
+  private static CompletionStage<Void> later(String node) {
+    return CompletableFuture.failedFuture(
+        CapstanException.of(Failure.UNAVAILABLE, node + " did not accept a hint"));
+  }
+
+  private void next(String node, Replica replica, int rows, Throwable failure) {
+    if (failure == null && rows == PAGE_ROWS) {
+      background.execute(() -> deliver(node, replica));
+    } else {
+      busy.remove(node);
+    }
+  }
+
+  @Override
+  public void close() {
+    rounds.cancel(false);
+  }
+}

@@ -1,0 +1,7 @@
+/**
+ * Hinted handoff: stores the writes that a replica missed, and delivers them when it is reachable.
+ */
+@NullMarked
+package io.capstan.server.replication.quorum.hints;
+
+import org.jspecify.annotations.NullMarked;

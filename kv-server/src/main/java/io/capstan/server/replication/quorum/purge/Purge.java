@@ -1,0 +1,280 @@
+package io.capstan.server.replication.quorum.purge;
+
+import com.google.protobuf.ByteString;
+import io.capstan.error.CapstanException;
+import io.capstan.error.Failure;
+import io.capstan.limits.Limits;
+import io.capstan.runtime.Ticker;
+import io.capstan.server.core.quorum.LastWriteWins;
+import io.capstan.server.replication.quorum.PageRequest;
+import io.capstan.server.replication.quorum.PeerTimeout;
+import io.capstan.server.replication.quorum.Replica;
+import io.capstan.server.replication.quorum.ReplicaKey;
+import io.capstan.server.replication.quorum.ReplicaLostException;
+import io.capstan.server.replication.quorum.RowPage;
+import io.capstan.server.replication.quorum.Stored;
+import io.capstan.server.replication.quorum.merkle.KeyspaceSlice;
+import io.capstan.server.replication.quorum.merkle.MerkleTree;
+import io.capstan.server.replication.quorum.replica.ClosedStamps;
+import io.capstan.server.replication.quorum.replica.LocalReplica;
+import io.capstan.server.replication.quorum.replica.ReplicaWriter;
+import io.capstan.server.storage.ScanOrder;
+import java.io.IOException;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CompletionStage;
+import java.util.concurrent.Executor;
+import java.util.concurrent.atomic.AtomicLong;
+import java.util.function.BooleanSupplier;
+import java.util.function.LongSupplier;
+import java.util.function.Supplier;
+import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * The local side of tombstone GC (protocols.md Q4). It takes part in the cluster's GC rounds, and
+ * removes tombstones and expired rows once a round has established that no replica needs them.
+ *
+ * <p>Thread safety: safe for concurrent use.
+ */
+public final class Purge {
+  private static final Logger LOG = LoggerFactory.getLogger(Purge.class);
+
+  /** A run starts no further slice after this time. */
+  private static final long RUN_NANOS = Duration.ofSeconds(2).toNanos();
+
+  /** The ratio of rest time to work time. GC scans whole slices, so it is throttled. */
+  private static final int REST = 9;
+
+  private static final long REST_NANOS_MAX = Duration.ofMinutes(1).toNanos();
+
+  private final ClosedStamps closed;
+  private final BooleanSupplier lacksRows;
+  private final ReplicaWriter writer;
+  private final LocalReplica own;
+  private final Replica mending;
+  private final LongSupplier youngestMillis;
+  private final Supplier<Optional<CapstanException>> newRefused;
+  private final PeerTimeout timeout;
+  private final Executor blocking;
+  private final AtomicLong removed = new AtomicLong();
+  private final Ticker ticker;
+  // Confined to the thread that calls run().
+  private int next;
+  private long restsUntilNanos;
+
+  /**
+   * Creates an instance.
+   *
+   * @param lacksRows tests whether this node has lost rows that are not yet rebuilt
+   * @param mending a view of the local replica that repairs corrupt rows
+   * @param youngestMillis supplies the latest time, by the local clock, before which no write can
+   *     still be in flight; throws if the clock is unreliable
+   * @param newRefused supplies the reason why features unknown to release 1 are disallowed, or
+   *     empty if they are allowed
+   * @param blocking a serial executor for blocking work
+   */
+  public Purge(
+      ClosedStamps closed,
+      BooleanSupplier lacksRows,
+      ReplicaWriter writer,
+      LocalReplica own,
+      Replica mending,
+      LongSupplier youngestMillis,
+      Supplier<Optional<CapstanException>> newRefused,
+      PeerTimeout timeout,
+      Ticker ticker,
+      Executor blocking) {
+    this.closed = closed;
+    this.lacksRows = lacksRows;
+    this.writer = writer;
+    this.own = own;
+    this.mending = mending;
+    this.youngestMillis = youngestMillis;
+    this.newRefused = newRefused;
+    this.timeout = timeout;
+    this.ticker = ticker;
+    this.blocking = blocking;
+    this.restsUntilNanos = ticker.nanos();
+  }
+
+  /**
+   * Stops accepting rows stamped before the given time, until the round is decided. When the stage
+   * completes, all rows accepted so far are durable.
+   */
+  public CompletionStage<Void> close(int keyspaceIncarnation, long round, long throughMillis) {
+    return CompletableFuture.supplyAsync(
+            () -> {
+              requireMayClose(throughMillis);
+              keep(() -> closed.close(keyspaceIncarnation, round, throughMillis));
+              return writer.flush();
+            },
+            blocking)
+        .thenCompose(flushed -> flushed);
+  }
+
+  private void requireMayClose(long throughMillis) {
+    newRefused
+        .get()
+        .ifPresent(
+            refusal -> {
+              throw refusal;
+            });
+    if (lacksRows.getAsBoolean()) {
+      throw CapstanException.of(
+          Failure.NOT_CAUGHT_UP, "this node has lost rows and cannot take part in a purge");
+    }
+    long youngest = youngestMillis.getAsLong();
+    if (throughMillis > youngest) {
+      throw CapstanException.of(
+          Failure.CLOCK_SKEW,
+          "by this node's clock, stamps can be closed only up to %d because later writes may be in flight, but %d was requested"
+              .formatted(youngest, throughMillis));
+    }
+  }
+
+  /** Cancels the closing of a failed round. */
+  public CompletionStage<Void> release(int keyspaceIncarnation, long round) {
+    return CompletableFuture.runAsync(
+        () -> keep(() -> closed.release(keyspaceIncarnation, round)), blocking);
+  }
+
+  private interface FileWork {
+    void run() throws IOException;
+  }
+
+  private static void keep(FileWork work) {
+    try {
+      work.run();
+    } catch (IOException e) {
+      throw CapstanException.of(
+          Failure.REPLICA_FAILED, "this node cannot persist its purge state: " + e);
+    }
+  }
+
+  /**
+   * Returns, for each keyspace, a lower bound on when a row becomes removable, based on the slices
+   * scanned so far.
+   */
+  public Map<Integer, Long> removableFromMillis() {
+    Map<Integer, Long> keyspaces = new HashMap<>();
+    writer
+        .trees()
+        .present()
+        .forEach(
+            (slice, tree) -> {
+              long from = tree.removableFromMillis();
+              if (from != Long.MAX_VALUE) {
+                keyspaces.merge(slice.keyspaceIncarnation(), from, Math::min);
+              }
+            });
+    return keyspaces;
+  }
+
+  /** Returns the number of tombstones in the slices scanned so far. */
+  public long deletedRows() {
+    return writer.trees().present().values().stream().mapToLong(MerkleTree::deleted).sum();
+  }
+
+  /** Returns the number of rows removed since this node started. */
+  public long removedRows() {
+    return removed.get();
+  }
+
+  /**
+   * Removes purgeable rows, and scans slices that have not been scanned since startup. Blocks while
+   * it works, and does nothing during the rest period that follows. The next run resumes with the
+   * following slice.
+   *
+   * @param held the slices that this node holds
+   */
+  public void run(List<KeyspaceSlice> held) throws InterruptedException {
+    long begun = ticker.nanos();
+    if (begun - restsUntilNanos < 0) {
+      return;
+    }
+    Map<KeyspaceSlice, MerkleTree> trees = writer.trees().present();
+    for (int i = 0; i < held.size() && ticker.nanos() - begun < RUN_NANOS; i++) {
+      next = (next + 1) % held.size();
+      KeyspaceSlice slice = held.get(next);
+      try {
+        look(slice, trees.get(slice));
+      } catch (ReplicaLostException | RuntimeException e) {
+        LOG.debug("Cannot remove the tombstones of {} now; will retry", slice, e);
+      }
+    }
+    restsUntilNanos = ticker.nanos() + restNanos(ticker.nanos() - begun);
+  }
+
+  /**
+   * Returns how long to rest after GC work, which reads many rows under a steady write load. Long
+   * work is often just a wait for a node that has since returned, so the rest is capped at one
+   * minute or the duration of the work, whichever is longer.
+   */
+  public static long restNanos(long workNanos) {
+    return Math.min(REST * workNanos, Math.max(REST_NANOS_MAX, workNanos));
+  }
+
+  private void look(KeyspaceSlice slice, @Nullable MerkleTree tree)
+      throws ReplicaLostException, InterruptedException {
+    if (tree == null) {
+      var unused = timeout.answer(mending.sum(slice.keyspaceIncarnation(), slice.slice()));
+      return;
+    }
+    long due = tree.removableFromMillis();
+    long purged = closed.removableMillis(slice.keyspaceIncarnation());
+    if (due < purged) {
+      boolean done = false;
+      try {
+        remove(slice, tree, purged);
+        done = true;
+      } finally {
+        if (!done) {
+          tree.removableFrom(due);
+        }
+      }
+    }
+  }
+
+  private void remove(KeyspaceSlice slice, MerkleTree tree, long purgedMillis)
+      throws ReplicaLostException, InterruptedException {
+    tree.resetRemovableFrom();
+    ByteString from = ByteString.EMPTY;
+    while (from != null) {
+      RowPage page = timeout.answer(own.page(page(slice, from)));
+      List<CompletionStage<Stored>> removals = new ArrayList<>();
+      for (RowPage.Entry entry : page.rows()) {
+        long removable = LastWriteWins.removableFromMillis(entry.row());
+        if (removable < purgedMillis) {
+          ReplicaKey key = new ReplicaKey(slice.keyspaceIncarnation(), slice.slice(), entry.key());
+          removals.add(own.remove(key, entry.row().version()));
+        } else {
+          tree.removableFrom(removable);
+        }
+      }
+      for (CompletionStage<Stored> removal : removals) {
+        removed.addAndGet(timeout.answer(removal).superseded() ? 0 : 1);
+      }
+      from = page.next();
+    }
+  }
+
+  private static PageRequest page(KeyspaceSlice slice, ByteString from) {
+    return new PageRequest(
+        slice.keyspaceIncarnation(),
+        List.of(slice.slice()),
+        ByteString.EMPTY,
+        from,
+        ByteString.EMPTY,
+        ScanOrder.FORWARD,
+        Limits.SCAN_ROWS_MAX,
+        Limits.SCAN_BYTES_MAX,
+        true);
+  }
+}

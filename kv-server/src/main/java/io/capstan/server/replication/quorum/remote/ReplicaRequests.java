@@ -1,0 +1,258 @@
+package io.capstan.server.replication.quorum.remote;
+
+import com.google.protobuf.ByteString;
+import io.capstan.error.CapstanException;
+import io.capstan.error.Failure;
+import io.capstan.limits.Limits;
+import io.capstan.peer.v1.CloseStamps;
+import io.capstan.peer.v1.Mutation;
+import io.capstan.peer.v1.RemovableAnswer;
+import io.capstan.peer.v1.ReplicaAnswer;
+import io.capstan.peer.v1.ReplicaRequest;
+import io.capstan.peer.v1.RowPage;
+import io.capstan.peer.v1.SliceSumAnswer;
+import io.capstan.peer.v1.StampsClosed;
+import io.capstan.peer.v1.TreeParts;
+import io.capstan.peer.v1.TreeSums;
+import io.capstan.ring.Token;
+import io.capstan.server.replication.quorum.KnownRows;
+import io.capstan.server.replication.quorum.PageRequest;
+import io.capstan.server.replication.quorum.Replica;
+import io.capstan.server.replication.quorum.ReplicaKey;
+import io.capstan.server.replication.quorum.merkle.MerkleRequest;
+import io.capstan.server.replication.quorum.merkle.MerkleResponse;
+import io.capstan.server.replication.quorum.merkle.SliceParts;
+import io.capstan.server.replication.quorum.merkle.SliceSum;
+import io.capstan.server.replication.quorum.purge.Purge;
+import io.capstan.server.storage.ScanOrder;
+import io.capstan.server.tracing.Tracing;
+import java.nio.ByteBuffer;
+import java.util.List;
+import java.util.Map;
+import java.util.Set;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CompletionStage;
+
+/**
+ * The handler for other coordinators' requests to this node's replicas.
+ *
+ * <p>Requests are fenced by keyspace incarnation and by slice placement, because a caller with an
+ * outdated placement may no longer form a valid quorum (protocols.md Q6).
+ *
+ * <p>Thread safety: safe for concurrent use.
+ */
+public final class ReplicaRequests {
+  private final Replica own;
+  private final Fence fence;
+  private final Tracing tracing;
+  private final Purge purge;
+
+  /** A check that rejects requests based on outdated metadata. */
+  public interface Fence {
+    /**
+     * Checks a request.
+     *
+     * @param epoch the sender's metadata epoch
+     * @throws CapstanException if the keyspace incarnation is dropped or not yet known, or the
+     *     slice has moved since that epoch
+     */
+    void check(int keyspaceIncarnation, int slice, long epoch);
+  }
+
+  /** Creates a node's request handler. */
+  public ReplicaRequests(Replica own, Fence fence, Tracing tracing, Purge purge) {
+    this.own = own;
+    this.fence = fence;
+    this.tracing = tracing;
+    this.purge = purge;
+  }
+
+  /** Handles one request. Errors are returned in the response, so the stage never fails. */
+  public CompletionStage<ReplicaAnswer> answer(ReplicaRequest request) {
+    CompletionStage<ReplicaAnswer.Builder> answer;
+    try {
+      answer = carryOut(request);
+    } catch (RuntimeException e) {
+      answer = CompletableFuture.failedFuture(e);
+    }
+    return answer
+        .exceptionally(e -> ReplicaAnswer.newBuilder().setError(CapstanException.from(e).error()))
+        .thenApply(done -> done.setId(request.getId()).build());
+  }
+
+  private CompletionStage<ReplicaAnswer.Builder> carryOut(ReplicaRequest request) {
+    int incarnation = request.getKeyspaceIncarnation();
+    Replica local = own.under(tracing.sender(request.getTraceparent()));
+    return switch (request.getKindCase()) {
+      case MUTATION -> store(local, request, request.getMutation());
+      case READ ->
+          local
+              .read(key(request, request.getRead()))
+              .thenApply(row -> ReplicaAnswer.newBuilder().setRow(ReplicaCodec.encode(row)));
+      case PAGE -> page(local, page(request, request.getPage(), ScanOrder.FORWARD));
+      case REVERSE_PAGE -> page(local, page(request, request.getReversePage(), ScanOrder.REVERSE));
+      case SUM -> {
+        int slice = request.getSum().getSlice();
+        fence.check(incarnation, slice, request.getEpoch());
+        yield local
+            .sum(incarnation, slice)
+            .thenApply(sum -> ReplicaAnswer.newBuilder().setSum(encode(sum)));
+      }
+      case TREE -> {
+        fence.check(incarnation, request.getTree().getSlice(), request.getEpoch());
+        yield local
+            .tree(question(incarnation, request.getTree()))
+            .thenApply(
+                answer ->
+                    ReplicaAnswer.newBuilder()
+                        .setTree(encode(answer, request.getTree().getProof())));
+      }
+      case KNOWN -> {
+        fence.check(incarnation, request.getKnown().getSlice(), request.getEpoch());
+        yield local
+            .others(known(incarnation, request.getKnown()))
+            .thenApply(
+                others ->
+                    ReplicaAnswer.newBuilder()
+                        .setOthers(ReplicaCodec.encode(others, request.getKnown().getTimesOnly())));
+      }
+      case CLOSE_STAMPS -> close(incarnation, request.getCloseStamps());
+      case REMOVABLE ->
+          CompletableFuture.completedFuture(
+              ReplicaAnswer.newBuilder().setRemovable(encode(purge.removableFromMillis())));
+      case KIND_NOT_SET ->
+          throw CapstanException.of(
+              Failure.OPERATION_UNSUPPORTED, "the request is of a kind this node does not know");
+    };
+  }
+
+  private CompletionStage<ReplicaAnswer.Builder> close(int keyspaceIncarnation, CloseStamps asked) {
+    CompletionStage<Void> done =
+        asked.getRelease()
+            ? purge.release(keyspaceIncarnation, asked.getRound())
+            : purge.close(keyspaceIncarnation, asked.getRound(), asked.getThroughMillis());
+    return done.thenApply(
+        closed -> ReplicaAnswer.newBuilder().setStampsClosed(StampsClosed.getDefaultInstance()));
+  }
+
+  private static RemovableAnswer encode(Map<Integer, Long> removableFromMillis) {
+    RemovableAnswer.Builder answer = RemovableAnswer.newBuilder();
+    removableFromMillis.forEach(
+        (keyspace, millis) ->
+            answer.addKeyspacesBuilder().setIncarnation(keyspace).setFromMillis(millis));
+    return answer.build();
+  }
+
+  private CompletionStage<ReplicaAnswer.Builder> store(
+      Replica local, ReplicaRequest request, Mutation mutation) {
+    ReplicaKey key = key(request, mutation.getKey());
+    return local
+        .store(key, ReplicaCodec.present(mutation.getRow()))
+        .thenApply(
+            stored -> {
+              // Check again: the slice's new owner may have copied it while the row was waiting to
+              // be synced.
+              fence.check(key.keyspaceIncarnation(), key.slice(), request.getEpoch());
+              var answer = ReplicaAnswer.newBuilder();
+              answer
+                  .getStoredBuilder()
+                  .setSuperseded(stored.superseded())
+                  .setExisted(stored.hadValue());
+              return answer;
+            });
+  }
+
+  private ReplicaKey key(ReplicaRequest request, ByteString key) {
+    Limits.checkKey(key.size());
+    int slice = Token.sliceOf(key.toByteArray());
+    fence.check(request.getKeyspaceIncarnation(), slice, request.getEpoch());
+    return new ReplicaKey(request.getKeyspaceIncarnation(), slice, key);
+  }
+
+  private static CompletionStage<ReplicaAnswer.Builder> page(Replica local, PageRequest request) {
+    return local
+        .page(request)
+        .thenApply(page -> ReplicaAnswer.newBuilder().setPage(ReplicaCodec.encode(page)));
+  }
+
+  private PageRequest page(ReplicaRequest request, RowPage page, ScanOrder order) {
+    int incarnation = request.getKeyspaceIncarnation();
+    checkPage(incarnation, page.getSlicesList(), request.getEpoch());
+    int rows = Math.max(1, Math.min(page.getLimit(), Limits.SCAN_ROWS_MAX));
+    return new PageRequest(
+        incarnation,
+        page.getSlicesList(),
+        page.getPrefix(),
+        page.getStart(),
+        page.getEnd(),
+        order,
+        rows,
+        Limits.SCAN_BYTES_MAX,
+        page.getVersionsOnly(),
+        page.getPartBits() == 0
+            ? SliceParts.ALL
+            : SliceParts.of(page.getPartBits(), page.getPartsList()),
+        page.getTimeoutMillis() == 0 ? PageRequest.NO_TIMEOUT : page.getTimeoutMillis());
+  }
+
+  /**
+   * Checks that this node holds at least one of the slices. Other replicas cover the rest, because
+   * a scan groups slices by their placement at the time it began.
+   */
+  private void checkPage(int incarnation, List<Integer> slices, long epoch) {
+    CapstanException notHeld = null;
+    boolean holdsAny = false;
+    for (int slice : slices) {
+      try {
+        fence.check(incarnation, slice, epoch);
+        holdsAny = true;
+      } catch (CapstanException e) {
+        if (e.failure() != Failure.NOT_A_REPLICA) {
+          throw e;
+        }
+        notHeld = e;
+      }
+    }
+    if (notHeld != null && !holdsAny) {
+      throw notHeld;
+    }
+  }
+
+  private static MerkleRequest question(int keyspaceIncarnation, TreeParts asked) {
+    return new MerkleRequest(
+        keyspaceIncarnation,
+        asked.getSlice(),
+        SliceParts.of(asked.getPartBits(), asked.getPartsList()),
+        asked.getBelow(),
+        asked.getSalt(),
+        asked.getProof());
+  }
+
+  private static TreeSums encode(MerkleResponse answer, boolean isProof) {
+    TreeSums.Builder sums = TreeSums.newBuilder().setLeafBits(answer.leafBits());
+    if (isProof) {
+      return sums.addAllProofs(answer.sums()).build();
+    }
+    ByteBuffer bytes = ByteBuffer.allocate(Short.BYTES * answer.sums().size());
+    answer.sums().forEach(sum -> bytes.putShort(sum.shortValue()));
+    return sums.setSums(ByteString.copyFrom(bytes.flip())).build();
+  }
+
+  private static KnownRows known(int keyspaceIncarnation, io.capstan.peer.v1.KnownRows asked) {
+    return new KnownRows(
+        keyspaceIncarnation,
+        asked.getSlice(),
+        SliceParts.of(asked.getPartBits(), asked.getPartsList()),
+        asked.getStart(),
+        asked.getEnd(),
+        Set.copyOf(asked.getRowsList()));
+  }
+
+  private static SliceSumAnswer encode(SliceSum sum) {
+    return SliceSumAnswer.newBuilder()
+        .setRows(sum.rows())
+        .setHigh(sum.high())
+        .setLow(sum.low())
+        .build();
+  }
+}

@@ -1,0 +1,8 @@
+/**
+ * Both ends of the replica protocol: the proxy for a peer's replica, and the handler of a peer's
+ * requests.
+ */
+@NullMarked
+package io.capstan.server.replication.quorum.remote;
+
+import org.jspecify.annotations.NullMarked;

@@ -1,0 +1,34 @@
+package io.capstan.server.replication.quorum.replica;
+
+import io.capstan.server.core.Row;
+import io.capstan.server.replication.quorum.ForwardingReplica;
+import io.capstan.server.replication.quorum.Replica;
+import io.capstan.server.replication.quorum.ReplicaKey;
+import io.capstan.server.replication.quorum.Stored;
+import java.util.concurrent.CompletionStage;
+import java.util.concurrent.atomic.LongAdder;
+
+/**
+ * A decorator for the local replica that counts the bytes stored while slices are copied to this
+ * node.
+ *
+ * <p>Thread safety: safe for concurrent use.
+ */
+public final class ArrivingRows extends ForwardingReplica {
+  private final LongAdder bytes = new LongAdder();
+
+  public ArrivingRows(Replica own) {
+    super(own);
+  }
+
+  /** Returns the total size of the keys and values copied so far. */
+  public long bytes() {
+    return bytes.sum();
+  }
+
+  @Override
+  public CompletionStage<Stored> store(ReplicaKey key, Row row) {
+    bytes.add(key.key().size() + row.payload().size());
+    return super.store(key, row);
+  }
+}

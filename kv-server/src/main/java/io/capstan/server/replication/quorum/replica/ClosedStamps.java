@@ -1,0 +1,299 @@
+package io.capstan.server.replication.quorum.replica;
+
+import static java.nio.charset.StandardCharsets.UTF_8;
+
+import io.capstan.error.CapstanException;
+import io.capstan.error.Failure;
+import io.capstan.runtime.Ticker;
+import io.capstan.server.files.FileOps;
+import java.io.IOException;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.TreeMap;
+import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.atomic.AtomicLong;
+
+/**
+ * The per-keyspace tombstone GC watermarks, below which this node's replicas reject new rows
+ * (protocols.md Q4).
+ *
+ * <p>A keyspace is <em>closed</em> up to a time while a GC round verifies that all replicas have
+ * the same rows up to that time, and <em>purged</em> up to it once the round succeeds. Tombstones
+ * from before the purge time are removed permanently, so accepting an older row could resurrect
+ * deleted data.
+ *
+ * <p>The watermarks are persisted in a file next to the rows, one per line.
+ *
+ * <p>Thread safety: safe for concurrent use.
+ */
+public final class ClosedStamps {
+  private static final String FILE = "eventual.purges";
+  private static final String PURGED = "purged";
+  private static final String CLOSED = "closed";
+  private static final String UNBOUND = "unbound";
+
+  private final FileOps files;
+  private final Path file;
+  private final Ticker ticker;
+  private final AtomicLong refused = new AtomicLong();
+  // Not persisted, because every cluster state includes it.
+  private final Map<Integer, Long> abandoned = new ConcurrentHashMap<>();
+  private volatile Map<Integer, Marks> keyspaces;
+
+  /**
+   * The watermarks of one keyspace.
+   *
+   * @param unboundMillis purges up to this time are not enforced on this node
+   * @param closings the pending closings, by GC round
+   */
+  private record Marks(long purgedMillis, long unboundMillis, Map<Long, Closing> closings) {
+    static final Marks NONE = new Marks(0, 0, Map.of());
+
+    /**
+     * Returns the time before which rows are rejected because of a purge, or 0 if none is enforced.
+     */
+    long boundMillis() {
+      return purgedMillis > unboundMillis ? purgedMillis : 0;
+    }
+
+    long closedMillis() {
+      long closed = boundMillis();
+      for (Closing closing : closings.values()) {
+        closed = Math.max(closed, closing.throughMillis());
+      }
+      return closed;
+    }
+
+    /**
+     * Returns a copy that is exempt from every purge that was, or may have been, decided so far.
+     */
+    Marks unbound() {
+      return new Marks(purgedMillis, Math.max(purgedMillis, closedMillis()), closings);
+    }
+
+    Marks with(Map<Long, Closing> others) {
+      return new Marks(purgedMillis, unboundMillis, others);
+    }
+
+    boolean isNone() {
+      return purgedMillis == 0 && unboundMillis == 0 && closings.isEmpty();
+    }
+  }
+
+  private record Closing(long throughMillis, long sinceNanos) {}
+
+  /**
+   * A closing that has been undecided for too long.
+   *
+   * @param throughMillis stamps before this time are closed
+   */
+  public record Overdue(int keyspaceIncarnation, long throughMillis) {}
+
+  private ClosedStamps(FileOps files, Path file, Ticker ticker, Map<Integer, Marks> keyspaces) {
+    this.files = files;
+    this.file = file;
+    this.ticker = ticker;
+    this.keyspaces = Map.copyOf(keyspaces);
+  }
+
+  /** Loads the persisted watermarks. */
+  public static ClosedStamps of(FileOps files, Path nodeDirectory, Ticker ticker)
+      throws IOException {
+    Path file = nodeDirectory.resolve(FILE);
+    Map<Integer, Marks> marks = new HashMap<>();
+    String lines = files.read(file).map(bytes -> new String(bytes, UTF_8)).orElse("");
+    for (String line : lines.lines().toList()) {
+      String[] words = line.split(" ", -1);
+      int keyspace = Integer.parseUnsignedInt(words[0]);
+      Marks known = marks.getOrDefault(keyspace, Marks.NONE);
+      long millis = Long.parseLong(words[2]);
+      if (words[1].equals(UNBOUND)) {
+        marks.put(keyspace, new Marks(known.purgedMillis(), millis, known.closings()));
+      } else if (words[1].equals(PURGED)) {
+        marks.put(keyspace, new Marks(millis, known.unboundMillis(), known.closings()));
+      } else {
+        marks.put(
+            keyspace,
+            with(known, Long.parseUnsignedLong(words[3]), new Closing(millis, ticker.nanos())));
+      }
+    }
+    return new ClosedStamps(files, file, ticker, marks);
+  }
+
+  /** Returns an instance without watermarks, for replicas that do not run tombstone GC. */
+  public static ClosedStamps none() {
+    return new ClosedStamps(FileOps.system(), Path.of(FILE), Ticker.system(), Map.of());
+  }
+
+  private static Marks with(Marks marks, long round, Closing closing) {
+    Map<Long, Closing> closings = new TreeMap<>(marks.closings());
+    closings.put(round, closing);
+    return marks.with(closings);
+  }
+
+  /**
+   * Returns the time before which new rows are rejected, because of either a purge or a pending
+   * closing.
+   */
+  public long closedMillis(int keyspaceIncarnation) {
+    return marks(keyspaceIncarnation).closedMillis();
+  }
+
+  /** Returns the enforced purge time. Tombstones from before it may be gone from all replicas. */
+  public long purgedMillis(int keyspaceIncarnation) {
+    return marks(keyspaceIncarnation).boundMillis();
+  }
+
+  /**
+   * Returns the time before which tombstones can be removed locally, whether or not the purge is
+   * enforced.
+   */
+  public long removableMillis(int keyspaceIncarnation) {
+    return marks(keyspaceIncarnation).purgedMillis();
+  }
+
+  private Marks marks(int keyspaceIncarnation) {
+    return keyspaces.getOrDefault(keyspaceIncarnation, Marks.NONE);
+  }
+
+  /**
+   * Stops enforcing past purges, after an operator has accepted that this node lost rows. The node
+   * then accepts old rows from any replica. Later purges are enforced, because their rounds verify
+   * this node's rows too.
+   */
+  public synchronized void unbind() throws IOException {
+    Map<Integer, Marks> all = new TreeMap<>(keyspaces);
+    all.replaceAll((keyspace, marks) -> marks.unbound());
+    keep(all);
+  }
+
+  /**
+   * Rejects rows stamped before the given time until the GC round is decided.
+   *
+   * @param round the id of the GC round
+   */
+  public synchronized void close(int keyspaceIncarnation, long round, long throughMillis)
+      throws IOException {
+    if (throughMillis <= abandoned.getOrDefault(keyspaceIncarnation, 0L)) {
+      throw CapstanException.of(Failure.EPOCH_STALE, "the purge round was already abandoned");
+    }
+    Closing closing = new Closing(throughMillis, ticker.nanos());
+    keep(keyspaceIncarnation, with(marks(keyspaceIncarnation), round, closing));
+  }
+
+  /** Cancels the closing of a GC round that has definitely failed. */
+  public synchronized void release(int keyspaceIncarnation, long round) throws IOException {
+    Marks marks = marks(keyspaceIncarnation);
+    if (marks.closings().containsKey(round)) {
+      Map<Long, Closing> closings = new TreeMap<>(marks.closings());
+      closings.remove(round);
+      keep(keyspaceIncarnation, marks.with(closings));
+    }
+  }
+
+  /**
+   * Applies the cluster's GC decisions.
+   *
+   * @param purgedMillis the keyspace's latest purge time
+   * @param abandonedMillis closings up to this time can no longer lead to a purge
+   */
+  public synchronized void decided(int keyspaceIncarnation, long purgedMillis, long abandonedMillis)
+      throws IOException {
+    long known = abandoned.merge(keyspaceIncarnation, abandonedMillis, Math::max);
+    Marks marks = marks(keyspaceIncarnation);
+    long purged = Math.max(marks.purgedMillis(), purgedMillis);
+    Map<Long, Closing> closings = new TreeMap<>(marks.closings());
+    closings.values().removeIf(closing -> closing.throughMillis() <= Math.max(purged, known));
+    if (purged != marks.purgedMillis() || closings.size() != marks.closings().size()) {
+      keep(keyspaceIncarnation, new Marks(purged, marks.unboundMillis(), closings));
+    }
+  }
+
+  /** Removes the watermarks of a dropped keyspace. */
+  public synchronized void forget(int keyspaceIncarnation) throws IOException {
+    abandoned.remove(keyspaceIncarnation);
+    if (keyspaces.containsKey(keyspaceIncarnation)) {
+      keep(keyspaceIncarnation, Marks.NONE);
+    }
+  }
+
+  /** Counts a row that was rejected as too old, and returns the new count. */
+  long refuse() {
+    return refused.incrementAndGet();
+  }
+
+  /**
+   * Returns the number of rows rejected as too old since this node started. Each one would have
+   * resurrected deleted data, or indicates undetected data loss on some node.
+   */
+  public long refused() {
+    return refused.get();
+  }
+
+  /** Returns the incarnations of the keyspaces that have watermarks. */
+  public List<Integer> known() {
+    return List.copyOf(keyspaces.keySet());
+  }
+
+  /** Returns the closings that have been undecided for longer than {@code within}. */
+  public List<Overdue> overdue(Duration within) {
+    List<Overdue> overdue = new ArrayList<>();
+    keyspaces.forEach(
+        (keyspace, marks) -> {
+          for (Closing closing : marks.closings().values()) {
+            if (ticker.nanos() - closing.sinceNanos() > within.toNanos()) {
+              overdue.add(new Overdue(keyspace, closing.throughMillis()));
+            }
+          }
+        });
+    return overdue;
+  }
+
+  private void keep(int keyspaceIncarnation, Marks marks) throws IOException {
+    Map<Integer, Marks> all = new TreeMap<>(keyspaces);
+    if (marks.isNone()) {
+      all.remove(keyspaceIncarnation);
+    } else {
+      all.put(keyspaceIncarnation, marks);
+    }
+    keep(all);
+  }
+
+  /**
+   * Persists the watermarks before publishing them, so that a crash cannot undo a visible change.
+   */
+  private void keep(Map<Integer, Marks> all) throws IOException {
+    files.writeAtomically(file, toBytes(all));
+    keyspaces = Map.copyOf(all);
+  }
+
+  private static byte[] toBytes(Map<Integer, Marks> all) {
+    StringBuilder lines = new StringBuilder();
+    all.forEach(
+        (keyspace, marks) -> {
+          String name = Integer.toUnsignedString(keyspace);
+          if (marks.purgedMillis() > 0) {
+            lines.append("%s %s %d\n".formatted(name, PURGED, marks.purgedMillis()));
+          }
+          if (marks.unboundMillis() > 0) {
+            lines.append("%s %s %d\n".formatted(name, UNBOUND, marks.unboundMillis()));
+          }
+          marks
+              .closings()
+              .forEach(
+                  (round, closing) ->
+                      lines.append(
+                          "%s %s %d %s\n"
+                              .formatted(
+                                  name,
+                                  CLOSED,
+                                  closing.throughMillis(),
+                                  Long.toUnsignedString(round))));
+        });
+    return lines.toString().getBytes(UTF_8);
+  }
+}

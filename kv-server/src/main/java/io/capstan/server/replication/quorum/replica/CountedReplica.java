@@ -1,0 +1,107 @@
+package io.capstan.server.replication.quorum.replica;
+
+import io.capstan.error.CapstanException;
+import io.capstan.error.Failure;
+import io.capstan.server.core.Row;
+import io.capstan.server.replication.quorum.ForwardingReplica;
+import io.capstan.server.replication.quorum.KnownRows;
+import io.capstan.server.replication.quorum.PageRequest;
+import io.capstan.server.replication.quorum.Replica;
+import io.capstan.server.replication.quorum.ReplicaKey;
+import io.capstan.server.replication.quorum.RowPage;
+import io.capstan.server.replication.quorum.Stored;
+import io.capstan.server.replication.quorum.TracedReplica;
+import io.capstan.server.replication.quorum.merkle.MerkleRequest;
+import io.capstan.server.replication.quorum.merkle.MerkleResponse;
+import io.capstan.server.replication.quorum.merkle.SliceSum;
+import io.capstan.server.tracing.Span;
+import java.util.Optional;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CompletionStage;
+import java.util.function.Supplier;
+
+/**
+ * The view of the local replica used by all coordinators, which keeps it out of quorums while it
+ * may be missing rows (protocols.md Q5). In that state it rejects reads, and stores writes but
+ * responds with {@link Failure#NOT_CAUGHT_UP}, which coordinators treat as no response.
+ *
+ * <p>Thread safety: safe for concurrent use.
+ */
+public final class CountedReplica extends ForwardingReplica {
+  private final Completeness completeness;
+
+  public CountedReplica(Replica own, Completeness completeness) {
+    super(own);
+    this.completeness = completeness;
+  }
+
+  /**
+   * Returns true if a store failure means that the row was stored but does not count toward the
+   * quorum.
+   */
+  public static boolean isStoredUncounted(Throwable failure) {
+    return CapstanException.from(failure).failure() == Failure.NOT_CAUGHT_UP;
+  }
+
+  @Override
+  public Replica under(Span question) {
+    return question.isTraced() ? TracedReplica.answering(this, question) : this;
+  }
+
+  @Override
+  public CompletionStage<Stored> store(ReplicaKey key, Row row) {
+    return super.store(key, row).thenApply(this::counted);
+  }
+
+  @Override
+  public CompletionStage<Optional<Row>> read(ReplicaKey key) {
+    return whole(() -> super.read(key));
+  }
+
+  @Override
+  public CompletionStage<RowPage> page(PageRequest request) {
+    return whole(() -> super.page(request));
+  }
+
+  /**
+   * Fails during a loss, because two nodes that lost the same rows have equal digests and must not
+   * appear repaired.
+   */
+  @Override
+  public CompletionStage<SliceSum> sum(int keyspaceIncarnation, int slice) {
+    return whole(() -> super.sum(keyspaceIncarnation, slice));
+  }
+
+  @Override
+  public CompletionStage<MerkleResponse> tree(MerkleRequest question) {
+    return whole(() -> super.tree(question));
+  }
+
+  @Override
+  public CompletionStage<KnownRows.Others> others(KnownRows known) {
+    return whole(() -> super.others(known));
+  }
+
+  /**
+   * Checks for a loss both before and after the read, because a rebuild or salvage may run
+   * concurrently.
+   */
+  private <T> CompletionStage<T> whole(Supplier<CompletionStage<T>> read) {
+    return completeness.loss().isPresent()
+        ? CompletableFuture.failedFuture(refusal())
+        : read.get().thenApply(this::counted);
+  }
+
+  private <T> T counted(T answer) {
+    if (completeness.loss().isPresent()) {
+      throw refusal();
+    }
+    return answer;
+  }
+
+  private static CapstanException refusal() {
+    return CapstanException.of(
+        Failure.NOT_CAUGHT_UP,
+        "this node has lost rows and does not count toward quorums until it has rebuilt them");
+  }
+}

@@ -1,0 +1,42 @@
+package io.capstan.server.replication.quorum.replica;
+
+import io.capstan.error.CapstanException;
+import io.capstan.error.Failure;
+import io.capstan.server.core.Row;
+import io.capstan.server.replication.quorum.ForwardingReplica;
+import io.capstan.server.replication.quorum.Replica;
+import io.capstan.server.replication.quorum.ReplicaKey;
+import io.capstan.server.replication.quorum.Stored;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CompletionStage;
+import java.util.function.IntPredicate;
+
+/**
+ * A decorator for the local replica that rejects anti-entropy writes to slices that this node no
+ * longer holds. A slice can move while it is being compared, and rows stored afterward would never
+ * be removed.
+ *
+ * <p>Thread safety: safe for concurrent use.
+ */
+public final class HeldReplica extends ForwardingReplica {
+  private final IntPredicate holds;
+
+  /**
+   * Wraps the local replica.
+   *
+   * @param holds tests whether this node currently holds a slice
+   */
+  public HeldReplica(Replica own, IntPredicate holds) {
+    super(own);
+    this.holds = holds;
+  }
+
+  @Override
+  public CompletionStage<Stored> store(ReplicaKey key, Row row) {
+    return holds.test(key.slice())
+        ? super.store(key, row)
+        : CompletableFuture.failedFuture(
+            CapstanException.of(
+                Failure.EPOCH_STALE, "slice %d has moved to other nodes".formatted(key.slice())));
+  }
+}

@@ -1,0 +1,266 @@
+package io.capstan.server.replication.quorum.replica;
+
+import io.capstan.error.CapstanException;
+import io.capstan.error.Failure;
+import io.capstan.server.core.Row;
+import io.capstan.server.core.quorum.LastWriteWins;
+import io.capstan.server.core.quorum.LastWriteWins.Merged;
+import io.capstan.server.replication.quorum.Stored;
+import io.capstan.server.replication.quorum.feed.ConflictJournal;
+import io.capstan.server.replication.quorum.feed.MergeFeeds;
+import io.capstan.server.replication.quorum.merkle.KeyspaceSlice;
+import io.capstan.server.replication.quorum.merkle.MerkleTrees;
+import io.capstan.server.storage.CorruptRowException;
+import io.capstan.server.storage.RowCodec;
+import io.capstan.server.storage.RowKey;
+import io.capstan.server.storage.RowKey.Kind;
+import io.capstan.server.storage.RowStore;
+import io.capstan.server.storage.StoreException;
+import io.capstan.server.storage.StoreUnreadableException;
+import io.capstan.version.Version;
+import java.nio.ByteBuffer;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.HashMap;
+import java.util.HashSet;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.Set;
+import java.util.concurrent.CompletableFuture;
+import java.util.function.IntPredicate;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * One write batch of {@link ReplicaWriter}. Each row is merged with the stored row, or with the
+ * result of an earlier task in the batch. Confined to the writer's thread.
+ */
+final class MergedBatch {
+  /** A placeholder result for a task whose stage has already failed. */
+  private static final Stored FAILED = new Stored(LastWriteWins.Fate.SUPERSEDED, false);
+
+  private final RowStore store;
+  private final IntPredicate isDropped;
+  private final ClosedStamps closed;
+  private final HintTotals hints;
+  private final List<MerkleTrees.Change> rows = new ArrayList<>();
+  private final Set<KeyspaceSlice> unreadable = new HashSet<>();
+  private final ConflictJournal conflicts;
+  private final RowStore.Batch changes = new RowStore.Batch();
+  private final Map<ByteBuffer, Optional<Row>> changed = new HashMap<>();
+  private final List<Stored> done = new ArrayList<>();
+
+  /**
+   * A store or remove operation on one key.
+   *
+   * @param row the row to store. If null, the row with version {@code removes} is removed; if that
+   *     is null too, all hints with {@code key} as their prefix are removed
+   * @param source the origin of the row
+   */
+  @SuppressWarnings("ArrayRecordComponent") // never compared
+  record Task(
+      byte[] key,
+      @Nullable Row row,
+      @Nullable Version removes,
+      Source source,
+      Duration syncWithin,
+      CompletableFuture<Stored> promise) {
+    boolean removesAll() {
+      return row == null && removes == null;
+    }
+
+    long bytes() {
+      return (long) key.length + (row == null ? 0 : row.payload().size());
+    }
+  }
+
+  /** The origin of a row, which determines how old it may be. */
+  enum Source {
+    /** A client write, or a delayed copy of one. */
+    WRITE,
+    /** A copy from a replica that has all the rows on which the cluster has agreed. */
+    REPLICA,
+    /** The merged result of the other replicas, which may overwrite an unreadable row. */
+    ALL_REPLICAS
+  }
+
+  private MergedBatch(
+      RowStore store,
+      IntPredicate isDropped,
+      ClosedStamps closed,
+      HintTotals hints,
+      ConflictJournal conflicts) {
+    this.store = store;
+    this.isDropped = isDropped;
+    this.closed = closed;
+    this.hints = hints;
+    this.conflicts = conflicts;
+  }
+
+  /**
+   * Writes a batch without syncing it. A task that is rejected has its stage failed here, without
+   * affecting the other tasks.
+   *
+   * @return the result of each task, in order
+   */
+  static List<Stored> write(
+      RowStore store,
+      IntPredicate isDropped,
+      ClosedStamps closed,
+      HintTotals hints,
+      ConflictJournal conflicts,
+      MerkleTrees trees,
+      MergeFeeds feeds,
+      List<Task> tasks) {
+    MergedBatch batch = new MergedBatch(store, isDropped, closed, hints, conflicts);
+    boolean written = false;
+    try {
+      tasks.forEach(batch::add);
+      hints.addTo(batch.changes);
+      conflicts.trim(batch.changes);
+      if (!batch.changes.changes().isEmpty()) {
+        trees.write(batch.changes, batch.rows);
+        trees.forget(batch.unreadable::contains); // the unreadable row's hash cannot be subtracted
+        feeds.merged(batch.rows);
+      }
+      written = true;
+    } finally {
+      hints.settle(written);
+    }
+    return batch.done;
+  }
+
+  private void add(Task task) {
+    try {
+      fence(task);
+      done.add(task.removesAll() ? removeHints(task) : change(task, before(task)));
+    } catch (CapstanException e) {
+      task.promise().completeExceptionally(e);
+      done.add(FAILED);
+    }
+  }
+
+  /**
+   * Rejects a row of a dropped keyspace. The drop may have happened after the caller's check, while
+   * the task was queued.
+   */
+  private void fence(Task task) {
+    RowKey key = RowKey.parse(task.key());
+    if (key.kind() == Kind.ROW && isDropped.test(key.keyspaceIncarnation())) {
+      throw CapstanException.of(
+          Failure.KEYSPACE_GONE,
+          "keyspace incarnation %d was dropped"
+              .formatted(Integer.toUnsignedLong(key.keyspaceIncarnation())));
+    }
+  }
+
+  private @Nullable Row before(Task task) {
+    Optional<Row> present = changed.get(ByteBuffer.wrap(task.key()));
+    if (present != null) {
+      return present.orElse(null);
+    }
+    try {
+      byte[] value = store.get(task.key());
+      return value == null ? null : RowCodec.decode(task.key(), value);
+    } catch (CorruptRowException | StoreUnreadableException e) {
+      if (task.source() == Source.ALL_REPLICAS) {
+        RowKey key = RowKey.parse(task.key());
+        unreadable.add(new KeyspaceSlice(key.keyspaceIncarnation(), key.shard()));
+        return null;
+      }
+      throw CapstanException.of(
+          Failure.CORRUPT_ROW, "the existing row is unreadable: " + e.getMessage());
+    } catch (StoreException e) {
+      throw CapstanException.of(
+          Failure.REPLICA_FAILED, "the existing row cannot be read now: " + e.getMessage());
+    }
+  }
+
+  /** Deletes hints by range without reading them, so that corrupt ones are deleted too. */
+  private Stored removeHints(Task task) {
+    RowKey prefix = RowKey.parse(task.key());
+    changes.deleteRange(task.key(), prefix.toPrefixEndBytes());
+    hints.removed(prefix);
+    return new Stored(LastWriteWins.Fate.STORED, false);
+  }
+
+  private Stored change(Task task, @Nullable Row before) {
+    Row row = task.row();
+    if (row == null) {
+      boolean removed = before != null && before.version().equals(task.removes());
+      if (removed) {
+        changes.delete(task.key());
+        changed(task, before, null);
+      }
+      return new Stored(removed ? LastWriteWins.Fate.STORED : LastWriteWins.Fate.SUPERSEDED, false);
+    }
+    // Use the write's own time, not the local clock, so that all replicas give the same answer.
+    long writtenMillis = LastWriteWins.stamp(row).time().millis();
+    boolean hadValue = before != null && before.isLiveAt(writtenMillis);
+    Merged merged = LastWriteWins.merge(before, row);
+    boolean isNews = !merged.row().equals(before);
+    if (isNews && isForgotten(task, row, before)) {
+      return new Stored(LastWriteWins.Fate.SUPERSEDED, false);
+    }
+    conflicts.merged(changes, task.key(), before, row);
+    if (isNews) {
+      changes.put(task.key(), RowCodec.encode(task.key(), merged.row()));
+      changed(task, before, merged.row());
+    }
+    return new Stored(merged.fate(), hadValue);
+  }
+
+  /**
+   * Returns true if the row should be ignored because all replicas have already purged it.
+   *
+   * @throws CapstanException STAMP_TOO_OLD if the row is older than the purge time, or UNAVAILABLE
+   *     if a pending GC round has closed its time
+   */
+  private boolean isForgotten(Task task, Row row, @Nullable Row before) {
+    RowKey key = RowKey.parse(task.key());
+    long written = LastWriteWins.stamp(row).time().millis();
+    if (key.kind() != Kind.ROW
+        || task.source() == Source.ALL_REPLICAS
+        || written >= closed.closedMillis(key.keyspaceIncarnation())
+        || (before != null && LastWriteWins.isDeletionOf(row, before))) {
+      return false;
+    }
+    long purged = closed.purgedMillis(key.keyspaceIncarnation());
+    if (written >= purged) {
+      throw CapstanException.of(
+          Failure.UNAVAILABLE,
+          "the row's stamp is in a time range that is being checked for a purge; try again"
+              + " shortly");
+    }
+    if (before == null || isGone(before, purged)) {
+      if (isGone(row, purged)) {
+        return true;
+      }
+      if (row.isDeleted()) {
+        return false; // other replicas still retain this tombstone
+      }
+    }
+    if (task.source() == Source.WRITE) {
+      throw CapstanException.of(
+          Failure.STAMP_TOO_OLD,
+          "the row was written before the keyspace's purge time %d and can no longer be accepted"
+              .formatted(purged));
+    }
+    return false;
+  }
+
+  /** Returns true if the row was deleted or expired before the purge time. */
+  private static boolean isGone(Row row, long purgedMillis) {
+    return LastWriteWins.removableFromMillis(row) < purgedMillis;
+  }
+
+  private void changed(Task task, @Nullable Row before, @Nullable Row after) {
+    changed.put(ByteBuffer.wrap(task.key()), Optional.ofNullable(after));
+    RowKey key = RowKey.parse(task.key());
+    if (key.kind() == Kind.HINT) {
+      hints.changed(key, before, after);
+    } else {
+      rows.add(new MerkleTrees.Change(task.key(), before, after));
+    }
+  }
+}

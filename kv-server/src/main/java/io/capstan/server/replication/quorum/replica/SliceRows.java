@@ -1,0 +1,202 @@
+package io.capstan.server.replication.quorum.replica;
+
+import com.google.protobuf.ByteString;
+import io.capstan.server.core.Row;
+import io.capstan.server.core.quorum.LastWriteWins;
+import io.capstan.server.replication.quorum.PageRequest;
+import io.capstan.server.replication.quorum.ReplicaKey;
+import io.capstan.server.replication.quorum.RowPage;
+import io.capstan.server.replication.quorum.merkle.SliceSum;
+import io.capstan.server.replication.rows.StoredKeyspaces;
+import io.capstan.server.storage.RowCodec;
+import io.capstan.server.storage.RowKey;
+import io.capstan.server.storage.RowStore;
+import io.capstan.server.storage.RowStore.Entry;
+import io.capstan.server.storage.RowStore.KeyRange;
+import io.capstan.server.storage.RowStore.PageLimit;
+import io.capstan.server.storage.Sha256;
+import io.capstan.server.storage.ShardKeys;
+import java.security.MessageDigest;
+import java.util.ArrayList;
+import java.util.Arrays;
+import java.util.Comparator;
+import java.util.Iterator;
+import java.util.List;
+import java.util.Optional;
+import java.util.PriorityQueue;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * The reader of this node's rows in EVENTUAL keyspaces, including tombstones and expired rows.
+ *
+ * <p>Thread safety: safe for concurrent use, including while {@link ReplicaWriter} writes. Every
+ * method may read from disk.
+ */
+public final class SliceRows {
+  private static final int STEP_ROWS = 256;
+  private static final long STEP_BYTES = 256 << 10;
+
+  /** A page that is restricted to some parts of a slice ends after skipping this many rows. */
+  private static final int LEFT_OUT_MAX = 1 << 16;
+
+  private final RowStore store;
+
+  public SliceRows(RowStore store) {
+    this.store = store;
+  }
+
+  /** Returns the approximate size of all rows on disk. */
+  public long diskBytes() {
+    return store.diskBytes();
+  }
+
+  public Optional<Row> get(ReplicaKey key) {
+    byte[] diskKey = key.toBytes();
+    return Optional.ofNullable(store.get(diskKey)).map(value -> RowCodec.decode(diskKey, value));
+  }
+
+  /** Returns a page from one snapshot, merged in scan order across the requested slices. */
+  RowPage page(PageRequest request) {
+    // Versions-only pages come from anti-entropy, which scans all rows, so bypass the cache.
+    try (RowStore.View view =
+        request.versionsOnly() ? store.uncachedSnapshot() : store.snapshot()) {
+      PriorityQueue<Cursor> cursors =
+          new PriorityQueue<>(Comparator.comparing(Cursor::key, request.order().comparator()));
+      List<KeyRange> ranges =
+          request.slices().stream().map(slice -> range(request, slice)).toList();
+      int stepRows = Math.min(STEP_ROWS, request.rows() / Math.max(1, ranges.size()) + 2);
+      for (Iterator<Entry> rows : view.entriesOfEach(ranges, request.order(), limit(stepRows))) {
+        Cursor cursor = new Cursor(rows);
+        if (cursor.advance()) {
+          cursors.add(cursor);
+        }
+      }
+      return merge(cursors, request);
+    }
+  }
+
+  /** Returns the storage key range that the request covers in one slice. */
+  private static KeyRange range(PageRequest request, int slice) {
+    ShardKeys keys = new ShardKeys(slice);
+    int incarnation = request.keyspaceIncarnation();
+    byte[] from = keys.row(incarnation, first(request)).toBytes();
+    byte[] behindPrefix = keys.row(incarnation, request.prefix()).toPrefixEndBytes();
+    byte[] end = keys.row(incarnation, request.end()).toBytes();
+    boolean whole = request.end().isEmpty() || Arrays.compareUnsigned(end, behindPrefix) > 0;
+    return new KeyRange(from, whole ? behindPrefix : end);
+  }
+
+  private static ByteString first(PageRequest request) {
+    boolean behind =
+        ByteString.unsignedLexicographicalComparator().compare(request.start(), request.prefix())
+            > 0;
+    return behind ? request.start() : request.prefix();
+  }
+
+  private static RowPage merge(PriorityQueue<Cursor> cursors, PageRequest request) {
+    List<RowPage.Entry> rows = new ArrayList<>();
+    long bytes = 0;
+    int leftOut = 0;
+    for (Cursor first = cursors.poll(); first != null; first = cursors.poll()) {
+      if (rows.size() == request.rows() || bytes >= request.bytes() || leftOut == LEFT_OUT_MAX) {
+        return new RowPage(rows, first.key());
+      }
+      if (request.parts().include(first.key())) {
+        RowPage.Entry row = first.row(request.versionsOnly());
+        rows.add(row);
+        bytes += row.bytes();
+      } else {
+        leftOut++;
+      }
+      if (first.advance()) {
+        cursors.add(first);
+      }
+    }
+    return new RowPage(rows, null);
+  }
+
+  /**
+   * Computes the digest of one slice of a keyspace by scanning it.
+   *
+   * @param purgedMillis rows deleted or expired before this time are excluded, because each replica
+   *     removes them at its own pace
+   */
+  public SliceSum sum(int keyspaceIncarnation, int slice, long purgedMillis) {
+    MessageDigest sha256 = Sha256.begin();
+    SliceSum sum = SliceSum.EMPTY;
+    RowKey prefix = new ShardKeys(slice).row(keyspaceIncarnation, ByteString.EMPTY);
+    try (RowStore.View view = store.uncachedSnapshot()) {
+      for (Entry entry : view.entries(prefix, limit(STEP_ROWS))) {
+        if (purgedMillis == 0 || !isGone(entry, purgedMillis)) {
+          sum = sum.plus(entry.key(), entry.value(), sha256);
+        }
+      }
+    }
+    return sum;
+  }
+
+  private static boolean isGone(Entry entry, long purgedMillis) {
+    Row row = RowCodec.decode(entry.key(), entry.value());
+    return LastWriteWins.removableFromMillis(row) < purgedMillis;
+  }
+
+  /** Returns true if the store has any row in a slice of a keyspace. */
+  public boolean hasRows(int keyspaceIncarnation, int slice) {
+    RowKey prefix = new ShardKeys(slice).row(keyspaceIncarnation, ByteString.EMPTY);
+    try (RowStore.View view = store.snapshot()) {
+      return !view.scan(prefix.toBytes(), prefix.toPrefixEndBytes(), PageLimit.FIRST).isEmpty();
+    }
+  }
+
+  /** Deletes all rows of a slice. Called only by {@link ReplicaWriter}. */
+  static void remove(RowStore store, int slice) {
+    RowStore.Batch batch = new RowStore.Batch();
+    try (RowStore.View view = store.snapshot()) {
+      for (int keyspace : StoredKeyspaces.of(view, RowKey.Kind.ROW)) {
+        RowKey prefix = new ShardKeys(slice).row(keyspace, ByteString.EMPTY);
+        batch.deleteRange(prefix.toBytes(), prefix.toPrefixEndBytes());
+      }
+    }
+    store.write(batch);
+  }
+
+  private static PageLimit limit(int rows) {
+    return new PageLimit(rows, STEP_BYTES);
+  }
+
+  /** A paged cursor over the rows of one slice. */
+  private static final class Cursor {
+    private final Iterator<Entry> rows;
+    private @Nullable Entry at;
+
+    Cursor(Iterator<Entry> rows) {
+      this.rows = rows;
+    }
+
+    /** Moves to the next row, and returns false if there is none. */
+    boolean advance() {
+      at = rows.hasNext() ? rows.next() : null;
+      return at != null;
+    }
+
+    ByteString key() {
+      return RowKey.parse(entry().key()).rest();
+    }
+
+    RowPage.Entry row(boolean versionOnly) {
+      Row row = RowCodec.decode(entry().key(), entry().value());
+      return new RowPage.Entry(
+          key(),
+          versionOnly
+              ? new Row(row.flags(), row.expiryMillis(), row.version(), ByteString.EMPTY)
+              : row);
+    }
+
+    private Entry entry() {
+      if (at == null) {
+        throw new IllegalStateException("the cursor is at no row");
+      }
+      return at;
+    }
+  }
+}

@@ -1,0 +1,230 @@
+package io.capstan.server.replication.quorum.replica;
+
+import io.capstan.error.CapstanException;
+import io.capstan.error.Failure;
+import io.capstan.runtime.Flushes;
+import io.capstan.server.replication.quorum.replica.MergedBatch.Task;
+import java.util.ArrayDeque;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.Executor;
+import java.util.concurrent.locks.ReentrantLock;
+import java.util.function.Function;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * The work queue of a {@link ReplicaWriter}. While work is pending, exactly one turn is scheduled
+ * or running.
+ *
+ * <p>Thread safety: safe for concurrent use. Callers never block.
+ */
+final class WriterQueue {
+  private static final int BATCH_ROWS_MAX = 1024;
+
+  private final Executor turns;
+  private final Runnable turn;
+  private final Runnable beginTurn = this::beginTurn;
+  private final long bytesMax;
+
+  private final ReentrantLock lock = new ReentrantLock();
+  // Guarded by lock.
+  private final ArrayDeque<Task> tasks = new ArrayDeque<>();
+  private final ArrayDeque<Leaving> leaving = new ArrayDeque<>();
+  private final ArrayDeque<CompletableFuture<Void>> flushes = new ArrayDeque<>();
+  private long bytes;
+  private boolean closed;
+  private boolean removalDue;
+  // Whether a turn is scheduled or running.
+  private boolean turning;
+
+  /** A pending removal of a slice's rows. */
+  record Leaving(int slice, CompletableFuture<Void> removed) {}
+
+  /**
+   * Creates an empty queue.
+   *
+   * @param turn the task that processes the queue; it must finish by calling {@link #endTurn}
+   * @param bytesMax the maximum size of queued rows, beyond which tasks are rejected
+   */
+  WriterQueue(Executor turns, Runnable turn, long bytesMax) {
+    this.turns = turns;
+    this.turn = turn;
+    this.bytesMax = bytesMax;
+  }
+
+  /** Enqueues a task and returns null, or returns the error if the queue is full or closed. */
+  @Nullable CapstanException offer(Task task) {
+    lock.lock();
+    try {
+      if (closed) {
+        return stopped();
+      }
+      if (bytes + task.bytes() > bytesMax) {
+        return CapstanException.of(
+            Failure.OVERLOADED,
+            "%d bytes of rows are waiting for this node's disk; the limit is %d"
+                .formatted(bytes, bytesMax));
+      }
+      tasks.addLast(task);
+      bytes += task.bytes();
+    } finally {
+      lock.unlock();
+    }
+    Flushes.soon(beginTurn);
+    return null;
+  }
+
+  private void beginTurn() {
+    lock.lock();
+    try {
+      if (!tasks.isEmpty()) {
+        takeTurn();
+      }
+    } finally {
+      lock.unlock();
+    }
+  }
+
+  /** Schedules the removal of a slice's rows. */
+  CompletableFuture<Void> remove(int slice) {
+    return add(leaving, removed -> new Leaving(slice, removed));
+  }
+
+  /** Schedules a sync of the store. */
+  CompletableFuture<Void> flush() {
+    return add(flushes, flushed -> flushed);
+  }
+
+  private <T> CompletableFuture<Void> add(
+      ArrayDeque<T> chores, Function<CompletableFuture<Void>, T> chore) {
+    CompletableFuture<Void> done = new CompletableFuture<>();
+    lock.lock();
+    try {
+      if (closed) {
+        return CompletableFuture.failedFuture(stopped());
+      }
+      chores.addLast(chore.apply(done));
+      takeTurn();
+      return done;
+    } finally {
+      lock.unlock();
+    }
+  }
+
+  private static CapstanException stopped() {
+    return CapstanException.of(Failure.UNAVAILABLE, "this node is shutting down");
+  }
+
+  /** Schedules the removal of dropped keyspaces' rows. */
+  void removeDropped() {
+    lock.lock();
+    try {
+      removalDue = true;
+      takeTurn();
+    } finally {
+      lock.unlock();
+    }
+  }
+
+  /** Schedules a turn, even if no work is queued. */
+  void wake() {
+    lock.lock();
+    try {
+      takeTurn();
+    } finally {
+      lock.unlock();
+    }
+  }
+
+  /** Schedules a turn unless one is active. Requires the lock. */
+  private void takeTurn() {
+    if (!turning && !closed) {
+      turning = true;
+      turns.execute(turn);
+    }
+  }
+
+  /**
+   * Ends a turn, and schedules another if work remains.
+   *
+   * @param isDiskWell if false, only queued rows trigger another turn, which rejects them
+   * @param idle runs if no turn is scheduled and the queue is open
+   */
+  void endTurn(boolean isDiskWell, Runnable idle) {
+    lock.lock();
+    try {
+      turning = false;
+      boolean chores = removalDue || !leaving.isEmpty() || !flushes.isEmpty();
+      if (!tasks.isEmpty() || (chores && isDiskWell)) {
+        takeTurn();
+      } else if (!closed) {
+        idle.run();
+      }
+    } finally {
+      lock.unlock();
+    }
+  }
+
+  /** Removes and returns the next batch of tasks. */
+  List<Task> take() {
+    lock.lock();
+    try {
+      List<Task> batch = new ArrayList<>();
+      while (!tasks.isEmpty() && batch.size() < BATCH_ROWS_MAX) {
+        Task task = tasks.removeFirst();
+        bytes -= task.bytes();
+        batch.add(task);
+        if (task.removesAll()) {
+          break; // later tasks must see the deletion
+        }
+      }
+      return batch;
+    } finally {
+      lock.unlock();
+    }
+  }
+
+  /** Returns and clears the flag that requests the removal of dropped keyspaces. */
+  boolean takeRemoval() {
+    lock.lock();
+    try {
+      boolean due = removalDue;
+      removalDue = false;
+      return due;
+    } finally {
+      lock.unlock();
+    }
+  }
+
+  /** Removes and returns the next slice removal, or null if there is none. */
+  @Nullable Leaving takeLeaving() {
+    return poll(leaving);
+  }
+
+  /** Removes and returns the next flush request, or null if there is none. */
+  @Nullable CompletableFuture<Void> takeFlush() {
+    return poll(flushes);
+  }
+
+  private <T> @Nullable T poll(ArrayDeque<T> chores) {
+    lock.lock();
+    try {
+      return chores.pollFirst();
+    } finally {
+      lock.unlock();
+    }
+  }
+
+  /** Rejects all further work. Returns false if the queue was already closed. */
+  boolean close() {
+    lock.lock();
+    try {
+      boolean wasOpen = !closed;
+      closed = true;
+      return wasOpen;
+    } finally {
+      lock.unlock();
+    }
+  }
+}

@@ -1,0 +1,196 @@
+package io.capstan.server.replication.ratis.election;
+
+import io.capstan.runtime.Poll;
+import io.capstan.runtime.Threads;
+import io.capstan.runtime.Ticker;
+import io.capstan.server.replication.ratis.Candidacy;
+import io.capstan.server.replication.ratis.RaftGroup;
+import io.capstan.server.replication.ratis.transport.Endpoint;
+import io.capstan.server.replication.ratis.transport.PeerCalls;
+import java.io.IOException;
+import java.net.ConnectException;
+import java.net.InetSocketAddress;
+import java.net.Socket;
+import java.time.Duration;
+import java.util.Collection;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.Set;
+import java.util.concurrent.ConcurrentHashMap;
+import java.util.function.Function;
+import java.util.function.Supplier;
+import org.apache.ratis.protocol.RaftGroupId;
+import org.apache.ratis.protocol.RaftPeerId;
+import org.apache.ratis.server.RaftServer;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * Fast leader failover: followers start an election as soon as the leader's process has died,
+ * instead of waiting for the election timeout.
+ *
+ * <p>The process is considered dead if its streams have closed and its Raft port refuses
+ * connections, which means that no Raft server is running. An unresponsive machine proves nothing
+ * and is left to the election timeout.
+ *
+ * <p>A follower rejects pre-votes while it still trusts the old leader, which it does until it has
+ * started an election itself. Followers therefore campaign in turn, each after rejecting its
+ * predecessor, and the last one wins the others' votes. A majority must have detected the failure,
+ * so a mistaken follower cannot depose a live leader.
+ *
+ * <p>Thread safety: safe for concurrent use.
+ */
+public final class EarlyElections implements PeerCalls.Listener {
+  private static final Logger LOG = LoggerFactory.getLogger(EarlyElections.class);
+
+  /**
+   * The time to wait for the port to close. A dying process closes it shortly after its
+   * connections.
+   */
+  private static final Duration CLOSING_MAX = Duration.ofMillis(500);
+
+  private static final Duration LOOK_EVERY = Duration.ofMillis(20);
+  private static final int CONNECT_MILLIS_MAX = 100;
+
+  /** The delay before the next follower campaigns unprompted; much longer than an election. */
+  private static final Duration TURN = Duration.ofMillis(500);
+
+  private static final int TURNS = 3;
+
+  private final Supplier<Collection<RaftGroup>> groups;
+  private final Function<String, Optional<String>> addresses;
+  private final Set<RaftPeerId> suspects = ConcurrentHashMap.newKeySet();
+  private final Map<RaftGroupId, LeaderlessReplica> orphans = new ConcurrentHashMap<>();
+  private final Map<RaftGroupId, Refusal> refusals = new ConcurrentHashMap<>();
+  private final Ticker ticker = Ticker.system();
+
+  /** A rejected pre-vote, which may have arrived before this node detected the leader's failure. */
+  private record Refusal(RaftPeerId candidate, long nanos) {}
+
+  /**
+   * Creates the instance for one server.
+   *
+   * @param groups supplies the server's open groups
+   * @param addresses looks up the current address of a voter that has moved, by peer id
+   */
+  public EarlyElections(
+      Supplier<Collection<RaftGroup>> groups, Function<String, Optional<String>> addresses) {
+    this.groups = groups;
+    this.addresses = addresses;
+  }
+
+  @Override
+  public void leaderHungUp(RaftPeerId leader) {
+    if (suspects.add(leader)) {
+      var unused = Threads.start("lost-" + leader, () -> investigate(leader));
+    }
+  }
+
+  @Override
+  public void preVoteRefused(RaftGroupId group, RaftPeerId candidate) {
+    refusals.put(group, new Refusal(candidate, ticker.nanos()));
+    LeaderlessReplica orphan = orphans.get(group);
+    if (orphan != null && orphan.comesAfter(candidate)) {
+      stand(orphan);
+    }
+  }
+
+  private void investigate(RaftPeerId leader) {
+    try {
+      List<LeaderlessReplica> left =
+          groups.get().stream()
+              .map(RaftGroup::division)
+              .filter(replica -> mayReplace(leader, replica))
+              .map(replica -> LeaderlessReplica.of(replica, leader))
+              .toList();
+      if (!left.isEmpty() && isGone(left.get(0).leaderAddress(addresses))) {
+        replace(left.stream().filter(LeaderlessReplica::waits).toList());
+      }
+    } finally {
+      suspects.remove(leader);
+    }
+  }
+
+  private static boolean mayReplace(RaftPeerId leader, RaftServer.Division replica) {
+    return leader.equals(replica.getInfo().getLeaderId())
+        && replica.getInfo().isFollower()
+        && votes(replica, leader)
+        && votes(replica, replica.getId())
+        && Candidacy.hasStableRole(replica);
+  }
+
+  /**
+   * Returns true if the peer is a voter in the replica's configuration, which a joining replica may
+   * not have received yet.
+   */
+  private static boolean votes(RaftServer.Division replica, RaftPeerId voter) {
+    return replica.getRaftConf().getCurrentPeers().stream()
+        .anyMatch(peer -> peer.getId().equals(voter));
+  }
+
+  private boolean isGone(Endpoint address) {
+    return new Poll(ticker, LOOK_EVERY).until(CLOSING_MAX, () -> refuses(address));
+  }
+
+  private static boolean refuses(Endpoint address) {
+    try (Socket socket = new Socket()) {
+      socket.connect(new InetSocketAddress(address.host(), address.port()), CONNECT_MILLIS_MAX);
+      return false;
+    } catch (ConnectException refusal) {
+      return true;
+    } catch (IOException noAnswer) {
+      return false;
+    }
+  }
+
+  private void replace(List<LeaderlessReplica> left) {
+    if (left.isEmpty()) {
+      return; // the leader transferred leadership before exiting
+    }
+    LOG.info(
+        "{} is down; starting early elections in {} Raft groups",
+        left.get(0).leader(),
+        left.size());
+    left.forEach(orphan -> orphans.put(orphan.group(), orphan));
+    try {
+      for (LeaderlessReplica orphan : left) {
+        if (hasJustRefusedTheOneBefore(orphan)) {
+          stand(orphan);
+        }
+      }
+      Poll turns = new Poll(ticker, TURN);
+      int turn = 0;
+      do {
+        for (LeaderlessReplica orphan : left) {
+          if (orphan.isItsTurn(turn)) {
+            stand(orphan);
+          }
+        }
+        turn++;
+      } while (turn < TURNS && turns.pause());
+    } finally {
+      left.forEach(orphan -> orphans.remove(orphan.group(), orphan));
+    }
+  }
+
+  private boolean hasJustRefusedTheOneBefore(LeaderlessReplica orphan) {
+    Refusal last = refusals.get(orphan.group());
+    return last != null
+        && ticker.nanos() - last.nanos() < TURN.toNanos()
+        && orphan.comesAfter(last.candidate());
+  }
+
+  private static void stand(LeaderlessReplica orphan) {
+    try {
+      if (orphan.waits()) {
+        Candidacy.startElection(orphan.replica(), orphan.term());
+      }
+    } catch (IllegalStateException e) {
+      LOG.warn(
+          "Cannot start an early election to replace {}; waiting for the election timeout",
+          orphan.leader(),
+          e);
+    }
+  }
+}

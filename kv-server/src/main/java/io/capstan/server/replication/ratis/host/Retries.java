@@ -1,0 +1,37 @@
+package io.capstan.server.replication.ratis.host;
+
+import io.capstan.runtime.Ticker;
+import java.time.Duration;
+
+/**
+ * An exponential backoff schedule: the first attempt is immediate, followed by delays of 1, 2, 4
+ * seconds and so on, up to {@link #LONGEST}. The schedule resets if no attempt is made for that
+ * long after a delay ends.
+ *
+ * <p>Not thread-safe.
+ */
+final class Retries {
+  static final Duration LONGEST = Duration.ofSeconds(30);
+  private static final Duration FIRST = Duration.ofSeconds(1);
+
+  private final Ticker ticker;
+  private long triedNanos;
+  private long pauseNanos;
+
+  Retries(Ticker ticker) {
+    this.ticker = ticker;
+  }
+
+  /** Returns true, and records an attempt, if the backoff has elapsed. */
+  boolean begin() {
+    long now = ticker.nanos();
+    long passed = now - triedNanos;
+    if (pauseNanos > 0 && passed < pauseNanos) {
+      return false;
+    }
+    boolean anew = pauseNanos == 0 || passed > pauseNanos + LONGEST.toNanos();
+    pauseNanos = anew ? FIRST.toNanos() : Math.min(2 * pauseNanos, LONGEST.toNanos());
+    triedNanos = now;
+    return true;
+  }
+}

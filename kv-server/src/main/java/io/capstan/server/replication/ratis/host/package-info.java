@@ -1,0 +1,5 @@
+/** The Ratis server that hosts all Raft groups of a node. Start with {@code RaftHost}. */
+@NullMarked
+package io.capstan.server.replication.ratis.host;
+
+import org.jspecify.annotations.NullMarked;

@@ -1,0 +1,66 @@
+package io.capstan.server.replication.ratis.storage;
+
+import static java.nio.charset.StandardCharsets.US_ASCII;
+
+import io.capstan.server.replication.LogPosition;
+import java.io.IOException;
+import java.nio.ByteBuffer;
+import java.nio.channels.FileChannel;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.nio.file.StandardOpenOption;
+
+/**
+ * A marker file that records the snapshot position from which an empty log continues. An empty log
+ * without this marker is treated as having lost its entries.
+ *
+ * @param file the marker file in the group's directory
+ */
+record LogStart(Path file) {
+  /**
+   * Returns the marker of a log.
+   *
+   * @param log the directory that contains the log's segments
+   */
+  static LogStart of(Path log) {
+    return new LogStart(log.resolveSibling("begins-behind"));
+  }
+
+  /**
+   * Returns the recorded position, or {@link LogPosition#NOTHING} if the file is missing or
+   * malformed.
+   */
+  LogPosition read() throws IOException {
+    if (!Files.exists(file)) {
+      return LogPosition.NOTHING;
+    }
+    String[] parts = Files.readString(file, US_ASCII).split(" ", -1);
+    try {
+      return new LogPosition(Long.parseLong(parts[0]), Long.parseLong(parts[1]));
+    } catch (NumberFormatException | ArrayIndexOutOfBoundsException damaged) {
+      return LogPosition.NOTHING;
+    }
+  }
+
+  /** Durably records the position from which the empty log continues. */
+  void write(LogPosition last) throws IOException {
+    byte[] text = (last.term() + " " + last.index()).getBytes(US_ASCII);
+    try (FileChannel channel =
+        FileChannel.open(
+            file,
+            StandardOpenOption.CREATE,
+            StandardOpenOption.WRITE,
+            StandardOpenOption.TRUNCATE_EXISTING)) {
+      channel.write(ByteBuffer.wrap(text));
+      channel.force(true);
+    }
+    force(file.resolveSibling("."));
+  }
+
+  /** Syncs a directory, so that file creations and deletions in it survive a power loss. */
+  static void force(Path directory) throws IOException {
+    try (FileChannel channel = FileChannel.open(directory, StandardOpenOption.READ)) {
+      channel.force(true);
+    }
+  }
+}

@@ -1,0 +1,66 @@
+package io.capstan.server.replication.ratis.storage;
+
+import io.capstan.server.replication.LogSize;
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.Comparator;
+import java.util.List;
+import java.util.Objects;
+import java.util.stream.Stream;
+import org.apache.ratis.server.raftlog.segmented.LogSegmentPath;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * A segment file of a Raft log.
+ *
+ * @param start the first index
+ * @param end the last index according to the file name, or -1 for the open segment
+ */
+record Segment(LogSegmentPath file, long start, long end) {
+  boolean isOpen() {
+    return end < 0;
+  }
+
+  Path path() {
+    return file.getPath();
+  }
+
+  String name() {
+    return String.valueOf(path().getFileName());
+  }
+
+  /** Returns the size of a closed segment, with 0 bytes if the file was just deleted. */
+  LogSize size() {
+    return new LogSize(path().toFile().length(), end - start + 1);
+  }
+
+  /**
+   * Returns the segments in a log directory in index order, or none if the directory does not
+   * exist.
+   */
+  static List<Segment> in(Path directory) throws IOException {
+    if (!Files.isDirectory(directory)) {
+      return List.of();
+    }
+    try (Stream<Path> files = Files.list(directory)) {
+      return files
+          .map(Segment::of)
+          .filter(Objects::nonNull)
+          .sorted(Comparator.comparingLong(Segment::start))
+          .toList();
+    }
+  }
+
+  private static @Nullable Segment of(Path file) {
+    LogSegmentPath segment = LogSegmentPath.matchLogSegment(file);
+    if (segment == null) {
+      return null;
+    }
+    // Parse "log_START-END" or "log_inprogress_START", because Ratis does not expose the indexes.
+    String[] parts = String.valueOf(file.getFileName()).split("[_-]", -1);
+    return parts[1].equals("inprogress")
+        ? new Segment(segment, Long.parseLong(parts[2]), -1)
+        : new Segment(segment, Long.parseLong(parts[1]), Long.parseLong(parts[2]));
+  }
+}

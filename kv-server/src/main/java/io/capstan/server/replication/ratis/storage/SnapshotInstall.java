@@ -1,0 +1,39 @@
+package io.capstan.server.replication.ratis.storage;
+
+import io.capstan.server.replication.LogAppliers;
+import io.capstan.server.replication.LogPosition;
+import java.io.IOException;
+import java.nio.file.Path;
+import java.util.Optional;
+
+/**
+ * The installation of a snapshot from another node in place of a group's rows. The group must be
+ * closed.
+ */
+public final class SnapshotInstall {
+  private SnapshotInstall() {}
+
+  /**
+   * Replaces the rows with the staged snapshot.
+   *
+   * @return false if no snapshot is staged or it is too old
+   */
+  public static boolean run(LogAppliers appliers, long lineage, Path log) throws IOException {
+    Optional<LogPosition> copy = appliers.copy(lineage);
+    if (copy.isEmpty()) {
+      return false;
+    }
+    LogSegments segments = LogSegments.in(log);
+    boolean used = segments.canContinueFrom(copy.get());
+    if (used) {
+      // check first, so a corrupt log fails before the rows are replaced
+      boolean goesOn = segments.has(copy.get());
+      appliers.installCopy(lineage);
+      if (!goesOn) {
+        segments.resetTo(copy.get());
+      }
+    }
+    appliers.removeCopy(lineage);
+    return used;
+  }
+}

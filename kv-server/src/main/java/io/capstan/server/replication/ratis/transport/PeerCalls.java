@@ -1,0 +1,106 @@
+package io.capstan.server.replication.ratis.transport;
+
+import org.apache.ratis.proto.RaftProtos.AppendEntriesRequestProto;
+import org.apache.ratis.proto.RaftProtos.RequestVoteReplyProto;
+import org.apache.ratis.proto.RaftProtos.RequestVoteRequestProto;
+import org.apache.ratis.protocol.RaftGroupId;
+import org.apache.ratis.protocol.RaftPeerId;
+import org.apache.ratis.thirdparty.io.grpc.ForwardingServerCall.SimpleForwardingServerCall;
+import org.apache.ratis.thirdparty.io.grpc.ForwardingServerCallListener.SimpleForwardingServerCallListener;
+import org.apache.ratis.thirdparty.io.grpc.Metadata;
+import org.apache.ratis.thirdparty.io.grpc.ServerCall;
+import org.apache.ratis.thirdparty.io.grpc.ServerCallHandler;
+import org.apache.ratis.thirdparty.io.grpc.ServerInterceptor;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * A read-only interceptor that reports signs of a leader's failure.
+ *
+ * <p>Thread safety: safe for concurrent use.
+ */
+public final class PeerCalls implements ServerInterceptor {
+  private final Listener events;
+  private final ServerInterceptor inner;
+
+  /** A listener that is invoked on gRPC call threads and must not block. */
+  public interface Listener {
+    /**
+     * Called when a leader's append or heartbeat stream closes. These streams are long-lived, and
+     * close within milliseconds when the leader's process dies.
+     */
+    void leaderHungUp(RaftPeerId leader);
+
+    /** Called when this replica rejects a pre-vote. */
+    void preVoteRefused(RaftGroupId group, RaftPeerId candidate);
+  }
+
+  /**
+   * Creates the interceptor for one server.
+   *
+   * @param inner the next interceptor in the chain
+   */
+  public PeerCalls(Listener events, ServerInterceptor inner) {
+    this.events = events;
+    this.inner = inner;
+  }
+
+  @Override
+  public <Q, P> ServerCall.Listener<Q> interceptCall(
+      ServerCall<Q, P> call, Metadata headers, ServerCallHandler<Q, P> next) {
+    Answers<Q, P> answers = new Answers<>(call);
+    return new SimpleForwardingServerCallListener<>(inner.interceptCall(answers, headers, next)) {
+      private @Nullable RaftPeerId leader;
+
+      @Override
+      public void onMessage(Q request) {
+        if (leader == null && request instanceof AppendEntriesRequestProto append) {
+          leader = RaftPeerId.valueOf(append.getServerRequest().getRequestorId());
+        }
+        answers.toPreVote =
+            request instanceof RequestVoteRequestProto vote
+                && vote.getPreVote()
+                && !VoterConnections.isFromHere(vote);
+        super.onMessage(request);
+      }
+
+      @Override
+      public void onHalfClose() {
+        tellOfLeader();
+        super.onHalfClose();
+      }
+
+      @Override
+      public void onCancel() {
+        tellOfLeader();
+        super.onCancel();
+      }
+
+      private void tellOfLeader() {
+        if (leader != null) {
+          events.leaderHungUp(leader);
+          leader = null;
+        }
+      }
+    };
+  }
+
+  private final class Answers<Q, P> extends SimpleForwardingServerCall<Q, P> {
+    private volatile boolean toPreVote;
+
+    Answers(ServerCall<Q, P> call) {
+      super(call);
+    }
+
+    @Override
+    public void sendMessage(P message) {
+      super.sendMessage(message);
+      if (toPreVote
+          && message instanceof RequestVoteReplyProto answer
+          && !answer.getServerReply().getSuccess()) {
+        events.preVoteRefused(
+            RaftGroupId.valueOf(answer.getServerReply().getRaftGroupId().getId()),
+            RaftPeerId.valueOf(answer.getServerReply().getRequestorId()));
+      }
+    }
+  }
+}

@@ -1,0 +1,56 @@
+package io.capstan.server.replication.ratis.transport;
+
+import java.util.concurrent.locks.Condition;
+import java.util.concurrent.locks.ReentrantLock;
+
+/**
+ * A fair gate that runs steps of the same term concurrently, and steps of different terms
+ * sequentially in arrival order.
+ *
+ * <p>Thread safety: safe for concurrent use.
+ */
+final class TermTurn {
+  private final ReentrantLock lock = new ReentrantLock();
+  private final Condition changed = lock.newCondition();
+  // The fields below are guarded by lock.
+  private long arrived;
+  private long admitted;
+  private long term;
+  private int running;
+
+  /** Runs a step once every earlier step has finished or is running in the same term. */
+  void run(long ofTerm, Runnable step) {
+    enter(ofTerm);
+    try {
+      step.run();
+    } finally {
+      leave();
+    }
+  }
+
+  private void enter(long ofTerm) {
+    lock.lock();
+    try {
+      long place = arrived++;
+      while (place != admitted || (running > 0 && term != ofTerm)) {
+        changed.awaitUninterruptibly();
+      }
+      admitted++;
+      running++;
+      term = ofTerm;
+      changed.signalAll();
+    } finally {
+      lock.unlock();
+    }
+  }
+
+  private void leave() {
+    lock.lock();
+    try {
+      running--;
+      changed.signalAll();
+    } finally {
+      lock.unlock();
+    }
+  }
+}

@@ -1,0 +1,52 @@
+package io.capstan.server.replication.ratis.transport;
+
+import java.util.Optional;
+import java.util.Set;
+import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.atomic.AtomicLong;
+import java.util.function.Function;
+
+/**
+ * An address book with the voters' current addresses. A group's log records only the address that
+ * each voter had when it was added.
+ *
+ * <p>Thread safety: safe for concurrent use.
+ */
+public final class VoterAddresses {
+  private static final AtomicLong MADE = new AtomicLong();
+
+  private final String name = Long.toString(MADE.incrementAndGet());
+  private final Function<String, Optional<String>> known;
+  private final Set<Runnable> listeners = ConcurrentHashMap.newKeySet();
+
+  /**
+   * Creates a node's address book.
+   *
+   * @param known maps a peer id to {@code host:port}, or to empty to use the address in the log
+   */
+  public VoterAddresses(Function<String, Optional<String>> known) {
+    this.known = known;
+  }
+
+  /** Returns a name that is unique within the process. */
+  String name() {
+    return name;
+  }
+
+  public Optional<String> of(String peerId) {
+    return known.apply(peerId);
+  }
+
+  void listen(Runnable listener) {
+    listeners.add(listener);
+  }
+
+  void forget(Runnable listener) {
+    listeners.remove(listener);
+  }
+
+  /** Notifies connections that an address may have changed, so that they resolve it again. */
+  public void changed() {
+    listeners.forEach(Runnable::run);
+  }
+}

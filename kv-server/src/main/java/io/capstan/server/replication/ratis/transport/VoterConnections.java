@@ -1,0 +1,92 @@
+package io.capstan.server.replication.ratis.transport;
+
+import io.capstan.runtime.Threads;
+import io.capstan.runtime.Ticker;
+import java.io.IOException;
+import java.time.Duration;
+import java.util.Collection;
+import java.util.Map;
+import java.util.concurrent.ConcurrentHashMap;
+import org.apache.ratis.proto.RaftProtos.RaftRpcRequestProto;
+import org.apache.ratis.proto.RaftProtos.RequestVoteRequestProto;
+import org.apache.ratis.protocol.RaftGroupMemberId;
+import org.apache.ratis.protocol.RaftPeer;
+import org.apache.ratis.protocol.RaftPeerId;
+import org.apache.ratis.server.RaftServerRpc;
+import org.apache.ratis.thirdparty.io.grpc.Status;
+import org.apache.ratis.thirdparty.io.grpc.StatusRuntimeException;
+import org.apache.ratis.util.ProtoUtils;
+
+/**
+ * A warm-up of the connections to other voters. Ratis connects only when a candidate first requests
+ * a vote, which can leave the group without a leader for an extra second on a busy machine.
+ *
+ * <p>The warm-up request is a pre-vote at term 0, which the peer answers without changing state.
+ *
+ * <p>Thread safety: safe for concurrent use.
+ */
+public final class VoterConnections {
+  /** The warm-up interval. Connections close when they are idle or the peer restarts. */
+  private static final Duration AGAIN_AFTER = Duration.ofMinutes(1);
+
+  private static final Duration RETRY_AFTER = Duration.ofSeconds(5);
+
+  private final Ticker ticker;
+  private final Map<RaftPeerId, Long> dueNanos = new ConcurrentHashMap<>();
+
+  public VoterConnections(Ticker ticker) {
+    this.ticker = ticker;
+  }
+
+  /** Returns true if the request is a warm-up rather than a candidate's pre-vote. */
+  public static boolean isFromHere(RequestVoteRequestProto request) {
+    return request.getPreVote() && request.getCandidateTerm() == 0;
+  }
+
+  /**
+   * Sends a warm-up to each voter for which one is due, each on its own thread.
+   *
+   * @param rpc the transport to other nodes
+   */
+  public void open(RaftServerRpc rpc, RaftGroupMemberId self, Collection<RaftPeer> voters) {
+    for (RaftPeer voter : voters) {
+      long now = ticker.nanos();
+      Long due = dueNanos.get(voter.getId());
+      if (!voter.getId().equals(self.getPeerId()) && (due == null || now - due >= 0)) {
+        dueNanos.put(voter.getId(), now + AGAIN_AFTER.toNanos());
+        Threads.daemon("connect-" + voter.getId(), () -> ask(rpc, self, voter.getId())).start();
+      }
+    }
+  }
+
+  private void ask(RaftServerRpc rpc, RaftGroupMemberId self, RaftPeerId voter) {
+    RaftRpcRequestProto.Builder request =
+        RaftRpcRequestProto.newBuilder()
+            .setRequestorId(self.getPeerId().toByteString())
+            .setReplyId(voter.toByteString())
+            .setRaftGroupId(ProtoUtils.toRaftGroupIdProtoBuilder(self.getGroupId()));
+    try {
+      var unused =
+          rpc.requestVote(
+              RequestVoteRequestProto.newBuilder()
+                  .setServerRequest(request)
+                  .setPreVote(true)
+                  .build());
+    } catch (IOException | RuntimeException e) {
+      dueNanos.put(voter, ticker.nanos() + RETRY_AFTER.toNanos());
+      if (isUnreachable(e)) { // reset the channel, or gRPC's reconnect backoff grows to minutes
+        rpc.handleException(voter, e, true);
+      }
+    }
+  }
+
+  private static boolean isUnreachable(Throwable failure) {
+    for (Throwable each = failure; each != null; each = each.getCause()) {
+      if (each instanceof StatusRuntimeException status
+          && status.getStatus().getCode() == Status.Code.UNAVAILABLE) {
+        return true;
+      }
+    }
+    return false;
+  }
+}

@@ -1,0 +1,69 @@
+package io.capstan.server.strong;
+
+import io.capstan.log.v1.ShardEntry;
+import io.capstan.runtime.Poll;
+import io.capstan.runtime.Ticker;
+import io.capstan.server.membership.ClusterState;
+import io.capstan.server.replication.ShardClock;
+import io.capstan.server.replication.clock.PeerClocks;
+import java.time.Duration;
+import java.time.InstantSource;
+import java.util.function.Supplier;
+
+/**
+ * The wall clock that a majority of the nodes agrees on (protocols.md R9). It reads the local clock
+ * if that is close to the majority's time, and the majority's time otherwise. A single skewed clock
+ * therefore neither moves shard time nor blocks writes.
+ *
+ * <p>Thread safety: safe for concurrent use.
+ */
+public final class ClusterClock implements ShardClock {
+  private static final long TOLERANCE_MILLIS = 500;
+
+  /**
+   * Maximum time that the first entry waits for a peer's clock reading. A leader normally has a
+   * reading long before it writes.
+   */
+  private static final Duration FIRST_READING_MAX = Duration.ofSeconds(2);
+
+  private static final Duration POLL = Duration.ofMillis(10);
+
+  private final InstantSource local;
+  private final PeerClocks peers;
+  private final Supplier<ClusterState> cluster;
+  private final Ticker ticker;
+  private volatile boolean waited;
+
+  public ClusterClock(
+      InstantSource local, PeerClocks peers, Supplier<ClusterState> cluster, Ticker ticker) {
+    this.local = local;
+    this.peers = peers;
+    this.cluster = cluster;
+    this.ticker = ticker;
+  }
+
+  @Override
+  public long millis() {
+    long own = local.millis();
+    long majority = peers.majorityMillis().orElse(own);
+    return Math.abs(own - majority) <= TOLERANCE_MILLIS ? own : majority;
+  }
+
+  @Override
+  public boolean isConfirmed() {
+    return cluster.get().nodes().size() == 1 || peers.mostAgreeOn(millis(), 2 * TOLERANCE_MILLIS);
+  }
+
+  @Override
+  public void stamp(ShardEntry.Builder entry, Supplier<Duration> leaderAge) {
+    if (!waited && cluster.get().nodes().size() > 1 && peers.majorityMillis().isEmpty()) {
+      var unused =
+          new Poll(ticker, POLL).until(FIRST_READING_MAX, () -> peers.majorityMillis().isPresent());
+      waited = true;
+    }
+    entry.setTimeMillis(millis());
+    if (cluster.get().hasFormat9()) {
+      entry.setLeaderAgeMillis(leaderAge.get().toMillis());
+    }
+  }
+}

@@ -1,0 +1,113 @@
+package io.capstan.server.strong;
+
+import io.capstan.server.files.DowngradeGuard;
+import io.capstan.server.replication.ratis.RaftGroup;
+import io.capstan.server.replication.ratis.host.PurgeLimits;
+import io.capstan.server.replication.ratis.host.RaftHost;
+import io.capstan.server.replication.rows.LogHolds;
+import io.capstan.server.replication.rows.ShardSnapshots;
+import io.capstan.server.storage.RowStore;
+import io.capstan.server.storage.StoreException;
+import java.util.Optional;
+import java.util.function.BooleanSupplier;
+import java.util.function.Supplier;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * The task that truncates the Raft logs, within the limits set by the local row store and by other
+ * nodes (protocols.md R14).
+ *
+ * <p>Thread safety: confined to one thread.
+ */
+public final class RaftLogTruncation implements PurgeLimits, LogHolds.Progress {
+  private static final Logger LOG = LoggerFactory.getLogger(RaftLogTruncation.class);
+
+  private final RaftHost host;
+  private final Supplier<RowStore> rows;
+  private final Runnable flush;
+  private final ReplicaStates states;
+  private final ShardRestore restore;
+  private final ShardSnapshots snapshots;
+  private final DowngradeGuard wayBack;
+  private final BooleanSupplier diskHasRoom;
+
+  /**
+   * Creates the task.
+   *
+   * @param flush flushes the rows to disk
+   * @param wayBack prevents truncation while a downgrade is still possible
+   * @param diskHasRoom whether there is enough disk space to retain logs for snapshot receivers
+   */
+  public RaftLogTruncation(
+      RaftHost host,
+      Supplier<RowStore> rows,
+      Runnable flush,
+      ReplicaStates states,
+      ShardRestore restore,
+      ShardSnapshots snapshots,
+      DowngradeGuard wayBack,
+      BooleanSupplier diskHasRoom) {
+    this.host = host;
+    this.rows = rows;
+    this.flush = flush;
+    this.states = states;
+    this.restore = restore;
+    this.snapshots = snapshots;
+    this.wayBack = wayBack;
+    this.diskHasRoom = diskHasRoom;
+  }
+
+  /** Expires idle snapshots and truncates the logs. Called periodically. */
+  public void run() {
+    try {
+      snapshots.endIdle();
+      snapshots.holds().follow(this);
+      host.purgeLogs(this);
+    } catch (StoreException e) {
+      LOG.warn("Cannot flush the rows to disk; the Raft logs will grow until a flush succeeds", e);
+    }
+  }
+
+  @Override
+  public void flushRows() {
+    flush.run();
+  }
+
+  @Override
+  public long rowBytes() {
+    return rows.get().diskBytes();
+  }
+
+  @Override
+  public long held(long lineage) {
+    if (wayBack.isOpen()) {
+      return -1;
+    }
+    return states
+        .shard(lineage)
+        .map(shard -> restore.isCopying(shard) ? -1 : heldForSnapshots(shard))
+        .orElse(Long.MAX_VALUE); // The metadata snapshot fits in a single response.
+  }
+
+  private long heldForSnapshots(int shard) {
+    return diskHasRoom.getAsBoolean() ? snapshots.holds().lowest(shard) : Long.MAX_VALUE;
+  }
+
+  @Override
+  public long committed(int shard, String node) {
+    return group(shard).flatMap(group -> group.committedOn(node)).orElse(-1L);
+  }
+
+  @Override
+  public long goal(int shard, String node) {
+    return group(shard)
+        .filter(group -> group.hasVoterOn(node))
+        .map(group -> group.applied().index())
+        .orElse(Long.MAX_VALUE);
+  }
+
+  private Optional<RaftGroup> group(int shard) {
+    return host.group(states.lineage(shard)).filter(RaftGroup::running);
+  }
+}

@@ -1,0 +1,213 @@
+package io.capstan.server.strong;
+
+import io.capstan.server.membership.MembershipView;
+import io.capstan.server.membership.MetadataApplier;
+import io.capstan.server.membership.MetadataTransition;
+import io.capstan.server.membership.StagedMetadataSnapshot;
+import io.capstan.server.replication.LogApplier;
+import io.capstan.server.replication.LogAppliers;
+import io.capstan.server.replication.LogPosition;
+import io.capstan.server.replication.rows.DigestMarks;
+import io.capstan.server.replication.rows.ShardApplier;
+import io.capstan.server.replication.rows.ShardContents;
+import io.capstan.server.replication.rows.ShardRows;
+import io.capstan.server.storage.RowStore;
+import io.capstan.server.storage.ShardKeys;
+import java.io.IOException;
+import java.util.HashMap;
+import java.util.Map;
+import java.util.Optional;
+import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.Executor;
+import java.util.concurrent.atomic.LongAdder;
+import java.util.function.BooleanSupplier;
+import java.util.function.IntConsumer;
+import java.util.function.Supplier;
+
+/**
+ * The state machines of this node's Raft groups, which share one row store, and the mapping from
+ * each group to its shard or the metadata.
+ *
+ * <p>A group found on disk is identified only by its lineage. Lineages derive from the cluster ID
+ * and the shard number, so the mapping is computed and does not depend on the metadata, which is
+ * itself stored in such a group.
+ *
+ * <p>Thread safety: safe for concurrent use.
+ */
+public final class ReplicaStates implements LogAppliers {
+  /** Maximum number of STRONG shards in a cluster, enforced by the configuration. */
+  private static final int SHARDS_MAX = 64;
+
+  /** A shard's state machine, its readable rows, and its pending digest marks. */
+  public record Parts(ShardApplier applier, ShardRows rows, DigestMarks marks) {}
+
+  private final String clusterId;
+  private final Supplier<RowStore> rows;
+  private final StagedSnapshots copies;
+  private final StagedMetadataSnapshot metadataCopy;
+  private final IntConsumer replaced;
+  private final MembershipView view;
+  private final Executor hashing;
+  private final long metadata;
+  private final BooleanSupplier keepLogs;
+  private final Map<Long, Integer> shards = new HashMap<>();
+  private final Map<Integer, Parts> parts = new ConcurrentHashMap<>();
+  private final LongAdder entriesOfClosed = new LongAdder();
+
+  /**
+   * Computes the mapping from lineages to shards.
+   *
+   * @param rows supplies the most recently opened store; a state machine keeps the store that it
+   *     was created with
+   * @param copies shard snapshots received from other nodes
+   * @param metadataCopy the metadata snapshot received from another node
+   * @param replaced called with a shard's ID just before its rows are replaced or removed
+   * @param keepLogs whether log truncation is disabled
+   */
+  public ReplicaStates(
+      String clusterId,
+      Supplier<RowStore> rows,
+      StagedSnapshots copies,
+      StagedMetadataSnapshot metadataCopy,
+      IntConsumer replaced,
+      MembershipView view,
+      BooleanSupplier keepLogs,
+      Executor hashing) {
+    this.clusterId = clusterId;
+    this.rows = rows;
+    this.copies = copies;
+    this.metadataCopy = metadataCopy;
+    this.replaced = replaced;
+    this.view = view;
+    this.keepLogs = keepLogs;
+    this.hashing = hashing;
+    this.metadata = MetadataTransition.metadataLineage(clusterId);
+    for (int shard = 0; shard < SHARDS_MAX; shard++) {
+      shards.put(MetadataTransition.shardLineage(clusterId, shard), shard);
+    }
+  }
+
+  @Override
+  public boolean keepsLogs() {
+    return keepLogs.getAsBoolean();
+  }
+
+  public long metadataLineage() {
+    return metadata;
+  }
+
+  /** Creates a new state machine for a group that is being opened. */
+  @Override
+  public LogApplier open(long lineage) {
+    RowStore store = rows.get();
+    if (lineage == metadata) {
+      return new MetadataApplier(store, view::advance);
+    }
+    Integer shard = shards.get(lineage);
+    if (shard == null) {
+      throw new IllegalStateException(
+          "the raft directory has a group " + lineage + " that this cluster does not have");
+    }
+    ShardKeys keys = new ShardKeys(shard);
+    DigestMarks marks = new DigestMarks(store, keys, hashing);
+    ShardApplier applier = new ShardApplier(store, keys, marks);
+    Parts before =
+        parts.put(
+            shard,
+            new Parts(
+                applier,
+                new ShardRows(store, keys, applier::hasDropped, applier.waiters()),
+                marks));
+    if (before != null) {
+      entriesOfClosed.add(before.applier().entryCount());
+    }
+    return applier;
+  }
+
+  @Override
+  public Optional<LogPosition> copy(long lineage) throws IOException {
+    if (lineage == metadata) {
+      return metadataCopy.position();
+    }
+    Optional<Integer> shard = shard(lineage);
+    return shard.isEmpty() ? Optional.empty() : copies.complete(shard.get());
+  }
+
+  @Override
+  public void installCopy(long lineage) throws IOException {
+    if (lineage == metadata) {
+      metadataCopy.install(rows.get());
+      return;
+    }
+    int shard = shard(lineage).orElseThrow();
+    Parts before = parts.get(shard);
+    if (before != null) {
+      // Close first, so that no read sees a row as absent while it is being replaced.
+      before.rows().close();
+    }
+    replaced.accept(shard);
+    copies.install(shard, rows.get());
+  }
+
+  @Override
+  public void remove(long lineage) throws IOException {
+    RowStore store = rows.get();
+    if (lineage == metadata) {
+      metadataCopy.remove();
+      MetadataApplier.leave(store);
+      return;
+    }
+    int shard = shard(lineage).orElseThrow();
+    Parts before = parts.remove(shard);
+    if (before != null) {
+      before.rows().close();
+      entriesOfClosed.add(before.applier().entryCount());
+    }
+    replaced.accept(shard);
+    copies.remove(shard);
+    ShardContents.remove(store, new ShardKeys(shard));
+  }
+
+  @Override
+  public void removeCopy(long lineage) throws IOException {
+    if (lineage == metadata) {
+      metadataCopy.remove();
+      return;
+    }
+    copies.remove(shard(lineage).orElseThrow());
+  }
+
+  long lineage(int shard) {
+    return MetadataTransition.shardLineage(clusterId, shard);
+  }
+
+  /** Returns the shard with the given lineage, or empty for the metadata group. */
+  public Optional<Integer> shard(long lineage) {
+    return Optional.ofNullable(shards.get(lineage));
+  }
+
+  /** Returns the number of client sessions, over all shards. */
+  public int sessions() {
+    return parts.values().stream().mapToInt(part -> part.applier().sessions()).sum();
+  }
+
+  /** Returns the number of watch requests waiting for a change, over all shards. */
+  public int waitingWatches() {
+    return parts.values().stream().mapToInt(part -> part.applier().waiters().count()).sum();
+  }
+
+  /** Returns the number of log entries applied since the node started, over all shards. */
+  public long entriesApplied() {
+    return entriesOfClosed.sum()
+        + parts.values().stream().mapToLong(part -> part.applier().entryCount()).sum();
+  }
+
+  /** Returns the components of a shard, whose group must be open. */
+  public Parts parts(int shard) {
+    Parts found = parts.get(shard);
+    if (found == null) {
+      throw new IllegalStateException("shard " + shard + " is not open");
+    }
+    return found;
+  }
+}

@@ -1,0 +1,335 @@
+package io.capstan.server.strong;
+
+import com.google.protobuf.ByteString;
+import io.capstan.error.CapstanException;
+import io.capstan.error.Failure;
+import io.capstan.peer.v1.CopyShardRequest;
+import io.capstan.peer.v1.CopyShardResponse;
+import io.capstan.runtime.Poll;
+import io.capstan.runtime.Ticker;
+import io.capstan.server.membership.ClusterState;
+import io.capstan.server.metrics.WorkerLagProbe;
+import io.capstan.server.replication.LogPosition;
+import io.capstan.server.replication.ratis.RaftGroup;
+import io.capstan.server.replication.ratis.host.RaftHost;
+import io.capstan.server.transport.PeerClient;
+import io.capstan.v1.Shard;
+import java.io.IOException;
+import java.time.Duration;
+import java.util.Map;
+import java.util.Optional;
+import java.util.concurrent.CompletionException;
+import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.Executor;
+import java.util.concurrent.atomic.LongAdder;
+import java.util.function.BooleanSupplier;
+import java.util.stream.Stream;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * The receiving side of snapshot transfers for STRONG shards. When a replica cannot catch up from
+ * the log, this class fetches a snapshot from another node and restarts the replica from it
+ * (protocols.md R14).
+ *
+ * <p>The replica keeps voting during the transfer, and stops briefly while the snapshot is
+ * installed.
+ *
+ * <p>Thread safety: safe for concurrent use.
+ */
+public final class ShardRestore {
+  private static final Logger LOG = LoggerFactory.getLogger(ShardRestore.class);
+
+  /** Rate limit that leaves disk and network bandwidth for client requests. */
+  private static final long BYTES_PER_SECOND = 64 << 20;
+
+  private static final int ATTEMPTS = 20;
+  private static final int DOUBLINGS_MAX = 3;
+  private static final Duration PAUSE_AFTER_FAILURE = Duration.ofSeconds(30);
+  private static final Duration PAUSE = Duration.ofMillis(500);
+
+  /** Maximum time that one snapshot chunk yields to client requests. */
+  private static final Duration MAKES_WAY_MAX = Duration.ofMillis(250);
+
+  /**
+   * Time after which a transfer stops yielding to client requests, because the source retains a
+   * growing log for it.
+   */
+  private static final long PATIENT_NANOS = Duration.ofMinutes(5).toNanos();
+
+  private final String self;
+  private final String clusterId;
+  private final RaftHost host;
+  private final ReplicaStates states;
+  private final StagedSnapshots copies;
+  private final MetadataRestore metadata;
+  private final PeerClient peers;
+  private final BooleanSupplier diskHasRoom;
+  private final WorkerLagProbe strain;
+  private final Ticker ticker;
+  private final Executor copying;
+
+  /** Bytes received so far, by shard. Includes queued transfers. */
+  private final Map<Integer, Long> copied = new ConcurrentHashMap<>();
+
+  private final LongAdder copiedBytes = new LongAdder();
+
+  /**
+   * The source, reason and time of a shard's last failed transfer, and the number of consecutive
+   * failures before it.
+   */
+  private record Failed(String source, String reason, long nanos, int before) {
+    /** Returns the backoff, which doubles with each failure up to four minutes. */
+    long pauseNanos() {
+      return PAUSE_AFTER_FAILURE.toNanos() << Math.min(before, DOUBLINGS_MAX);
+    }
+  }
+
+  private final Map<Integer, Failed> failures = new ConcurrentHashMap<>();
+
+  /**
+   * Creates an idle instance.
+   *
+   * @param metadata restores the metadata group
+   * @param copying runs one transfer at a time, and may be blocked
+   */
+  public ShardRestore(
+      String self,
+      String clusterId,
+      RaftHost host,
+      ReplicaStates states,
+      StagedSnapshots copies,
+      MetadataRestore metadata,
+      PeerClient peers,
+      BooleanSupplier diskHasRoom,
+      WorkerLagProbe strain,
+      Ticker ticker,
+      Executor copying) {
+    this.self = self;
+    this.clusterId = clusterId;
+    this.host = host;
+    this.states = states;
+    this.copies = copies;
+    this.metadata = metadata;
+    this.peers = peers;
+    this.diskHasRoom = diskHasRoom;
+    this.strain = strain;
+    this.ticker = ticker;
+    this.copying = copying;
+  }
+
+  /** Starts the snapshot transfers that replicas have requested. Called periodically. */
+  public void begin() {
+    for (RaftGroup group : host.groups()) {
+      Optional<Integer> shard = states.shard(group.lineage());
+      Optional<String> from =
+          group
+              .snapshotSource()
+              .or(
+                  () ->
+                      group.isClosed() && host.hasCopy(group)
+                          ? Optional.of(self)
+                          : Optional.empty());
+      if (from.isEmpty()) {
+        continue;
+      }
+      if (shard.isEmpty()) {
+        metadata.begin(group, from.get());
+      } else if (!hasJustFailed(shard.get(), from.get())) {
+        begin(group, shard.get(), from.get());
+      }
+    }
+  }
+
+  /** Returns true during the backoff for a failed source. A new leader is tried immediately. */
+  private boolean hasJustFailed(int shard, String source) {
+    Failed last = failures.get(shard);
+    return last != null
+        && last.source().equals(source)
+        && ticker.nanos() - last.nanos() < last.pauseNanos();
+  }
+
+  /**
+   * Returns true while a snapshot of the shard is being fetched. Its log must not be truncated
+   * then.
+   */
+  boolean isCopying(int shard) {
+    return copied.containsKey(shard);
+  }
+
+  /**
+   * Starts a snapshot transfer for one shard.
+   *
+   * @return false if a transfer is already in progress
+   */
+  boolean begin(RaftGroup group, int shard, String from) {
+    if (copied.putIfAbsent(shard, 0L) != null) {
+      return false;
+    }
+    copying.execute(() -> restore(group, shard, from));
+    return true;
+  }
+
+  /**
+   * Starts replacing the local replica with a snapshot of another, regardless of the local log.
+   *
+   * @return the ID of the source node
+   * @throws CapstanException if the transfer cannot start
+   */
+  public String rebuild(int shard, ClusterState state) {
+    Shard placed =
+        state.shards().stream()
+            .filter(each -> each.getId() == shard && each.getReplicasList().contains(self))
+            .findFirst()
+            .orElseThrow(
+                () ->
+                    CapstanException.of(
+                        Failure.INVALID_ARGUMENT,
+                        "node %s has no replica of shard %d".formatted(self, shard)));
+    RaftGroup group =
+        host.group(placed.getLineage())
+            .orElseThrow(
+                () ->
+                    CapstanException.of(
+                        Failure.UNAVAILABLE, "shard " + shard + " is not open on node " + self));
+    String leader = group.leaderNodeId();
+    String from =
+        Stream.concat(Stream.of(leader), placed.getReplicasList().stream())
+            .filter(id -> !id.isEmpty() && !id.equals(self))
+            .findFirst()
+            .orElseThrow(
+                () ->
+                    CapstanException.of(
+                        Failure.UNAVAILABLE, "no other node has a replica of shard " + shard));
+    if (!begin(group, shard, from)) {
+      throw CapstanException.of(
+          Failure.UNAVAILABLE,
+          "shard " + shard + " is already being restored from a snapshot; see kv admin node list");
+    }
+    return from;
+  }
+
+  /** Starts replacing the shard's local replica, unless a transfer is already in progress. */
+  void replace(Shard shard, String from) {
+    host.group(shard.getLineage()).ifPresent(group -> begin(group, shard.getId(), from));
+  }
+
+  /** Returns the bytes received so far for each shard that is being restored. */
+  public Map<Integer, Long> progress() {
+    return Map.copyOf(copied);
+  }
+
+  /** Returns the snapshot bytes received since the node started. */
+  public long copiedBytes() {
+    return copiedBytes.sum();
+  }
+
+  /** Returns why the shard's last transfer failed, or an empty string if it did not fail. */
+  public String failure(int shard) {
+    Failed last = failures.get(shard);
+    return last == null ? "" : last.reason();
+  }
+
+  /** Returns a reason if a shard placed on this node is being restored, and empty otherwise. */
+  public Optional<String> notReady(ClusterState state) {
+    return copied.entrySet().stream()
+        .filter(each -> state.shard(each.getKey()).getReplicasList().contains(self))
+        .findFirst()
+        .map(
+            each ->
+                "shard %d is receiving a snapshot from another node, %d MiB so far"
+                    .formatted(each.getKey(), each.getValue() >> 20));
+  }
+
+  private void restore(RaftGroup group, int shard, String from) {
+    LOG.info("Fetching a snapshot of shard {} from node {}", shard, from);
+    try {
+      // Reuse a snapshot that failed to install: it may be the shard's only data left on this node.
+      Optional<LogPosition> ready = copies.complete(shard);
+      LogPosition last =
+          ready.isPresent() ? ready.get() : copy(shard, from, group.snapshotSource().isPresent());
+      host.install(group.lineage());
+      failures.remove(shard);
+      LOG.info(
+          "Installed a snapshot of shard {} at log index {} from {}", shard, last.index(), from);
+    } catch (IOException | RuntimeException e) {
+      LOG.warn("Cannot restore shard {} from a snapshot of node {}", shard, from, e);
+      Failed earlier = failures.get(shard);
+      int before = earlier == null || !earlier.source().equals(from) ? 0 : earlier.before() + 1;
+      failures.put(shard, new Failed(from, String.valueOf(e.getMessage()), ticker.nanos(), before));
+      group.copyFailed();
+    } finally {
+      copied.remove(shard);
+    }
+  }
+
+  /**
+   * Fetches a snapshot.
+   *
+   * @param behind whether this replica is stuck until it has the snapshot. If not, its commit index
+   *     keeps rising during the transfer and tells the source nothing about progress
+   */
+  private LogPosition copy(int shard, String from, boolean behind) throws IOException {
+    long start = ticker.nanos();
+    long bytes = 0;
+    CopyShardRequest.Builder request =
+        CopyShardRequest.newBuilder()
+            .setClusterId(clusterId)
+            .setShard(shard)
+            .setReceiver(behind ? self : "");
+    try (StagedSnapshots.Incoming copy = copies.begin(shard)) {
+      do {
+        long asked = ticker.nanos();
+        CopyShardResponse part = ask(from, request.build());
+        if (part.getSnapshot() == 0) {
+          throw new IOException("the snapshot is no longer available on the source node");
+        }
+        if (!diskHasRoom.getAsBoolean()) {
+          throw new IOException("this node does not have enough disk space for the snapshot");
+        }
+        for (CopyShardResponse.Entry entry : part.getEntriesList()) {
+          copy.add(entry.getKey().toByteArray(), entry.getValue().toByteArray());
+        }
+        bytes += part.getSerializedSize();
+        copiedBytes.add(part.getSerializedSize());
+        copied.put(shard, bytes);
+        throttle(start, bytes);
+        if (ticker.nanos() - start < PATIENT_NANOS) {
+          makeWay(part.getBusy(), asked);
+        }
+        request.setSnapshot(part.getSnapshot()).setFrom(part.getNext());
+      } while (!request.getFrom().equals(ByteString.EMPTY));
+      return copy.complete();
+    }
+  }
+
+  /** Requests a chunk, retrying on failure. The source keeps an idle snapshot for a while. */
+  private CopyShardResponse ask(String from, CopyShardRequest request) throws IOException {
+    for (int attempt = 1; ; attempt++) {
+      try {
+        return peers.copyShard(from, request).toCompletableFuture().join();
+      } catch (CompletionException e) {
+        if (attempt == ATTEMPTS || !new Poll(ticker, PAUSE).pause()) {
+          throw new IOException("node " + from + " does not answer", e.getCause());
+        }
+      }
+    }
+  }
+
+  private void throttle(long startNanos, long bytes) throws IOException {
+    long due = startNanos + (long) (1e9 * bytes / BYTES_PER_SECOND);
+    long ahead = due - ticker.nanos();
+    boolean goesOn = ahead <= 0 || new Poll(ticker, Duration.ofNanos(ahead)).pause();
+    if (!goesOn) {
+      throw new IOException("the node is shutting down");
+    }
+  }
+
+  /** Yields to client requests on this node and on the source. */
+  private void makeWay(boolean otherIsBusy, long askedNanos) throws IOException {
+    boolean goesOn = !otherIsBusy || new Poll(ticker, MAKES_WAY_MAX).pause();
+    if (!goesOn || !strain.yieldToRequests(askedNanos, MAKES_WAY_MAX)) {
+      throw new IOException("the node is shutting down");
+    }
+  }
+}

@@ -1,0 +1,95 @@
+package io.capstan.server.metrics;
+
+import static org.junit.jupiter.api.Assertions.assertTrue;
+
+import io.capstan.runtime.Ticker;
+import io.capstan.server.rebalance.SliceThrottle;
+import java.time.Duration;
+import java.util.ArrayDeque;
+import java.util.Queue;
+import java.util.concurrent.atomic.AtomicLong;
+import org.junit.jupiter.api.Test;
+
+class WorkerLagProbeTest {
+  private static final long MILLI = 1_000_000;
+  private static final Duration LIMIT = Duration.ofSeconds(1);
+
+  /** Each look at the clock takes a millisecond. */
+  private final AtomicLong now = new AtomicLong();
+
+  private final Ticker ticker = () -> now.addAndGet(MILLI);
+  private final Queue<Runnable> waiting = new ArrayDeque<>();
+  private final WorkerLagProbe strain = new WorkerLagProbe(waiting::add, ticker);
+
+  @Test
+  void workGoesOnAtOnceWhileRequestsAreQuick() {
+    strain.run();
+    waiting.remove().run();
+
+    assertTrue(rested(40) <= 5);
+  }
+
+  @Test
+  void whileRequestsHaveToWaitTheRestIsLongerThanTheWork() {
+    strain.run();
+    now.addAndGet(50 * MILLI);
+    waiting.remove().run();
+    strain.run(); // sees that the last one waited
+    waiting.remove().run();
+
+    long rested = rested(40);
+
+    assertTrue(rested >= 120 && rested < 140, () -> rested + " ms");
+  }
+
+  @Test
+  void workIsHeldUpNoLongerThanTheLimit() {
+    strain.run();
+    now.addAndGet(50 * MILLI);
+
+    long rested = rested(100);
+
+    assertTrue(Math.abs(rested - LIMIT.toMillis()) <= 10, () -> rested + " ms");
+  }
+
+  @Test
+  void littleWorkIsHeldUpForALittleTime() {
+    strain.run();
+    now.addAndGet(50 * MILLI);
+
+    long rested = rested(2);
+
+    assertTrue(rested >= 40 && rested <= 65, () -> rested + " ms");
+  }
+
+  @Test
+  void aSliceIsCopiedWithPausesUntilItHasTakenHalfAMinute() throws InterruptedException {
+    strain.run();
+    now.addAndGet(50 * MILLI);
+    waiting.remove().run();
+    strain.run();
+    waiting.remove().run();
+    SliceThrottle pace = new SliceThrottle(strain, ticker);
+
+    for (int page = 0; page < 2; page++) { // a pause does not count as work
+      long paused = pausedAfterPage(pace, 10);
+      assertTrue(paused >= 30 && paused < 60, () -> paused + " ms");
+    }
+    strain.run(); // and never runs
+    assertTrue(pausedAfterPage(pace, 30_000) <= 5);
+  }
+
+  private long pausedAfterPage(SliceThrottle pace, long workedMillis) throws InterruptedException {
+    long ended = now.addAndGet(workedMillis * MILLI);
+    pace.afterPage();
+    return (now.get() - ended) / MILLI;
+  }
+
+  private long rested(long workedMillis) {
+    long started = now.get();
+    now.addAndGet(workedMillis * MILLI);
+    long ended = now.get();
+    assertTrue(strain.yieldToRequests(started, LIMIT));
+    return (now.get() - ended) / MILLI;
+  }
+}

@@ -1,0 +1,224 @@
+package io.capstan.server.replication.quorum.purge;
+
+import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertFalse;
+import static org.junit.jupiter.api.Assertions.assertTrue;
+
+import com.google.protobuf.ByteString;
+import io.capstan.error.CapstanException;
+import io.capstan.error.Failure;
+import io.capstan.runtime.Ticker;
+import io.capstan.server.core.Row;
+import io.capstan.server.core.quorum.LastWriteWins;
+import io.capstan.server.files.FileOps;
+import io.capstan.server.replication.Await;
+import io.capstan.server.replication.quorum.PeerTimeout;
+import io.capstan.server.replication.quorum.ReplicaKey;
+import io.capstan.server.replication.quorum.merkle.KeyspaceSlice;
+import io.capstan.server.replication.quorum.replica.ClosedStamps;
+import io.capstan.server.replication.quorum.replica.LocalReplica;
+import io.capstan.server.replication.quorum.replica.ReplicaWriter;
+import io.capstan.server.replication.quorum.replica.SliceRows;
+import io.capstan.server.storage.MemoryRowStore;
+import io.capstan.version.HybridTime;
+import io.capstan.version.Stamp;
+import java.io.IOException;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.util.List;
+import java.util.Optional;
+import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.Timeout;
+import org.junit.jupiter.api.io.TempDir;
+
+/** What a replica takes and forgets once old rows are closed or purged. */
+@Timeout(60)
+class PurgeTest {
+  private static final int KEYSPACE = 2;
+  private static final KeyspaceSlice SLICE = new KeyspaceSlice(KEYSPACE, 3);
+  private static final PeerTimeout TIMEOUT = PeerTimeout.of(Duration.ofSeconds(10));
+
+  @TempDir private Path directory;
+  private final MemoryRowStore store = new MemoryRowStore();
+  private ClosedStamps closed;
+  private ReplicaWriter writer;
+  private LocalReplica replica;
+  private Purge purge;
+  private long youngestMillis = 1000;
+  private boolean lacksRows;
+  private boolean mayGoBack;
+
+  @BeforeEach
+  void open() throws IOException {
+    closed = ClosedStamps.of(FileOps.system(), directory, Ticker.system());
+    writer =
+        ReplicaWriter.on(
+            ReplicaWriter.thread(),
+            store,
+            Ticker.system(),
+            dropped -> false,
+            closed,
+            Runnable::run,
+            1 << 20);
+    replica =
+        new LocalReplica(
+            writer,
+            new SliceRows(store),
+            keyspace -> Duration.ZERO,
+            Runnable::run,
+            Runnable::run,
+            Optional::empty,
+            Ticker.system());
+    purge =
+        new Purge(
+            closed,
+            () -> lacksRows,
+            writer,
+            replica,
+            replica,
+            () -> youngestMillis,
+            () ->
+                mayGoBack
+                    ? Optional.of(CapstanException.of(Failure.VERSION_UNSUPPORTED, "new"))
+                    : Optional.empty(),
+            TIMEOUT,
+            () -> 0, // so that it need not rest
+            Runnable::run);
+  }
+
+  @AfterEach
+  void close() {
+    writer.close();
+    store.close();
+  }
+
+  private static ReplicaKey key(String key) {
+    return new ReplicaKey(KEYSPACE, 3, ByteString.copyFromUtf8(key));
+  }
+
+  private static Stamp stamp(long millis) {
+    return new Stamp(HybridTime.ofMillis(millis), 0, 0, 0);
+  }
+
+  private static Row value(long millis) {
+    return Row.of(stamp(millis), ByteString.copyFromUtf8("v"));
+  }
+
+  private static Row deleted(long millis) {
+    return Row.tombstone(stamp(millis));
+  }
+
+  private Optional<Row> held(String key) {
+    return new SliceRows(store).get(key(key));
+  }
+
+  private void store(String key, Row row) {
+    Await.result(replica.store(key(key), row));
+  }
+
+  private Failure refusal(String key, Row row) {
+    return Await.code(replica.store(key(key), row));
+  }
+
+  @Test
+  void theRestAfterLongWorkIsAMinuteOrAsLongAsTheWork() {
+    assertEquals(Duration.ofSeconds(9), restAfter(Duration.ofSeconds(1)));
+    assertEquals(Duration.ofMinutes(1), restAfter(Duration.ofSeconds(40)));
+    assertEquals(Duration.ofMinutes(3), restAfter(Duration.ofMinutes(3)));
+  }
+
+  private static Duration restAfter(Duration work) {
+    return Duration.ofNanos(Purge.restNanos(work.toNanos()));
+  }
+
+  @Test
+  void whileARoundIsOpenNoEarlierRowIsTakenAndLaterOnesAre() {
+    store("old", value(10));
+    Await.result(purge.close(KEYSPACE, 1, 100));
+    assertEquals(Failure.UNAVAILABLE, refusal("new", value(50)));
+    assertEquals(Failure.UNAVAILABLE, refusal("old", deleted(50)));
+    store("old", value(5)); // nothing new
+    store("new", value(100));
+    store("old", deleted(101));
+    Await.result(purge.release(KEYSPACE, 1));
+    store("other", value(50));
+  }
+
+  @Test
+  void afterAPurgeWhatWasDeletedIsGoneAndDoesNotComeBack() throws Exception {
+    store("gone", deleted(10));
+    store("expired", new Row(0, 30, stamp(11), ByteString.EMPTY));
+    store("expires later", new Row(0, 300, stamp(11), ByteString.EMPTY));
+    store("kept", value(12));
+    store("deleted later", deleted(120));
+    assertEquals(5, Await.result(replica.sum(KEYSPACE, 3)).rows());
+    Await.result(purge.close(KEYSPACE, 1, 100));
+    purge.run(List.of(SLICE));
+    assertTrue(held("gone").isPresent(), "nothing is decided yet");
+    closed.decided(KEYSPACE, 100, 0);
+    purge.run(List.of(SLICE));
+    assertEquals(2, purge.removedRows());
+    assertEquals(1, purge.deletedRows());
+    for (String key : List.of("gone", "expired")) {
+      assertFalse(held(key).isPresent(), key);
+      assertEquals(Failure.STAMP_TOO_OLD, refusal(key, value(5)));
+    }
+    for (String key : List.of("kept", "expires later", "deleted later")) {
+      assertTrue(held(key).isPresent(), key);
+    }
+    store("gone", deleted(10)); // said again by a replica that has it still
+    assertFalse(held("gone").isPresent());
+    assertEquals(120, purge.removableFromMillis().get(KEYSPACE));
+  }
+
+  @Test
+  void aReplicaThatHasLostItsRowsTakesOldOnesFromOthers() throws IOException {
+    closed.decided(KEYSPACE, 100, 0);
+    assertEquals(Failure.STAMP_TOO_OLD, refusal("k", value(50)));
+    Await.result(replica.takingOldRows().store(key("k"), value(50)));
+    assertEquals(Optional.of(value(50)), held("k"));
+  }
+
+  @Test
+  void anOperatorWhoAcceptsALossHasTheNodeTakeOldRows() throws IOException {
+    closed.decided(KEYSPACE, 100, 0);
+    closed.close(KEYSPACE, 1, 150);
+    closed.unbind();
+    closed.decided(KEYSPACE, 150, 0); // by then without these rows
+    store("k", value(50));
+    open();
+    store("k2", value(50));
+    closed.decided(KEYSPACE, 151, 0);
+    assertEquals(Failure.STAMP_TOO_OLD, refusal("k3", value(50)));
+    open();
+    assertEquals(Failure.STAMP_TOO_OLD, refusal("k3", value(50)));
+  }
+
+  @Test
+  void exactlyTheRowThatIsThereCanBeDeletedHoweverOldItIs() throws Exception {
+    store("k", value(50));
+    closed.decided(KEYSPACE, 100, 0);
+    assertEquals(Failure.STAMP_TOO_OLD, refusal("k", deleted(60)));
+    store("k", LastWriteWins.deletionOf(value(50)));
+    purge.run(List.of(SLICE));
+    purge.run(List.of(SLICE));
+    assertEquals(Optional.empty(), held("k"));
+  }
+
+  @Test
+  void aNodeDoesNotCloseWhatMayBeWrittenStillNorWhenItHasLostRows() {
+    assertEquals(Failure.CLOCK_SKEW, Await.code(purge.close(KEYSPACE, 1, 1001)));
+    lacksRows = true;
+    assertEquals(Failure.NOT_CAUGHT_UP, Await.code(purge.close(KEYSPACE, 1, 100)));
+    assertEquals(0, closed.closedMillis(KEYSPACE));
+  }
+
+  @Test
+  void aNodeThatMayGoBackToAReleaseWithoutPurgesClosesNothing() {
+    mayGoBack = true;
+    assertEquals(Failure.VERSION_UNSUPPORTED, Await.code(purge.close(KEYSPACE, 1, 100)));
+    assertEquals(0, closed.closedMillis(KEYSPACE));
+  }
+}

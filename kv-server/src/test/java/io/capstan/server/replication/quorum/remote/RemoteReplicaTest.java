@@ -1,0 +1,87 @@
+package io.capstan.server.replication.quorum.remote;
+
+import static org.junit.jupiter.api.Assertions.assertEquals;
+
+import com.google.protobuf.ByteString;
+import io.capstan.ring.Token;
+import io.capstan.runtime.Ticker;
+import io.capstan.server.core.Row;
+import io.capstan.server.replication.Await;
+import io.capstan.server.replication.quorum.FakeReplica;
+import io.capstan.server.replication.quorum.PageRequest;
+import io.capstan.server.replication.quorum.ReplicaKey;
+import io.capstan.server.replication.quorum.RowPage;
+import io.capstan.server.storage.ScanOrder;
+import io.capstan.server.tracing.Tracing;
+import io.capstan.version.HybridTime;
+import io.capstan.version.Stamp;
+import java.util.List;
+import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.EnumSource;
+
+/** Another node's replica answers as its own does. */
+class RemoteReplicaTest {
+  private static final int KEYSPACE = 2;
+
+  private final FakeReplica there = new FakeReplica();
+  private final ReplicaRequests answering =
+      new ReplicaRequests(there, (incarnation, slice, epoch) -> {}, Tracing.OFF, there.purge());
+  private final RemoteReplica remote =
+      new RemoteReplica(() -> true, request -> answering.answer(request.build()), Ticker.system());
+
+  @AfterEach
+  void close() {
+    there.close();
+  }
+
+  private static ByteString text(String text) {
+    return ByteString.copyFromUtf8(text);
+  }
+
+  private static PageRequest request(ScanOrder order, int rows) {
+    List<Integer> slices =
+        List.of("ka", "kb", "kc").stream().map(RemoteReplicaTest::slice).toList();
+    return new PageRequest(
+        KEYSPACE, slices, text("k"), text(""), text("kc"), order, rows, 1 << 20, false);
+  }
+
+  private static int slice(String key) {
+    return Token.sliceOf(text(key).toByteArray());
+  }
+
+  private void fill() {
+    for (String key : List.of("ka", "kb", "kc")) {
+      Row row = Row.of(new Stamp(HybridTime.ofMillis(1), 0, 0, 0), text("v"));
+      there.with(new ReplicaKey(KEYSPACE, slice(key), text(key)), row);
+    }
+  }
+
+  @ParameterizedTest
+  @EnumSource
+  void itsPagesAreInTheOrderAskedFor(ScanOrder order) {
+    fill();
+    for (int rows = 1; rows < 4; rows++) {
+      PageRequest request = request(order, rows);
+      assertEquals(Await.result(there.page(request)), Await.result(remote.page(request)));
+    }
+  }
+
+  @Test
+  void whatAWriterHadSeenTravelsWithItsWrite() {
+    Stamp seen = new Stamp(HybridTime.ofMillis(1), 0, 0, 0);
+    Row write = Row.of(new Stamp(HybridTime.ofMillis(2), 0, 0, 0), text("v"));
+    for (Row row : List.of(write, write.withSeen(seen))) {
+      assertEquals(row, ReplicaCodec.present(ReplicaCodec.encode(row)));
+    }
+  }
+
+  @Test
+  void aReversePageBeginsWithTheLastKey() {
+    fill();
+    RowPage page = Await.result(remote.page(request(ScanOrder.REVERSE, 1)));
+    assertEquals(text("kb"), page.rows().get(0).key());
+    assertEquals(text("ka"), page.next());
+  }
+}

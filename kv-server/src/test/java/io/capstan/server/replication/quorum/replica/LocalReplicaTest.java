@@ -1,0 +1,67 @@
+package io.capstan.server.replication.quorum.replica;
+
+import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertFalse;
+
+import com.google.protobuf.ByteString;
+import io.capstan.error.Failure;
+import io.capstan.runtime.Ticker;
+import io.capstan.server.replication.Await;
+import io.capstan.server.replication.quorum.PageRequest;
+import io.capstan.server.replication.quorum.RowPage;
+import io.capstan.server.storage.MemoryRowStore;
+import io.capstan.server.storage.ScanOrder;
+import java.time.Duration;
+import java.util.ArrayDeque;
+import java.util.List;
+import java.util.Optional;
+import java.util.Queue;
+import java.util.concurrent.CompletionStage;
+import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.Test;
+
+class LocalReplicaTest {
+  private static final PageRequest REQUEST =
+      new PageRequest(
+          1,
+          List.of(7),
+          ByteString.EMPTY,
+          ByteString.EMPTY,
+          ByteString.EMPTY,
+          ScanOrder.FORWARD,
+          10,
+          1 << 20,
+          false);
+
+  private final MemoryRowStore store = new MemoryRowStore();
+  private final ReplicaWriter writer =
+      ReplicaWriter.start(store, Ticker.system(), dropped -> false, Runnable::run, 1 << 20);
+  private final Queue<Runnable> waiting = new ArrayDeque<>();
+  private long millis;
+  private final LocalReplica replica =
+      new LocalReplica(
+          writer,
+          new SliceRows(store),
+          keyspace -> Duration.ZERO,
+          waiting::add,
+          Runnable::run,
+          Optional::empty,
+          () -> Duration.ofMillis(millis).toNanos());
+
+  @AfterEach
+  void close() {
+    writer.close();
+    store.close();
+  }
+
+  @Test
+  void aPageThatNobodyWaitsForAnyMoreIsNotRead() {
+    CompletionStage<RowPage> late = replica.page(REQUEST.within(100));
+    CompletionStage<RowPage> patient = replica.page(REQUEST);
+    assertFalse(late.toCompletableFuture().isDone());
+    millis = 100;
+    waiting.forEach(Runnable::run);
+    assertEquals(Failure.OVERLOADED, Await.code(late));
+    assertEquals(List.of(), Await.result(patient).rows());
+  }
+}

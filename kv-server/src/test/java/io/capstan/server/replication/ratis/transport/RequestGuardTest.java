@@ -1,0 +1,47 @@
+package io.capstan.server.replication.ratis.transport;
+
+import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertThrows;
+
+import io.capstan.server.replication.RaftSettings;
+import io.capstan.server.replication.ratis.PlayedVoter;
+import io.capstan.server.replication.ratis.RaftCluster;
+import io.capstan.server.replication.ratis.RaftGroup;
+import java.io.IOException;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CompletionException;
+import org.apache.ratis.thirdparty.io.grpc.Status;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.Timeout;
+import org.junit.jupiter.api.io.TempDir;
+
+class RequestGuardTest {
+  private static final Duration NEVER = Duration.ofMinutes(10);
+
+  @TempDir private Path directory = Path.of("");
+
+  @Test
+  @Timeout(60)
+  void whatIsMeantForTheDiskBeforeThisOneIsRefused() throws IOException {
+    try (RaftCluster cluster = new RaftCluster(directory)) {
+      RaftCluster.Node node = cluster.node("n1");
+      node.settings =
+          node.settings.withElections(new RaftSettings.Elections(NEVER, NEVER, NEVER, NEVER));
+      RaftGroup group = cluster.start("n1").group();
+      RaftPeerSpec before = new RaftPeerSpec("n1", "0000000000000001", node.spec.raftAddress());
+      try (PlayedVoter voter = new PlayedVoter(cluster.node("n2").spec, before)) {
+        assertRefused(voter.appendFirst(1));
+        assertRefused(voter.stand(1));
+        assertRefused(voter.startElection());
+      }
+      assertEquals(0, group.term());
+    }
+  }
+
+  private static void assertRefused(CompletableFuture<?> answer) {
+    Throwable failure = assertThrows(CompletionException.class, answer::join).getCause();
+    assertEquals(Status.Code.NOT_FOUND, Status.fromThrowable(failure).getCode());
+  }
+}

@@ -1,0 +1,81 @@
+package io.capstan.server.strong;
+
+import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertFalse;
+import static org.junit.jupiter.api.Assertions.assertTrue;
+
+import io.capstan.runtime.Threads;
+import io.capstan.server.ThreeHolders;
+import io.capstan.server.membership.ClusterState;
+import io.capstan.server.replication.Await;
+import io.capstan.server.replication.clock.PeerClocks;
+import java.time.Duration;
+import java.time.Instant;
+import java.time.InstantSource;
+import java.util.List;
+import java.util.Map;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.ScheduledExecutorService;
+import java.util.concurrent.atomic.AtomicInteger;
+import java.util.concurrent.atomic.AtomicLong;
+import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.Test;
+
+class ClusterClockTest {
+  private static final long NOW = 1_800_000_000_000L;
+  private static final long YEAR = Duration.ofDays(365).toMillis();
+
+  private final ScheduledExecutorService timers = Threads.scheduler("test-timers");
+  private final AtomicLong own = new AtomicLong(NOW);
+
+  @AfterEach
+  void stop() {
+    timers.shutdownNow();
+  }
+
+  @Test
+  void aJumpOfTheLocalClockIsIgnoredAtOnceInEitherDirection() {
+    ClusterClock clock = clock(Map.of("n2", NOW, "n3", NOW));
+
+    for (long jump : new long[] {YEAR, -YEAR}) {
+      own.set(NOW + jump);
+      assertTrue(Math.abs(clock.millis() - NOW) < 10);
+      assertTrue(clock.isConfirmed());
+    }
+  }
+
+  @Test
+  void oneWrongPeerIsOutvoted() {
+    assertEquals(NOW, clock(Map.of("n2", NOW + YEAR, "n3", NOW)).millis());
+    assertEquals(NOW, clock(Map.of("n2", NOW - YEAR, "n3", NOW)).millis());
+  }
+
+  @Test
+  void ofTwoClocksTheEarlierCountsButIsNotConfirmed() {
+    own.set(NOW + YEAR);
+    ClusterClock clock = clock(Map.of("n2", NOW));
+
+    assertTrue(Math.abs(clock.millis() - NOW) < 10);
+    assertFalse(clock.isConfirmed());
+  }
+
+  /** Returns n1's clock once it has read the peers that answer. Elapsed time stands still. */
+  private ClusterClock clock(Map<String, Long> answers) {
+    InstantSource local = () -> Instant.ofEpochMilli(own.get());
+    AtomicInteger asked = new AtomicInteger();
+    PeerClocks peers =
+        new PeerClocks(
+            () -> List.of("n2", "n3"),
+            node -> {
+              asked.incrementAndGet();
+              return answers.containsKey(node)
+                  ? CompletableFuture.completedFuture(answers.get(node))
+                  : new CompletableFuture<Long>();
+            },
+            local,
+            () -> 0,
+            timers);
+    Await.until("the second round has begun", () -> asked.get() > 2);
+    return new ClusterClock(local, peers, () -> new ClusterState(ThreeHolders.metadata()), () -> 0);
+  }
+}
