@@ -1,20 +1,19 @@
 package io.capstan;
 
-import java.util.concurrent.TimeUnit;
-import java.util.concurrent.locks.LockSupport;
+import static org.junit.jupiter.api.Assertions.assertTrue;
+
+import io.capstan.runtime.Poll;
+import io.capstan.runtime.Ticker;
+import java.time.Duration;
 import java.util.function.BooleanSupplier;
 
-/** Waits for what another thread brings about. */
+/** An assertion that a condition eventually holds. */
 final class Await {
+  private static final Poll POLL = new Poll(Ticker.system(), Duration.ofMillis(5));
+
   private Await() {}
 
   static void until(String what, BooleanSupplier condition) {
-    long end = System.nanoTime() + TimeUnit.SECONDS.toNanos(50);
-    while (!condition.getAsBoolean()) {
-      if (System.nanoTime() > end) {
-        throw new AssertionError("not within 50 s: " + what);
-      }
-      LockSupport.parkNanos(TimeUnit.MILLISECONDS.toNanos(5));
-    }
+    assertTrue(POLL.until(Duration.ofSeconds(50), condition), () -> "not within 50 s: " + what);
   }
 }

@@ -1,50 +1,47 @@
 package io.capstan.jepsen.cluster;
 
+import io.capstan.runtime.Poll;
 import io.capstan.runtime.Ticker;
 import java.time.Duration;
-import java.util.concurrent.TimeUnit;
 import java.util.function.BooleanSupplier;
 import java.util.function.Supplier;
 
 /**
- * A poller for conditions in other processes, which cannot send notifications.
+ * A wrapper around {@link Poll} that throws {@link IllegalStateException} on timeout or
+ * interruption.
  *
  * @param ticker the clock that measures timeouts
- * @param pause the polling interval
+ * @param every the interval between polls
  */
-public record Await(Ticker ticker, Duration pause) {
-  private static final Duration PAUSE = Duration.ofMillis(50);
-
+public record Await(Ticker ticker, Duration every) {
   public static Await system() {
-    return new Await(Ticker.system(), PAUSE);
+    return new Await(Ticker.system(), Duration.ofMillis(50));
   }
 
   /**
-   * Polls until the condition is true.
+   * Blocks until the condition holds, and returns the time spent waiting.
    *
    * @param what describes the condition in the timeout message
-   * @return the time spent waiting
-   * @throws IllegalStateException if the condition is still false after {@code limit}
    */
   public Duration until(Supplier<String> what, Duration limit, BooleanSupplier condition) {
     long start = ticker.nanos();
-    while (!condition.getAsBoolean()) {
-      if (ticker.nanos() - start >= limit.toNanos()) {
-        throw new IllegalStateException(
-            "timed out after %d ms waiting until: %s".formatted(limit.toMillis(), what.get()));
-      }
-      pauseOnce();
+    if (!new Poll(ticker, every).until(limit, condition)) {
+      throw Thread.currentThread().isInterrupted()
+          ? interrupted()
+          : new IllegalStateException(
+              "timed out after %d ms waiting until: %s".formatted(limit.toMillis(), what.get()));
     }
     return Duration.ofNanos(ticker.nanos() - start);
   }
 
-  /** Sleeps for one polling interval. */
-  public void pauseOnce() {
-    try {
-      TimeUnit.NANOSECONDS.sleep(pause.toNanos());
-    } catch (InterruptedException e) {
-      Thread.currentThread().interrupt();
-      throw new IllegalStateException("interrupted while waiting", e);
+  /** Sleeps for the given time. Returns immediately if the time is not positive. */
+  public static void sleep(Duration time) {
+    if (!new Poll(Ticker.system(), time).pause()) {
+      throw interrupted();
     }
+  }
+
+  private static IllegalStateException interrupted() {
+    return new IllegalStateException("interrupted while waiting");
   }
 }

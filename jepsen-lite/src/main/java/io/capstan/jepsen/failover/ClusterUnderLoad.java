@@ -131,7 +131,7 @@ final class ClusterUnderLoad implements AutoCloseable {
   }
 
   private void pause(Duration time) {
-    new Await(ticker, time).pauseOnce();
+    Await.sleep(time);
   }
 
   @Override

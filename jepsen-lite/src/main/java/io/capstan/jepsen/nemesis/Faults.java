@@ -324,7 +324,7 @@ public final class Faults {
     String drawn = any();
     Optional<String> leader = target.leader();
     for (int look = 0; leader.isEmpty() && look < LEADER_LOOKS; look++) {
-      new Await(ticker, LEADER_PAUSE).pauseOnce();
+      Await.sleep(LEADER_PAUSE);
       leader = target.leader();
     }
     return leader.orElse(drawn);

@@ -3,6 +3,7 @@ package io.capstan.jepsen.nemesis;
 import io.capstan.jepsen.cluster.Await;
 import io.capstan.jepsen.cluster.Node;
 import io.capstan.runtime.Ticker;
+import java.time.Duration;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
@@ -22,7 +23,7 @@ final class LogAction implements Action {
   private final Node victim;
   private final List<Node> away;
   private final NodeLogs logs;
-  private final Await writes;
+  private final Duration writes;
   private final Consumer<Node> awaitServing;
   private Optional<String> damaged = Optional.empty();
   private long damagedNanos;
@@ -32,7 +33,7 @@ final class LogAction implements Action {
    * Creates the fault.
    *
    * @param away the other nodes to kill, fewer than half of the cluster
-   * @param writes its pause sets how long the victim runs without them, and thus how much is lost
+   * @param writes how long the victim runs without them, and thus how much is lost
    * @param awaitServing blocks until a restarted node is serving
    */
   LogAction(
@@ -40,7 +41,7 @@ final class LogAction implements Action {
       Node victim,
       List<Node> away,
       NodeLogs logs,
-      Await writes,
+      Duration writes,
       Consumer<Node> awaitServing) {
     this.ticker = ticker;
     this.victim = victim;
@@ -66,7 +67,7 @@ final class LogAction implements Action {
   public void inject() {
     away.forEach(Node::kill);
     Map<String, Long> before = logs.lengths();
-    writes.pauseOnce();
+    Await.sleep(writes);
     victim.kill();
     damaged = logs.corrupt(before);
     damagedNanos = ticker.nanos();

@@ -20,7 +20,7 @@ final class LongPauseAction implements Action {
   private final Ticker ticker;
   private final Node node;
   private final NodeTime time;
-  private final Await stopped;
+  private final Duration stopped;
   private final Consumer<Node> awaitServing;
   private OptionalLong bit = OptionalLong.empty();
   private OptionalLong healed = OptionalLong.empty();
@@ -28,11 +28,11 @@ final class LongPauseAction implements Action {
   /**
    * Creates the fault.
    *
-   * @param stopped its pause sets how long the node is actually suspended
+   * @param stopped how long the node is actually suspended
    * @param awaitServing blocks until a node is serving again
    */
   LongPauseAction(
-      Ticker ticker, Node node, NodeTime time, Await stopped, Consumer<Node> awaitServing) {
+      Ticker ticker, Node node, NodeTime time, Duration stopped, Consumer<Node> awaitServing) {
     this.ticker = ticker;
     this.node = node;
     this.time = time;
@@ -53,7 +53,7 @@ final class LongPauseAction implements Action {
   @Override
   public void inject() {
     node.pause();
-    stopped.pauseOnce();
+    Await.sleep(stopped);
     time.skip(LENGTH);
     node.resume();
   }

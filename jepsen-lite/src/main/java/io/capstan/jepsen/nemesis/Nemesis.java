@@ -190,8 +190,7 @@ public final class Nemesis {
             bit.isEmpty()
                 || (enough.getAsBoolean() && (!Faults.hitsLeader(fault) || hasSuccessor()));
         long left = (shown ? untilNanos : latestNanos) - ticker.nanos();
-        new Await(ticker, PAUSE.toNanos() < left ? PAUSE : Duration.ofNanos(Math.max(1, left)))
-            .pauseOnce();
+        Await.sleep(PAUSE.toNanos() < left ? PAUSE : Duration.ofNanos(Math.max(1, left)));
       } while (ticker.nanos() < (shown ? untilNanos : latestNanos));
       bitToTheEnd = done && seen(action::bitesSince).isPresent();
     }

@@ -1,6 +1,5 @@
 package io.capstan.jepsen.nemesis;
 
-import io.capstan.jepsen.cluster.Await;
 import io.capstan.jepsen.cluster.Node;
 import io.capstan.jepsen.nemesis.NodeChange.Kind;
 import io.capstan.jepsen.nemesis.NodeDisk.Condition;
@@ -102,8 +101,7 @@ record NodeFaults(FaultyNetwork network, Target target, Ticker ticker, RandomGen
       case "clock-drift" -> clock(node, DRIFTS, true);
       case LOG -> logs(node);
       case NAME -> name(node);
-      case STOP ->
-          new LongPauseAction(ticker, node, time(node), pause(STOPPED), target::awaitServing);
+      case STOP -> new LongPauseAction(ticker, node, time(node), STOPPED, target::awaitServing);
       default ->
           isNodeChangeFault(fault)
               ? new ChangeAction(ticker, node, change(node, fault))
@@ -154,7 +152,7 @@ record NodeFaults(FaultyNetwork network, Target target, Ticker ticker, RandomGen
   private Action logs(Node node) {
     List<Node> away = behind(node).subList(0, (target.nodes().size() - 1) / 2);
     NodeLogs logs = possible(target::logs, node, "cannot corrupt the logs of %s");
-    return new LogAction(ticker, node, away, logs, pause(LOST), target::awaitServing);
+    return new LogAction(ticker, node, away, logs, LOST, target::awaitServing);
   }
 
   /**
@@ -175,10 +173,6 @@ record NodeFaults(FaultyNetwork network, Target target, Ticker ticker, RandomGen
 
   private NodeTime time(Node node) {
     return possible(target::time, node, "cannot advance the monotonic clock of %s");
-  }
-
-  private Await pause(Duration length) {
-    return new Await(ticker, length);
   }
 
   /** Returns all other nodes in cyclic order, starting with the next one. */

@@ -5,7 +5,6 @@ import io.capstan.jepsen.history.Event;
 import io.capstan.jepsen.history.HistoryWriter;
 import io.capstan.jepsen.history.Recorder;
 import io.capstan.runtime.Threads;
-import io.capstan.runtime.Ticker;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -51,10 +50,9 @@ public final class HistoryStream implements AutoCloseable {
   }
 
   private void run() {
-    Await pause = new Await(Ticker.system(), PAUSE);
     try {
       while (!ended) {
-        pause.pauseOnce();
+        Await.sleep(PAUSE);
         store();
       }
     } catch (IOException e) {

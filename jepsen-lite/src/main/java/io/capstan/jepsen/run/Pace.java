@@ -1,6 +1,8 @@
 package io.capstan.jepsen.run;
 
+import io.capstan.jepsen.cluster.Await;
 import io.capstan.runtime.Ticker;
+import java.time.Duration;
 import java.util.concurrent.TimeUnit;
 import java.util.function.BooleanSupplier;
 import java.util.random.RandomGenerator;
@@ -38,7 +40,7 @@ final class Pace {
         nextNanos = Math.max(nextNanos, ticker.nanos() - meanNanos) + gap();
         return true;
       }
-      sleep(Math.min(left, LOOK_NANOS));
+      Await.sleep(Duration.ofNanos(Math.min(left, LOOK_NANOS)));
     }
     return false;
   }
@@ -46,14 +48,5 @@ final class Pace {
   /** Returns a random interval between 0.5 and 1.5 times the mean. */
   private long gap() {
     return meanNanos / 2 + random.nextLong(meanNanos + 1);
-  }
-
-  static void sleep(long nanos) {
-    try {
-      TimeUnit.NANOSECONDS.sleep(nanos);
-    } catch (InterruptedException e) {
-      Thread.currentThread().interrupt();
-      throw new IllegalStateException("interrupted between requests", e);
-    }
   }
 }

@@ -182,7 +182,7 @@ public final class Run {
       loads.forEach(Load::start);
       boolean many = (client + 1) * loads.size() >= Throughput.CLIENTS_SAFE;
       if (many && effectivePlan.ratePerLane() < plan.ratePerLane()) {
-        new Await(recorder::nanos, START_PAUSE).pauseOnce();
+        Await.sleep(START_PAUSE);
       }
     }
   }
@@ -204,7 +204,7 @@ public final class Run {
       long[] before = loads.stream().mapToLong(Load::served).toArray();
       long until = recorder.nanos() + round.toNanos();
       while (recorder.nanos() < until && !hasEnough(loads)) {
-        new Await(recorder::nanos, ENOUGH_PAUSE).pauseOnce();
+        Await.sleep(ENOUGH_PAUSE);
       }
       Duration left = Duration.ofNanos(endNanos - recorder.nanos());
       for (int i = 0; i < before.length; i++) {
@@ -219,10 +219,7 @@ public final class Run {
   }
 
   private void awaitUntil(long nanos) {
-    long left = nanos - recorder.nanos();
-    if (left > 0) {
-      new Await(recorder::nanos, Duration.ofNanos(left)).pauseOnce();
-    }
+    Await.sleep(Duration.ofNanos(nanos - recorder.nanos()));
   }
 
   private boolean settle() {
@@ -268,7 +265,7 @@ public final class Run {
           && load.lane().reflectsNode(read.node(), read.value(), reply.servedBy())) {
         return true;
       }
-      new Await(recorder::nanos, LAST_READ_PAUSE).pauseOnce();
+      Await.sleep(LAST_READ_PAUSE);
     }
     return false;
   }
@@ -284,9 +281,8 @@ public final class Run {
     }
 
     private void run() {
-      Await second = new Await(recorder::nanos, Duration.ofSeconds(1));
       while (!ended) {
-        second.pauseOnce();
+        Await.sleep(Duration.ofSeconds(1));
         if (!ended) {
           progress.accept(line());
         }

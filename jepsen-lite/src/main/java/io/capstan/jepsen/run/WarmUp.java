@@ -1,6 +1,7 @@
 package io.capstan.jepsen.run;
 
 import io.capstan.client.shell.CommandFailed;
+import io.capstan.jepsen.cluster.Await;
 import io.capstan.jepsen.history.Event;
 import io.capstan.jepsen.store.StoreClient;
 import io.capstan.jepsen.store.Target;
@@ -10,6 +11,7 @@ import io.capstan.jepsen.workload.Workload;
 import io.capstan.runtime.Randoms;
 import io.capstan.runtime.Threads;
 import io.capstan.runtime.Ticker;
+import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
@@ -110,7 +112,7 @@ final class WarmUp {
   private long servedInASecond() {
     long before = served.sum();
     long begun = ticker.nanos();
-    Pace.sleep(TimeUnit.SECONDS.toNanos(1));
+    Await.sleep(Duration.ofSeconds(1));
     return (served.sum() - before) * TimeUnit.SECONDS.toNanos(1) / (ticker.nanos() - begun);
   }
 

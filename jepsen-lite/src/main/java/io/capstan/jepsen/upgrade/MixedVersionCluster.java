@@ -17,7 +17,6 @@ import io.capstan.jepsen.cluster.NodePlan;
 import io.capstan.jepsen.cluster.ProcessCluster;
 import io.capstan.jepsen.cluster.ServerJvm;
 import io.capstan.jepsen.cluster.ServerProcess;
-import io.capstan.runtime.Ticker;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -100,7 +99,7 @@ final class MixedVersionCluster implements AutoCloseable {
 
   /** Sleeps for the given time while the clients keep running. */
   void use(Duration time) {
-    new Await(Ticker.system(), time).pauseOnce();
+    Await.sleep(time);
   }
 
   /**

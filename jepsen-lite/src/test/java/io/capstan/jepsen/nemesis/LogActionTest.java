@@ -2,7 +2,6 @@ package io.capstan.jepsen.nemesis;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
 
-import io.capstan.jepsen.cluster.Await;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
@@ -35,7 +34,7 @@ class LogActionTest {
         new ToldNode("n1", done),
         List.of(new ToldNode("n2", done)),
         logs,
-        new Await(() -> 5, Duration.ZERO),
+        Duration.ZERO,
         node -> done.add("await " + node.id()));
   }
 

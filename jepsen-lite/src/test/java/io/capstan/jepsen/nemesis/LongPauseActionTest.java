@@ -2,7 +2,6 @@ package io.capstan.jepsen.nemesis;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
 
-import io.capstan.jepsen.cluster.Await;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
@@ -34,7 +33,7 @@ class LongPauseActionTest {
           () -> nanos,
           new ToldNode("n1", done),
           time,
-          new Await(() -> nanos, Duration.ZERO),
+          Duration.ZERO,
           node -> done.add("await " + node.id()));
 
   @Test

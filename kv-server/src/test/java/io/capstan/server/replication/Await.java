@@ -5,26 +5,25 @@ import static org.junit.jupiter.api.Assertions.fail;
 
 import io.capstan.error.CapstanException;
 import io.capstan.error.Failure;
+import io.capstan.runtime.Poll;
+import io.capstan.runtime.Ticker;
 import java.time.Duration;
 import java.util.concurrent.CompletionStage;
 import java.util.concurrent.ExecutionException;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.TimeoutException;
-import java.util.concurrent.locks.LockSupport;
 import java.util.function.BooleanSupplier;
 
 /** Waiting with a deadline, for tests of what happens on other threads. */
 public final class Await {
   public static final Duration LONGEST = Duration.ofSeconds(90);
 
+  private static final Poll POLL = new Poll(Ticker.system(), Duration.ofMillis(5));
+
   private Await() {}
 
   public static void until(String what, BooleanSupplier condition) {
-    long deadline = System.nanoTime() + LONGEST.toNanos();
-    while (!condition.getAsBoolean()) {
-      assertTrue(System.nanoTime() - deadline < 0, () -> "still not so: " + what);
-      LockSupport.parkNanos(5_000_000);
-    }
+    assertTrue(POLL.until(LONGEST, condition), () -> "timed out waiting until: " + what);
   }
 
   public static <T> T result(CompletionStage<T> stage) {

@@ -39,7 +39,7 @@ public final class DeletingClients {
    * The pause between requests, long enough for many tombstones to become eligible for GC before
    * their key is rewritten.
    */
-  private static final Await BETWEEN = new Await(Ticker.system(), Duration.ofMillis(150));
+  private static final Duration BETWEEN = Duration.ofMillis(150);
 
   private static final int FAULTS_MAX = 1_000;
   private static final String FIRST = "first value";
@@ -108,7 +108,7 @@ public final class DeletingClients {
           case 2, 3 -> write(key, KnownKey.NONE);
           default -> read(key);
         }
-        BETWEEN.pauseOnce();
+        Await.sleep(BETWEEN);
       }
     }
   }

@@ -8,7 +8,6 @@ import io.capstan.jepsen.lab.Outcome;
 import io.capstan.jepsen.lab.Seeds;
 import io.capstan.jepsen.lab.load.RowWriters;
 import io.capstan.runtime.Randoms;
-import io.capstan.runtime.Ticker;
 import java.time.Duration;
 import java.util.Map;
 import java.util.random.RandomGenerator;
@@ -60,7 +59,7 @@ public final class CrashLab implements Lab {
         context.progress().accept("round %d of %d".formatted(round + 1, rounds));
       }
       for (int round = 0; round < (brief ? 1 : 2); round++) {
-        pause(random.nextInt(UP_MILLIS));
+        Await.sleep(Duration.ofMillis(random.nextInt(UP_MILLIS)));
         cluster.nodes().killAll();
         cluster.nodes().start();
       }
@@ -74,15 +73,11 @@ public final class CrashLab implements Lab {
   private static void killOne(LabCluster cluster, RandomGenerator random) {
     String id = "n" + (1 + random.nextInt(3));
     cluster.nodes().node(id).kill();
-    pause(AWAY_MILLIS);
+    Await.sleep(Duration.ofMillis(AWAY_MILLIS));
     cluster.nodes().node(id).start();
-    pause(random.nextInt(2 * UP_MILLIS));
+    Await.sleep(Duration.ofMillis(random.nextInt(2 * UP_MILLIS)));
     cluster.nodes().node(id).kill();
     cluster.nodes().node(id).start();
     cluster.nodes().awaitReady(id);
-  }
-
-  private static void pause(int millis) {
-    new Await(Ticker.system(), Duration.ofMillis(Math.max(1, millis))).pauseOnce();
   }
 }

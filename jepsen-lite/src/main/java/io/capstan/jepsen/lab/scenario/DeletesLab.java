@@ -78,7 +78,8 @@ public final class DeletesLab implements Lab {
           Duration length = Duration.ofMillis(1_000 + random.nextInt(brief ? 3_000 : 15_000));
           disturb(
               new MissedDeleteFault.Place(cluster, network, node, length), mishap, clients, course);
-          pause(random.nextInt(brief ? 3_000 : 20_000)); // sometimes long enough for tombstone GC
+          // The pause is sometimes long enough for tombstone GC.
+          Await.sleep(Duration.ofMillis(random.nextInt(brief ? 3_000 : 20_000)));
         }
       } finally {
         clients.stop();
@@ -162,9 +163,5 @@ public final class DeletesLab implements Lab {
       lines.add(stories);
       var unused = Files.write(context.directory().resolve("course.txt"), lines);
     }
-  }
-
-  private static void pause(int millis) {
-    new Await(Ticker.system(), Duration.ofMillis(Math.max(1, millis))).pauseOnce();
   }
 }

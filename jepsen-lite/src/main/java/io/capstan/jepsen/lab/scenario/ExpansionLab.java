@@ -110,9 +110,9 @@ public final class ExpansionLab implements Lab {
       long longest = 0;
       long requests = 0;
       try (SteadyLoad load = new SteadyLoad(workloads, highest / 2, ticker)) {
-        pause(measured);
+        Await.sleep(measured);
         var unused = load.take();
-        pause(measured);
+        Await.sleep(measured);
         LatencyRecorder before = load.take();
         note("before", before, results, context);
         for (Step step : steps(cluster).subList(0, brief ? 1 : 5)) {
@@ -128,7 +128,7 @@ public final class ExpansionLab implements Lab {
           context.progress().accept(step.name() + ": " + moved + " times the ideal bytes moved");
           longest = Math.max(longest, during.maxNanos());
           requests += during.count();
-          pause(measured);
+          Await.sleep(measured);
           LatencyRecorder after = load.take();
           note("after-" + step.name(), after, results, context);
           before.add(after);
@@ -242,10 +242,10 @@ public final class ExpansionLab implements Lab {
       throws InterruptedException {
     ClosedLoop loop = closedLoop(workloads);
     loop.start();
-    pause(warmUp);
+    Await.sleep(warmUp);
     long begun = ticker.nanos();
     var tally = loop.newTally();
-    pause(measured);
+    Await.sleep(measured);
     double seconds = (ticker.nanos() - begun) / 1e9;
     long answered = tally.latencies().count();
     stop(loop);
@@ -290,9 +290,5 @@ public final class ExpansionLab implements Lab {
 
   private static String rounded(double number) {
     return String.format(Locale.ROOT, "%.1f", number);
-  }
-
-  private static void pause(Duration time) {
-    new Await(Ticker.system(), time).pauseOnce();
   }
 }

@@ -148,14 +148,14 @@ public final class JournalLab implements Lab {
     try (var few = new BlindWriters("two", new SideClients(sides.two(), cluster, network), into);
         var many =
             new BlindWriters("three", new SideClients(sides.three(), cluster, network), into)) {
-      pause(PHASE);
+      Await.sleep(PHASE);
       sides.cut(network);
       new Canary(sides, cluster, network).write();
       few.begin();
       many.begin();
-      pause(PHASE);
+      Await.sleep(PHASE);
       disturb(plan, cluster, network, journals);
-      pause(PHASE);
+      Await.sleep(PHASE);
       return Math.min(few.served(), many.served());
     }
   }
@@ -163,7 +163,7 @@ public final class JournalLab implements Lab {
   private static void disturb(
       Plan plan, LabCluster cluster, ProxyNetwork network, Journals journals) throws IOException {
     switch (plan.fault()) {
-      case NONE -> pause(plan.length());
+      case NONE -> Await.sleep(plan.length());
       case PAUSED ->
           MissedDeleteFault.PAUSED.inject(
               new MissedDeleteFault.Place(cluster, network, plan.node(), plan.length()));
@@ -171,7 +171,7 @@ public final class JournalLab implements Lab {
         // Unlike Mishap.KILLED, do not wait for readiness: the node's side may lack a majority.
         ServerProcess node = cluster.nodes().node(plan.node());
         journals.kill(node);
-        pause(plan.length());
+        Await.sleep(plan.length());
         node.start();
         cluster.awaitComplete(plan.node(), LONGEST);
       }
@@ -204,9 +204,5 @@ public final class JournalLab implements Lab {
 
   private static String word(Enum<?> constant) {
     return constant.name().toLowerCase(Locale.ROOT);
-  }
-
-  private static void pause(Duration time) {
-    new Await(Ticker.system(), time).pauseOnce();
   }
 }

@@ -8,7 +8,6 @@ import io.capstan.jepsen.lab.LabCluster;
 import io.capstan.jepsen.nemesis.Disturbance;
 import io.capstan.jepsen.nemesis.FaultyNetwork;
 import io.capstan.jepsen.nemesis.Link;
-import io.capstan.runtime.Ticker;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.nio.file.Files;
@@ -95,7 +94,7 @@ enum MissedDeleteFault {
     }
 
     private void pause() {
-      new Await(Ticker.system(), length).pauseOnce();
+      Await.sleep(length);
     }
 
     private void start(String id) {

@@ -12,7 +12,6 @@ import io.capstan.jepsen.lab.Outcome;
 import io.capstan.jepsen.lab.Seeds;
 import io.capstan.jepsen.lab.load.RowWriters;
 import io.capstan.runtime.Randoms;
-import io.capstan.runtime.Ticker;
 import java.time.Duration;
 import java.util.Map;
 import java.util.Optional;
@@ -66,7 +65,7 @@ public final class MovesLab implements Lab {
         String giver = "n" + (1 + random.nextInt(3));
         giver = giver.equals(spare) ? fourth.id() : giver;
         members.swap(giver, spare);
-        pause(random.nextInt(MOVE_MILLIS));
+        Await.sleep(Duration.ofMillis(random.nextInt(MOVE_MILLIS)));
         String killed = participant(random.nextInt(3), giver, spare, cluster.client());
         killAndStart(cluster.nodes(), killed);
         members.awaitMoved();
@@ -105,9 +104,5 @@ public final class MovesLab implements Lab {
     nodes.node(id).kill();
     nodes.node(id).start();
     nodes.awaitReady(id);
-  }
-
-  private static void pause(int millis) {
-    new Await(Ticker.system(), Duration.ofMillis(Math.max(1, millis))).pauseOnce();
   }
 }

@@ -142,13 +142,13 @@ public final class PartitionLab implements Lab {
     int perSecond = brief ? 25 : 50;
     try (SideLoad few = new SideLoad("two", nodes.two(), cluster, network, rows, perSecond);
         SideLoad many = new SideLoad("three", nodes.three(), cluster, network, rows, perSecond)) {
-      pause(length.dividedBy(3)); // JIT warm-up
+      Await.sleep(length.dividedBy(3)); // JIT warm-up
       nodes.cut(network);
-      pause(SERVED_AFTER);
+      Await.sleep(SERVED_AFTER);
       few.begin();
       many.begin();
       new Canary(nodes, cluster, network).write();
-      pause(length);
+      Await.sleep(length);
       return List.of(few, many);
     }
   }
@@ -179,9 +179,5 @@ public final class PartitionLab implements Lab {
 
   private static String word(Repair repair) {
     return repair.name().toLowerCase(Locale.ROOT);
-  }
-
-  private static void pause(Duration time) {
-    new Await(Ticker.system(), time).pauseOnce();
   }
 }

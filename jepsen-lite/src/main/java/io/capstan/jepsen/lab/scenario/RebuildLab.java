@@ -177,9 +177,9 @@ public final class RebuildLab implements Lab {
     SteadyLoad.Stretch during;
     boolean cheap;
     try (SteadyLoad load = new SteadyLoad(List.of(rows), size.perSecond(), ticker)) {
-      pause(size.measured()); // JIT warm-up
+      Await.sleep(size.measured()); // JIT warm-up
       var unused = load.take();
-      pause(size.measured());
+      Await.sleep(size.measured());
       note("before", load.take(), results, context);
       during = load.begin();
       cluster.nodes().node(lost).kill();
@@ -242,9 +242,9 @@ public final class RebuildLab implements Lab {
       cluster.restart(size.comparing());
       cluster.awaitEqual();
     }
-    pause(size.interval()); // the first anti-entropy round after startup reads the rows
+    Await.sleep(size.interval()); // the first anti-entropy round after startup reads the rows
     long before = cluster.total(COMPARED);
-    pause(size.interval());
+    Await.sleep(size.interval());
     long equal = cluster.total(COMPARED) - before;
     results.put("equal_bytes", Long.toString(equal));
     context
@@ -279,9 +279,5 @@ public final class RebuildLab implements Lab {
 
   private static String rounded(double number) {
     return String.format(Locale.ROOT, "%.1f", number);
-  }
-
-  private static void pause(Duration time) {
-    new Await(Ticker.system(), time).pauseOnce();
   }
 }

@@ -77,7 +77,7 @@ public final class TombstonesLab implements Lab {
           .accept(
               "%,d rows written; tombstone GC can start in %d s"
                   .formatted(size.rows(), delay.toSeconds()));
-      new Await(ticker, delay).pauseOnce();
+      Await.sleep(delay);
 
       long begun = ticker.nanos();
       BULK.complete(size.rows(), row -> rows.delete(key(seed, row)));
