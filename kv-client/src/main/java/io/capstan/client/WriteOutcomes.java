@@ -85,8 +85,8 @@ final class WriteOutcomes {
     return switch (failure) {
       case SESSION_EXPIRED, DUPLICATE_EXPIRED, SEQUENCE_TOO_FAR ->
           new WriteOutcome.Unknown(
-              "the shard no longer has a record of the write. If it has not been applied yet, it"
-                  + " never will be; read the row to find out");
+              "the shard has forgotten the write. If it has not happened by now it never"
+                  + " will, so read the row");
       default -> new WriteOutcome.Never(failure, answer.getError().getMessage());
     };
   }
@@ -113,8 +113,9 @@ final class WriteOutcomes {
               return row.filter(value -> Arrays.equals(value.version(), stamp)).isPresent()
                   ? new WriteOutcome.Done(new WriteResult.Put(stamp, false))
                   : new WriteOutcome.Unknown(
-                      "keyspace '%s' is EVENTUAL and keeps no record of writes: it can only confirm a put that is still the latest write of its key"
-                          .formatted(keyspace));
+                      "keyspace '%s' is EVENTUAL and remembers no writes, only rows: it can tell"
+                          + " that a put has happened while its row is the latest, and nothing else"
+                              .formatted(keyspace));
             });
   }
 }

@@ -78,7 +78,7 @@ final class AdminTest {
     CapstanException failure = failed(client.admin().digest());
 
     assertEquals(Failure.UNAVAILABLE, failure.failure());
-    assertEquals("no node leads shards [0] now; try again", failure.error().getMessage());
+    assertEquals("shards [0] currently have no leader; try again", failure.error().getMessage());
     awaitNoneArmed();
   }
 

@@ -144,6 +144,7 @@ final class ConflictsTest {
     var expired = lost.getLost().toBuilder().setExpiresAtMillis(3);
     var failure = failed(client.conflicts("e").restore(lost.toBuilder().setLost(expired).build()));
     assertEquals(Failure.INVALID_ARGUMENT, failure.failure());
-    assertTrue(failure.error().getMessage().contains("has expired"), failure::toString);
+    assertTrue(
+        failure.error().getMessage().contains("the lost value expired at"), failure::toString);
   }
 }

@@ -156,7 +156,8 @@ final class WriteOutcomesTest {
       try (CapstanClient stranger = other.client().build()) {
         CapstanException refusal = failed(stranger.outcome(id));
         assertEquals(Failure.INVALID_ARGUMENT, refusal.failure());
-        assertTrue(refusal.toString().contains("of another cluster"), refusal::toString);
+        assertTrue(
+            refusal.toString().contains("belongs to a cluster other than"), refusal::toString);
       }
     }
   }

@@ -130,7 +130,7 @@ final class WritesTest {
     assertEquals(Failure.WRONG_CLUSTER, failed(keyspace.get(bytes("a"))).failure());
     CapstanException refresh = failed(client.cluster());
     assertEquals(Failure.WRONG_CLUSTER, refresh.failure());
-    assertTrue(refresh.toString().contains("with a new client"), refresh::toString);
+    assertTrue(refresh.toString().contains("create a new client"), refresh::toString);
     assertEquals("1", cluster.row("a"));
     try (CapstanClient anew = cluster.client().build()) {
       done(anew.keyspaceAsync("k").put(bytes("a"), bytes("3")));

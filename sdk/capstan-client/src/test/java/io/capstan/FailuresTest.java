@@ -159,7 +159,7 @@ class FailuresTest {
                 refused.add(
                     assertThrows(IllegalStateException.class, () -> rows.increment("nested", 1))))
         .get("a");
-    assertTrue(refused.toString().contains("would wait for itself"), refused::toString);
+    assertTrue(refused.toString().contains("would deadlock"), refused::toString);
     assertFalse(rows.exists("nested"));
   }
 

@@ -61,7 +61,7 @@ class KeyspaceTest {
     Keyspace<String, Long> numbers = client.keyspace("strong", Codec.utf8(), Codec.number());
     CodecException failure = assertThrows(CodecException.class, () -> numbers.get("text"));
     assertTrue(
-        failure.toString().contains("the value of text in keyspace strong, of 9 bytes"),
+        failure.toString().contains("the value of text in keyspace strong (9 bytes)"),
         failure::toString);
   }
 
@@ -303,13 +303,13 @@ class KeyspaceTest {
     Keyspace<String, String> eventual = client.keyspace("eventual");
     Map<String, Executable> refused =
         Map.of(
-            "put the value again with its new time to live",
+            "put the value again with the new time to live",
             () -> eventual.touch("k", LONG),
-            "get the row and then put it",
+            "use get and then put",
             () -> eventual.update("k", before -> before),
             "get the row and then write it",
             () -> eventual.getAndDelete("k"),
-            "put the row, and the latest write holds",
+            "use a put instead (the last write wins)",
             () -> eventual.putIfPresent("k", "v"));
     refused.forEach(
         (wayOut, verb) -> {

@@ -145,7 +145,7 @@ class MergingTest {
             () -> rows.put("a", "1"), () -> rows.get("a"), () -> rows.getAll(List.of("a")))) {
       RefusedException refused = assertThrows(RefusedException.class, plain);
       assertEquals(Failure.INVALID_ARGUMENT, refused.failure());
-      assertTrue(refused.toString().contains("keeps siblings"), refused::toString);
+      assertTrue(refused.toString().contains("stores siblings"), refused::toString);
     }
   }
 }

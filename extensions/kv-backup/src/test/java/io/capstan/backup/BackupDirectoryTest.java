@@ -66,7 +66,7 @@ class BackupDirectoryTest {
     CommandFailed failure =
         assertThrows(CommandFailed.class, () -> BackupDirectory.openOrMake(temporary));
 
-    assertEquals(temporary + " has files, and none of a backup", failure.getMessage());
+    assertEquals(temporary + " is not empty and is not a backup directory", failure.getMessage());
   }
 
   private static String keep(BackupDirectory directory, String content) throws IOException {

@@ -37,9 +37,9 @@ class ManifestsTest {
     String text = new String(Manifests.toBytes(MANIFEST), UTF_8);
 
     String changed = text.replace("size: 12", "size: 13");
-    assertTrue(refusal(changed).contains("does not fit the hash"), () -> refusal(changed));
+    assertTrue(refusal(changed).contains("does not match its checksum"), () -> refusal(changed));
     String cut = text.substring(0, text.length() / 2);
-    assertTrue(refusal(cut).contains("no hash"), () -> refusal(cut));
+    assertTrue(refusal(cut).contains("checksum is missing"), () -> refusal(cut));
   }
 
   @Test
@@ -59,7 +59,7 @@ class ManifestsTest {
 
       String refusal = refusal(new String(Manifests.toBytes(changed.build()), UTF_8));
 
-      assertEquals("it names a file that no backup has: \"" + name + "\"", refusal);
+      assertEquals("it contains an invalid file name: \"" + name + "\"", refusal);
     }
   }
 

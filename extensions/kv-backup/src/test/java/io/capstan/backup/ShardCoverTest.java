@@ -29,7 +29,7 @@ class ShardCoverTest {
     CommandFailed failure =
         assertThrows(CommandFailed.class, () -> ShardCover.next(SHARDS, Set.of("n2", "n3", "n4")));
 
-    assertEquals("no node that has shard 1 answers", failure.getMessage());
+    assertEquals("no node that holds shard 1 is available", failure.getMessage());
   }
 
   private static Shard shard(int id, String... replicas) {

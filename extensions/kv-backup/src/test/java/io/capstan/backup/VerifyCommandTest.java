@@ -31,7 +31,7 @@ class VerifyCommandTest {
 
     assertEquals(0, verify(out));
 
-    assertTrue(out.toString(UTF_8).contains(COMPLETE + " is whole"), out::toString);
+    assertTrue(out.toString(UTF_8).contains(COMPLETE + " is intact"), out::toString);
     assertTrue(out.toString(UTF_8).contains("it was interrupted"), out::toString);
   }
 

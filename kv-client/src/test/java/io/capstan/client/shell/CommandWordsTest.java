@@ -25,7 +25,7 @@ final class CommandWordsTest {
     byte[] latin1 = "x:é".getBytes(StandardCharsets.ISO_8859_1);
     CommandFailed refused =
         assertThrows(CommandFailed.class, () -> CommandWords.utf8(List.of(latin1)));
-    assertEquals("'x:\uFFFD' is not UTF-8", refused.getMessage());
+    assertEquals("'x:\uFFFD' is not valid UTF-8", refused.getMessage());
     assertTrue(refused.hint().contains("--key-hex"), refused.hint());
   }
 
@@ -35,7 +35,7 @@ final class CommandWordsTest {
         assertThrows(
             CommandFailed.class,
             () -> CommandWords.ofProcess(new String[0], Map.of("KV_HOME", "/caf\uFFFD")));
-    assertEquals("KV_HOME='/caf\uFFFD' is not UTF-8", refused.getMessage());
+    assertEquals("KV_HOME='/caf\uFFFD' is not valid UTF-8", refused.getMessage());
     assertArrayEquals(
         new String[] {"get"},
         CommandWords.ofProcess(new String[] {"get"}, Map.of("OTHER", "\uFFFD")));

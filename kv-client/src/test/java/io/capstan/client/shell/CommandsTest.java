@@ -146,7 +146,7 @@ final class CommandsTest {
         says("get -k k a --json", 0, "\\{.*,\"version\":\"\\w+\"}"),
         fails("cas -k k b --version 00 --delete --ttl 1s", 2, "kv: --delete takes no --ttl\n.*"),
         fails("put -k k a one --ttl 0s", 2, "(?s)kv: .*'0s' is not a duration.*"),
-        fails("put -k k a one --ttl 3651d", 2, "(?s)kv: .*longest, 87600h.*"));
+        fails("put -k k a one --ttl 3651d", 2, "(?s)kv: .*maximum of 87600h.*"));
   }
 
   @Test
@@ -158,7 +158,8 @@ final class CommandsTest {
         fails(
             "del -k k --prefix a", 2, "(?s)kv: all rows of \"k\" that begin with a would .*--yes"),
         fails("del -k k", 2, "(?s)kv: the key is missing, .*"),
-        fails("del -k k a1 --prefix a --yes", 2, "(?s)kv: a key and a range are given.*"),
+        fails(
+            "del -k k a1 --prefix a --yes", 2, "(?s)kv: a key and a range cannot both be given.*"),
         says("delete -k k --prefix a --yes", 0, "deleted 5 rows"),
         says("del -k k --prefix a --yes --json", 0, "\\{\"deleted\":0,\"complete\":true}"),
         says("del -k k --start b2 --end c --yes", 0, "deleted 1 row"),
@@ -261,7 +262,7 @@ final class CommandsTest {
             "scan -k k --limit 1 --keys-only --json",
             0,
             "(?s)\\{\"key\":\"a\".*\\{\"continue\":\"[\\w-]+\"}"),
-        fails("scan -k k --page-size 0", 2, "(?s)kv: --page-size 0 is not 1 to 1000.*"),
+        fails("scan -k k --page-size 0", 2, "(?s)kv: --page-size 0 is not between 1 and 1000.*"),
         fails("scan -k k --start a --continue x", 2, "(?s)kv: --start and --continue exclude .*"),
         fails("scan -k k --continue x", 2, "(?s).*TOKEN_MALFORMED.*"),
         says("scan -k k b --values-only", 0, "2"),
@@ -285,7 +286,7 @@ final class CommandsTest {
         fails(
             "keyspace describe order", 3, "(?s).*no keyspace \"order\"; did you mean \"orders\".*"),
         says("keyspace alter orders --max-value-bytes 9", 0, "(?s).*orders .* 9 .*"),
-        fails("keyspace alter orders", 2, "(?s)kv: nothing to change.*"),
+        fails("keyspace alter orders", 2, "(?s)kv: no option to change.*"),
         fails("keyspace drop orders", 2, "(?s)kv: all rows of \"orders\" would be lost.*"),
         says("keyspace drop orders --yes", 0, "dropped orders"),
         fails("get -k orders a", 3, "(?s)kv: KEYSPACE_UNKNOWN.*"));
@@ -344,7 +345,7 @@ final class CommandsTest {
 
   @Test
   void aTimeoutLongerThanADayIsAUsageError() {
-    runInOrder(fails("get -k k a --timeout 9999999h", 2, "(?s)kv: .*longest, 24h.*"));
+    runInOrder(fails("get -k k a --timeout 9999999h", 2, "(?s)kv: .*maximum of 24h.*"));
   }
 
   @Test
@@ -358,7 +359,7 @@ final class CommandsTest {
     runInOrder(says("put -k k a 1", 0, "version .*"));
     assertEquals(1, sessions().size());
     Files.writeString(file, "no token");
-    String damaged = "(?s)kv: the session file .* this run has a session of its own; .*";
+    String damaged = "(?s)kv: the session file .* this run uses a new session; .*";
     runInOrder(new Case("get -k k a --session " + file, 0, "1", damaged));
     assertEquals("no token", Files.readString(file), "it may be somebody's notes");
     Files.writeString(file, "");

@@ -26,7 +26,7 @@ class SimCommandTest {
 
     assertEquals(0, result.code(), result::toString);
     assertLinesMatch(
-        List.of("3 seeds in \\d+ s, \\d+ minutes of simulated time: every promise held"),
+        List.of("3 seeds in \\d+ s, \\d+ minutes of simulated time: all guarantees held"),
         result.out().lines().toList());
   }
 

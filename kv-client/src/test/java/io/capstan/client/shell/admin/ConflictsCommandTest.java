@@ -85,7 +85,7 @@ final class ConflictsCommandTest {
     says("there is no keyspace");
     cluster.ofEarlierRelease();
     kv(5, "keyspace", "alter", "e", "--conflict-journal", "20");
-    says("a node is of an earlier release");
+    says("a node runs an earlier release");
     kv(5, "keyspace", "create", "f", "--mode", "eventual", "--conflict-journal", "20");
     says("kv keyspace alter f --conflict-journal 20");
   }
@@ -115,9 +115,9 @@ final class ConflictsCommandTest {
   void aLostWriteIsRestoredOnceItIsConfirmed() {
     cluster.node(2).conflicts(present(lost("k", "old", 1, 9), "new"), lost("k", "older", 2, 9));
     kv(2, "conflicts", "restore", "e", "k", STAMP);
-    says("old would take the place of new");
+    says("old would replace new");
     kv(2, "conflicts", "restore", "e", "k", "02", "--yes");
-    says("2 lost writes have stamps that begin so");
+    says("2 lost writes match this stamp prefix");
     kv(0, "conflicts", "restore", "e", "k", STAMP, "--yes");
     says("restored, version ");
     assertEquals("old", cluster.row("k"));

@@ -80,7 +80,7 @@ final class StalenessCommandTest {
   @Test
   void nothingComparedIsSaid() {
     kv(0, "staleness");
-    says("no get was compared yet");
+    says("no gets have been sampled yet");
   }
 
   @Test

@@ -106,7 +106,7 @@ final class BulkCommandsTest {
     assertEquals(
         """
         csv, UTF-8, delimiter ',', 2 columns; the first row: a = 1
-        warning: several lines have the key a: of each key the last one stays
+        warning: several lines have the key a: the last line of each key wins
         line 4: no column 1: there are 0 to 0
         line 8: the key is empty
         line 9: unterminated quote
@@ -131,7 +131,7 @@ final class BulkCommandsTest {
     assertTrue(terminal.err().contains("more than 1 lines are rejected"), terminal.err());
     assertEquals(2, Files.readAllLines(rejects).size());
     kv(3, load);
-    assertTrue(terminal.err().contains("going on from line 5: 2 rows are loaded"));
+    assertTrue(terminal.err().contains("resuming from line 5: 2 rows are loaded"));
     assertEquals("3", cluster.row("c"));
     assertEquals(2, Files.readAllLines(rejects).size());
   }
@@ -155,7 +155,7 @@ final class BulkCommandsTest {
     kv(3, load + " --value 1");
     kv(0, "keyspace create other");
     refused(load + " --value line", "with other options");
-    refused(load + " --value 1 -k other", "is of a load into keyspace k");
+    refused(load + " --value 1 -k other", "belongs to a load into keyspace k");
     Files.writeString(file, "a,1\nb,3\n");
     refused(load + " --value 1", "the file has changed since line 2 was loaded");
     kv(0, load + " --value 1 --restart");
@@ -168,7 +168,7 @@ final class BulkCommandsTest {
     cluster.node(1).next(Behaviour.honest(), Behaviour.refuse(Failure.DISK_FULL));
     kv(3, load);
     cluster.isReplaced();
-    refused(load, "is of a load into another cluster that was named fake, too");
+    refused(load, "belongs to a load into another cluster that was named fake, too");
     kv(0, load + " --restart");
     assertTrue(terminal.out().startsWith("2 rows loaded, 0 lines"), terminal.out());
   }
@@ -188,7 +188,7 @@ final class BulkCommandsTest {
     }
     String load = "load " + file + " --key id --timeout 100ms --patience 100ms";
     kv(5, load);
-    assertTrue(terminal.err().contains("run the same command again to go on"), terminal.err());
+    assertTrue(terminal.err().contains("run the same command again to resume"), terminal.err());
     for (int node = 1; node <= 3; node++) {
       cluster.node(node).always(Behaviour.honest());
     }
@@ -206,7 +206,7 @@ final class BulkCommandsTest {
     cluster.node(1).received();
     loading.interrupt();
     loading.join();
-    assertTrue(terminal.err().contains("run the same command again to go on"), terminal.err());
+    assertTrue(terminal.err().contains("run the same command again to resume"), terminal.err());
     assertTrue(Files.exists(checkpoint(file)));
     kv(0, load);
     assertEquals("2", cluster.row("b"));
@@ -281,7 +281,7 @@ final class BulkCommandsTest {
     exported = new String(exported("jsonl"), UTF_8);
     assertTrue(exported.contains("\"capstan_expires_at\":\"19"), "also of whole lines " + exported);
     kv(0, "export --format csv");
-    assertTrue(terminal.err().contains("1 rows expire"), terminal.err());
+    assertTrue(terminal.err().contains("1 rows have an expiry time"), terminal.err());
   }
 
   @Test
@@ -348,7 +348,7 @@ final class BulkCommandsTest {
     assertEquals("a2,\"y,z\"\n", terminal.out());
     kv(0, "put c two\nlines");
     kv(0, "export --format lines");
-    assertTrue(terminal.err().contains("some values hold line ends"), terminal.err());
+    assertTrue(terminal.err().contains("some values contain newlines"), terminal.err());
   }
 
   @Test
@@ -389,7 +389,7 @@ final class BulkCommandsTest {
     kv(0, "export --format csv --timeout 300ms");
     assertEquals("a,1\nb,2\n", terminal.out());
     assertTrue(
-        terminal.err().startsWith("kv: asking again for 60 s: UNAVAILABLE: "), terminal.err());
+        terminal.err().startsWith("kv: retrying for up to 60 s: UNAVAILABLE: "), terminal.err());
   }
 
   private static Path checkpoint(Path file) {

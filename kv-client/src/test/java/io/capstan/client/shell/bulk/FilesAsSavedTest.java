@@ -125,7 +125,7 @@ final class FilesAsSavedTest {
       delimiter = '|',
       value = {
         "id,name,name\\n1,a,b\\n | 2 | two columns 'name'",
-        "id,name\\n1,1,50\\n | 3 | 3 fields under a header of 2",
+        "id,name\\n1,1,50\\n | 3 | 3 fields but the header has 2",
         "Customers\\n\\nid,name\\n1,a\\n | 2 | give --skip 2",
         "'' | 2 | the file is empty",
         "number,name\\n1,a\\n | 2 | the header has no column 'id'; it has [number, name]"
@@ -147,8 +147,8 @@ final class FilesAsSavedTest {
   @CsvSource(
       delimiter = '|',
       value = {
-        "id,name\\n--,----\\n1,a\\n | 3 | line 2 is rejected: a ruler",
-        "id,name\\n1,a\\n(1 row)\\n | 3 | line 3 is rejected: 1 field under a header of 2",
+        "id,name\\n--,----\\n1,a\\n | 3 | line 2 is rejected: a separator line",
+        "id,name\\n1,a\\n(1 row)\\n | 3 | line 3 is rejected: 1 field but the header has 2",
         "id,name\\n1,a\\r2,b\\n | 3 | the line ends of the file are mixed",
         "id,name\\n1,a\\n\ufeff2,b\\n | 3 | a byte-order mark in the middle",
         "id,name\\n1,a\\n1,b\\n | 0 | several lines have the key 1",
@@ -169,8 +169,8 @@ final class FilesAsSavedTest {
   @CsvSource(
       delimiter = '|',
       value = {
-        "1;3,50\\n2;4,20\\n | ';' is in all lines, too",
-        "1\\tC:\\\\dir\\n | knows no backslash escapes"
+        "1;3,50\\n2;4,20\\n | every line also contains ';'",
+        "1\\tC:\\\\dir\\n | does not interpret backslash escapes"
       })
   void aFileWithoutAHeaderMayNeedAnotherDialect(String text, String said) throws IOException {
     String file = text.contains(";") ? "rows.csv" : "rows.tsv";
@@ -215,15 +215,15 @@ final class FilesAsSavedTest {
   void aTableOfMarkdownHasItsRows() throws IOException {
     String table = "| id | name |\n| --- | --- |\n| 1 | a |\n";
     String rows = dryRun(3, table.getBytes(StandardCharsets.UTF_8), NAMED).out();
-    assertEquals("line 2 is rejected: a ruler under the header\n1 = a\n", rows);
+    assertEquals("line 2 is rejected: a separator line under the header\n1 = a\n", rows);
   }
 
   @Test
   void packedFilesThatAreCutAreNamed() throws IOException {
     byte[] packed = gzip(CLEAN.getBytes(StandardCharsets.UTF_8));
     byte[] cut = Arrays.copyOf(packed, packed.length - 12);
-    assertTrue(dryRun(2, cut, "--key 0").err().contains("its end is missing"));
-    assertTrue(dryRun(2, gzip(packed), "--key 0").err().contains("packed twice"));
+    assertTrue(dryRun(2, cut, "--key 0").err().contains("is truncated or corrupt"));
+    assertTrue(dryRun(2, gzip(packed), "--key 0").err().contains("compressed twice"));
   }
 
   @Test

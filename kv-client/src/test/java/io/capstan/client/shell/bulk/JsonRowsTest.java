@@ -45,13 +45,13 @@ final class JsonRowsTest {
         "{\"v\":\"a\"}                          | no member \"k\"",
         "{\"k\":null,\"v\":1}                   | \"k\" is null",
         "{\"k\":\"\",\"v\":1}                   | the key is empty",
-        "[1] | the line is a JSON array; one object a line is needed, as from jq -c '.[]'",
-        "~~                                     | the line is no JSON object",
-        "{\"k\":\"a\",\"v\":1} {}               | there is text behind the JSON object",
-        "{\"k\":\"a\",\"v\":\"\\ud800\"}        | \"v\" has half a surrogate pair, which is no text",
-        "{\"k_base64\":null,\"v\":1}            | \"k_base64\" is no base64",
-        "{\"k_base64\":\"?\",\"v\":1}           | \"k_base64\" is no base64",
-        "{\"k\":\"a\",\"k_base64\":\"YQ==\"}    | \"k_base64\" is there as text and as base64"
+        "[1] | the line is a JSON array; expected one object per line, as from jq -c '.[]'",
+        "~~                                     | the line is not a JSON object",
+        "{\"k\":\"a\",\"v\":1} {}               | unexpected text after the JSON object",
+        "{\"k\":\"a\",\"v\":\"\\ud800\"}        | \"v\" contains an unpaired surrogate",
+        "{\"k_base64\":null,\"v\":1}            | \"k_base64\" is not valid base64",
+        "{\"k_base64\":\"?\",\"v\":1}           | \"k_base64\" is not valid base64",
+        "{\"k\":\"a\",\"k_base64\":\"YQ==\"}    | \"k_base64\" is given both as text and as base64"
       })
   void aLineWithoutARowIsRejectedWithTheReason(String line, String reason) {
     assertEquals(reason, ((Rejected) rowOf(line, new JsonRows("k", "v"))).reason());

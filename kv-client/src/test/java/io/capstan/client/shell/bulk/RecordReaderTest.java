@@ -51,9 +51,9 @@ final class RecordReaderTest {
         reads("\"a\"\"b\",\"\"\"\"\n\"\"\n", CSV, "1|a\"b|\"", "2|"),
         reads("a\"b,c\"\n", CSV, "1|a\"b|c\""),
         reads("\"a\nb,c\nd\n", CSV, "1!unterminated quote", "2|b|c", "3|d"),
-        reads("\"a\"b\nc\n", CSV, "1!text behind a closing quote", "2|c"),
+        reads("\"a\"b\nc\n", CSV, "1!text after a closing quote", "2|c"),
         reads(
-            "x,\"a\n\"b\nc\n", CSV, "1!text behind a closing quote", "2!unterminated quote", "3|c"),
+            "x,\"a\n\"b\nc\n", CSV, "1!text after a closing quote", "2!unterminated quote", "3|c"),
         reads("\"a;b\"\n;\n", BLIND, "1|\"a|b\"", "2||"),
         reads("\u00ff\u0000;\u0080\n", BLIND, "1|\u00ff\u0000|\u0080"),
         reads("a;\"b\"\n", Dialect.LINES, "1|a;\"b\""));

@@ -81,7 +81,7 @@ final class ExplanationTest {
     cluster.getShardsBuilder(0).setLeader("");
     List<String> put = explain("put", "s", Level.KEYSPACE_DEFAULT, EMPTY);
     has("replicas  n2, n3, n1; no leader is known", put);
-    has("asks      n2 (n2:1), who says who leads", put);
+    has("asks      n2 (n2:1), which redirects to the leader", put);
   }
 
   @Test
@@ -111,7 +111,7 @@ final class ExplanationTest {
         "refused   an EVENTUAL keyspace has no reads at level strong",
         explain("get", "e", Level.STRONG, EMPTY));
     has(
-        "refused   cas needs an order of all writes, which only STRONG has",
+        "refused   cas requires ordered writes, which only STRONG keyspaces have",
         explain("cas", "e", Level.STRONG, EMPTY));
     RequestDescription one = sketch("put", "e", Level.KEYSPACE_DEFAULT, Optional.of("ONE"));
     has("refused   W = 1 is below the keyspace's min_write 2", explain(one, EMPTY));
@@ -129,15 +129,15 @@ final class ExplanationTest {
             .setOptions(KeyspaceOptions.newBuilder().setReadQuorum(Quorum.QUORUM_ONE))
             .setLinearizableRegister(true));
     List<String> read = explain("get", "e", Level.STRONG, EMPTY);
-    has("level     strong: linearizable, as a majority has the row before it is shown", read);
+    has("level     strong: linearizable; the row is on a majority before it is returned", read);
     has("quorum    R = 2 of 3 replicas answer, the highest stamp wins; 1 may be down", read);
     has(
-        "level     strong: a majority tells the highest stamp first, and the write's is higher",
+        "level     strong: reads the highest stamp from a majority, then writes with a higher one",
         explain("put", "e", Level.KEYSPACE_DEFAULT, EMPTY));
     RequestDescription one = sketch("put", "e", Level.KEYSPACE_DEFAULT, Optional.of("one"));
     has("refused   linearizable registers are written to a majority at least", explain(one, EMPTY));
     has(
-        "refused   an EVENTUAL keyspace is not scanned at level strong",
+        "refused   an EVENTUAL keyspace cannot be scanned at level strong",
         explain("scan", "e", Level.STRONG, EMPTY));
   }
 
@@ -165,7 +165,7 @@ final class ExplanationTest {
         "quorum    the rows of R = 1 of 3 replicas of each slice; 2 may be down",
         explain(one, seen));
     has(
-        "refused   an EVENTUAL keyspace is not scanned at level strong",
+        "refused   an EVENTUAL keyspace cannot be scanned at level strong",
         explain("scan", "e", Level.STRONG, seen));
   }
 

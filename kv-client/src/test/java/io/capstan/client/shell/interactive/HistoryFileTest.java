@@ -34,7 +34,7 @@ final class HistoryFileTest {
     Files.writeString(state.resolve("capstan"), "no directory");
     var captured = CapturedTerminal.within(Map.of("XDG_STATE_HOME", state.toString()));
     assertEquals(Optional.empty(), HistoryFile.prepare(captured.terminal()));
-    assertTrue(captured.err().startsWith("kv: warning: the lines of this shell are not kept"));
+    assertTrue(captured.err().startsWith("kv: warning: the shell history will not be saved"));
   }
 
   private static String permissions(Path file) throws IOException {

@@ -224,11 +224,13 @@ final class ShellCommandTest {
   @Test
   void eachSwitchSaysWhatItSetsAndHow() {
     String receipt = runs("help receipt").out();
-    for (String words : List.of("Usage: kv receipt", "on|off", "what it rests on", "receipt on")) {
+    for (String words :
+        List.of("Usage: kv receipt", "on|off", "Turns receipts on or off", "receipt on")) {
       assertTrue(receipt.contains(words), receipt);
     }
     String timing = runs("help timing").out();
-    for (String words : List.of("Usage: kv timing", "on|off", "how long", "timing off")) {
+    for (String words :
+        List.of("Usage: kv timing", "on|off", "Turns command timing on or off", "timing off")) {
       assertTrue(timing.contains(words), timing);
     }
   }

@@ -61,12 +61,12 @@ class PlanCommandTest {
     assertEquals(
         """
         NODES  WHAT FOR
-        56     100,000 requests/s, 60 % of the 3,000 that each can do
-        35     the same with one node down, and all that the others can do
+        56     100,000 requests/s at 60 % of each node's capacity of 3,000
+        35     the same load with one node down and the others at full capacity
         3      a node for each replica
-        56     in all
+        56     required
 
-        700 requests are under way on average: 100,000 a second, 7.0 ms each.
+        700 requests are in flight on average: 100,000 per second, 7.0 ms each.
 
         A ROW CAN BE REACHED           OF THE TIME   A YEAR WITHOUT
         by a majority of its replicas  99.9997 %     94.6 s
@@ -91,7 +91,8 @@ class PlanCommandTest {
         terminal.kv(
             "plan", "capacity", "--rate", "10", "--p99", "10ms", "--measured", file(MEASURED));
     assertEquals(2, exit);
-    assertTrue(terminal.err().contains("p99 of 20.0 ms is above 10 ms"), terminal.err());
+    assertTrue(
+        terminal.err().contains("p99 of 20.0 ms exceeds the target of 10 ms"), terminal.err());
   }
 
   @Test
