@@ -30,7 +30,12 @@ import java.util.function.Supplier;
  * Capstan.Builder#callbacks} sets an executor. Callbacks that run on a client thread must be fast
  * and must not block.
  *
+ * <p>Canceling a future does not cancel its request, so a write may still be applied.
+ *
  * <p>Thread safety: immutable.
+ *
+ * @param <K> the type of keys
+ * @param <V> the type of values
  */
 public final class AsyncKeyspace<K, V> {
   private final Caller caller;
@@ -52,6 +57,7 @@ public final class AsyncKeyspace<K, V> {
     this.reverse = reverse;
   }
 
+  /** Returns the name of this keyspace. */
   public String name() {
     return caller.keyspace().name();
   }
@@ -99,11 +105,22 @@ public final class AsyncKeyspace<K, V> {
     return other == caller ? this : new AsyncKeyspace<>(other, keys, values, deadline, reverse);
   }
 
+  /**
+   * Reads the value of {@code key}. The result is empty if the row does not exist.
+   *
+   * @see Keyspace#get
+   */
   public CompletableFuture<Optional<V>> get(K key) {
     return caller.read(
         "get", key, sender -> with(sender).row(key).thenApply(row -> value(key, row)));
   }
 
+  /**
+   * Reads a row with its version and expiration time. The result is empty if the row does not
+   * exist.
+   *
+   * @see Keyspace#entry
+   */
   public CompletableFuture<Optional<Entry<K, V>>> entry(K key) {
     return caller.read(
         "entry",
@@ -122,11 +139,22 @@ public final class AsyncKeyspace<K, V> {
                                     found.expiresAt()))));
   }
 
+  /**
+   * Checks whether a row exists for {@code key}.
+   *
+   * @see Keyspace#exists
+   */
   public CompletableFuture<Boolean> exists(K key) {
     return caller.read(
         "exists", key, sender -> with(sender).row(key).thenApply(Optional::isPresent));
   }
 
+  /**
+   * Reads the values of the keys that exist, in the order of {@code wanted}. The result is not a
+   * consistent snapshot.
+   *
+   * @see Keyspace#getAll
+   */
   public CompletableFuture<Map<K, V>> getAll(Collection<K> wanted) {
     return caller.read(
         "getAll",
@@ -134,10 +162,22 @@ public final class AsyncKeyspace<K, V> {
         sender -> ManyRows.get(sender, wanted, keys, (key, row) -> value(key, row.bytes())));
   }
 
+  /**
+   * Writes a value without a TTL, replacing any existing one. The result is the version of the
+   * write.
+   *
+   * @see Keyspace#put(Object, Object)
+   */
   public CompletableFuture<Version> put(K key, V value) {
     return put(key, value, Duration.ZERO);
   }
 
+  /**
+   * Writes a value with the given TTL, replacing any existing one. The result is the version of the
+   * write.
+   *
+   * @see Keyspace#put(Object, Object, Duration)
+   */
   public CompletableFuture<Version> put(K key, V value, Duration ttl) {
     return caller.write("put", key, sender -> with(sender).put(key(key), value(value), ttl));
   }
@@ -150,10 +190,22 @@ public final class AsyncKeyspace<K, V> {
         .thenApply(put -> new Version(put.version()));
   }
 
+  /**
+   * Writes each row independently, without a TTL. The result has the version or the failure of each
+   * row.
+   *
+   * @see Keyspace#putAll(Map)
+   */
   public CompletableFuture<PutAllResult<K>> putAll(Map<K, V> rows) {
     return putAll(rows, Duration.ZERO);
   }
 
+  /**
+   * Writes each row independently, with the given TTL. The result has the version or the failure of
+   * each row.
+   *
+   * @see Keyspace#putAll(Map, Duration)
+   */
   public CompletableFuture<PutAllResult<K>> putAll(Map<K, V> rows, Duration ttl) {
     return caller.write(
         "putAll",
@@ -171,10 +223,20 @@ public final class AsyncKeyspace<K, V> {
         });
   }
 
+  /**
+   * Atomically writes a value without a TTL if the row does not exist.
+   *
+   * @see Keyspace#putIfAbsent(Object, Object)
+   */
   public CompletableFuture<Conditional<V>> putIfAbsent(K key, V value) {
     return putIfAbsent(key, value, Duration.ZERO);
   }
 
+  /**
+   * Atomically writes a value with the given TTL if the row does not exist.
+   *
+   * @see Keyspace#putIfAbsent(Object, Object, Duration)
+   */
   public CompletableFuture<Conditional<V>> putIfAbsent(K key, V value, Duration ttl) {
     return caller.write(
         "putIfAbsent",
@@ -182,10 +244,20 @@ public final class AsyncKeyspace<K, V> {
         sender -> with(sender).compareAndSet(key, Expected.absent(), value, ttl));
   }
 
+  /**
+   * Atomically writes a value without a TTL if the row exists.
+   *
+   * @see Keyspace#putIfPresent(Object, Object)
+   */
   public CompletableFuture<Conditional<V>> putIfPresent(K key, V value) {
     return putIfPresent(key, value, Duration.ZERO);
   }
 
+  /**
+   * Atomically writes a value with the given TTL if the row exists.
+   *
+   * @see Keyspace#putIfPresent(Object, Object, Duration)
+   */
   public CompletableFuture<Conditional<V>> putIfPresent(K key, V value, Duration ttl) {
     return caller.write(
         "putIfPresent",
@@ -193,10 +265,20 @@ public final class AsyncKeyspace<K, V> {
         sender -> with(sender).compareAndSet(key, Expected.present(), value, ttl));
   }
 
+  /**
+   * Atomically writes a value without a TTL if the row has the {@code expected} value.
+   *
+   * @see Keyspace#replaceValue(Object, Object, Object)
+   */
   public CompletableFuture<Conditional<V>> replaceValue(K key, V expected, V value) {
     return replaceValue(key, expected, value, Duration.ZERO);
   }
 
+  /**
+   * Atomically writes a value with the given TTL if the row has the {@code expected} value.
+   *
+   * @see Keyspace#replaceValue(Object, Object, Object, Duration)
+   */
   public CompletableFuture<Conditional<V>> replaceValue(K key, V expected, V value, Duration ttl) {
     return caller.write(
         "replaceValue",
@@ -204,10 +286,20 @@ public final class AsyncKeyspace<K, V> {
         sender -> with(sender).compareAndSet(key, Expected.value(value(expected)), value, ttl));
   }
 
+  /**
+   * Atomically writes a value without a TTL if the row has the {@code expected} version.
+   *
+   * @see Keyspace#replace(Object, Version, Object)
+   */
   public CompletableFuture<Conditional<V>> replace(K key, Version expected, V value) {
     return replace(key, expected, value, Duration.ZERO);
   }
 
+  /**
+   * Atomically writes a value with the given TTL if the row has the {@code expected} version.
+   *
+   * @see Keyspace#replace(Object, Version, Object, Duration)
+   */
   public CompletableFuture<Conditional<V>> replace(K key, Version expected, V value, Duration ttl) {
     return caller.write(
         "replace",
@@ -225,6 +317,11 @@ public final class AsyncKeyspace<K, V> {
         .thenApply(outcome -> conditional(key, outcome));
   }
 
+  /**
+   * Deletes a row. The result is whether it existed.
+   *
+   * @see Keyspace#delete(Object)
+   */
   public CompletableFuture<Boolean> delete(K key) {
     return caller.write(
         "delete",
@@ -237,6 +334,11 @@ public final class AsyncKeyspace<K, V> {
                 .thenApply(WriteResult.Delete::existed));
   }
 
+  /**
+   * Atomically deletes a row if it has the {@code expected} version.
+   *
+   * @see Keyspace#delete(Object, Version)
+   */
   public CompletableFuture<Conditional<V>> delete(K key, Version expected) {
     return caller.write(
         "delete",
@@ -244,6 +346,11 @@ public final class AsyncKeyspace<K, V> {
         sender -> with(sender).compareAndDelete(key, Expected.version(expected.toBytes())));
   }
 
+  /**
+   * Atomically deletes a row if it has the {@code expected} value.
+   *
+   * @see Keyspace#deleteValue
+   */
   public CompletableFuture<Conditional<V>> deleteValue(K key, V expected) {
     return caller.write(
         "deleteValue",
@@ -264,10 +371,22 @@ public final class AsyncKeyspace<K, V> {
         outcome.applied(), outcome.version().map(Version::new), value(key, outcome.present()));
   }
 
+  /**
+   * Deletes the rows whose encoded keys start with the encoded {@code prefix}. The result is the
+   * number of rows deleted. A failure may leave the range partly deleted.
+   *
+   * @see Keyspace#deletePrefix
+   */
   public CompletableFuture<Long> deletePrefix(K prefix) {
     return deleteAll("deletePrefix", prefix, () -> ScanRange.prefix(key(prefix)));
   }
 
+  /**
+   * Deletes the rows from {@code start}, inclusive, to {@code end}, exclusive. The result is the
+   * number of rows deleted. A failure may leave the range partly deleted.
+   *
+   * @see Keyspace#deleteRange
+   */
   public CompletableFuture<Long> deleteRange(K start, K end) {
     return deleteAll("deleteRange", start, () -> ScanRange.all().from(key(start)).to(key(end)));
   }
@@ -277,10 +396,20 @@ public final class AsyncKeyspace<K, V> {
         verb, first, sender -> ManyRows.delete(sender, sender.keyspace().deleteRange(range.get())));
   }
 
+  /**
+   * Atomically writes a value without a TTL. The result is the previous value, if any.
+   *
+   * @see Keyspace#getAndSet(Object, Object)
+   */
   public CompletableFuture<Optional<V>> getAndSet(K key, V value) {
     return getAndSet(key, value, Duration.ZERO);
   }
 
+  /**
+   * Atomically writes a value with the given TTL. The result is the previous value, if any.
+   *
+   * @see Keyspace#getAndSet(Object, Object, Duration)
+   */
   public CompletableFuture<Optional<V>> getAndSet(K key, V value, Duration ttl) {
     return caller.write(
         "getAndSet",
@@ -295,6 +424,11 @@ public final class AsyncKeyspace<K, V> {
         });
   }
 
+  /**
+   * Atomically deletes a row. The result is its previous value, if any.
+   *
+   * @see Keyspace#getAndDelete
+   */
   public CompletableFuture<Optional<V>> getAndDelete(K key) {
     var delete = new ReadModifyWrite.Change(Optional.empty(), Duration.ZERO);
     return caller.write(
@@ -326,6 +460,11 @@ public final class AsyncKeyspace<K, V> {
         .thenApply(old -> old.map(bytes -> value(key, bytes)));
   }
 
+  /**
+   * Resets a row's TTL. The result is whether the row exists.
+   *
+   * @see Keyspace#touch
+   */
   public CompletableFuture<Boolean> touch(K key, Duration ttl) {
     return caller.write(
         "touch",
@@ -338,6 +477,11 @@ public final class AsyncKeyspace<K, V> {
                 .thenApply(WriteResult.Touch::existed));
   }
 
+  /**
+   * Removes a row's TTL. The result is whether the row exists.
+   *
+   * @see Keyspace#persist
+   */
   public CompletableFuture<Boolean> persist(K key) {
     return touch(key, Duration.ZERO);
   }
@@ -383,8 +527,8 @@ public final class AsyncKeyspace<K, V> {
   }
 
   /**
-   * Like {@link Keyspace#getOrLoad}, but runs {@code loader} on the callback executor and ignores
-   * any failure response to the put.
+   * Like {@link Keyspace#getOrLoad}, but runs {@code loader} on the callback executor. If the
+   * loader fails, the returned future fails and nothing is stored.
    */
   public CompletableFuture<V> getOrLoad(
       K key, Function<? super K, ? extends CompletionStage<V>> loader, Duration ttl) {
@@ -399,10 +543,21 @@ public final class AsyncKeyspace<K, V> {
                             loaded -> put(key, loaded, ttl).handle((version, failure) -> loaded)));
   }
 
+  /**
+   * Atomically adds {@code delta} to a number stored as decimal text. The result is the new value.
+   *
+   * @see Keyspace#increment(Object, long)
+   */
   public CompletableFuture<Long> increment(K key, long delta) {
     return increment(key, delta, Duration.ZERO);
   }
 
+  /**
+   * Like {@link #increment(Object, long)}, but a row that this call creates expires after {@code
+   * ttl}.
+   *
+   * @see Keyspace#increment(Object, long, Duration)
+   */
   public CompletableFuture<Long> increment(K key, long delta, Duration ttl) {
     return caller.write(
         "increment",

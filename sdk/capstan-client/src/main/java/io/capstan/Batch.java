@@ -18,6 +18,9 @@ import java.util.concurrent.CompletableFuture;
  * tag are always in the same shard, for example {@code {user42}:cart} and {@code {user42}:orders}.
  *
  * <p>Thread safety: not thread-safe. Commit a batch only once.
+ *
+ * @param <K> the type of keys
+ * @param <V> the type of values
  */
 public final class Batch<K, V> {
   private final Caller caller;
@@ -31,46 +34,77 @@ public final class Batch<K, V> {
     this.values = values;
   }
 
+  /** Like {@link #put(Object, Object, Duration)}, but the row does not expire. */
   public Batch<K, V> put(K key, V value) {
     return put(key, value, Duration.ZERO);
   }
 
+  /**
+   * Adds an unconditional put.
+   *
+   * @param ttl the time to live, or zero for no expiration
+   * @return this batch
+   */
   public Batch<K, V> put(K key, V value, Duration ttl) {
     return add(WriteOp.put(keys.encode(key), values.encode(value), ttl));
   }
 
+  /** Like {@link #putIfAbsent(Object, Object, Duration)}, but the row does not expire. */
   public Batch<K, V> putIfAbsent(K key, V value) {
     return putIfAbsent(key, value, Duration.ZERO);
   }
 
-  /** Adds a put that aborts the batch if the row exists. */
+  /**
+   * Adds a put that aborts the batch if the row exists.
+   *
+   * @param ttl the time to live, or zero for no expiration
+   * @return this batch
+   */
   public Batch<K, V> putIfAbsent(K key, V value, Duration ttl) {
     return compareAndSet(key, Expected.absent(), value, ttl);
   }
 
+  /** Like {@link #putIfPresent(Object, Object, Duration)}, but the row does not expire. */
   public Batch<K, V> putIfPresent(K key, V value) {
     return putIfPresent(key, value, Duration.ZERO);
   }
 
-  /** Adds a put that aborts the batch if the row does not exist. */
+  /**
+   * Adds a put that aborts the batch if the row does not exist.
+   *
+   * @param ttl the time to live, or zero for no expiration
+   * @return this batch
+   */
   public Batch<K, V> putIfPresent(K key, V value, Duration ttl) {
     return compareAndSet(key, Expected.present(), value, ttl);
   }
 
+  /** Like {@link #replaceValue(Object, Object, Object, Duration)}, but the row does not expire. */
   public Batch<K, V> replaceValue(K key, V expected, V value) {
     return replaceValue(key, expected, value, Duration.ZERO);
   }
 
-  /** Adds a put that aborts the batch unless the row has the {@code expected} value. */
+  /**
+   * Adds a put that aborts the batch unless the row has the {@code expected} value.
+   *
+   * @param ttl the time to live, or zero for no expiration
+   * @return this batch
+   */
   public Batch<K, V> replaceValue(K key, V expected, V value, Duration ttl) {
     return compareAndSet(key, Expected.value(values.encode(expected)), value, ttl);
   }
 
+  /** Like {@link #replace(Object, Version, Object, Duration)}, but the row does not expire. */
   public Batch<K, V> replace(K key, Version expected, V value) {
     return replace(key, expected, value, Duration.ZERO);
   }
 
-  /** Adds a put that aborts the batch unless the row has the {@code expected} version. */
+  /**
+   * Adds a put that aborts the batch unless the row has the {@code expected} version.
+   *
+   * @param ttl the time to live, or zero for no expiration
+   * @return this batch
+   */
   public Batch<K, V> replace(K key, Version expected, V value, Duration ttl) {
     return compareAndSet(key, Expected.version(expected.toBytes()), value, ttl);
   }
@@ -79,27 +113,46 @@ public final class Batch<K, V> {
     return add(WriteOp.compareAndSet(keys.encode(key), expected, values.encode(value), ttl));
   }
 
+  /**
+   * Adds an unconditional delete. A missing row does not abort the batch.
+   *
+   * @return this batch
+   */
   public Batch<K, V> delete(K key) {
     return add(WriteOp.delete(keys.encode(key)));
   }
 
-  /** Adds a delete that aborts the batch unless the row has the {@code expected} version. */
+  /**
+   * Adds a delete that aborts the batch unless the row has the {@code expected} version.
+   *
+   * @return this batch
+   */
   public Batch<K, V> delete(K key, Version expected) {
     return add(WriteOp.compareAndDelete(keys.encode(key), Expected.version(expected.toBytes())));
   }
 
-  /** Adds a delete that aborts the batch unless the row has the {@code expected} value. */
+  /**
+   * Adds a delete that aborts the batch unless the row has the {@code expected} value.
+   *
+   * @return this batch
+   */
   public Batch<K, V> deleteValue(K key, V expected) {
     return add(WriteOp.compareAndDelete(keys.encode(key), Expected.value(values.encode(expected))));
   }
 
+  /**
+   * Like {@link #increment(Object, long, Duration)}, but a row that the increment creates does not
+   * expire.
+   */
   public Batch<K, V> increment(K key, long delta) {
     return increment(key, delta, Duration.ZERO);
   }
 
   /**
-   * Adds an increment. {@code ttl} applies only if the increment creates the row; an existing row
-   * keeps its TTL.
+   * Adds an increment of a number stored as decimal text. A missing row counts as 0.
+   *
+   * @param ttl the time to live if the increment creates the row; an existing row keeps its TTL
+   * @return this batch
    */
   public Batch<K, V> increment(K key, long delta, Duration ttl) {
     return add(WriteOp.increment(keys.encode(key), delta, ttl));

@@ -59,6 +59,7 @@ public final class Capstan implements AutoCloseable {
     return builder().seeds(seeds).build();
   }
 
+  /** Returns a new builder with the default settings. */
   public static Builder builder() {
     return new Builder();
   }
@@ -182,6 +183,7 @@ public final class Capstan implements AutoCloseable {
       return seeds(Arrays.asList(hostPorts));
     }
 
+    /** Like {@link #seeds(String...)}, but takes a list. */
     public Builder seeds(List<String> hostPorts) {
       client.seeds(hostPorts);
       return this;
@@ -267,6 +269,8 @@ public final class Capstan implements AutoCloseable {
     /**
      * Creates the client. No connection is opened until the first request or {@link
      * Capstan#connect()}.
+     *
+     * @throws IllegalArgumentException if no seeds were set, or a token was set without TLS
      */
     public Capstan build() {
       return new Capstan(this);

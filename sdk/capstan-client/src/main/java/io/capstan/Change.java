@@ -10,5 +10,7 @@ import java.util.Optional;
  *     keyspace
  * @param version the version of the change in an EVENTUAL keyspace, where changes to a key can
  *     arrive out of order
+ * @param <K> the type of keys
+ * @param <V> the type of values
  */
 public record Change<K, V>(K key, Optional<V> value, long revision, Optional<Version> version) {}

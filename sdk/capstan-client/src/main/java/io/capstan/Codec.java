@@ -6,6 +6,8 @@ import java.util.function.Function;
  * A converter between keys or values and their stored bytes.
  *
  * <p>Thread safety: implementations must be safe for concurrent use.
+ *
+ * @param <T> the type of the encoded objects
  */
 public interface Codec<T> {
   /**

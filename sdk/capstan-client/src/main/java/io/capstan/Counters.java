@@ -8,6 +8,8 @@ import java.util.Objects;
  * counted twice.
  *
  * <p>Thread safety: safe for concurrent use.
+ *
+ * @param <K> the type of keys
  */
 public final class Counters<K> {
   private final Caller caller;

@@ -13,6 +13,8 @@ import java.util.Optional;
  * publishes a value, such as its address, that other processes can read while it leads.
  *
  * <p>Thread safety: immutable.
+ *
+ * @param <V> the type of the values that candidates publish
  */
 public final class Election<V> {
   private final AsyncKeyspace<?, V> keyspace;
@@ -23,6 +25,8 @@ public final class Election<V> {
    * The leader of an election.
    *
    * @param token the fencing token of the leader's {@link Hold}
+   * @param value the value that the leader passed to {@link Election#campaign}
+   * @param <V> the type of the value
    */
   public record Leader<V>(V value, long token) {}
 

@@ -17,6 +17,9 @@ import java.util.function.Function;
  * keyspace with hash tags and give related keys the same {@code {tag}}.
  *
  * <p>Thread safety: immutable.
+ *
+ * @param <K> the type of keys
+ * @param <V> the type of values
  */
 public final class History<K, V> {
   private final AsyncKeyspace<K, V> keyspace;
@@ -35,7 +38,12 @@ public final class History<K, V> {
     return rows(key, false, Range.newBuilder()).stream().findFirst();
   }
 
-  /** Returns a row as of {@code revision}, or empty if it did not exist then. */
+  /**
+   * Returns a row as of {@code revision}, or empty if it did not exist then.
+   *
+   * @throws RefusedException with {@link Failure#REVISION_COMPACTED} if the revision is no longer
+   *     retained
+   */
   public Optional<Revision<K, V>> get(K key, long revision) {
     return rows(key, false, Range.newBuilder().setRevision(revision)).stream().findFirst();
   }
@@ -43,6 +51,9 @@ public final class History<K, V> {
   /**
    * Returns the rows with the given prefix as of {@code revision}, in key order. All of them are
    * loaded into memory.
+   *
+   * @throws RefusedException with {@link Failure#REVISION_COMPACTED} if the revision is no longer
+   *     retained
    */
   public List<Revision<K, V>> scan(K prefix, long revision) {
     return rows(prefix, true, Range.newBuilder().setRevision(revision));
@@ -72,6 +83,7 @@ public final class History<K, V> {
    *
    * @param ttl how long the lease survives if this process stops or is partitioned; at least one
    *     second
+   * @throws IllegalArgumentException if {@code ttl} is less than one second
    */
   public Lease lease(K key, Duration ttl) {
     Call.checkMayBlock();

@@ -10,7 +10,11 @@ import com.fasterxml.jackson.databind.json.JsonMapper;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 
-/** A codec that stores values as JSON, using Jackson. */
+/**
+ * A codec that stores values as JSON, using Jackson.
+ *
+ * @param <T> the type of the encoded objects
+ */
 public final class JsonCodec<T> implements Codec<T> {
   private final ObjectReader reader;
   private final ObjectWriter writer;
@@ -38,6 +42,7 @@ public final class JsonCodec<T> implements Codec<T> {
     return of(type, SharedMapper.MAPPER);
   }
 
+  /** Returns a codec for a generic type that uses the given mapper. */
   public static <T> JsonCodec<T> of(TypeReference<T> type, ObjectMapper mapper) {
     return new JsonCodec<>(mapper, mapper.constructType(type));
   }

@@ -31,11 +31,20 @@ import java.util.stream.StreamSupport;
  *   <li>{@link ClientClosedException}: the client was closed, and the request had no effect.
  * </ul>
  *
+ * <p>Retries never apply a write twice. Repeating a call after an {@link OutcomeUnknownException}
+ * is a new write, however; use {@link CapstanException#pendingWrite} to resolve the original
+ * instead.
+ *
+ * <p>Keys and values must not be null. Expired rows are treated as absent.
+ *
  * <p>Conditional and atomic operations, such as {@link #putIfAbsent}, {@link #replace}, {@link
  * #update} and {@link #increment}, require a STRONG keyspace. An EVENTUAL keyspace rejects them.
  *
  * <p>Thread safety: immutable. A blocking call throws {@link IllegalStateException} on a client
  * thread, which is where callbacks of {@link #async} run by default.
+ *
+ * @param <K> the type of keys
+ * @param <V> the type of values
  */
 public final class Keyspace<K, V> {
   private final AsyncKeyspace<K, V> async;
@@ -53,6 +62,7 @@ public final class Keyspace<K, V> {
     return async;
   }
 
+  /** Returns the name of this keyspace. */
   public String name() {
     return async.name();
   }
@@ -148,6 +158,7 @@ public final class Keyspace<K, V> {
    * Returns the named distributed lock. Requires a keyspace with history.
    *
    * @param ttl how long a crashed or partitioned holder keeps the lock
+   * @throws IllegalArgumentException if {@code name} is empty or contains a closing brace
    */
   public FencedLock lock(String name, Duration ttl) {
     return new FencedLock(async.caller(), name, ttl);
@@ -158,6 +169,7 @@ public final class Keyspace<K, V> {
    * Requires a keyspace with history.
    *
    * @param ttl how long a crashed or partitioned leader remains the leader
+   * @throws IllegalArgumentException if {@code name} is empty or contains a closing brace
    */
   public Election<V> election(String name, Duration ttl) {
     return new Election<>(async, name, ttl);
@@ -166,6 +178,8 @@ public final class Keyspace<K, V> {
   /**
    * Returns the named work queue, whose items are values of this keyspace's type. Requires a
    * keyspace with history.
+   *
+   * @throws IllegalArgumentException if {@code name} is empty or contains a closing brace
    */
   public WorkQueue<V> queue(String name) {
     return new WorkQueue<>(async, name);
@@ -174,22 +188,46 @@ public final class Keyspace<K, V> {
   /**
    * Returns the named rate limiter, which allows {@code permits} per {@code period}, possibly in
    * one burst. Requires a STRONG keyspace.
+   *
+   * @throws IllegalArgumentException if {@code name} is empty or contains a closing brace, {@code
+   *     permits} is less than 1, or {@code period} is longer than a year
    */
   public RateLimiter rateLimiter(String name, int permits, Duration period) {
     return new RateLimiter(async, name, permits, period, Clocks.system());
   }
 
+  /**
+   * Returns the value of {@code key}, or empty if the row does not exist.
+   *
+   * <p>The read uses the keyspace's default consistency level unless {@link #at} selects another.
+   * If that level cannot be met, the read fails instead of falling back to a weaker one.
+   *
+   * @throws UnavailableException if the read cannot be served at this view's consistency level by
+   *     the deadline
+   * @throws CodecException if the stored value cannot be decoded
+   */
   public Optional<V> get(K key) {
     return Call.await(blocking().get(key));
   }
 
   /**
    * Returns the row with its version, for use with {@link #replace}, or empty if it does not exist.
+   *
+   * @throws UnavailableException if the read cannot be served at this view's consistency level by
+   *     the deadline
+   * @throws CodecException if the stored value cannot be decoded
    */
   public Optional<Entry<K, V>> entry(K key) {
     return Call.await(blocking().entry(key));
   }
 
+  /**
+   * Returns whether a row exists for {@code key}, with the same consistency as {@link #get}. The
+   * value is transferred but not decoded.
+   *
+   * @throws UnavailableException if the read cannot be served at this view's consistency level by
+   *     the deadline
+   */
   public boolean exists(K key) {
     return Call.await(blocking().exists(key));
   }
@@ -197,6 +235,13 @@ public final class Keyspace<K, V> {
   /**
    * Returns the values of the keys that exist, in the order of {@code keys}. The result is not a
    * consistent snapshot.
+   *
+   * <p>Large collections are read in several requests, each with its own deadline. If any of them
+   * fails, the call throws and returns no partial result.
+   *
+   * @throws UnavailableException if the read cannot be served at this view's consistency level by
+   *     the deadline
+   * @throws CodecException if a stored value cannot be decoded
    */
   public Map<K, V> getAll(Collection<K> keys) {
     return Call.await(blocking().getAll(keys));
@@ -212,6 +257,8 @@ public final class Keyspace<K, V> {
    *
    * @param ttl the time to live, or zero for no expiration
    * @throws NullPointerException if {@code loader} returns null
+   * @throws RefusedException if the read or the put is rejected, for example because the loaded
+   *     value is too large
    */
   public V getOrLoad(K key, Function<? super K, ? extends V> loader, Duration ttl) {
     Optional<V> cached = get(key);
@@ -228,16 +275,26 @@ public final class Keyspace<K, V> {
   }
 
   /**
-   * Writes a value that does not expire, replacing any existing one, and returns the new version.
+   * Writes a value that does not expire. Equivalent to {@link #put(Object, Object, Duration)} with
+   * a TTL of zero.
+   *
+   * @return the version of the write
    */
   public Version put(K key, V value) {
     return put(key, value, Duration.ZERO);
   }
 
   /**
-   * Writes a value, replacing any existing one, and returns the new version.
+   * Writes a value, replacing any existing value and its TTL.
+   *
+   * <p>In an EVENTUAL keyspace the write with the highest timestamp wins, so a successful put may
+   * be superseded by an earlier one from a client whose clock is ahead.
    *
    * @param ttl the time to live, or zero for no expiration
+   * @return the version of the write
+   * @throws RefusedException if the key or the value exceeds its size limit
+   * @throws UnavailableException if the write was not applied and can be retried
+   * @throws OutcomeUnknownException if the write may or may not have been applied
    */
   public Version put(K key, V value, Duration ttl) {
     return Call.await(blocking().put(key, value, ttl));
@@ -253,6 +310,9 @@ public final class Keyspace<K, V> {
    * others succeed. If the cluster is unavailable, the remaining rows are reported as failed
    * without being sent.
    *
+   * <p>The failure of a row does not throw. Check {@link PutAllResult#failed}, or call {@link
+   * PutAllResult#orThrow}. To write rows atomically, use {@link #batch}.
+   *
    * @param ttl the time to live, or zero for no expiration
    * @return the version or the failure of each row
    */
@@ -260,61 +320,72 @@ public final class Keyspace<K, V> {
     return Call.await(blocking().putAll(rows, ttl));
   }
 
-  /** Writes a value only if the row does not exist. */
+  /** Like {@link #putIfAbsent(Object, Object, Duration)}, but the row does not expire. */
   public Conditional<V> putIfAbsent(K key, V value) {
     return putIfAbsent(key, value, Duration.ZERO);
   }
 
   /**
-   * Writes a value only if the row does not exist.
+   * Atomically writes a value if the row does not exist.
    *
    * @param ttl the time to live, or zero for no expiration
+   * @return the result; a failed condition is reported there and does not throw
+   * @throws RefusedException if the keyspace is EVENTUAL
+   * @throws OutcomeUnknownException if the write may or may not have been applied
    */
   public Conditional<V> putIfAbsent(K key, V value, Duration ttl) {
     return Call.await(blocking().putIfAbsent(key, value, ttl));
   }
 
-  /** Writes a value only if the row exists. */
+  /** Like {@link #putIfPresent(Object, Object, Duration)}, but the row does not expire. */
   public Conditional<V> putIfPresent(K key, V value) {
     return putIfPresent(key, value, Duration.ZERO);
   }
 
   /**
-   * Writes a value only if the row exists.
+   * Atomically writes a value if the row exists.
    *
    * @param ttl the time to live, or zero for no expiration
+   * @return the result; a failed condition is reported there and does not throw
+   * @throws RefusedException if the keyspace is EVENTUAL
+   * @throws OutcomeUnknownException if the write may or may not have been applied
    */
   public Conditional<V> putIfPresent(K key, V value, Duration ttl) {
     return Call.await(blocking().putIfPresent(key, value, ttl));
   }
 
-  /**
-   * Writes a value only if the row has the {@code expected} value. Values are compared by their
-   * encoded bytes.
-   */
+  /** Like {@link #replaceValue(Object, Object, Object, Duration)}, but the row does not expire. */
   public Conditional<V> replaceValue(K key, V expected, V value) {
     return replaceValue(key, expected, value, Duration.ZERO);
   }
 
   /**
-   * Writes a value only if the row has the {@code expected} value. Values are compared by their
-   * encoded bytes.
+   * Atomically writes a value if the row has the {@code expected} value. Values are compared by
+   * their encoded bytes.
    *
    * @param ttl the time to live, or zero for no expiration
+   * @return the result; a failed condition is reported there and does not throw
+   * @throws RefusedException if the keyspace is EVENTUAL
+   * @throws OutcomeUnknownException if the write may or may not have been applied
    */
   public Conditional<V> replaceValue(K key, V expected, V value, Duration ttl) {
     return Call.await(blocking().replaceValue(key, expected, value, ttl));
   }
 
-  /** Writes a value only if the row has the {@code expected} version. */
+  /** Like {@link #replace(Object, Version, Object, Duration)}, but the row does not expire. */
   public Conditional<V> replace(K key, Version expected, V value) {
     return replace(key, expected, value, Duration.ZERO);
   }
 
   /**
-   * Writes a value only if the row has the {@code expected} version.
+   * Atomically writes a value if the row has the {@code expected} version, as returned by {@link
+   * #entry} or by an earlier write. Unlike {@link #replaceValue}, this detects a value that was
+   * changed and then changed back.
    *
    * @param ttl the time to live, or zero for no expiration
+   * @return the result; a failed condition is reported there and does not throw
+   * @throws RefusedException if the keyspace is EVENTUAL
+   * @throws OutcomeUnknownException if the write may or may not have been applied
    */
   public Conditional<V> replace(K key, Version expected, V value, Duration ttl) {
     return Call.await(blocking().replace(key, expected, value, ttl));
@@ -329,13 +400,15 @@ public final class Keyspace<K, V> {
    * @return the new value, or empty if there is none
    * @throws UnavailableException if conflicts persist until the deadline or the cluster is
    *     unavailable; the row was not changed
+   * @throws RefusedException if the keyspace is EVENTUAL
+   * @throws OutcomeUnknownException if the write may or may not have been applied
    */
   public Optional<V> update(K key, Function<Optional<V>, Optional<V>> change) {
     WaitingThread here = new WaitingThread();
     return here.await(blocking().updateCall(key, change, here));
   }
 
-  /** Atomically writes a value and returns the previous one, if any. */
+  /** Like {@link #getAndSet(Object, Object, Duration)}, but the row does not expire. */
   public Optional<V> getAndSet(K key, V value) {
     return getAndSet(key, value, Duration.ZERO);
   }
@@ -344,30 +417,52 @@ public final class Keyspace<K, V> {
    * Atomically writes a value and returns the previous one, if any.
    *
    * @param ttl the time to live, or zero for no expiration
+   * @throws RefusedException if the keyspace is EVENTUAL
+   * @throws OutcomeUnknownException if the write may or may not have been applied
    */
   public Optional<V> getAndSet(K key, V value, Duration ttl) {
     return Call.await(blocking().getAndSet(key, value, ttl));
   }
 
-  /** Deletes a row and returns whether it existed. */
+  /**
+   * Deletes a row. Deleting a row that does not exist is not an error.
+   *
+   * @return whether the row existed
+   * @throws OutcomeUnknownException if the row may or may not have been deleted
+   */
   public boolean delete(K key) {
     return Call.await(blocking().delete(key));
   }
 
-  /** Deletes a row only if it has the {@code expected} version. */
+  /**
+   * Atomically deletes a row if it has the {@code expected} version.
+   *
+   * @return the result; a failed condition is reported there and does not throw
+   * @throws RefusedException if the keyspace is EVENTUAL
+   * @throws OutcomeUnknownException if the row may or may not have been deleted
+   */
   public Conditional<V> delete(K key, Version expected) {
     return Call.await(blocking().delete(key, expected));
   }
 
   /**
-   * Deletes a row only if it has the {@code expected} value. Values are compared by their encoded
-   * bytes.
+   * Atomically deletes a row if it has the {@code expected} value. Values are compared by their
+   * encoded bytes.
+   *
+   * @return the result; a failed condition is reported there and does not throw
+   * @throws RefusedException if the keyspace is EVENTUAL
+   * @throws OutcomeUnknownException if the row may or may not have been deleted
    */
   public Conditional<V> deleteValue(K key, V expected) {
     return Call.await(blocking().deleteValue(key, expected));
   }
 
-  /** Atomically deletes a row and returns its previous value, if any. */
+  /**
+   * Atomically deletes a row and returns its previous value, if any.
+   *
+   * @throws RefusedException if the keyspace is EVENTUAL
+   * @throws OutcomeUnknownException if the row may or may not have been deleted
+   */
   public Optional<V> getAndDelete(K key) {
     return Call.await(blocking().getAndDelete(key));
   }
@@ -401,6 +496,8 @@ public final class Keyspace<K, V> {
    *
    * @param ttl the time to live from now, or zero for no expiration
    * @return whether the row exists
+   * @throws RefusedException if the keyspace is EVENTUAL
+   * @throws OutcomeUnknownException if the write may or may not have been applied
    */
   public boolean touch(K key, Duration ttl) {
     return Call.await(blocking().touch(key, ttl));
@@ -410,6 +507,8 @@ public final class Keyspace<K, V> {
    * Removes a row's TTL. The row gets a new version.
    *
    * @return whether the row exists
+   * @throws RefusedException if the keyspace is EVENTUAL
+   * @throws OutcomeUnknownException if the write may or may not have been applied
    */
   public boolean persist(K key) {
     return touch(key, Duration.ZERO);
@@ -420,6 +519,8 @@ public final class Keyspace<K, V> {
    *
    * @return the new value
    * @throws RefusedException if the row is not a number or the sum overflows
+   * @throws OutcomeUnknownException if the increment may or may not have been applied. Calling this
+   *     method again could count it twice; settle the {@link PendingWrite} instead.
    */
   public long increment(K key, long delta) {
     return increment(key, delta, Duration.ZERO);
@@ -429,6 +530,7 @@ public final class Keyspace<K, V> {
    * Like {@link #increment(Object, long)}, but for a counter that expires.
    *
    * @param ttl the time to live if this call creates the row; an existing row keeps its TTL
+   * @return the new value
    */
   public long increment(K key, long delta, Duration ttl) {
     return Call.await(blocking().increment(key, delta, ttl));
@@ -442,17 +544,26 @@ public final class Keyspace<K, V> {
   /**
    * Returns all rows in the order of their encoded keys. Pages are fetched lazily, so the stream is
    * not a consistent snapshot.
+   *
+   * <p>Requests are sent, and their exceptions thrown, while the stream is consumed. Each page has
+   * its own deadline. The stream does not need to be closed.
    */
   public Stream<Entry<K, V>> scan() {
     return stream(async.scan());
   }
 
-  /** Returns the rows whose encoded keys start with the encoded {@code prefix}. */
+  /**
+   * Like {@link #scan()}, but returns only the rows whose encoded keys start with the encoded
+   * {@code prefix}.
+   */
   public Stream<Entry<K, V>> scan(K prefix) {
     return stream(async.scan(prefix));
   }
 
-  /** Returns the rows from {@code start}, inclusive, to {@code end}, exclusive. */
+  /**
+   * Like {@link #scan()}, but returns only the rows from {@code start}, inclusive, to {@code end},
+   * exclusive.
+   */
   public Stream<Entry<K, V>> scan(K start, K end) {
     return stream(async.scan(start, end));
   }

@@ -13,6 +13,10 @@ import java.util.Optional;
  * the last writer wins.
  *
  * <p>Thread safety: immutable.
+ *
+ * @param <K> the type of keys
+ * @param <F> the type of field names
+ * @param <V> the type of field values
  */
 public final class Maps<K, F, V> {
   private final AsyncKeyspace<K, V> rows;
@@ -48,6 +52,7 @@ public final class Maps<K, F, V> {
                         })));
   }
 
+  /** Returns the value of one field, or empty if the map has no such field. */
   public Optional<V> get(K key, F field) {
     Call.checkMayBlock();
     return Call.await(
@@ -61,6 +66,7 @@ public final class Maps<K, F, V> {
                     .thenApply(found -> found.map(value -> rows.value(key, value.bytes())))));
   }
 
+  /** Like {@link #put(Object, Object, Object, Duration)}, but the field does not expire. */
   public void put(K key, F field, V value) {
     put(key, field, value, Duration.ZERO);
   }
@@ -69,6 +75,7 @@ public final class Maps<K, F, V> {
    * Writes one field.
    *
    * @param ttl the field's time to live, or zero for no expiration
+   * @throws OutcomeUnknownException if the field may or may not have been written
    */
   public void put(K key, F field, V value, Duration ttl) {
     Call.checkMayBlock();
@@ -81,7 +88,11 @@ public final class Maps<K, F, V> {
                     .put(rows.key(key), field(field), rows.value(value), ttl)));
   }
 
-  /** Removes one field and returns whether it existed. */
+  /**
+   * Removes one field and returns whether it existed.
+   *
+   * @throws OutcomeUnknownException if the field may or may not have been removed
+   */
   public boolean remove(K key, F field) {
     Call.checkMayBlock();
     return Call.await(

@@ -12,8 +12,10 @@ import java.util.concurrent.CompletableFuture;
  *
  * @param written the new version of each row that was written
  * @param failed the failure of each row that was not, or may not have been, written
+ * @param <K> the type of keys
  */
 public record PutAllResult<K>(Map<K, Version> written, Map<K, CapstanException> failed) {
+  /** Creates a result with unmodifiable copies of the maps, preserving their order. */
   public PutAllResult {
     written = Collections.unmodifiableMap(new LinkedHashMap<>(written));
     failed = Collections.unmodifiableMap(new LinkedHashMap<>(failed));

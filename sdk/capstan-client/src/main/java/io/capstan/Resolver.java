@@ -2,7 +2,11 @@ package io.capstan;
 
 import java.util.List;
 
-/** A function that merges siblings, the values of concurrent writes to one key. */
+/**
+ * A function that merges siblings, the values of concurrent writes to one key.
+ *
+ * @param <V> the type of values
+ */
 @FunctionalInterface
 public interface Resolver<V> {
   /**

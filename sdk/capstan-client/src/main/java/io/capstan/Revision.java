@@ -9,6 +9,8 @@ import io.capstan.v1.RowRevision;
  * @param modified the revision of this write
  * @param writes the number of writes since the row was created, starting at 1
  * @param lease the id of the lease that the row is attached to, or 0 if none
+ * @param <K> the type of keys
+ * @param <V> the type of values
  */
 public record Revision<K, V>(K key, V value, long created, long modified, long writes, long lease) {
   static <K, V> Revision<K, V> of(RowRevision row, AsyncKeyspace<K, V> keyspace) {

@@ -13,6 +13,9 @@ import org.jspecify.annotations.Nullable;
  * A paginated scan. Each page is a separate read, so the scan is not a consistent snapshot.
  *
  * <p>Thread safety: request only one page at a time.
+ *
+ * @param <K> the type of keys
+ * @param <V> the type of values
  */
 public final class Scan<K, V> {
   private final Caller caller;

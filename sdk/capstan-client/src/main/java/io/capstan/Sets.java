@@ -10,6 +10,9 @@ import java.util.Set;
  * wins over a concurrent removal of the same element.
  *
  * <p>Thread safety: immutable.
+ *
+ * @param <K> the type of keys
+ * @param <E> the type of elements
  */
 public final class Sets<K, E> {
   private final AsyncKeyspace<K, E> rows;
@@ -41,6 +44,9 @@ public final class Sets<K, E> {
                         })));
   }
 
+  /**
+   * Returns whether a set contains {@code element}. Elements are compared by their encoded bytes.
+   */
   public boolean contains(K key, E element) {
     Call.checkMayBlock();
     return Call.await(
@@ -51,6 +57,12 @@ public final class Sets<K, E> {
                 new AsyncSets(sender.keyspace()).contains(rows.key(key), rows.value(element))));
   }
 
+  /**
+   * Adds an element, creating the set if necessary.
+   *
+   * @throws OutcomeUnknownException if the element may or may not have been added; the call can be
+   *     repeated
+   */
   public void add(K key, E element) {
     Call.checkMayBlock();
     Call.await(
@@ -60,7 +72,11 @@ public final class Sets<K, E> {
             sender -> new AsyncSets(sender.keyspace()).add(rows.key(key), rows.value(element))));
   }
 
-  /** Removes an element and returns whether it was present. */
+  /**
+   * Removes an element and returns whether it was present.
+   *
+   * @throws OutcomeUnknownException if the element may or may not have been removed
+   */
   public boolean remove(K key, E element) {
     Call.checkMayBlock();
     return Call.await(

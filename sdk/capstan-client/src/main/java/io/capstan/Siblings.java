@@ -12,6 +12,9 @@ import java.util.function.Function;
  * until a writer that has read them replaces them.
  *
  * <p>Thread safety: immutable if the resolver is.
+ *
+ * @param <K> the type of keys
+ * @param <V> the type of values
  */
 public final class Siblings<K, V> {
   private final AsyncKeyspace<K, V> rows;
@@ -88,6 +91,7 @@ public final class Siblings<K, V> {
    * @param change computes the new value, or returns empty to delete. It runs once, on the calling
    *     thread.
    * @return the new value
+   * @throws OutcomeUnknownException if the write may or may not have been applied
    */
   public Optional<V> update(K key, Function<Optional<V>, Optional<V>> change) {
     Read<V> read = read(key);

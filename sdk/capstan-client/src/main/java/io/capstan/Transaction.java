@@ -31,6 +31,9 @@ import org.jspecify.annotations.Nullable;
  * }</pre>
  *
  * <p>Thread safety: not thread-safe.
+ *
+ * @param <K> the type of keys
+ * @param <V> the type of values
  */
 public final class Transaction<K, V> {
   private final AsyncKeyspace<K, V> keyspace;
@@ -42,17 +45,25 @@ public final class Transaction<K, V> {
 
   /** The numeric fields of a {@link Revision}. All are 0 for a row that does not exist. */
   public enum Field {
+    /** The revision that most recently created the row. */
     CREATED,
+    /** The revision of the latest write. */
     MODIFIED,
+    /** The number of writes since the row was created. */
     WRITES,
+    /** The id of the row's lease, or 0 if it has none. */
     LEASE
   }
 
   /** A comparison operator, with the row's field on the left and the given number on the right. */
   public enum Relation {
+    /** The field equals the number. */
     EQUAL,
+    /** The field differs from the number. */
     NOT_EQUAL,
+    /** The field is less than the number. */
     LESS,
+    /** The field is greater than the number. */
     GREATER
   }
 
@@ -62,6 +73,8 @@ public final class Transaction<K, V> {
    * @param succeeded whether all comparisons held
    * @param revision the shard's latest revision after the transaction
    * @param rows the rows read by the executed branch, in step order
+   * @param <K> the type of keys
+   * @param <V> the type of values
    */
   public record Result<K, V>(boolean succeeded, long revision, List<Revision<K, V>> rows) {}
 
@@ -69,6 +82,7 @@ public final class Transaction<K, V> {
     this.keyspace = keyspace;
   }
 
+  /** Adds the condition that the row does not exist. */
   public Transaction<K, V> ifAbsent(K key) {
     return when(key, Field.CREATED, Relation.EQUAL, 0);
   }
@@ -112,6 +126,7 @@ public final class Transaction<K, V> {
     return this;
   }
 
+  /** Adds a put of a row without a lease to the current branch. */
   public Transaction<K, V> put(K key, V value) {
     return put(key, value, 0);
   }
@@ -132,6 +147,7 @@ public final class Transaction<K, V> {
     return this;
   }
 
+  /** Adds a deletion of one row to the current branch. */
   public Transaction<K, V> delete(K key) {
     return delete(KeyRanges.one(bytes(key)));
   }
@@ -146,6 +162,10 @@ public final class Transaction<K, V> {
     return this;
   }
 
+  /**
+   * Adds a read of one row to the current branch. If the row exists, it is returned in {@link
+   * Result#rows}.
+   */
   public Transaction<K, V> get(K key) {
     return read(KeyRanges.one(bytes(key)));
   }

@@ -29,6 +29,9 @@ import java.util.function.Supplier;
  *
  * <p>Thread safety: immutable. Subscribers are called on client threads, where they must not block,
  * unless {@link Capstan.Builder#callbacks} sets an executor.
+ *
+ * @param <K> the type of keys
+ * @param <V> the type of values
  */
 public final class Watch<K, V> implements Flow.Publisher<Changes<K, V>> {
   private final AsyncKeyspace<K, V> keyspace;
@@ -80,6 +83,12 @@ public final class Watch<K, V> implements Flow.Publisher<Changes<K, V>> {
     return new Watch<>(keyspace, keys, () -> watches.before(keys, revision));
   }
 
+  /**
+   * Starts an independent watch for {@code subscriber}. Cancel the subscription to stop it.
+   * Failures are reported to {@link Flow.Subscriber#onError}.
+   *
+   * @throws NullPointerException if {@code subscriber} is null
+   */
   @Override
   public void subscribe(Flow.Subscriber<? super Changes<K, V>> subscriber) {
     Objects.requireNonNull(subscriber, "the subscriber is null");

@@ -23,6 +23,8 @@ import java.util.Optional;
  * counter.
  *
  * <p>Thread safety: immutable.
+ *
+ * @param <V> the type of items
  */
 public final class WorkQueue<V> {
   private static final ByteString TAKEN = ByteString.copyFromUtf8("/taken");

@@ -16,6 +16,7 @@ public final class MicrometerListener implements RequestListener {
 
   private final MeterRegistry registry;
 
+  /** Creates a listener that registers its timers with {@code registry}. */
   public MicrometerListener(MeterRegistry registry) {
     this.registry = registry;
   }

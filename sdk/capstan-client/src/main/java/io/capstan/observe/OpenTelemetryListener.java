@@ -18,6 +18,9 @@ import java.util.Optional;
 public final class OpenTelemetryListener implements RequestListener {
   private final Tracer tracer;
 
+  /**
+   * Creates a listener that records spans with the tracer {@code io.capstan} of {@code telemetry}.
+   */
   public OpenTelemetryListener(OpenTelemetry telemetry) {
     this.tracer = telemetry.getTracer("io.capstan");
   }
