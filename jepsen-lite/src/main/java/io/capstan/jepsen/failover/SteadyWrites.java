@@ -1,30 +1,26 @@
 package io.capstan.jepsen.failover;
 
 import io.capstan.client.AsyncKeyspace;
-import io.capstan.runtime.Threads;
+import io.capstan.jepsen.cluster.LoadDriver;
 import io.capstan.runtime.Ticker;
 import java.nio.charset.StandardCharsets;
 import java.util.List;
 import java.util.Queue;
 import java.util.concurrent.ConcurrentLinkedQueue;
-import java.util.concurrent.ScheduledExecutorService;
-import java.util.concurrent.TimeUnit;
-import java.util.concurrent.atomic.AtomicLong;
 
 /**
  * An open-loop writer that puts rows at a fixed rate without waiting for responses, so that a
  * cluster stall affects every write scheduled during it.
  *
- * <p>Thread safety: safe for concurrent use.
+ * <p>Thread safety: confined to one thread.
  */
 final class SteadyWrites implements AutoCloseable {
-  static final int MILLIS_BETWEEN = 10;
+  private static final int PER_SECOND = 100;
   private static final int KEYS = 1000;
 
   private final AsyncKeyspace rows;
   private final Ticker ticker;
-  private final ScheduledExecutorService pace = Threads.scheduler("steady-writes");
-  private final AtomicLong begun = new AtomicLong();
+  private final LoadDriver driver = new LoadDriver("steady-writes");
   private final Queue<Write> ended = new ConcurrentLinkedQueue<>();
 
   /**
@@ -44,11 +40,11 @@ final class SteadyWrites implements AutoCloseable {
   }
 
   void start() {
-    var unused = pace.scheduleAtFixedRate(this::write, 0, MILLIS_BETWEEN, TimeUnit.MILLISECONDS);
+    driver.startFixedRate(PER_SECOND, ticker, (number, dueNanos) -> write(number));
   }
 
-  private void write() {
-    byte[] row = ("failover:" + begun.getAndIncrement() % KEYS).getBytes(StandardCharsets.UTF_8);
+  private void write(long number) {
+    byte[] row = ("failover:" + number % KEYS).getBytes(StandardCharsets.UTF_8);
     long sent = ticker.nanos();
     var unused =
         rows.put(row, row)
@@ -64,6 +60,6 @@ final class SteadyWrites implements AutoCloseable {
   /** Stops sending writes. */
   @Override
   public void close() {
-    pace.shutdownNow();
+    driver.stop();
   }
 }

@@ -1,5 +1,6 @@
 package io.capstan.jepsen.run;
 
+import io.capstan.jepsen.cluster.LoadDriver;
 import io.capstan.jepsen.history.Event;
 import io.capstan.jepsen.history.Recorder;
 import io.capstan.jepsen.store.StoreClient;
@@ -9,15 +10,11 @@ import io.capstan.jepsen.workload.Reply;
 import io.capstan.jepsen.workload.Request;
 import io.capstan.jepsen.workload.Workload;
 import io.capstan.runtime.Randoms;
-import io.capstan.runtime.Threads;
-import java.util.ArrayList;
 import java.util.List;
 import java.util.Queue;
 import java.util.concurrent.ConcurrentLinkedQueue;
 import java.util.concurrent.atomic.AtomicInteger;
-import java.util.concurrent.atomic.AtomicReference;
 import java.util.concurrent.atomic.LongAdder;
-import org.jspecify.annotations.Nullable;
 
 /**
  * The load generator of one lane. Each client is a thread that sends one request at a time, and the
@@ -40,10 +37,8 @@ final class Load {
   private final AtomicInteger processes;
 
   private final Queue<Request> asked = new ConcurrentLinkedQueue<>();
-  private final AtomicReference<@Nullable RuntimeException> broken = new AtomicReference<>();
   private final LongAdder served = new LongAdder();
-  private final List<Thread> threads = new ArrayList<>();
-  private volatile boolean ended;
+  private final LoadDriver driver;
 
   Load(
       Target target,
@@ -60,6 +55,7 @@ final class Load {
     this.nodes = List.copyOf(nodes);
     this.recorder = recorder;
     this.processes = processes;
+    this.driver = new LoadDriver("jepsen-" + lane.name());
   }
 
   Lane lane() {
@@ -78,8 +74,8 @@ final class Load {
 
   /** Starts one more client. */
   void start() {
-    int client = threads.size();
-    threads.add(Threads.start("jepsen-" + lane.name() + "-" + client, () -> run(client)));
+    int client = driver.clients();
+    driver.start(() -> run(client));
   }
 
   /**
@@ -88,33 +84,15 @@ final class Load {
    * @throws IllegalStateException if a client threw an unexpected exception
    */
   void stop() {
-    ended = true;
-    threads.forEach(Load::join);
-    RuntimeException bug = broken.get();
-    if (bug != null) {
-      throw new IllegalStateException("a client of lane " + lane.name() + " failed", bug);
-    }
-  }
-
-  static void join(Thread thread) {
-    try {
-      thread.join();
-    } catch (InterruptedException e) {
-      Thread.currentThread().interrupt();
-      throw new IllegalStateException("interrupted while waiting for clients to stop", e);
-    }
+    driver.stop();
   }
 
   private void run(int client) {
     long seed = plan.seed() * 1_000_003 + client * 31L + lane.name().hashCode();
     Workload.Requests requests = workload.requests(client, nodes, Randoms.seeded(seed));
     Pace pace = new Pace(recorder::nanos, plan, Randoms.seeded(~seed));
-    try {
-      while (!ended) {
-        live(requests, pace);
-      }
-    } catch (RuntimeException e) {
-      broken.compareAndSet(null, e);
+    while (driver.isRunning()) {
+      live(requests, pace);
     }
   }
 
@@ -123,7 +101,7 @@ final class Load {
     int process = processes.getAndIncrement();
     try (StoreClient client = target.client(lane)) {
       boolean alive = true;
-      while (alive && pace.await(() -> ended)) {
+      while (alive && pace.await(() -> !driver.isRunning())) {
         Request request = requests.next();
         asked.add(request);
         alive = ask(client, process, request).type() != Event.Type.INFO;

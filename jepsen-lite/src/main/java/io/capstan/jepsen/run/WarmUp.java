@@ -2,6 +2,7 @@ package io.capstan.jepsen.run;
 
 import io.capstan.client.shell.CommandFailed;
 import io.capstan.jepsen.cluster.Await;
+import io.capstan.jepsen.cluster.LoadDriver;
 import io.capstan.jepsen.history.Event;
 import io.capstan.jepsen.store.StoreClient;
 import io.capstan.jepsen.store.Target;
@@ -9,17 +10,13 @@ import io.capstan.jepsen.workload.Lane;
 import io.capstan.jepsen.workload.Request;
 import io.capstan.jepsen.workload.Workload;
 import io.capstan.runtime.Randoms;
-import io.capstan.runtime.Threads;
 import io.capstan.runtime.Ticker;
 import java.time.Duration;
-import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
 import java.util.concurrent.TimeUnit;
-import java.util.concurrent.atomic.AtomicReference;
 import java.util.concurrent.atomic.LongAdder;
 import java.util.function.Consumer;
-import org.jspecify.annotations.Nullable;
 
 /**
  * The unrecorded load before a run, on keys that no lane reads. It lets the nodes compile their hot
@@ -35,9 +32,7 @@ final class WarmUp {
   private final Ticker ticker;
   private final Consumer<String> progress;
   private final LongAdder served = new LongAdder();
-  private final AtomicReference<@Nullable RuntimeException> broken = new AtomicReference<>();
-  private final List<Thread> threads = new ArrayList<>();
-  private volatile boolean ended;
+  private final LoadDriver driver = new LoadDriver("jepsen-warm-up");
 
   WarmUp(
       Target target, Workload workload, Planner planner, Ticker ticker, Consumer<String> progress) {
@@ -60,12 +55,7 @@ final class WarmUp {
     try {
       measured = measure(lanes, nodes);
     } finally {
-      ended = true;
-      threads.forEach(Load::join);
-    }
-    RuntimeException bug = broken.get();
-    if (bug != null) {
-      throw new IllegalStateException("a client failed while the store warmed up", bug);
+      driver.stop();
     }
     if (measured.isWarm()) {
       return planner.plan();
@@ -93,20 +83,16 @@ final class WarmUp {
   private Throughput measure(List<Lane> lanes, List<String> nodes) {
     Throughput measured = new Throughput(planner, List.of());
     int clients = 0;
-    while (!measured.isOver() && broken.get() == null) {
+    while (!measured.isOver() && !driver.hasFailed()) {
       if (measured.hasRoom(clients)) {
         int client = clients++;
-        lanes.forEach(lane -> threads.add(start(lane, client, nodes)));
+        lanes.forEach(lane -> driver.start(() -> ask(lane, client, nodes)));
       }
       long now = servedInASecond();
       progress.accept("warming up: %d requests per second".formatted(now));
       measured = measured.with(now);
     }
     return measured;
-  }
-
-  private Thread start(Lane lane, int client, List<String> nodes) {
-    return Threads.start("jepsen-warm-up", () -> ask(lane, client, nodes));
   }
 
   private long servedInASecond() {
@@ -119,7 +105,7 @@ final class WarmUp {
   private void ask(Lane lane, int client, List<String> nodes) {
     Workload.Requests requests = workload.requests(client, nodes, Randoms.seeded(client));
     try (StoreClient store = target.client(lane)) {
-      while (!ended) {
+      while (driver.isRunning()) {
         Request next = requests.next();
         Request elsewhere =
             new Request(next.operation(), "warm-up:" + next.key(), next.value(), next.node());
@@ -127,8 +113,6 @@ final class WarmUp {
           served.increment();
         }
       }
-    } catch (RuntimeException e) {
-      broken.compareAndSet(null, e);
     }
   }
 }

@@ -20,11 +20,10 @@ import io.capstan.jepsen.cluster.ServerProcess;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
-import java.util.HashSet;
+import java.util.HashMap;
 import java.util.Iterator;
 import java.util.List;
 import java.util.Map;
-import java.util.Set;
 import java.util.concurrent.CompletionException;
 
 /**
@@ -93,8 +92,8 @@ final class MixedVersionCluster implements AutoCloseable {
 
   void startTraffic() {
     RequestOptions usual = RequestOptions.DEFAULT;
-    traffic.add(RowTraffic.start(client, "strong", usual.withLevel(Level.STRONG)));
-    traffic.add(RowTraffic.start(client, "eventual", usual));
+    traffic.add(new RowTraffic(client.keyspace("strong").with(usual.withLevel(Level.STRONG))));
+    traffic.add(new RowTraffic(client.keyspace("eventual").with(usual)));
   }
 
   /** Sleeps for the given time while the clients keep running. */
@@ -124,12 +123,9 @@ final class MixedVersionCluster implements AutoCloseable {
   }
 
   /** Stops the clients, checks every node for lost rows, and returns the problems found. */
-  List<String> judge() throws InterruptedException {
+  List<String> judge() {
     List<String> faults = new ArrayList<>();
-    for (RowTraffic each : traffic) {
-      each.stop();
-      faults.addAll(each.faults());
-    }
+    traffic.forEach(each -> faults.addAll(each.stop()));
     awaitAgreement();
     for (NodePlan plan : plans) {
       try (CapstanClient through = client(CapstanClient.builder().prefer(plan.id()))) {
@@ -144,12 +140,13 @@ final class MixedVersionCluster implements AutoCloseable {
     boolean eventual = written.keyspace().equals("eventual");
     Keyspace rows =
         through.keyspace(written.keyspace()).with(eventual ? own.withQuorum(Quorum.ONE) : own);
-    Set<String> found = new HashSet<>();
+    Map<String, byte[]> found = new HashMap<>();
     for (Iterator<Row> all = rows.scan(ScanRange.all()); all.hasNext(); ) {
-      found.add(new String(all.next().key(), UTF_8));
+      Row row = all.next();
+      found.put(new String(row.key(), UTF_8), row.value());
     }
-    return written.missing(found).stream()
-        .map(key -> "%s %s: lost on %s".formatted(written.keyspace(), key, node))
+    return written.ledger().lost(found).stream()
+        .map(row -> "%s %s: lost on %s".formatted(written.keyspace(), row, node))
         .toList();
   }
 
@@ -173,8 +170,8 @@ final class MixedVersionCluster implements AutoCloseable {
   }
 
   /** Returns the number of acknowledged writes. */
-  int rows() {
-    return traffic.stream().mapToInt(RowTraffic::size).sum();
+  long rows() {
+    return traffic.stream().mapToLong(each -> each.ledger().acknowledged()).sum();
   }
 
   @Override

@@ -25,7 +25,6 @@ public final class BlindWriters implements AutoCloseable {
 
   private final SideClients clients;
   private final SteadyLoad load;
-  private SteadyLoad.Stretch counted;
 
   /**
    * Starts the writers.
@@ -37,7 +36,6 @@ public final class BlindWriters implements AutoCloseable {
   public BlindWriters(String name, SideClients clients, Set<LosingWrites.Write> acknowledged) {
     this.clients = clients;
     load = new SteadyLoad(writes(name, clients.each(), acknowledged), PER_SECOND, Ticker.system());
-    counted = load.begin();
   }
 
   private static LongFunction<CompletionStage<?>> writes(
@@ -55,19 +53,19 @@ public final class BlindWriters implements AutoCloseable {
 
   /** Starts a new measurement window. */
   public void begin() {
-    counted = load.begin();
+    var unused = load.begin();
   }
 
   /** Returns the number of acknowledged writes in the current measurement window. */
   public long served() {
-    return counted.served();
+    return load.current().served();
   }
 
   /** Stops sending and waits for the outstanding responses. */
   @Override
-  public void close() throws InterruptedException {
+  public void close() {
     load.close();
-    counted.awaitAnswers(ANSWERED_WITHIN);
+    load.current().awaitAnswers(ANSWERED_WITHIN);
     clients.close();
   }
 }

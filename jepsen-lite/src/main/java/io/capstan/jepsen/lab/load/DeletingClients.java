@@ -9,10 +9,9 @@ import io.capstan.client.Level;
 import io.capstan.client.Quorum;
 import io.capstan.client.RequestOptions;
 import io.capstan.error.CapstanException;
-import io.capstan.jepsen.cluster.Await;
+import io.capstan.jepsen.cluster.LoadDriver;
 import io.capstan.jepsen.cluster.Retried;
 import io.capstan.runtime.Randoms;
-import io.capstan.runtime.Threads;
 import io.capstan.runtime.Ticker;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -54,10 +53,9 @@ public final class DeletingClients {
   private final Keyspace rows;
   private final long begun = Ticker.system().nanos();
   private final List<Client> clients = new ArrayList<>();
-  private final List<Thread> threads = new ArrayList<>();
+  private final LoadDriver driver = new LoadDriver("lab-client");
   private final Queue<String> faults = new ConcurrentLinkedQueue<>();
   private final AtomicLong acknowledged = new AtomicLong();
-  private volatile boolean stopped;
 
   /** Creates the clients, which are idle until {@link #start} is called. */
   public DeletingClients(CapstanClient client, long seed) {
@@ -78,16 +76,14 @@ public final class DeletingClients {
   }
 
   public void start() {
-    for (Client each : clients) {
-      threads.add(Threads.start("lab-client-" + threads.size(), each));
-    }
+    clients.forEach(client -> driver.startClosedLoop(BETWEEN, number -> client.request()));
   }
 
   private Stream<KnownKey> keys() {
     return clients.stream().flatMap(client -> client.keys.stream());
   }
 
-  private final class Client implements Runnable {
+  private final class Client {
     private final RandomGenerator random;
     private final List<KnownKey> keys = new ArrayList<>();
     private long writes;
@@ -99,16 +95,12 @@ public final class DeletingClients {
       }
     }
 
-    @Override
-    public void run() {
-      while (!stopped) {
-        KnownKey key = keys.get(random.nextInt(keys.size()));
-        switch (random.nextInt(5)) {
-          case 0, 1 -> write(key, "value-" + ++writes);
-          case 2, 3 -> write(key, KnownKey.NONE);
-          default -> read(key);
-        }
-        Await.sleep(BETWEEN);
+    void request() {
+      KnownKey key = keys.get(random.nextInt(keys.size()));
+      switch (random.nextInt(5)) {
+        case 0, 1 -> write(key, "value-" + ++writes);
+        case 2, 3 -> write(key, KnownKey.NONE);
+        default -> read(key);
       }
     }
   }
@@ -180,11 +172,8 @@ public final class DeletingClients {
   }
 
   /** Stops all clients and waits for them to exit. */
-  public void stop() throws InterruptedException {
-    stopped = true;
-    for (Thread thread : threads) {
-      thread.join();
-    }
+  public void stop() {
+    driver.stop();
   }
 
   /**

@@ -3,21 +3,23 @@ package io.capstan.jepsen.lab.load;
 import static java.nio.charset.StandardCharsets.UTF_8;
 
 import io.capstan.client.Keyspace;
-import io.capstan.client.Value;
 import java.time.Duration;
-import java.util.Arrays;
+import java.util.ArrayList;
+import java.util.HashMap;
 import java.util.List;
-import java.util.Optional;
-import java.util.Set;
+import java.util.Map;
+import java.util.TreeMap;
 import java.util.concurrent.CompletionStage;
 import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.atomic.LongAdder;
+import java.util.function.BiFunction;
 
 /**
- * A writer that detects lost acknowledged writes, in rounds. Each round writes the same keys, so
- * the data set does not grow.
+ * A record of writes that detects the loss of acknowledged ones. Each write stores a version number
+ * in a row. A row must then hold at least its last acknowledged version, and at most the last one
+ * sent, since a failed write may still take effect. An absent row has version 0.
  *
- * <p>Thread safety: only one thread at a time may call {@link #write}, and no write may be in
- * flight between rounds.
+ * <p>Thread safety: safe for concurrent use. Check for lost writes only after writing has stopped.
  */
 public final class Ledger {
   private static final int KEYS_AT_ONCE = 100;
@@ -25,54 +27,73 @@ public final class Ledger {
   /** Long enough to outlast a stall and an election, because a failed read aborts the lab. */
   private static final Duration CHECK_DEADLINE = Duration.ofMinutes(1);
 
-  private final Keyspace rows;
-  private final Keyspace checked;
-  private final Set<Integer> acknowledged = ConcurrentHashMap.newKeySet();
-  private int round;
-  private int written;
+  private final BiFunction<byte[], byte[], CompletionStage<?>> put;
+  private final String padding;
+  private final Map<String, Long> sent = new ConcurrentHashMap<>();
+  private final Map<String, Long> acknowledged = new ConcurrentHashMap<>();
+  private final LongAdder acknowledgments = new LongAdder();
 
   /**
-   * Creates a ledger.
+   * Creates an empty ledger.
+   *
+   * @param put starts a write of the given key and value
+   * @param paddingBytes the number of bytes appended to each value
+   */
+  public Ledger(BiFunction<byte[], byte[], CompletionStage<?>> put, int paddingBytes) {
+    this.put = put;
+    this.padding = " ".repeat(paddingBytes);
+  }
+
+  /** Starts a write. The version must be positive and greater than the key's earlier versions. */
+  public CompletionStage<?> write(String key, long version) {
+    sent.put(key, version);
+    return put.apply(key.getBytes(UTF_8), (version + padding).getBytes(UTF_8))
+        .thenRun(
+            () -> {
+              acknowledged.merge(key, version, Math::max);
+              acknowledgments.increment();
+            });
+  }
+
+  /** Returns the number of acknowledged writes so far. */
+  public long acknowledged() {
+    return acknowledgments.sum();
+  }
+
+  /**
+   * Reads every written row and describes each one that holds an impossible version.
    *
    * @param rows a keyspace whose reads see every acknowledged write
    */
-  public Ledger(Keyspace rows) {
-    this.rows = rows;
-    this.checked = rows.with(rows.async().options().withDeadline(CHECK_DEADLINE));
-  }
-
-  public CompletionStage<?> write() {
-    int number = written++;
-    return rows.async().put(key(number), value()).thenRun(() -> acknowledged.add(number));
-  }
-
-  public int acknowledged() {
-    return acknowledged.size();
-  }
-
-  /** Ends the round and returns the number of its acknowledged writes that were lost. */
-  public int endRound() {
-    List<byte[]> keys = acknowledged.stream().map(Ledger::key).toList();
-    int lost = 0;
+  public List<String> lost(Keyspace rows) {
+    Keyspace checked = rows.with(rows.async().options().withDeadline(CHECK_DEADLINE));
+    List<String> keys = List.copyOf(sent.keySet());
+    Map<String, byte[]> found = new HashMap<>();
     for (int from = 0; from < keys.size(); from += KEYS_AT_ONCE) {
-      for (Optional<Value> row :
-          checked
-              .batchGet(keys.subList(from, Math.min(keys.size(), from + KEYS_AT_ONCE)))
-              .value()) {
-        lost += row.isPresent() && Arrays.equals(row.get().bytes(), value()) ? 0 : 1;
+      List<String> batch = keys.subList(from, Math.min(keys.size(), from + KEYS_AT_ONCE));
+      var values =
+          checked.batchGet(batch.stream().map(key -> key.getBytes(UTF_8)).toList()).value();
+      for (int i = 0; i < batch.size(); i++) {
+        String key = batch.get(i);
+        values.get(i).ifPresent(value -> found.put(key, value.bytes()));
       }
     }
-    acknowledged.clear();
-    written = 0;
-    round++;
+    return lost(found);
+  }
+
+  /** Describes each written row that holds an impossible version in {@code found}, in key order. */
+  public List<String> lost(Map<String, byte[]> found) {
+    List<String> lost = new ArrayList<>();
+    new TreeMap<>(sent)
+        .forEach(
+            (key, most) -> {
+              byte[] value = found.get(key);
+              long held = value == null ? 0 : Long.parseLong(new String(value, UTF_8).strip());
+              long least = acknowledged.getOrDefault(key, 0L);
+              if (held < least || held > most) {
+                lost.add("%s has %d, acknowledged %d of %d".formatted(key, held, least, most));
+              }
+            });
     return lost;
-  }
-
-  private byte[] value() {
-    return ("round " + round).getBytes(UTF_8);
-  }
-
-  private static byte[] key(int number) {
-    return ("ledger:" + number).getBytes(UTF_8);
   }
 }

@@ -1,15 +1,14 @@
 package io.capstan.jepsen.lab.load;
 
-import static java.nio.charset.StandardCharsets.UTF_8;
-
 import io.capstan.client.Keyspace;
-import io.capstan.error.CapstanException;
+import io.capstan.jepsen.cluster.LoadDriver;
 import io.capstan.jepsen.lab.Outcome;
-import io.capstan.runtime.Threads;
+import java.time.Duration;
 import java.util.ArrayList;
+import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
-import java.util.concurrent.atomic.AtomicLong;
+import java.util.concurrent.CompletionException;
 
 /**
  * Clients that each overwrite their own row with increasing numbers, to detect lost acknowledged
@@ -18,74 +17,40 @@ import java.util.concurrent.atomic.AtomicLong;
  * <p>Thread safety: not thread-safe.
  */
 public final class RowWriters {
-  private static final String PADDING = " ".repeat(1_000);
+  private static final int PADDING_BYTES = 1_000;
 
-  private final List<Writer> writers = new ArrayList<>();
-  private final List<Thread> threads = new ArrayList<>();
-
-  /** The writer of one row. */
-  private static final class Writer implements Runnable {
-    private final Keyspace rows;
-    private final byte[] key;
-    private final AtomicLong acknowledged = new AtomicLong();
-    private final AtomicLong begun = new AtomicLong();
-    private volatile boolean stopped;
-
-    Writer(Keyspace rows, int number) {
-      this.rows = rows;
-      this.key = ("client-" + number).getBytes(UTF_8);
-    }
-
-    @Override
-    public void run() {
-      while (!stopped) {
-        long number = begun.incrementAndGet();
-        try {
-          var unused = rows.put(key, (number + PADDING).getBytes(UTF_8));
-          acknowledged.set(number);
-        } catch (CapstanException lost) {
-          // The write may or may not have taken effect.
-        }
-      }
-    }
-
-    /** Returns a description of the anomaly in the row, or an empty string if there is none. */
-    String fault() {
-      long held =
-          rows.get(key)
-              .value()
-              .map(value -> Long.parseLong(new String(value.bytes(), UTF_8).strip()))
-              .orElse(0L);
-      return held < acknowledged.get() || held > begun.get()
-          ? "%s has %d, acknowledged %d of %d"
-              .formatted(new String(key, UTF_8), held, acknowledged.get(), begun.get())
-          : "";
-    }
-  }
+  private final LoadDriver driver = new LoadDriver("lab-writer");
+  private final Map<Keyspace, Ledger> ledgers = new LinkedHashMap<>();
 
   /** Starts the clients for a keyspace. Call once per keyspace. */
   public void start(Keyspace rows, int clients) {
+    Ledger ledger = new Ledger(rows.async()::put, PADDING_BYTES);
+    ledgers.put(rows, ledger);
     for (int i = 0; i < clients; i++) {
-      Writer writer = new Writer(rows, i);
-      writers.add(writer);
-      threads.add(Threads.start("lab-writer-" + i, writer));
+      String key = "client-" + i;
+      driver.startClosedLoop(Duration.ZERO, number -> write(ledger, key, number + 1));
+    }
+  }
+
+  private static void write(Ledger ledger, String key, long version) {
+    try {
+      var unused = ledger.write(key, version).toCompletableFuture().join();
+    } catch (CompletionException unknown) {
+      // The write may or may not have taken effect.
     }
   }
 
   /** Stops all clients and waits for them to exit. */
-  public void stop() throws InterruptedException {
-    writers.forEach(writer -> writer.stopped = true);
-    for (Thread thread : threads) {
-      thread.join();
-    }
+  public void stop() {
+    driver.stop();
   }
 
   /** Reads every row and returns the verdict. */
   public Outcome outcome() {
-    List<String> faults =
-        writers.stream().map(Writer::fault).filter(fault -> !fault.isEmpty()).toList();
+    List<String> faults = new ArrayList<>();
+    ledgers.forEach((rows, ledger) -> faults.addAll(ledger.lost(rows)));
     return new Outcome(
-        writers.stream().mapToLong(writer -> writer.acknowledged.get()).sum(),
+        ledgers.values().stream().mapToLong(Ledger::acknowledged).sum(),
         faults.isEmpty() ? "whole" : "lost",
         faults.isEmpty(),
         Map.of("missing", String.join("; ", faults)));

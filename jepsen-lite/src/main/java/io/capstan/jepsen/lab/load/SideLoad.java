@@ -24,8 +24,6 @@ public final class SideLoad implements AutoCloseable {
   private final SideClients clients;
   private final SteadyLoad reads;
   private final SteadyLoad writes;
-  private SteadyLoad.Stretch ofReads;
-  private SteadyLoad.Stretch ofWrites;
 
   /**
    * Starts the load.
@@ -45,8 +43,6 @@ public final class SideLoad implements AutoCloseable {
     clients = new SideClients(nodes, cluster, network);
     reads = new SteadyLoad(workloads(rows, 0), perSecond, Ticker.system());
     writes = new SteadyLoad(workloads(rows, 100), perSecond, Ticker.system());
-    ofReads = reads.begin();
-    ofWrites = writes.begin();
   }
 
   private List<Workload> workloads(int rows, int putPercent) {
@@ -57,18 +53,18 @@ public final class SideLoad implements AutoCloseable {
 
   /** Starts a new measurement window. */
   public void begin() {
-    ofReads = reads.begin();
-    ofWrites = writes.begin();
+    var unused = reads.begin();
+    unused = writes.begin();
   }
 
   /** Returns the number of requests in the current measurement window. */
   public long requests() {
-    return ofReads.due() + ofWrites.due();
+    return reads.current().due() + writes.current().due();
   }
 
   /** Returns the lower of the success ratios of reads and writes. */
   public double leastServed() {
-    return Math.min(served(ofReads), served(ofWrites));
+    return Math.min(served(reads.current()), served(writes.current()));
   }
 
   private static double served(SteadyLoad.Stretch stretch) {
@@ -77,8 +73,8 @@ public final class SideLoad implements AutoCloseable {
 
   /** Adds the success ratios to the results and reports them as progress. */
   public void note(Map<String, String> results, LabContext context) {
-    note("reads", ofReads, results, context);
-    note("writes", ofWrites, results, context);
+    note("reads", reads.current(), results, context);
+    note("writes", writes.current(), results, context);
   }
 
   private void note(
@@ -95,11 +91,11 @@ public final class SideLoad implements AutoCloseable {
 
   /** Stops sending and waits for the outstanding responses. */
   @Override
-  public void close() throws InterruptedException {
+  public void close() {
     reads.close();
     writes.close();
-    ofReads.awaitAnswers(ANSWERED_WITHIN);
-    ofWrites.awaitAnswers(ANSWERED_WITHIN);
+    reads.current().awaitAnswers(ANSWERED_WITHIN);
+    writes.current().awaitAnswers(ANSWERED_WITHIN);
     clients.close();
   }
 }

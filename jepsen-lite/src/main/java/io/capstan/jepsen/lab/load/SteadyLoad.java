@@ -2,8 +2,8 @@ package io.capstan.jepsen.lab.load;
 
 import io.capstan.client.bench.LatencyRecorder;
 import io.capstan.client.bench.Workload;
+import io.capstan.jepsen.cluster.LoadDriver;
 import io.capstan.runtime.Poll;
-import io.capstan.runtime.Threads;
 import io.capstan.runtime.Ticker;
 import java.time.Duration;
 import java.util.List;
@@ -19,17 +19,12 @@ import org.jspecify.annotations.Nullable;
  * <p>Thread safety: not thread-safe.
  */
 public final class SteadyLoad implements AutoCloseable {
-  private static final Duration STEP = Duration.ofMillis(1);
-  private static final double NANOS = 1e9;
-
   private final LongFunction<CompletionStage<?>> requests;
-  private final double perSecond;
   private final Ticker ticker;
-  private final Thread sender;
+  private final LoadDriver driver = new LoadDriver("lab-steady-load");
   private final AtomicLong failures = new AtomicLong();
   private volatile LatencyRecorder latencies = new LatencyRecorder();
   private volatile Stretch stretch = new Stretch();
-  private volatile boolean stopped;
 
   /** The counters for the requests sent during one measurement window. */
   public static final class Stretch {
@@ -87,24 +82,11 @@ public final class SteadyLoad implements AutoCloseable {
    */
   public SteadyLoad(LongFunction<CompletionStage<?>> requests, double perSecond, Ticker ticker) {
     this.requests = requests;
-    this.perSecond = perSecond;
     this.ticker = ticker;
-    this.sender = Threads.start("lab-steady-load", this::send);
+    driver.startFixedRate(perSecond, ticker, this::request);
   }
 
-  private void send() {
-    Poll poll = new Poll(ticker, STEP);
-    long start = ticker.nanos();
-    long sent = 0;
-    while (!stopped && poll.pause()) {
-      long lastDue = (long) ((ticker.nanos() - start) / NANOS * perSecond);
-      for (; sent <= lastDue; sent++) {
-        request(start + (long) (sent / perSecond * NANOS), sent);
-      }
-    }
-  }
-
-  private void request(long dueNanos, long number) {
+  private void request(long number, long dueNanos) {
     Stretch now = stretch;
     now.due.incrementAndGet();
     var unused =
@@ -127,6 +109,11 @@ public final class SteadyLoad implements AutoCloseable {
     return begun;
   }
 
+  /** Returns the counters of the current measurement window. */
+  public Stretch current() {
+    return stretch;
+  }
+
   /** Returns the latencies recorded since the previous call. */
   public LatencyRecorder take() {
     LatencyRecorder taken = latencies;
@@ -140,8 +127,7 @@ public final class SteadyLoad implements AutoCloseable {
   }
 
   @Override
-  public void close() throws InterruptedException {
-    stopped = true;
-    sender.join();
+  public void close() {
+    driver.stop();
   }
 }

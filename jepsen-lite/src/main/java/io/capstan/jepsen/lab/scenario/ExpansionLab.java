@@ -12,6 +12,7 @@ import io.capstan.jepsen.lab.LabCluster;
 import io.capstan.jepsen.lab.LabContext;
 import io.capstan.jepsen.lab.Outcome;
 import io.capstan.jepsen.lab.Seeds;
+import io.capstan.jepsen.lab.load.BulkLoader;
 import io.capstan.jepsen.lab.load.SteadyLoad;
 import io.capstan.runtime.Ticker;
 import java.time.Duration;
@@ -92,7 +93,7 @@ public final class ExpansionLab implements Lab {
       List<Workload> workloads =
           List.of(workload(cluster, "strong", keys), workload(cluster, "eventual", keys));
       for (Workload workload : workloads) {
-        fill(workload);
+        new BulkLoader(IN_FLIGHT, Duration.ofMinutes(10)).attempt(workload::fillNext);
       }
       for (String spare : List.of("n4", "n5")) { // started up front, because startup occupies a CPU
         cluster.nodes().add(cluster.nodes().joining(spare)).start();
@@ -209,15 +210,6 @@ public final class ExpansionLab implements Lab {
 
   private static Workload workload(LabCluster cluster, String keyspace, int keys) {
     return new Workload(cluster.client().keyspaceAsync(keyspace), keys, PUT_PERCENT, VALUE_BYTES);
-  }
-
-  private void fill(Workload workload) throws InterruptedException {
-    ClosedLoop filling = new ClosedLoop(workload::fillNext, IN_FLIGHT, ticker);
-    filling.start();
-    boolean filled = filling.awaitIdle(Duration.ofMinutes(10).toMillis());
-    if (!filled) {
-      throw new IllegalStateException("initial load did not complete within 10 minutes");
-    }
   }
 
   /**

@@ -21,12 +21,11 @@ import io.capstan.runtime.Ticker;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.time.Duration;
-import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.TreeMap;
 import java.util.concurrent.CompletionStage;
-import java.util.function.Supplier;
+import java.util.function.LongFunction;
 
 /**
  * A soak test that runs puts and gets in both modes for hours while killing n2 and n3 alternately,
@@ -104,14 +103,11 @@ public final class SoakLab implements Lab {
    */
   private Outcome run(LabCluster cluster, Duration length, Duration each, LabContext context)
       throws IOException, InterruptedException {
-    List<Ledger> ledgers = new ArrayList<>();
-    List<Supplier<CompletionStage<?>>> requests = new ArrayList<>();
-    for (Keyspace rows : keyspaces(cluster.client())) {
-      Ledger ledger = new Ledger(rows);
-      Workload mixed = new Workload(rows.async(), 100_000, Distribution.ZIPFIAN, 30, 10, 1_000);
-      ledgers.add(ledger);
-      requests.addAll(List.of(ledger::write, mixed::next, mixed::next, mixed::next));
-    }
+    List<Keyspace> keyspaces = keyspaces(cluster.client());
+    List<Workload> mixed =
+        keyspaces.stream()
+            .map(rows -> new Workload(rows.async(), 100_000, Distribution.ZIPFIAN, 30, 10, 1_000))
+            .toList();
     LeakDetector growth = new LeakDetector();
     long acknowledged = 0;
     long lost = 0;
@@ -119,11 +115,13 @@ public final class SoakLab implements Lab {
     long begun = ticker.nanos();
     int rounds = 0;
     while (ticker.nanos() - begun < length.toNanos()) {
-      failed += round(cluster, "n" + (2 + rounds % 2), requests, each);
+      List<Ledger> ledgers =
+          keyspaces.stream().map(rows -> new Ledger(rows.async()::put, 0)).toList();
+      failed += round(cluster, "n" + (2 + rounds % 2), requests(ledgers, mixed, rounds + 1), each);
       rounds++;
-      for (Ledger ledger : ledgers) {
-        acknowledged += ledger.acknowledged();
-        lost += ledger.endRound();
+      for (int i = 0; i < ledgers.size(); i++) {
+        acknowledged += ledgers.get(i).acknowledged();
+        lost += ledgers.get(i).lost(keyspaces.get(i)).size();
       }
       Map<String, Long> now = new TreeMap<>(held(cluster));
       growth.add(now);
@@ -151,26 +149,34 @@ public final class SoakLab implements Lab {
             .with(RequestOptions.DEFAULT.withLevel(Level.EVENTUAL).withQuorum(Quorum.MAJORITY)));
   }
 
+  /**
+   * Returns the requests of a round: for each keyspace in turn, one checked write and three
+   * requests of the mixed workload. Each round writes the same keys, so the data set does not grow.
+   */
+  private static LongFunction<CompletionStage<?>> requests(
+      List<Ledger> ledgers, List<Workload> mixed, int round) {
+    return number -> {
+      long turn = number / 4;
+      int keyspace = (int) (turn % ledgers.size());
+      return number % 4 == 0
+          ? ledgers.get(keyspace).write("ledger:" + turn / ledgers.size(), round)
+          : mixed.get(keyspace).next();
+    };
+  }
+
   /** Kills and restarts one node under load, and returns the number of failed requests. */
   private long round(
-      LabCluster cluster, String victim, List<Supplier<CompletionStage<?>>> requests, Duration each)
-      throws InterruptedException {
+      LabCluster cluster, String victim, LongFunction<CompletionStage<?>> requests, Duration each) {
     long begun = ticker.nanos();
-    SteadyLoad.Stretch stretch;
-    SteadyLoad load =
-        new SteadyLoad(
-            number -> requests.get((int) (number % requests.size())).get(),
-            REQUESTS_PER_SECOND,
-            ticker);
+    SteadyLoad load = new SteadyLoad(requests, REQUESTS_PER_SECOND, ticker);
     try (load) {
-      stretch = load.begin();
       boolean unused = new Poll(ticker, DOWN).pause();
       cluster.nodes().node(victim).kill();
       unused = new Poll(ticker, DOWN).pause();
       var unusedToo = cluster.start(victim);
       unused = new Poll(ticker, each.minusNanos(ticker.nanos() - begun)).pause();
     }
-    stretch.awaitAnswers(Duration.ofMinutes(1));
+    load.current().awaitAnswers(Duration.ofMinutes(1));
     return load.failures();
   }
 
