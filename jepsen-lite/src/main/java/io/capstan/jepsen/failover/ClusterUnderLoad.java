@@ -10,6 +10,7 @@ import io.capstan.jepsen.cluster.ProcessCluster;
 import io.capstan.jepsen.cluster.ServerJvm;
 import io.capstan.jepsen.cluster.ServerProcess;
 import io.capstan.jepsen.failover.SteadyWrites.Write;
+import io.capstan.jepsen.lab.LabCluster;
 import io.capstan.runtime.Ticker;
 import java.io.IOException;
 import java.nio.file.Files;
@@ -34,28 +35,35 @@ final class ClusterUnderLoad implements AutoCloseable {
   private final Ticker ticker = Ticker.system();
   private final Await await = new Await(ticker, Duration.ofMillis(20));
   private final Path directory;
-  private final LoopbackNetwork network = new LoopbackNetwork();
-  private final ProcessCluster cluster;
-  private final CapstanClient client;
+  private final LabCluster cluster;
   private final Keyspace rows;
   private final SteadyWrites writes;
 
-  private ClusterUnderLoad(Path directory) {
+  private ClusterUnderLoad(Path directory) throws IOException {
     this.directory = directory;
     Map<String, String> settings = Map.of("replication", Integer.toString(NODES));
-    this.cluster =
+    var nodes =
         new ProcessCluster(
-            directory, "failover", NODES, ServerJvm.ofThisProcess(), settings, network);
-    this.client = CapstanClient.builder().seeds(cluster.addresses()).deadline(ANSWER_MAX).build();
-    this.rows = client.keyspace("strong");
-    this.writes = new SteadyWrites(client.keyspaceAsync("strong"), ticker);
+            directory,
+            "failover",
+            NODES,
+            ServerJvm.ofThisProcess(),
+            settings,
+            new LoopbackNetwork());
+    try {
+      this.cluster = new LabCluster(nodes, CapstanClient.builder().deadline(ANSWER_MAX));
+    } catch (RuntimeException e) {
+      Directories.remove(directory);
+      throw e;
+    }
+    this.rows = cluster.client().keyspace("strong");
+    this.writes = new SteadyWrites(rows.async(), ticker);
   }
 
   /** Starts the nodes, waits until they are ready, starts the load and waits for the warm-up. */
   static ClusterUnderLoad start(Duration warmUp) throws IOException {
     ClusterUnderLoad started = new ClusterUnderLoad(Files.createTempDirectory("kv-lab-failover-"));
     try {
-      started.cluster.start();
       var unused = started.leader();
       started.writes.start();
       started.pause(warmUp);
@@ -67,18 +75,13 @@ final class ClusterUnderLoad implements AutoCloseable {
   }
 
   Collection<ServerProcess> nodes() {
-    return cluster.nodes();
+    return cluster.nodes().nodes();
   }
 
   /** Returns the shard's current leader. */
   ServerProcess leader() {
-    return cluster.node(
-        rows.with(RequestOptions.DEFAULT.withReceipt(true))
-            .put(ROW, ROW)
-            .receipt()
-            .orElseThrow()
-            .served()
-            .getServedBy());
+    var answer = rows.with(RequestOptions.DEFAULT.withReceipt(true)).put(ROW, ROW);
+    return cluster.nodes().node(answer.receipt().orElseThrow().served().getServedBy());
   }
 
   /**
@@ -125,8 +128,7 @@ final class ClusterUnderLoad implements AutoCloseable {
   }
 
   private void restart(ServerProcess node) {
-    node.start();
-    cluster.awaitReady(node.id());
+    var unused = cluster.start(node.id());
     pause(SETTLING);
   }
 
@@ -135,15 +137,11 @@ final class ClusterUnderLoad implements AutoCloseable {
   }
 
   @Override
-  public void close() {
-    writes.close();
-    client.close();
-    cluster.close();
-    network.close();
-    try {
+  public void close() throws IOException {
+    try (cluster) {
+      writes.close();
+    } finally {
       Directories.remove(directory);
-    } catch (IOException e) {
-      throw new java.io.UncheckedIOException(e);
     }
   }
 }

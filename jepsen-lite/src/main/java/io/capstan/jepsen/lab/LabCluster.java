@@ -2,6 +2,7 @@ package io.capstan.jepsen.lab;
 
 import io.capstan.client.CapstanClient;
 import io.capstan.client.NodeDigest;
+import io.capstan.error.CapstanException;
 import io.capstan.jepsen.cluster.Await;
 import io.capstan.jepsen.cluster.Directories;
 import io.capstan.jepsen.cluster.LoopbackNetwork;
@@ -28,6 +29,7 @@ import java.util.Map;
 import java.util.concurrent.CompletionException;
 import java.util.concurrent.atomic.AtomicReference;
 import java.util.function.LongPredicate;
+import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -40,25 +42,63 @@ public final class LabCluster implements AutoCloseable {
   private static final Duration EQUAL_WITHIN = Duration.ofMinutes(5);
   private static final Duration DIGEST_MAX = Duration.ofSeconds(30);
 
+  /** The timeout for each step of collecting the nodes' digests. A timed-out attempt is retried. */
+  private static final Duration LOOK_MAX = Duration.ofSeconds(5);
+
   private final Ticker ticker = Ticker.system();
   private final HttpClient http = HttpClient.newHttpClient();
   private final ProcessCluster cluster;
   private final CapstanClient client;
 
-  /**
-   * Starts the nodes and waits until they are ready.
-   *
-   * @param settings the settings of every node
-   */
+  /** Starts three nodes with the given settings and waits until they are ready. */
   public LabCluster(Path directory, String name, Map<String, String> settings) {
     this(directory, name, ServerJvm.ofThisProcess(), settings);
   }
 
-  /** Starts the nodes with the given JVM and waits until they are ready. */
+  /** Starts three nodes with the given JVM and settings and waits until they are ready. */
   public LabCluster(Path directory, String name, ServerJvm jvm, Map<String, String> settings) {
-    cluster = new ProcessCluster(directory, name, REPLICAS, jvm, settings, new LoopbackNetwork());
-    client = CapstanClient.builder().seeds(cluster.addresses()).build();
-    cluster.start();
+    this(directory, name, REPLICAS, jvm, settings, new LoopbackNetwork());
+  }
+
+  /**
+   * Starts nodes on the given network and waits until they are ready. Link faults do not affect the
+   * client.
+   *
+   * @param network the network, which the caller must close after closing this cluster
+   */
+  public LabCluster(
+      Path directory, String name, int nodes, Map<String, String> settings, Network network) {
+    this(directory, name, nodes, ServerJvm.ofThisProcess(), settings, network);
+  }
+
+  /** Starts nodes on the given network with the given JVM and waits until they are ready. */
+  public LabCluster(
+      Path directory,
+      String name,
+      int nodes,
+      ServerJvm jvm,
+      Map<String, String> settings,
+      Network network) {
+    this(
+        new ProcessCluster(directory, name, nodes, jvm, settings, network),
+        CapstanClient.builder());
+  }
+
+  /**
+   * Takes ownership of the nodes, starts them and waits until they are ready. If that fails, the
+   * nodes are killed.
+   *
+   * @param options the client's options, to which the seeds and channels are added
+   */
+  public LabCluster(ProcessCluster nodes, CapstanClient.Builder options) {
+    cluster = nodes;
+    client = options.seeds(nodes.addresses()).clientChannels(nodes.channels()).build();
+    try {
+      nodes.start();
+    } catch (RuntimeException e) {
+      close();
+      throw e;
+    }
   }
 
   public CapstanClient client() {
@@ -83,10 +123,16 @@ public final class LabCluster implements AutoCloseable {
    * @throws IllegalStateException on timeout
    */
   public void awaitEqual() {
-    var unused = Await.system().until(() -> "all replicas are equal", EQUAL_WITHIN, this::areEqual);
+    awaitEqual(EQUAL_WITHIN, failure -> true);
   }
 
-  private boolean areEqual() {
+  /** Like {@link #awaitEqual()}, but propagates failures to get digests that are not tolerated. */
+  public void awaitEqual(Duration limit, Predicate<CapstanException> tolerated) {
+    var unused =
+        Await.system().until(() -> "all replicas are equal", limit, () -> areEqual(tolerated));
+  }
+
+  private boolean areEqual(Predicate<CapstanException> tolerated) {
     try {
       List<NodeDigest> digests =
           client.admin().digest(DIGEST_MAX).toCompletableFuture().join().stream()
@@ -96,7 +142,10 @@ public final class LabCluster implements AutoCloseable {
           && digests.stream().map(NodeDigest::shards).distinct().count() == 1
           && digests.stream().map(NodeDigest::slices).distinct().count() == 1;
     } catch (CompletionException notYet) {
-      return false;
+      if (tolerated.test(CapstanException.from(notYet))) {
+        return false;
+      }
+      throw notYet;
     }
   }
 
@@ -153,37 +202,6 @@ public final class LabCluster implements AutoCloseable {
     client.close();
     cluster.close();
   }
-
-  /**
-   * Starts nodes on the given network and waits until they are ready. Link faults do not affect the
-   * client.
-   *
-   * @param network the network, which the caller must close after closing this cluster
-   */
-  public LabCluster(
-      Path directory, String name, int nodes, Map<String, String> settings, Network network) {
-    this(directory, name, nodes, ServerJvm.ofThisProcess(), settings, network);
-  }
-
-  /** Starts nodes on the given network with the given JVM and waits until they are ready. */
-  public LabCluster(
-      Path directory,
-      String name,
-      int nodes,
-      ServerJvm jvm,
-      Map<String, String> settings,
-      Network network) {
-    cluster = new ProcessCluster(directory, name, nodes, jvm, settings, network);
-    client =
-        CapstanClient.builder()
-            .seeds(cluster.addresses())
-            .clientChannels(cluster.channels())
-            .build();
-    cluster.start();
-  }
-
-  /** The timeout for each step of collecting the nodes' digests. A timed-out attempt is retried. */
-  private static final Duration LOOK_MAX = Duration.ofSeconds(5);
 
   /**
    * Waits until all nodes have the same EVENTUAL rows. Requires that every node replicates all

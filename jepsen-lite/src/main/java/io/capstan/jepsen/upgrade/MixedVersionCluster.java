@@ -5,7 +5,6 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 import io.capstan.client.CapstanClient;
 import io.capstan.client.Keyspace;
 import io.capstan.client.Level;
-import io.capstan.client.NodeDigest;
 import io.capstan.client.Quorum;
 import io.capstan.client.RequestOptions;
 import io.capstan.client.Row;
@@ -17,6 +16,7 @@ import io.capstan.jepsen.cluster.NodePlan;
 import io.capstan.jepsen.cluster.ProcessCluster;
 import io.capstan.jepsen.cluster.ServerJvm;
 import io.capstan.jepsen.cluster.ServerProcess;
+import io.capstan.jepsen.lab.LabCluster;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -45,9 +45,8 @@ final class MixedVersionCluster implements AutoCloseable {
 
   private final ServerJvm earlier;
   private final ServerJvm present;
-  private final LoopbackNetwork network = new LoopbackNetwork();
-  private final ProcessCluster cluster;
-  private final CapstanClient client;
+  private final ProcessCluster nodes;
+  private final LabCluster cluster;
   private final List<NodePlan> plans;
   private final List<RowTraffic> traffic = new ArrayList<>();
   private final boolean startedWithRelease1;
@@ -56,17 +55,17 @@ final class MixedVersionCluster implements AutoCloseable {
   MixedVersionCluster(Path directory, ServerJvm earlier, ServerJvm present) {
     this.earlier = earlier;
     this.present = present;
-    this.cluster = new ProcessCluster(directory, "upgrade", NODES, earlier, Map.of(), network);
-    this.plans = cluster.nodes().stream().map(ServerProcess::plan).toList();
-    this.client = client(CapstanClient.builder());
-    cluster.start();
+    this.nodes =
+        new ProcessCluster(directory, "upgrade", NODES, earlier, Map.of(), new LoopbackNetwork());
+    this.cluster = new LabCluster(nodes, clientOptions());
+    this.plans = nodes.nodes().stream().map(ServerProcess::plan).toList();
     this.startedWithRelease1 = !reportsUpgradeState();
   }
 
   /** Returns true if n1 reports whether its upgrade is finished, as all but release 1 do. */
   private boolean reportsUpgradeState() {
     try {
-      return client.admin().nodeStatus("n1").toCompletableFuture().join().hasUpgradeFinished();
+      return client().admin().nodeStatus("n1").toCompletableFuture().join().hasUpgradeFinished();
     } catch (CompletionException failure) {
       close();
       throw CapstanException.from(failure);
@@ -77,12 +76,12 @@ final class MixedVersionCluster implements AutoCloseable {
     return startedWithRelease1;
   }
 
-  private CapstanClient client(CapstanClient.Builder settings) {
-    return settings.seeds(cluster.addresses()).deadline(ANSWER_MAX).build();
+  private CapstanClient.Builder clientOptions() {
+    return CapstanClient.builder().seeds(nodes.addresses()).deadline(ANSWER_MAX);
   }
 
   CapstanClient client() {
-    return client;
+    return cluster.client();
   }
 
   /** Returns the node configurations for the earlier release. */
@@ -92,8 +91,8 @@ final class MixedVersionCluster implements AutoCloseable {
 
   void startTraffic() {
     RequestOptions usual = RequestOptions.DEFAULT;
-    traffic.add(new RowTraffic(client.keyspace("strong").with(usual.withLevel(Level.STRONG))));
-    traffic.add(new RowTraffic(client.keyspace("eventual").with(usual)));
+    traffic.add(new RowTraffic(client().keyspace("strong").with(usual.withLevel(Level.STRONG))));
+    traffic.add(new RowTraffic(client().keyspace("eventual").with(usual)));
   }
 
   /** Sleeps for the given time while the clients keep running. */
@@ -105,30 +104,31 @@ final class MixedVersionCluster implements AutoCloseable {
    * Stops a node with SIGTERM and restarts it on the same data with the current or earlier release.
    */
   void replace(NodePlan plan, boolean byPresent) {
-    cluster.node(plan.id()).stop();
+    nodes.node(plan.id()).stop();
     ServerProcess next =
         byPresent
-            ? cluster.add(plan.with("raft-log-flush-bytes", LOG_FLUSH_BYTES), present)
-            : cluster.add(plan, earlier);
+            ? nodes.add(plan.with("raft-log-flush-bytes", LOG_FLUSH_BYTES), present)
+            : nodes.add(plan, earlier);
     next.start();
-    cluster.awaitReady();
+    nodes.awaitReady();
   }
 
   /** Runs the earlier release's {@code kv} against the given node. The command must succeed. */
   void earlierKv(String id, String... words) {
     List<String> all = new ArrayList<>(List.of(words));
-    all.addAll(List.of("--server", cluster.node(id).address(), "--session", "none"));
+    all.addAll(List.of("--server", nodes.node(id).address(), "--session", "none"));
     all.addAll(List.of("--timeout", ANSWER_MAX.toSeconds() + "s"));
-    cluster.kv(id, all);
+    nodes.kv(id, all);
   }
 
   /** Stops the clients, checks every node for lost rows, and returns the problems found. */
   List<String> judge() {
     List<String> faults = new ArrayList<>();
     traffic.forEach(each -> faults.addAll(each.stop()));
-    awaitAgreement();
+    // Hinted handoff may still be in progress.
+    cluster.awaitEqual(AGREEMENT_MAX, failure -> failure.failure().retryable());
     for (NodePlan plan : plans) {
-      try (CapstanClient through = client(CapstanClient.builder().prefer(plan.id()))) {
+      try (CapstanClient through = clientOptions().prefer(plan.id()).build()) {
         traffic.forEach(each -> faults.addAll(missing(each, through, plan.id())));
       }
     }
@@ -150,25 +150,6 @@ final class MixedVersionCluster implements AutoCloseable {
         .toList();
   }
 
-  /** Waits until all replicas are equal, since hinted handoff may still be in progress. */
-  private void awaitAgreement() {
-    var unused = Await.system().until(() -> "the replicas are equal", AGREEMENT_MAX, this::agree);
-  }
-
-  private boolean agree() {
-    try {
-      List<NodeDigest> digests = client.admin().digest().toCompletableFuture().join();
-      return digests.size() == NODES
-          && digests.stream().map(NodeDigest::shards).distinct().count() == 1
-          && digests.stream().map(NodeDigest::slices).distinct().count() == 1;
-    } catch (CompletionException notYet) {
-      if (CapstanException.from(notYet).failure().retryable()) {
-        return false;
-      }
-      throw notYet;
-    }
-  }
-
   /** Returns the number of acknowledged writes. */
   long rows() {
     return traffic.stream().mapToLong(each -> each.ledger().acknowledged()).sum();
@@ -176,8 +157,6 @@ final class MixedVersionCluster implements AutoCloseable {
 
   @Override
   public void close() {
-    client.close();
     cluster.close();
-    network.close();
   }
 }

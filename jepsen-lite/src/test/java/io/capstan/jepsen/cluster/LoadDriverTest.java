@@ -40,7 +40,7 @@ final class LoadDriverTest {
     driver.start(
         () -> {
           while (driver.isRunning()) {
-            Thread.yield();
+            Thread.onSpinWait();
           }
           stopping.countDown();
         });
