@@ -5,14 +5,15 @@ import io.capstan.client.Keyspace;
 import io.capstan.client.RequestOptions;
 import io.capstan.jepsen.cluster.Await;
 import io.capstan.jepsen.cluster.Directories;
+import io.capstan.jepsen.cluster.LoadDriver;
 import io.capstan.jepsen.cluster.LoopbackNetwork;
 import io.capstan.jepsen.cluster.ProcessCluster;
 import io.capstan.jepsen.cluster.ServerJvm;
 import io.capstan.jepsen.cluster.ServerProcess;
-import io.capstan.jepsen.failover.SteadyWrites.Write;
 import io.capstan.jepsen.lab.LabCluster;
 import io.capstan.runtime.Ticker;
 import java.io.IOException;
+import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
@@ -20,14 +21,19 @@ import java.util.Collection;
 import java.util.List;
 import java.util.Map;
 import java.util.OptionalLong;
+import java.util.Queue;
+import java.util.concurrent.ConcurrentLinkedQueue;
 
 /**
  * A three-node cluster in a temporary directory, with a constant write load on a STRONG keyspace.
+ * Writes do not wait for responses, so a stall affects every write scheduled during it.
  *
  * <p>Thread safety: confined to one thread.
  */
 final class ClusterUnderLoad implements AutoCloseable {
   private static final int NODES = 3;
+  private static final int WRITES_PER_SECOND = 100;
+  private static final int KEYS = 1000;
   private static final byte[] ROW = {'k'};
   private static final Duration ANSWER_MAX = Duration.ofSeconds(30);
   private static final Duration SETTLING = Duration.ofSeconds(2);
@@ -37,7 +43,19 @@ final class ClusterUnderLoad implements AutoCloseable {
   private final Path directory;
   private final LabCluster cluster;
   private final Keyspace rows;
-  private final SteadyWrites writes;
+  private final LoadDriver driver = new LoadDriver("steady-writes");
+  private final Queue<Write> completed = new ConcurrentLinkedQueue<>();
+
+  /**
+   * A completed write, with times read from the ticker.
+   *
+   * @param failed whether the caller received an error
+   */
+  record Write(long sentNanos, long endedNanos, boolean failed) {
+    long nanos() {
+      return endedNanos - sentNanos;
+    }
+  }
 
   private ClusterUnderLoad(Path directory) throws IOException {
     this.directory = directory;
@@ -57,7 +75,6 @@ final class ClusterUnderLoad implements AutoCloseable {
       throw e;
     }
     this.rows = cluster.client().keyspace("strong");
-    this.writes = new SteadyWrites(rows.async(), ticker);
   }
 
   /** Starts the nodes, waits until they are ready, starts the load and waits for the warm-up. */
@@ -65,13 +82,30 @@ final class ClusterUnderLoad implements AutoCloseable {
     ClusterUnderLoad started = new ClusterUnderLoad(Files.createTempDirectory("kv-lab-failover-"));
     try {
       var unused = started.leader();
-      started.writes.start();
+      started.driver.startFixedRate(
+          WRITES_PER_SECOND, started.ticker, (number, due) -> started.write(number));
       started.pause(warmUp);
       return started;
     } catch (RuntimeException e) {
       started.close();
       throw e;
     }
+  }
+
+  private void write(long number) {
+    byte[] row = ("failover:" + number % KEYS).getBytes(StandardCharsets.UTF_8);
+    long sent = ticker.nanos();
+    var unused =
+        rows.async()
+            .put(row, row)
+            .whenComplete(
+                (answer, failure) ->
+                    completed.add(new Write(sent, ticker.nanos(), failure != null)));
+  }
+
+  /** Returns the completed writes that were sent at or after the given time. */
+  private List<Write> writesSince(long nanos) {
+    return completed.stream().filter(write -> write.sentNanos() - nanos >= 0).toList();
   }
 
   Collection<ServerProcess> nodes() {
@@ -102,14 +136,14 @@ final class ClusterUnderLoad implements AutoCloseable {
     await.until(() -> "a write is acknowledged", ANSWER_MAX, () -> firstAnswer(gone).isPresent());
     long first = firstAnswer(gone).orElseThrow();
     pause(SETTLING);
-    List<Write> met = writes.since(before);
+    List<Write> met = writesSince(before);
     restart(node);
     return new Outage(
         first - before, met.stream().mapToLong(Write::nanos).max().orElseThrow(), failed(met));
   }
 
   private OptionalLong firstAnswer(long since) {
-    return writes.since(since).stream()
+    return writesSince(since).stream()
         .filter(write -> !write.failed())
         .mapToLong(Write::endedNanos)
         .min();
@@ -124,7 +158,7 @@ final class ClusterUnderLoad implements AutoCloseable {
     long before = ticker.nanos();
     node.stop();
     restart(node);
-    return writes.since(before);
+    return writesSince(before);
   }
 
   private void restart(ServerProcess node) {
@@ -139,7 +173,7 @@ final class ClusterUnderLoad implements AutoCloseable {
   @Override
   public void close() throws IOException {
     try (cluster) {
-      writes.close();
+      driver.stop();
     } finally {
       Directories.remove(directory);
     }

@@ -7,7 +7,7 @@ import io.capstan.client.shell.output.Json;
 import io.capstan.client.shell.output.Table;
 import io.capstan.jepsen.cluster.ServerProcess;
 import io.capstan.jepsen.failover.ClusterUnderLoad.Outage;
-import io.capstan.jepsen.failover.SteadyWrites.Write;
+import io.capstan.jepsen.failover.ClusterUnderLoad.Write;
 import java.io.IOException;
 import java.time.Duration;
 import java.util.List;
