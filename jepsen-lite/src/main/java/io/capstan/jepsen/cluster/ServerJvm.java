@@ -1,6 +1,7 @@
 package io.capstan.jepsen.cluster;
 
 import io.capstan.client.shell.local.ClassArchive;
+import io.capstan.client.shell.local.ServerCommand;
 import java.io.File;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -24,8 +25,6 @@ public record ServerJvm(
   /** The environment variable that names the directory for the servers' class-data archives. */
   public static final String ARCHIVES_VARIABLE = "KV_SERVER_ARCHIVES";
 
-  private static final String MAIN = "io.capstan.server.Main";
-
   /**
    * Selects Logback explicitly, because an application's test class path may have another SLF4J
    * provider.
@@ -36,7 +35,6 @@ public record ServerJvm(
           "-Dslf4j.internal.verbosity=WARN");
 
   private static final int HEAP_MEBIBYTES = 320;
-  private static final int UNSAFE_SWITCH_SINCE = 24;
 
   public ServerJvm {
     archiving = List.copyOf(archiving);
@@ -86,7 +84,7 @@ public record ServerJvm(
   }
 
   List<String> command(NodePlan plan) {
-    return archivedCommand(MAIN, names(plan), plan.arguments());
+    return archivedCommand(ServerCommand.MAIN, names(plan), plan.arguments());
   }
 
   /** Returns the command for a program that reads or writes the archive, if there is one. */
@@ -138,11 +136,7 @@ public record ServerJvm(
     List<String> command = new ArrayList<>();
     command.add(java.toString());
     command.addAll(sizing());
-    command.add("-XX:+ExitOnOutOfMemoryError");
-    command.add("--enable-native-access=ALL-UNNAMED");
-    if (feature >= UNSAFE_SWITCH_SINCE) {
-      command.add("--sun-misc-unsafe-memory-access=allow");
-    }
+    command.addAll(ServerCommand.requiredOptions(feature));
     command.addAll(switches);
     command.addAll(List.of("-cp", path, main));
     command.addAll(arguments);

@@ -15,7 +15,7 @@ import java.util.Map;
  * @param archive the JVM options that select a class-data archive, if any
  * @param detach the command prefix that detaches the node from this terminal, if any
  */
-record ServerCommand(
+public record ServerCommand(
     Path java,
     int feature,
     String classPath,
@@ -23,11 +23,11 @@ record ServerCommand(
     List<String> archive,
     List<String> detach) {
 
-  static final String MAIN = "io.capstan.server.Main";
+  public static final String MAIN = "io.capstan.server.Main";
   private static final int FEW_PROCESSORS = 2;
   private static final int UNSAFE_SWITCH_SINCE = 24;
 
-  ServerCommand {
+  public ServerCommand {
     archive = List.copyOf(archive);
     detach = List.copyOf(detach);
   }
@@ -53,13 +53,20 @@ record ServerCommand(
       line.addAll(SharedCpuOptions.switches());
     }
     line.addAll(archive);
-    line.add("-XX:+ExitOnOutOfMemoryError");
-    line.add("--enable-native-access=ALL-UNNAMED");
-    if (feature >= UNSAFE_SWITCH_SINCE) {
-      line.add("--sun-misc-unsafe-memory-access=allow");
-    }
+    line.addAll(requiredOptions(feature));
     line.addAll(List.of("-cp", classPath, MAIN, "--config", configuration.toString()));
     return line;
+  }
+
+  /** Returns the JVM options that every server process needs on the given Java feature release. */
+  public static List<String> requiredOptions(int feature) {
+    List<String> options =
+        new ArrayList<>(
+            List.of("-XX:+ExitOnOutOfMemoryError", "--enable-native-access=ALL-UNNAMED"));
+    if (feature >= UNSAFE_SWITCH_SINCE) {
+      options.add("--sun-misc-unsafe-memory-access=allow");
+    }
+    return options;
   }
 
   /** Returns the initial heap size: 256 MiB, or the maximum heap size if that is smaller. */
