@@ -155,11 +155,4 @@ public record RaftConfig(
         values.get(LOG_BYTES_MAX),
         values.get(CHECK_INTERVAL));
   }
-
-  /**
-   * Returns the interval between an idle leader's heartbeats: half the minimum election timeout.
-   */
-  public Duration heartbeatInterval() {
-    return electionTimeoutMin.dividedBy(2);
-  }
 }

@@ -356,9 +356,4 @@ public enum Metric {
   public String doc() {
     return doc;
   }
-
-  /** Returns true for a JVM metric, whose value no server component has to supply. */
-  boolean isOfTheJvm() {
-    return name().startsWith("JVM_");
-  }
 }

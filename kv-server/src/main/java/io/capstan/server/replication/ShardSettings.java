@@ -45,31 +45,4 @@ public record ShardSettings(
         Duration.ofMillis(200),
         Duration.ofMillis(300));
   }
-
-  public ShardSettings withReadMode(ReadMode mode) {
-    return new ShardSettings(
-        mode,
-        entryCommandsMax,
-        entryBytesTarget,
-        queueMax,
-        queueBytesMax,
-        readsMax,
-        retryAfterMillis,
-        termCheckTimeout,
-        sessionWaitMax);
-  }
-
-  /** Returns a copy with different limits for the write queue and for waiting reads. */
-  public ShardSettings withQueue(int max, int bytesMax) {
-    return new ShardSettings(
-        readMode,
-        Math.min(entryCommandsMax, max),
-        Math.min(entryBytesTarget, bytesMax),
-        max,
-        bytesMax,
-        max,
-        retryAfterMillis,
-        termCheckTimeout,
-        sessionWaitMax);
-  }
 }

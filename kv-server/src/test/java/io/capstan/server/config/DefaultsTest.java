@@ -58,7 +58,6 @@ class DefaultsTest {
             256L * MIB,
             Duration.ofDays(1)),
         config.raft());
-    assertEquals(Duration.ofMillis(500), config.raft().heartbeatInterval());
   }
 
   @Test

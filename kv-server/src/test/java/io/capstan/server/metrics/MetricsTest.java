@@ -215,7 +215,7 @@ class MetricsTest {
     metrics.peerHelloFailed();
     metrics.staleness().compared("orders", 0);
     Arrays.stream(Metric.values())
-        .filter(metric -> metric.kind() == Kind.GAUGE && !metric.isOfTheJvm())
+        .filter(metric -> metric.kind() == Kind.GAUGE && !metric.name().startsWith("JVM_"))
         .forEach(metric -> metrics.watch(metric, () -> 1));
   }
 

@@ -113,20 +113,4 @@ public record Staleness(List<Read> reads) {
   public int versions() {
     return 1 + reads.stream().mapToInt(Read::newerVersions).max().orElse(0);
   }
-
-  /**
-   * Returns the fraction of fresh reads among those that began in {@code [from, until)} after their
-   * key's last write acknowledgment, or NaN if there are no such reads.
-   */
-  public double freshProbability(Duration from, Duration until) {
-    List<Read> within =
-        reads.stream()
-            .filter(read -> !read.sinceAck().isNegative())
-            .filter(read -> read.sinceAck().compareTo(from) >= 0)
-            .filter(read -> read.sinceAck().compareTo(until) < 0)
-            .toList();
-    return within.isEmpty()
-        ? Double.NaN
-        : (double) within.stream().filter(Read::fresh).count() / within.size();
-  }
 }

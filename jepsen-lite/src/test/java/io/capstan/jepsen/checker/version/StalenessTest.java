@@ -72,8 +72,13 @@ class StalenessTest {
     assertTrue(Double.isNaN(fresh(staleness, 1000, 2000)));
   }
 
+  /** Returns the fraction of fresh reads among those that began in a window after a write. */
   private static double fresh(Staleness staleness, int fromMillis, int untilMillis) {
-    return staleness.freshProbability(
-        Duration.ofMillis(fromMillis), Duration.ofMillis(untilMillis));
+    return staleness.reads().stream()
+        .filter(read -> read.sinceAck().compareTo(Duration.ofMillis(fromMillis)) >= 0)
+        .filter(read -> read.sinceAck().compareTo(Duration.ofMillis(untilMillis)) < 0)
+        .mapToInt(read -> read.fresh() ? 1 : 0)
+        .average()
+        .orElse(Double.NaN);
   }
 }

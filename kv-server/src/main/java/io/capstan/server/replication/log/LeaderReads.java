@@ -102,11 +102,6 @@ public final class LeaderReads {
     return read.promise();
   }
 
-  /** Returns the number of confirmation rounds started. */
-  public long roundCount() {
-    return rounds.sum();
-  }
-
   private void enqueue(Read read) {
     boolean first;
     synchronized (lock) {

@@ -45,7 +45,6 @@ public final class WriteBatcher implements AutoCloseable {
   private final BatchQueue queue;
   private final Runnable wake;
   private final LongAdder entries = new LongAdder();
-  private final LongAdder commands = new LongAdder();
 
   private final CompletableFuture<Object> closing = new CompletableFuture<>();
   private final Thread thread;
@@ -107,11 +106,6 @@ public final class WriteBatcher implements AutoCloseable {
     return entries.sum();
   }
 
-  /** Returns the number of commands committed through this batcher. */
-  public long commandCount() {
-    return commands.sum();
-  }
-
   /** Refuses queued requests and fails in-flight writes with OUTCOME_UNKNOWN. */
   @Override
   public void close() {
@@ -156,7 +150,6 @@ public final class WriteBatcher implements AutoCloseable {
       runtime.events().entrySubmitted(writes.size(), entry.length);
       Object result = result(log.submit(entry));
       entries.increment();
-      commands.add(writes.size());
       if (!(result instanceof ShardApplied applied) || applied.outcomes().size() != writes.size()) {
         throw new IllegalStateException(writes.size() + " commands were answered by " + result);
       }

@@ -18,11 +18,14 @@ import io.capstan.server.replication.ratis.RaftCluster;
 import io.capstan.server.replication.ratis.SharedRaftCluster;
 import io.capstan.server.replication.rows.ShardEntries;
 import java.nio.file.Path;
+import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
+import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
+import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.function.UnaryOperator;
@@ -99,8 +102,10 @@ class LeaderReadsTest {
   @Test
   void oneRoundAnswersEveryReadThatWasQueuedBeforeItBegan() {
     List<Runnable> answers = new ArrayList<>();
+    Set<Long> rounds = ConcurrentHashMap.newKeySet(); // Each round has its own nonce.
     PeerTerms held =
         (node, request) -> {
+          rounds.add(request.getNonce());
           CompletableFuture<TermCheckResponse> answer = new CompletableFuture<>();
           synchronized (answers) {
             answers.add(
@@ -114,14 +119,14 @@ class LeaderReadsTest {
     for (int i = 0; i < 50; i++) {
       asked.add(reads.confirm(cluster.inSeconds(30)));
     }
-    assertEquals(1, reads.roundCount());
+    assertEquals(1, rounds.size());
     release(answers, 2);
     Await.result(asked.get(0));
     assertFalse(asked.get(1).toCompletableFuture().isDone());
-    Await.until("the second round asks", () -> reads.roundCount() == 2);
+    Await.until("the second round asks", () -> rounds.size() == 2);
     release(answers, 4);
     asked.forEach(Await::result);
-    assertEquals(2, reads.roundCount());
+    assertEquals(2, rounds.size());
   }
 
   @Test
@@ -208,14 +213,14 @@ class LeaderReadsTest {
             (node, request) -> {
               throw new AssertionError("asked " + node);
             },
-            ShardSettings.defaults().withReadMode(ReadMode.BARRIER));
+            barrierMode());
     assertEquals(ReadPoint.Path.LOG, Await.result(reads.confirm(cluster.inSeconds(30))).path());
     assertEquals(1, batcher.entryCount());
   }
 
   @Test
   void learningHowFreshReplicasAreWritesNothingInBarrierModeEither() {
-    ShardSettings settings = ShardSettings.defaults().withReadMode(ReadMode.BARRIER);
+    ShardSettings settings = barrierMode();
     String clusterId = RaftCluster.CLUSTER_ID;
     ReplicaRuntime runtime = cluster.runtime();
     try (StrongShard shard =
@@ -291,11 +296,17 @@ class LeaderReadsTest {
           "another node leads", () -> others.stream().anyMatch(n -> n.group().status().leader()));
       RaftCluster.Node next =
           others.stream().filter(n -> n.group().status().leader()).findFirst().orElseThrow();
-      LeaderReads reads = reads(next, batcher(next), cluster.peers());
+      List<String> asked = new CopyOnWriteArrayList<>();
+      PeerTerms peers =
+          (node, request) -> {
+            asked.add(node);
+            return cluster.peers().termCheck(node, request);
+          };
+      LeaderReads reads = reads(next, batcher(next), peers);
       CapstanException refusal = Await.failure(reads.confirm(cluster.inSeconds(30)));
       assertEquals(Failure.UNAVAILABLE, refusal.failure());
       assertTrue(refusal.error().getMessage().contains("not ready yet"), refusal::toString);
-      assertEquals(0, reads.roundCount());
+      assertEquals(List.of(), asked);
     } finally {
       others.forEach(node -> node.disk.release());
     }
@@ -340,16 +351,24 @@ class LeaderReadsTest {
   }
 
   private static ShardSettings patient() {
+    return settings(ShardSettings.defaults().readMode(), Await.LONGEST);
+  }
+
+  private static ShardSettings barrierMode() {
+    return settings(ReadMode.BARRIER, ShardSettings.defaults().termCheckTimeout());
+  }
+
+  private static ShardSettings settings(ReadMode mode, Duration termCheckTimeout) {
     ShardSettings d = ShardSettings.defaults();
     return new ShardSettings(
-        d.readMode(),
+        mode,
         d.entryCommandsMax(),
         d.entryBytesTarget(),
         d.queueMax(),
         d.queueBytesMax(),
         d.readsMax(),
         d.retryAfterMillis(),
-        Await.LONGEST,
+        termCheckTimeout,
         d.sessionWaitMax());
   }
 

@@ -34,8 +34,7 @@ class WriteBatcherTest {
   private final FakeRuntime fake = new FakeRuntime();
   private final FakeLog log = new FakeLog();
   private final WriteBatcher batcher =
-      WriteBatcher.start(
-          "test", log, ShardSettings.defaults().withQueue(QUEUE_MAX, 4 << 20), fake.runtime());
+      WriteBatcher.start("test", log, smallQueue(), fake.runtime());
 
   @AfterEach
   void close() {
@@ -62,7 +61,7 @@ class WriteBatcherTest {
       assertEquals(11, written.position().index());
     }
     assertEquals(2, batcher.entryCount());
-    assertEquals(101, batcher.commandCount());
+    assertEquals(101, one.entry().getCommandsCount() + two.entry().getCommandsCount());
   }
 
   @Test
@@ -272,5 +271,19 @@ class WriteBatcherTest {
     void fail(Failure failure) {
       promise.completeExceptionally(CapstanException.of(failure, "as the test says"));
     }
+  }
+
+  private static ShardSettings smallQueue() {
+    ShardSettings d = ShardSettings.defaults();
+    return new ShardSettings(
+        d.readMode(),
+        d.entryCommandsMax(),
+        d.entryBytesTarget(),
+        QUEUE_MAX,
+        4 << 20,
+        QUEUE_MAX,
+        d.retryAfterMillis(),
+        d.termCheckTimeout(),
+        d.sessionWaitMax());
   }
 }
