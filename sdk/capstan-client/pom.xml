@@ -177,6 +177,10 @@
                   <shadedPattern>io.capstan.internal.transport</shadedPattern>
                 </relocation>
                 <relocation>
+                  <pattern>io.capstan.util</pattern>
+                  <shadedPattern>io.capstan.internal.util</shadedPattern>
+                </relocation>
+                <relocation>
                   <pattern>io.capstan.v1</pattern>
                   <shadedPattern>io.capstan.internal.v1</shadedPattern>
                 </relocation>

@@ -30,6 +30,7 @@ import java.time.format.DateTimeFormatter;
 import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.HashSet;
+import java.util.HexFormat;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
@@ -372,7 +373,7 @@ final class BackupRun {
                 to.getStore(),
                 file.getName(),
                 file.getSize(),
-                Hashes.hex(file.getFingerprint().toByteArray()));
+                HexFormat.of().formatHex(file.getFingerprint().toByteArray()));
         StoredFile stored = known.get(id);
         if (stored == null) {
           stored = copyFile(from, file, to.getNode());

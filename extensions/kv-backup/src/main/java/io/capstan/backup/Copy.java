@@ -4,7 +4,7 @@ import com.google.protobuf.ByteString;
 import io.capstan.backup.v1.StoredFile;
 import io.capstan.client.NodeCheckpoint;
 import io.capstan.server.files.PrivateFiles;
-import io.capstan.server.storage.Sha256;
+import io.capstan.util.Sha256;
 import io.capstan.v1.CheckpointFile;
 import java.io.IOException;
 import java.nio.ByteBuffer;
@@ -15,6 +15,7 @@ import java.nio.file.Path;
 import java.nio.file.StandardCopyOption;
 import java.nio.file.StandardOpenOption;
 import java.security.MessageDigest;
+import java.util.HexFormat;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.LongConsumer;
@@ -67,12 +68,12 @@ final class Copy {
       }
       out.force(true);
     }
-    String sha256 = Hashes.hex(hash.digest());
+    String sha256 = HexFormat.of().formatHex(hash.digest());
     Files.move(temporary, to.file(sha256), StandardCopyOption.ATOMIC_MOVE);
     return StoredFile.newBuilder()
         .setName(file.getName())
         .setSize(file.getSize())
-        .setFingerprint(Hashes.hex(file.getFingerprint().toByteArray()))
+        .setFingerprint(HexFormat.of().formatHex(file.getFingerprint().toByteArray()))
         .setSha256(sha256)
         .build();
   }

@@ -7,7 +7,7 @@ import io.capstan.backup.v1.BackupManifest;
 import io.capstan.backup.v1.StoredCheckpoint;
 import io.capstan.backup.v1.StoredFile;
 import io.capstan.client.routing.ClusterView;
-import io.capstan.server.storage.Sha256;
+import io.capstan.util.Sha256;
 import java.io.IOException;
 import java.util.regex.Pattern;
 
@@ -38,7 +38,7 @@ final class Manifests {
 
   static byte[] toBytes(BackupManifest manifest) {
     byte[] text = TextFormat.printer().printToString(manifest).getBytes(UTF_8);
-    byte[] last = (HASH + Hashes.hex(Sha256.begin().digest(text)) + "\n").getBytes(UTF_8);
+    byte[] last = (HASH + Sha256.hex(text) + "\n").getBytes(UTF_8);
     byte[] all = new byte[text.length + last.length];
     System.arraycopy(text, 0, all, 0, text.length);
     System.arraycopy(last, 0, all, text.length, last.length);
@@ -57,7 +57,7 @@ final class Manifests {
       throw new IOException("its trailing checksum is missing");
     }
     String text = all.substring(0, last);
-    String hash = Hashes.hex(Sha256.begin().digest(text.getBytes(UTF_8)));
+    String hash = Sha256.hex(text.getBytes(UTF_8));
     if (!all.substring(last).strip().equals(HASH + hash)) {
       throw new IOException("its content does not match its checksum");
     }

@@ -17,8 +17,8 @@ import io.capstan.client.shell.output.Json;
 import io.capstan.error.CapstanException;
 import io.capstan.error.Failure;
 import io.capstan.runtime.Clocks;
-import io.capstan.server.storage.Sha256;
 import io.capstan.server.storage.StoreException;
+import io.capstan.util.Sha256;
 import io.capstan.v1.ExportedUser;
 import io.capstan.v1.Keyspace;
 import io.capstan.v1.Mode;
@@ -357,7 +357,7 @@ final class RestoreCommand implements Callable<Integer> {
   }
 
   private static String temporaryName(String name) {
-    return "restoring-" + Hashes.hex(Sha256.begin().digest(name.getBytes(UTF_8))).substring(0, 16);
+    return "restoring-" + Sha256.hex(name.getBytes(UTF_8)).substring(0, 16);
   }
 
   private void drop(CapstanClient client, List<String> names) {

@@ -3,6 +3,7 @@ package io.capstan.backup;
 import io.capstan.backup.v1.BackupManifest;
 import io.capstan.backup.v1.StoredCheckpoint;
 import io.capstan.backup.v1.StoredFile;
+import io.capstan.util.Sha256;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -63,7 +64,7 @@ final class Verification {
       return "is missing";
     }
     try {
-      if (Hashes.ofFile(path).equals(file.getSha256())) {
+      if (Sha256.hex(path).equals(file.getSha256())) {
         return "";
       }
     } catch (IOException e) {

@@ -10,7 +10,7 @@ import io.capstan.backup.v1.BackupManifest;
 import io.capstan.backup.v1.StoredCheckpoint;
 import io.capstan.backup.v1.StoredFile;
 import io.capstan.client.shell.CommandFailed;
-import io.capstan.server.storage.Sha256;
+import io.capstan.util.Sha256;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -70,7 +70,7 @@ class BackupDirectoryTest {
   }
 
   private static String keep(BackupDirectory directory, String content) throws IOException {
-    String hash = Hashes.hex(Sha256.begin().digest(content.getBytes(UTF_8)));
+    String hash = Sha256.hex(content.getBytes(UTF_8));
     Files.writeString(directory.file(hash), content);
     return hash;
   }

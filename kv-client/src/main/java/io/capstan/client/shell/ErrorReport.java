@@ -5,6 +5,7 @@ import io.capstan.client.shell.output.Bytes;
 import io.capstan.client.shell.output.Json;
 import io.capstan.error.CapstanException;
 import io.capstan.error.Failure;
+import io.capstan.util.Spelling;
 import java.util.Arrays;
 import java.util.Optional;
 import java.util.concurrent.CompletionException;

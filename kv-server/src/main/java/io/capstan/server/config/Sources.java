@@ -1,6 +1,7 @@
 package io.capstan.server.config;
 
 import io.capstan.server.config.Values.Given;
+import io.capstan.util.Spelling;
 import java.io.IOException;
 import java.io.Reader;
 import java.io.UncheckedIOException;
@@ -98,7 +99,7 @@ final class Sources {
       return;
     }
     String advice =
-        Nearest.to(key, Settings.byKey().keySet())
+        Spelling.nearest(key, Settings.byKey().keySet())
             .map(near -> "did you mean " + near + "?")
             .orElse("--help lists all settings.");
     throw new ConfigException("%s: there is no setting %s; %s".formatted(origin, key, advice));

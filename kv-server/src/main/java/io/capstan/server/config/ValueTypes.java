@@ -1,5 +1,6 @@
 package io.capstan.server.config;
 
+import io.capstan.util.Quantities;
 import java.net.URI;
 import java.nio.file.Path;
 import java.time.Duration;
@@ -13,6 +14,12 @@ import java.util.stream.Collectors;
 
 /** Factories for the types of settings. All types are immutable. */
 final class ValueTypes {
+  private static final Map<String, Long> BYTES =
+      Map.of("B", 1L, "KiB", 1L << 10, "MiB", 1L << 20, "GiB", 1L << 30, "TiB", 1L << 40);
+
+  private static final Map<String, Long> MILLIS =
+      Map.of("ms", 1L, "s", 1_000L, "min", 60_000L, "h", 3_600_000L);
+
   private static final Pattern NAME = Pattern.compile("[a-z0-9-]{1,32}");
 
   private ValueTypes() {}
@@ -35,22 +42,22 @@ final class ValueTypes {
 
   /** Returns a size type with binary units and inclusive bounds. */
   static ValueType<Long> bytes(String min, String max) {
-    long least = Quantities.parseBytes(min);
-    long most = Quantities.parseBytes(max);
+    long least = Quantities.parse(min, BYTES);
+    long most = Quantities.parse(max, BYTES);
     return new ValueType<>(
         "number of bytes",
         "B, KiB, MiB or GiB, from " + min + " to " + max,
-        text -> inRange(Quantities.parseBytes(text), least, most));
+        text -> inRange(Quantities.parse(text, BYTES), least, most));
   }
 
   /** Returns a duration type with inclusive bounds. */
   static ValueType<Duration> duration(String min, String max) {
-    Duration least = Quantities.parseDuration(min);
-    Duration most = Quantities.parseDuration(max);
+    Duration least = Duration.ofMillis(Quantities.parse(min, MILLIS));
+    Duration most = Duration.ofMillis(Quantities.parse(max, MILLIS));
     return new ValueType<>(
         "duration",
         "ms, s, min or h, from " + min + " to " + max,
-        text -> inRange(Quantities.parseDuration(text), least, most));
+        text -> inRange(Duration.ofMillis(Quantities.parse(text, MILLIS)), least, most));
   }
 
   static ValueType<Boolean> bool() {

@@ -8,9 +8,9 @@ import io.capstan.log.v1.Purge;
 import io.capstan.log.v1.UserRecord;
 import io.capstan.ring.HashTag;
 import io.capstan.ring.Shards;
-import io.capstan.server.config.Nearest;
 import io.capstan.session.ClusterIncarnation;
 import io.capstan.session.SessionToken;
+import io.capstan.util.Spelling;
 import io.capstan.v1.Keyspace;
 import io.capstan.v1.Mode;
 import io.capstan.v1.Node;
@@ -402,14 +402,18 @@ public final class ClusterState {
     return "no node '%s' in the cluster%s (kv admin node list shows them all)"
         .formatted(
             name,
-            Nearest.to(name, names).map(nearest -> "; did you mean '" + nearest + "'?").orElse(""));
+            Spelling.nearest(name, names)
+                .map(nearest -> "; did you mean '" + nearest + "'?")
+                .orElse(""));
   }
 
   static String unknownKeyspace(String name, Collection<String> known) {
     return "no keyspace '"
         + name
         + "'"
-        + Nearest.to(name, known).map(nearest -> "; did you mean '" + nearest + "'?").orElse("")
+        + Spelling.nearest(name, known)
+            .map(nearest -> "; did you mean '" + nearest + "'?")
+            .orElse("")
         + " (kv keyspace list shows them all)";
   }
 }

@@ -2,9 +2,9 @@ package io.capstan.server.security;
 
 import com.google.protobuf.ByteString;
 import io.capstan.runtime.Randoms;
+import io.capstan.util.Sha256;
 import java.nio.charset.StandardCharsets;
 import java.security.MessageDigest;
-import java.security.NoSuchAlgorithmException;
 import java.util.Base64;
 import java.util.Optional;
 import java.util.random.RandomGenerator;
@@ -49,13 +49,9 @@ final class Tokens {
   }
 
   static ByteString hash(ByteString salt, String token) {
-    try {
-      MessageDigest digest = MessageDigest.getInstance("SHA-256");
-      digest.update(salt.toByteArray());
-      return ByteString.copyFrom(digest.digest(token.getBytes(StandardCharsets.UTF_8)));
-    } catch (NoSuchAlgorithmException e) {
-      throw new IllegalStateException("every Java has SHA-256", e);
-    }
+    MessageDigest digest = Sha256.begin();
+    digest.update(salt.toByteArray());
+    return ByteString.copyFrom(digest.digest(token.getBytes(StandardCharsets.UTF_8)));
   }
 
   static boolean areEqual(ByteString one, ByteString other) {

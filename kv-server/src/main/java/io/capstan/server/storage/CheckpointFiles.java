@@ -1,6 +1,7 @@
 package io.capstan.server.storage;
 
 import com.google.protobuf.ByteString;
+import io.capstan.util.Sha256;
 import io.capstan.v1.CheckpointFile;
 import java.io.IOException;
 import java.nio.ByteBuffer;

@@ -1,7 +1,6 @@
 package io.capstan.jepsen.lab.command;
 
 import io.capstan.client.shell.CommandFailed;
-import io.capstan.client.shell.Spelling;
 import io.capstan.jepsen.lab.Lab;
 import io.capstan.jepsen.lab.scenario.BackupLab;
 import io.capstan.jepsen.lab.scenario.BrokenLab;
@@ -22,6 +21,7 @@ import io.capstan.jepsen.lab.scenario.RebuildLab;
 import io.capstan.jepsen.lab.scenario.SoakLab;
 import io.capstan.jepsen.lab.scenario.TombstonesLab;
 import io.capstan.jepsen.lab.scenario.WatchersLab;
+import io.capstan.util.Spelling;
 import java.util.List;
 
 /** The available labs, in display order. */

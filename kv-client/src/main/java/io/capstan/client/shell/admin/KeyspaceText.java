@@ -1,12 +1,12 @@
 package io.capstan.client.shell.admin;
 
 import io.capstan.client.routing.ClusterView;
-import io.capstan.client.shell.Spelling;
 import io.capstan.client.shell.Terminal;
 import io.capstan.client.shell.output.Json;
 import io.capstan.client.shell.output.Table;
 import io.capstan.error.CapstanException;
 import io.capstan.error.Failure;
+import io.capstan.util.Spelling;
 import io.capstan.v1.Keyspace;
 import io.capstan.v1.Level;
 import io.capstan.v1.Mode;

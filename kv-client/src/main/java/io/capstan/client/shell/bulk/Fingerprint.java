@@ -1,11 +1,10 @@
 package io.capstan.client.shell.bulk;
 
+import io.capstan.util.Sha256;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.nio.channels.FileChannel;
-import java.security.MessageDigest;
-import java.security.NoSuchAlgorithmException;
-import java.util.HexFormat;
+import java.util.Arrays;
 
 /**
  * A fingerprint for detecting changes to a file: its size and the SHA-256 hashes of two regions of
@@ -32,12 +31,6 @@ record Fingerprint(long bytes, String head, String tail) {
     while (piece.hasRemaining() && read >= 0) {
       read = file.read(piece, from + piece.position());
     }
-    try {
-      MessageDigest sha = MessageDigest.getInstance("SHA-256");
-      sha.update(piece.flip());
-      return HexFormat.of().formatHex(sha.digest());
-    } catch (NoSuchAlgorithmException e) {
-      throw new AssertionError("every Java platform must support SHA-256", e);
-    }
+    return Sha256.hex(Arrays.copyOf(piece.array(), piece.position()));
   }
 }

@@ -3,7 +3,7 @@ package io.capstan.client.shell.interactive;
 import io.capstan.client.routing.ClusterView;
 import io.capstan.client.shell.CommandFailed;
 import io.capstan.client.shell.Exit;
-import io.capstan.client.shell.Spelling;
+import io.capstan.util.Spelling;
 import io.capstan.v1.Keyspace;
 import java.util.concurrent.Callable;
 import picocli.CommandLine.Command;

@@ -1,7 +1,8 @@
 package io.capstan.client.shell.output;
 
+import io.capstan.util.Quantities;
 import java.time.Duration;
-import java.util.regex.Matcher;
+import java.util.Map;
 import java.util.regex.Pattern;
 import picocli.CommandLine.ITypeConverter;
 import picocli.CommandLine.TypeConversionException;
@@ -12,7 +13,9 @@ import picocli.CommandLine.TypeConversionException;
  */
 public final class Durations implements ITypeConverter<Duration> {
   private static final Duration MAX = Duration.ofHours(24);
-  private static final Pattern FORM = Pattern.compile("(\\d{1,9})(ms|s|m|h|d)");
+  private static final Pattern FORM = Pattern.compile("\\d{1,9}(ms|s|m|h|d)");
+  private static final Map<String, Long> MILLIS =
+      Map.of("ms", 1L, "s", 1_000L, "m", 60_000L, "h", 3_600_000L, "d", 86_400_000L);
 
   @Override
   public Duration convert(String text) {
@@ -35,26 +38,16 @@ public final class Durations implements ITypeConverter<Duration> {
    * @throws TypeConversionException if the text is malformed or out of range
    */
   public static Duration parse(String text, Duration max) {
-    Matcher matcher = FORM.matcher(text);
-    if (!matcher.matches() || Long.parseLong(matcher.group(1)) == 0) {
+    long millis = FORM.matcher(text).matches() ? Quantities.parse(text, MILLIS) : 0;
+    if (millis == 0) {
       throw new TypeConversionException(
           "'" + text + "' is not a duration; write for example 500ms, 5s or 2m");
     }
-    Duration duration = duration(Long.parseLong(matcher.group(1)), matcher.group(2));
+    Duration duration = Duration.ofMillis(millis);
     if (duration.compareTo(max) > 0) {
       throw new TypeConversionException(
           "'" + text + "' exceeds the maximum of " + max.toHours() + "h");
     }
     return duration;
-  }
-
-  private static Duration duration(long number, String unit) {
-    return switch (unit) {
-      case "ms" -> Duration.ofMillis(number);
-      case "s" -> Duration.ofSeconds(number);
-      case "m" -> Duration.ofMinutes(number);
-      case "h" -> Duration.ofHours(number);
-      default -> Duration.ofDays(number);
-    };
   }
 }

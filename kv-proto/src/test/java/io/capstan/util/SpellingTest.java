@@ -1,4 +1,4 @@
-package io.capstan.server.config;
+package io.capstan.util;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
 
@@ -8,29 +8,29 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 
-class NearestTest {
+class SpellingTest {
   private static final List<String> KNOWN = List.of("port", "raft-port", "zone", "orders");
 
   @ParameterizedTest
   @CsvSource({"prot,port", "raftport,raft-port", "zones,zone", "order,orders", "port,port"})
   void aMistypedWordFindsTheMeantOne(String typed, String meant) {
-    assertEquals(Optional.of(meant), Nearest.to(typed, KNOWN));
+    assertEquals(Optional.of(meant), Spelling.nearest(typed, KNOWN));
   }
 
   @Test
   void aWordThatIsFarFromAllFindsNone() {
-    assertEquals(Optional.empty(), Nearest.to("replication-factor", KNOWN));
+    assertEquals(Optional.empty(), Spelling.nearest("replication-factor", KNOWN));
   }
 
   @Test
   void ofEquallyNearWordsTheFirstInTheAlphabetIsTaken() {
-    assertEquals(Optional.of("bat"), Nearest.to("xat", List.of("cat", "bat")));
+    assertEquals(Optional.of("bat"), Spelling.nearest("xat", List.of("cat", "bat")));
   }
 
   @ParameterizedTest
   @CsvSource({"'','',0", "'',abc,3", "abc,abc,0", "abc,acb,1", "kitten,sitting,3", "ab,ba,1"})
   void theDistanceCountsEditsAndSwapsOfNeighbours(String a, String b, int expected) {
-    assertEquals(expected, Nearest.distance(a, b));
-    assertEquals(expected, Nearest.distance(b, a));
+    assertEquals(expected, Spelling.distance(a, b));
+    assertEquals(expected, Spelling.distance(b, a));
   }
 }

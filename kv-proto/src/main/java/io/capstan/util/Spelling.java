@@ -1,4 +1,4 @@
-package io.capstan.server.config;
+package io.capstan.util;
 
 import java.util.Collection;
 import java.util.Comparator;
@@ -8,8 +8,8 @@ import java.util.Optional;
  * Spelling suggestions by edit distance (Levenshtein, counting a transposition of adjacent
  * characters as one edit). Stateless.
  */
-public final class Nearest {
-  private Nearest() {}
+public final class Spelling {
+  private Spelling() {}
 
   /**
    * Returns the known word closest to the given one. Ties are broken alphabetically.
@@ -17,7 +17,7 @@ public final class Nearest {
    * @return the word, or empty if every distance exceeds both two and a third of the longer word's
    *     length
    */
-  public static Optional<String> to(String word, Collection<String> known) {
+  public static Optional<String> nearest(String word, Collection<String> known) {
     return known.stream()
         .filter(each -> distance(word, each) <= tolerance(word, each))
         .min(
