@@ -45,6 +45,7 @@
     <grpc.version>1.85.1</grpc.version>
     <grpc.generator.version>1.83.1</grpc.generator.version>
     <jackson.version>2.19.2</jackson.version>
+    <jackson.annotations.version>2.20</jackson.annotations.version>
     <japicmp.version>0.27.0</japicmp.version>
     <jline.version>4.5.0</jline.version>
     <jspecify.version>1.0.0</jspecify.version>
@@ -127,6 +128,17 @@
         <groupId>com.fasterxml.jackson.core</groupId>
         <artifactId>jackson-core</artifactId>
         <version>${jackson.version}</version>
+      </dependency>
+      <dependency>
+        <groupId>com.fasterxml.jackson.core</groupId>
+        <artifactId>jackson-databind</artifactId>
+        <version>${jackson.version}</version>
+      </dependency>
+      <!-- Testcontainers needs this version, which also works with an older jackson-databind. -->
+      <dependency>
+        <groupId>com.fasterxml.jackson.core</groupId>
+        <artifactId>jackson-annotations</artifactId>
+        <version>${jackson.annotations.version}</version>
       </dependency>
       <dependency>
         <groupId>io.capstan</groupId>

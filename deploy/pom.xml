@@ -39,6 +39,11 @@
       <groupId>io.capstan</groupId>
       <artifactId>jepsen-lite</artifactId>
     </dependency>
+    <!-- Optional in kv-client and jepsen-lite, but required by the kv command. -->
+    <dependency>
+      <groupId>com.fasterxml.jackson.core</groupId>
+      <artifactId>jackson-databind</artifactId>
+    </dependency>
   </dependencies>
 
   <build>

@@ -1,12 +1,14 @@
 package io.capstan.jepsen.lab;
 
-import com.fasterxml.jackson.core.JsonGenerator;
-import io.capstan.client.shell.output.Json;
+import com.fasterxml.jackson.annotation.JsonIgnoreProperties;
+import io.capstan.client.shell.output.JsonBinding;
 import java.io.IOException;
 import java.math.BigDecimal;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.Map;
+import java.util.Objects;
+import org.jspecify.annotations.Nullable;
 
 /**
  * The stored result of one seed, as a line of JSON.
@@ -26,25 +28,37 @@ public record ResultLine(
     String java,
     Instant begun) {
 
-  String json() {
-    return Json.text(this::write);
-  }
+  private static final JsonBinding<Stored> JSON =
+      new JsonBinding<>(
+          Stored.class, JsonBinding.asString(Instant.class, Instant::parse, Instant::toString));
 
-  void write(JsonGenerator json) throws IOException {
-    json.writeStringField("lab", lab);
-    json.writeStringField("commit", commit);
-    json.writeNumberField("seed", seed);
-    json.writeNumberField("operations", outcome.operations());
-    json.writeStringField("verdict", outcome.verdict());
-    json.writeBooleanField("expected", outcome.asExpected());
-    json.writeNumberField("seconds", BigDecimal.valueOf(elapsed.toMillis(), 3));
-    json.writeStringField("java", java);
-    json.writeStringField("when", begun.toString());
-    json.writeObjectFieldStart("details");
-    for (Map.Entry<String, String> detail : outcome.details().entrySet()) {
-      json.writeStringField(detail.getKey(), detail.getValue());
-    }
-    json.writeEndObject();
+  @JsonIgnoreProperties(ignoreUnknown = true)
+  private record Stored(
+      String lab,
+      String commit,
+      long seed,
+      long operations,
+      String verdict,
+      boolean expected,
+      BigDecimal seconds,
+      String java,
+      Instant when,
+      @Nullable Map<String, String> details) {}
+
+  String json() {
+    Stored stored =
+        new Stored(
+            lab,
+            commit,
+            seed,
+            outcome.operations(),
+            outcome.verdict(),
+            outcome.asExpected(),
+            BigDecimal.valueOf(elapsed.toMillis(), 3),
+            java,
+            begun,
+            outcome.details());
+    return JSON.write(stored, /* indent= */ false);
   }
 
   /**
@@ -53,25 +67,16 @@ public record ResultLine(
    * @throws IOException if the line is malformed
    */
   static ResultLine parse(String line) throws IOException {
-    FlatJson fields = FlatJson.parse(line);
-    try {
-      Outcome outcome =
-          new Outcome(
-              Long.parseLong(fields.text("operations")),
-              fields.text("verdict"),
-              Boolean.parseBoolean(fields.text("expected")),
-              fields.under("details"));
-      return new ResultLine(
-          fields.text("lab"),
-          fields.text("commit"),
-          Long.parseLong(fields.text("seed")),
-          outcome,
-          Duration.ofMillis(new BigDecimal(fields.text("seconds")).movePointRight(3).longValue()),
-          fields.text("java"),
-          Instant.parse(fields.text("when")));
-    } catch (NumberFormatException | java.time.DateTimeException e) {
-      throw new IOException(e.getMessage(), e);
-    }
+    Stored stored = JSON.read(line);
+    Map<String, String> details = Objects.requireNonNullElse(stored.details(), Map.of());
+    return new ResultLine(
+        stored.lab(),
+        stored.commit(),
+        stored.seed(),
+        new Outcome(stored.operations(), stored.verdict(), stored.expected(), details),
+        Duration.ofMillis(stored.seconds().movePointRight(3).longValue()),
+        stored.java(),
+        stored.when());
   }
 
   /** Returns a human-readable summary. */

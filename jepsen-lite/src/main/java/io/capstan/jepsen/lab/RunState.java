@@ -1,7 +1,8 @@
 package io.capstan.jepsen.lab;
 
+import com.fasterxml.jackson.annotation.JsonIgnoreProperties;
 import io.capstan.client.shell.CommandFailed;
-import io.capstan.client.shell.output.Json;
+import io.capstan.client.shell.output.JsonBinding;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.nio.file.Files;
@@ -17,20 +18,17 @@ import java.util.TreeMap;
  *
  * @param from the number of leading result lines to ignore; 0 for a resumed run
  */
+@JsonIgnoreProperties(ignoreUnknown = true)
 public record RunState(long pid, Seeds seeds, String commit, int from) {
+  private static final JsonBinding<RunState> JSON =
+      new JsonBinding<>(
+          RunState.class, JsonBinding.asString(Seeds.class, Seeds::parse, Seeds::toString));
+
   void write(Path file) {
-    String text =
-        Json.text(
-            json -> {
-              json.writeNumberField("pid", pid);
-              json.writeStringField("seeds", seeds.toString());
-              json.writeStringField("commit", commit);
-              json.writeNumberField("from", from);
-            });
     try {
       Files.createDirectories(file.toAbsolutePath().getParent());
       Path fresh = file.resolveSibling(file.getFileName() + ".new");
-      Files.writeString(fresh, text + "\n");
+      Files.writeString(fresh, JSON.write(this, /* indent= */ false) + "\n");
       Files.move(fresh, file, StandardCopyOption.ATOMIC_MOVE, StandardCopyOption.REPLACE_EXISTING);
     } catch (IOException e) {
       throw new UncheckedIOException("cannot write " + file, e);
@@ -43,14 +41,8 @@ public record RunState(long pid, Seeds seeds, String commit, int from) {
       return Optional.empty();
     }
     try {
-      FlatJson fields = FlatJson.parse(Files.readString(file));
-      return Optional.of(
-          new RunState(
-              Long.parseLong(fields.text("pid")),
-              Seeds.parse(fields.text("seeds")),
-              fields.text("commit"),
-              Integer.parseInt(fields.text("from"))));
-    } catch (IOException | NumberFormatException e) {
+      return Optional.of(JSON.read(Files.readString(file)));
+    } catch (IOException e) {
       throw CommandFailed.usage("cannot read " + file + ": " + e.getMessage(), "remove it");
     }
   }

@@ -1,15 +1,13 @@
 package io.capstan.jepsen.report;
 
-import com.fasterxml.jackson.core.JsonGenerator;
-import io.capstan.jepsen.checker.Verdict;
+import com.fasterxml.jackson.databind.node.ArrayNode;
+import com.fasterxml.jackson.databind.node.ObjectNode;
 import io.capstan.jepsen.checker.linear.KeyFinding;
 import io.capstan.jepsen.checker.run.ServiceStats;
 import io.capstan.jepsen.checker.version.Staleness;
 import io.capstan.jepsen.history.Operation;
 import io.capstan.jepsen.workload.Guarantee;
 import io.capstan.jepsen.workload.Lane;
-import java.io.IOException;
-import java.util.Map;
 import java.util.TreeMap;
 
 /** A writer of one lane's result as a JSON object. */
@@ -22,160 +20,111 @@ final class LaneJson {
     this.clock = clock;
   }
 
-  void write(JsonGenerator json) throws IOException {
-    json.writeStartObject();
+  void write(ObjectNode json) {
     lane(json, facts.result().lane());
     ResultJson.verdict(json, facts.result().verdict());
-    json.writeObjectFieldStart("sufficiency");
-    ResultJson.verdict(json, facts.result().sufficiency());
-    json.writeEndObject();
-    json.writeObjectFieldStart("operations");
-    counts(json, facts.ok(), facts.fail(), facts.info());
-    json.writeEndObject();
-    json.writeObjectFieldStart("failures");
-    for (Map.Entry<String, Integer> code : facts.failures().counts().entrySet()) {
-      json.writeNumberField(code.getKey(), code.getValue());
-    }
-    json.writeEndObject();
-    guarantees(json);
-    services(json);
-    if (facts.result().judgement().staleness().isPresent()) {
-      staleness(json, facts.result().judgement().staleness().get());
-    }
+    ResultJson.verdict(json.putObject("sufficiency"), facts.result().sufficiency());
+    counts(json.putObject("operations"), facts.ok(), facts.fail(), facts.info());
+    json.putPOJO("failures", facts.failures().counts());
+    var judgement = facts.result().judgement();
+    ObjectNode guarantees = json.putObject("guarantees");
+    new TreeMap<>(judgement.verdicts())
+        .forEach(
+            (guarantee, verdict) -> {
+              ObjectNode entry = guarantees.putObject(guarantee.word());
+              ResultJson.verdict(entry.put("promised", facts.promises(guarantee)), verdict);
+            });
+    ObjectNode services = json.putObject("service");
+    new TreeMap<>(facts.result().service())
+        .forEach((name, service) -> service(services.putObject(name), service));
+    judgement.staleness().ifPresent(stale -> staleness(json.putObject("staleness"), stale));
     rates(json);
-    json.writeArrayFieldStart("keys");
-    for (KeyFinding finding : facts.result().judgement().findings()) {
-      finding(json, finding);
+    ArrayNode keys = json.putArray("keys");
+    judgement.findings().forEach(finding -> finding(keys.addObject(), finding));
+  }
+
+  private static void lane(ObjectNode json, Lane lane) {
+    json.put("name", lane.name())
+        .put("mode", lane.mode())
+        .put("reads", lane.reads())
+        .putPOJO("promised", lane.promised().stream().sorted().map(Guarantee::word).toList());
+    lane.stalenessMax().ifPresent(max -> json.put("staleness_max_ms", Numbers.millis(max)));
+    json.put("conditional", lane.conditional())
+        .put("sessions_per_key", lane.sessionsPerKey())
+        .put("local_reads", lane.localReads());
+  }
+
+  private static void counts(ObjectNode json, int ok, int fail, int info) {
+    json.put("ok", ok).put("fail", fail).put("info", info);
+  }
+
+  private static void service(ObjectNode json, ServiceStats service) {
+    counts(json, service.ok(), service.fail(), service.info());
+    if (service.ok() + service.fail() + service.info() > 0) {
+      json.put("availability", service.availability());
     }
-    json.writeEndArray();
-    json.writeEndObject();
-  }
-
-  private static void lane(JsonGenerator json, Lane lane) throws IOException {
-    json.writeStringField("name", lane.name());
-    json.writeStringField("mode", lane.mode());
-    json.writeStringField("reads", lane.reads());
-    ResultJson.strings(
-        json, "promised", lane.promised().stream().sorted().map(Guarantee::word).toList());
-    if (lane.stalenessMax().isPresent()) {
-      json.writeNumberField("staleness_max_ms", Numbers.millis(lane.stalenessMax().get()));
+    if (service.ok() > 0) {
+      json.put("p50_ms", Numbers.millis(service.latency(0.5)))
+          .put("p99_ms", Numbers.millis(service.latency(0.99)))
+          .put("max_ms", Numbers.millis(service.latency(1)));
     }
-    json.writeBooleanField("conditional", lane.conditional());
-    json.writeBooleanField("sessions_per_key", lane.sessionsPerKey());
-    json.writeBooleanField("local_reads", lane.localReads());
   }
 
-  private static void counts(JsonGenerator json, int ok, int fail, int info) throws IOException {
-    json.writeNumberField("ok", ok);
-    json.writeNumberField("fail", fail);
-    json.writeNumberField("info", info);
-  }
-
-  private void guarantees(JsonGenerator json) throws IOException {
-    json.writeObjectFieldStart("guarantees");
-    Map<Guarantee, Verdict> verdicts = facts.result().judgement().verdicts();
-    for (Map.Entry<Guarantee, Verdict> entry : new TreeMap<>(verdicts).entrySet()) {
-      json.writeObjectFieldStart(entry.getKey().word());
-      json.writeBooleanField("promised", facts.promises(entry.getKey()));
-      ResultJson.verdict(json, entry.getValue());
-      json.writeEndObject();
-    }
-    json.writeEndObject();
-  }
-
-  private void services(JsonGenerator json) throws IOException {
-    json.writeObjectFieldStart("service");
-    for (Map.Entry<String, ServiceStats> entry :
-        new TreeMap<>(facts.result().service()).entrySet()) {
-      ServiceStats service = entry.getValue();
-      json.writeObjectFieldStart(entry.getKey());
-      counts(json, service.ok(), service.fail(), service.info());
-      if (service.ok() + service.fail() + service.info() > 0) {
-        json.writeNumberField("availability", service.availability());
-      }
-      if (service.ok() > 0) {
-        json.writeNumberField("p50_ms", Numbers.millis(service.latency(0.5)));
-        json.writeNumberField("p99_ms", Numbers.millis(service.latency(0.99)));
-        json.writeNumberField("max_ms", Numbers.millis(service.latency(1)));
-      }
-      json.writeEndObject();
-    }
-    json.writeEndObject();
-  }
-
-  private static void staleness(JsonGenerator json, Staleness staleness) throws IOException {
-    json.writeObjectFieldStart("staleness");
-    json.writeNumberField("reads", staleness.reads().size());
-    json.writeNumberField("fresh", FreshCurve.fresh(staleness.reads()));
-    json.writeNumberField("p50_ms", Numbers.millis(staleness.quantile(0.5)));
-    json.writeNumberField("p99_ms", Numbers.millis(staleness.quantile(0.99)));
-    json.writeNumberField("max_ms", Numbers.millis(staleness.quantile(1)));
-    json.writeNumberField("versions", staleness.versions());
-    json.writeArrayFieldStart("since_ack");
+  private static void staleness(ObjectNode json, Staleness staleness) {
+    json.put("reads", staleness.reads().size())
+        .put("fresh", FreshCurve.fresh(staleness.reads()))
+        .put("p50_ms", Numbers.millis(staleness.quantile(0.5)))
+        .put("p99_ms", Numbers.millis(staleness.quantile(0.99)))
+        .put("max_ms", Numbers.millis(staleness.quantile(1)))
+        .put("versions", staleness.versions());
+    ArrayNode steps = json.putArray("since_ack");
     for (FreshCurve.Step step : FreshCurve.of(staleness).steps()) {
-      json.writeStartObject();
-      json.writeNumberField("from_ms", step.from().toMillis());
+      ObjectNode entry = steps.addObject().put("from_ms", step.from().toMillis());
       if (!step.last()) {
-        json.writeNumberField("until_ms", step.until().toMillis());
+        entry.put("until_ms", step.until().toMillis());
       }
-      json.writeNumberField("reads", step.reads());
-      json.writeNumberField("fresh", step.fresh());
-      json.writeEndObject();
+      entry.put("reads", step.reads()).put("fresh", step.fresh());
     }
-    json.writeEndArray();
-    json.writeEndObject();
   }
 
-  private void rates(JsonGenerator json) throws IOException {
+  private void rates(ObjectNode json) {
     Slots slots = Slots.of(facts.result().operations(), clock);
-    json.writeNumberField("slot_ms", slots.seconds() * 1000);
-    json.writeArrayFieldStart("slots");
+    ArrayNode entries = json.put("slot_ms", slots.seconds() * 1000).putArray("slots");
     for (Slots.Slot slot : slots.slots()) {
-      json.writeStartObject();
-      counts(json, slot.ok(), slot.fail(), slot.info());
+      ObjectNode entry = entries.addObject();
+      counts(entry, slot.ok(), slot.fail(), slot.info());
       if (slot.ok() > 0) {
-        json.writeNumberField("p50_ms", Numbers.millis(slot.median()));
+        entry.put("p50_ms", Numbers.millis(slot.median()));
       }
-      json.writeEndObject();
     }
-    json.writeEndArray();
   }
 
-  private void finding(JsonGenerator json, KeyFinding finding) throws IOException {
-    json.writeStartObject();
-    json.writeStringField("key", finding.key());
-    ResultJson.verdict(json, finding.verdict());
-    json.writeNumberField("operations", finding.operations());
-    json.writeStringField("method", finding.method());
-    json.writeNumberField("steps", finding.steps());
+  private void finding(ObjectNode json, KeyFinding finding) {
+    ResultJson.verdict(json.put("key", finding.key()), finding.verdict())
+        .put("operations", finding.operations())
+        .put("method", finding.method())
+        .put("steps", finding.steps());
     if (finding.witness().isPresent()) {
       KeyFinding.Witness witness = finding.witness().get();
-      json.writeNumberField("failing_events", witness.failingEvents());
-      json.writeBooleanField("shortest", witness.shortest());
-      json.writeArrayFieldStart("conflict");
-      for (Operation operation : witness.conflict()) {
-        operation(json, operation);
-      }
-      json.writeEndArray();
+      json.put("failing_events", witness.failingEvents()).put("shortest", witness.shortest());
+      ArrayNode conflict = json.putArray("conflict");
+      witness.conflict().forEach(operation -> operation(conflict.addObject(), operation));
     }
-    json.writeEndObject();
   }
 
-  private void operation(JsonGenerator json, Operation operation) throws IOException {
-    json.writeStartObject();
-    json.writeNumberField("event", operation.start() + 1);
-    json.writeNumberField("process", operation.invoke().process());
-    json.writeStringField("node", operation.invoke().node());
-    json.writeStringField("operation", operation.invoke().operation());
-    json.writeStringField("key", operation.invoke().key());
-    json.writeStringField("value", operation.invoke().value());
-    json.writeStringField("type", Marks.word(operation.end().type()));
-    json.writeStringField("told", operation.end().value());
-    json.writeStringField("served_by", operation.end().node());
-    json.writeStringField("receipt", operation.end().receipt());
-    json.writeNumberField("from_ms", millis(operation.invoke().nanos()));
-    json.writeNumberField("until_ms", millis(operation.end().nanos()));
-    json.writeEndObject();
+  private void operation(ObjectNode json, Operation operation) {
+    json.put("event", operation.start() + 1)
+        .put("process", operation.invoke().process())
+        .put("node", operation.invoke().node())
+        .put("operation", operation.invoke().operation())
+        .put("key", operation.invoke().key())
+        .put("value", operation.invoke().value())
+        .put("type", Marks.word(operation.end().type()))
+        .put("told", operation.end().value())
+        .put("served_by", operation.end().node())
+        .put("receipt", operation.end().receipt())
+        .put("from_ms", millis(operation.invoke().nanos()))
+        .put("until_ms", millis(operation.end().nanos()));
   }
 
   private double millis(long nanos) {

@@ -1,6 +1,5 @@
 package io.capstan.jepsen.report;
 
-import io.capstan.client.shell.output.Json;
 import io.capstan.jepsen.run.RunResult;
 import java.io.IOException;
 import java.nio.file.Files;
@@ -31,7 +30,7 @@ public final class Report {
 
   /** Returns the content of the {@link #NUMBERS} file. */
   public static String json(RunResult result, String replay) {
-    return Json.text(new ResultJson(result, replay)::write) + "\n";
+    return new ResultJson(result, replay).build() + "\n";
   }
 
   private static void writeNew(Path file, String text) throws IOException {

@@ -1,20 +1,19 @@
 package io.capstan.jepsen.report;
 
-import com.fasterxml.jackson.core.JsonGenerator;
+import com.fasterxml.jackson.databind.node.ArrayNode;
+import com.fasterxml.jackson.databind.node.JsonNodeFactory;
+import com.fasterxml.jackson.databind.node.ObjectNode;
 import io.capstan.jepsen.checker.Verdict;
 import io.capstan.jepsen.nemesis.Injection;
 import io.capstan.jepsen.nemesis.Link;
 import io.capstan.jepsen.nemesis.Nemesis.LinkTimes;
 import io.capstan.jepsen.run.Plan;
 import io.capstan.jepsen.run.RunResult;
-import java.io.IOException;
-import java.util.Collection;
 import java.util.OptionalLong;
-import java.util.Set;
+import java.util.TreeSet;
+import org.jspecify.annotations.Nullable;
 
-/**
- * A writer of a run's result as JSON fields. Times are in milliseconds since the start of the run.
- */
+/** A run's result as a JSON object. Times are in milliseconds since the start of the run. */
 final class ResultJson {
   private static final int FORMAT = 1;
 
@@ -28,110 +27,73 @@ final class ResultJson {
     this.clock = RunClock.of(result);
   }
 
-  void write(JsonGenerator json) throws IOException {
-    json.writeNumberField("format", FORMAT);
-    verdict(json, result.verdict());
-    json.writeStringField("version", result.version());
-    json.writeStringField("begun", result.begun().toString());
-    json.writeStringField("replay", replay);
-    json.writeNumberField("duration_ms", clock.seconds() * 1000);
-    strings(json, "nodes", result.nodes());
-    plan(json, result.plan());
-    json.writeArrayFieldStart("faults");
-    for (Injection injection : result.injections()) {
-      fault(json, injection);
-    }
-    json.writeEndArray();
-    json.writeArrayFieldStart("links");
-    for (LinkTimes link : result.links()) {
-      link(json, link);
-    }
-    json.writeEndArray();
-    json.writeArrayFieldStart("lanes");
-    for (LaneFacts lane : LaneFacts.of(result)) {
-      new LaneJson(lane, clock).write(json);
-    }
-    json.writeEndArray();
+  ObjectNode build() {
+    ObjectNode json = JsonNodeFactory.instance.objectNode().put("format", FORMAT);
+    verdict(json, result.verdict())
+        .put("version", result.version())
+        .put("begun", result.begun().toString())
+        .put("replay", replay)
+        .put("duration_ms", clock.seconds() * 1000)
+        .putPOJO("nodes", result.nodes());
+    plan(json.putObject("plan"), result.plan());
+    ArrayNode faults = json.putArray("faults");
+    result.injections().forEach(fault -> fault(faults.addObject(), fault));
+    ArrayNode links = json.putArray("links");
+    result.links().forEach(link -> link(links.addObject(), link));
+    ArrayNode lanes = json.putArray("lanes");
+    LaneFacts.of(result).forEach(lane -> new LaneJson(lane, clock).write(lanes.addObject()));
+    return json;
   }
 
-  static void verdict(JsonGenerator json, Verdict verdict) throws IOException {
-    json.writeStringField("verdict", Marks.word(verdict.kind()));
-    json.writeStringField("reason", verdict.reason());
+  static ObjectNode verdict(ObjectNode json, Verdict verdict) {
+    return json.put("verdict", Marks.word(verdict.kind())).put("reason", verdict.reason());
   }
 
-  static void strings(JsonGenerator json, String name, Collection<String> texts)
-      throws IOException {
-    json.writeArrayFieldStart(name);
-    for (String text : texts) {
-      json.writeString(text);
-    }
-    json.writeEndArray();
-  }
-
-  private static void plan(JsonGenerator json, Plan plan) throws IOException {
-    json.writeObjectFieldStart("plan");
-    json.writeStringField("target", plan.target());
-    json.writeStringField("backend", plan.backend());
-    json.writeStringField("workload", plan.workload());
-    strings(json, "lanes", plan.lanes());
-    json.writeNumberField("nodes", plan.nodes());
-    json.writeNumberField("processes", plan.processes());
-    json.writeNumberField("rate_per_lane", plan.ratePerLane());
-    json.writeNumberField("length_ms", Numbers.millis(plan.length()));
-    json.writeNumberField("seed", plan.seed());
-    json.writeArrayFieldStart("steps");
+  private static void plan(ObjectNode json, Plan plan) {
+    json.put("target", plan.target())
+        .put("backend", plan.backend())
+        .put("workload", plan.workload())
+        .putPOJO("lanes", plan.lanes())
+        .put("nodes", plan.nodes())
+        .put("processes", plan.processes())
+        .put("rate_per_lane", plan.ratePerLane())
+        .put("length_ms", Numbers.millis(plan.length()))
+        .put("seed", plan.seed());
+    ArrayNode steps = json.putArray("steps");
     for (Plan.Step step : plan.steps()) {
-      json.writeStartObject();
-      json.writeStringField("fault", step.fault());
-      json.writeNumberField("at_ms", Numbers.millis(step.at()));
-      json.writeNumberField("length_ms", Numbers.millis(step.length()));
-      strings(json, "on", step.on());
-      json.writeEndObject();
+      steps
+          .addObject()
+          .put("fault", step.fault())
+          .put("at_ms", Numbers.millis(step.at()))
+          .put("length_ms", Numbers.millis(step.length()))
+          .putPOJO("on", step.on());
     }
-    json.writeEndArray();
-    json.writeEndObject();
   }
 
-  private void fault(JsonGenerator json, Injection fault) throws IOException {
-    json.writeStartObject();
-    json.writeStringField("fault", fault.fault());
-    json.writeStringField("what", fault.what());
-    strings(json, "links", fault.links().stream().map(Link::toString).sorted().toList());
-    strings(json, "nodes", fault.nodes().stream().sorted().toList());
-    json.writeArrayFieldStart("sides");
-    for (Set<String> side : fault.sides()) {
-      json.writeStartArray();
-      for (String node : side.stream().sorted().toList()) {
-        json.writeString(node);
-      }
-      json.writeEndArray();
-    }
-    json.writeEndArray();
-    time(json, "injected_ms", OptionalLong.of(fault.injectedNanos()));
-    time(json, "bit_ms", fault.bitNanos());
-    time(json, "ended_ms", OptionalLong.of(fault.endedNanos()));
-    time(json, "healed_ms", fault.healedNanos());
-    json.writeStringField("leader_before", fault.leaderBefore().orElse(null));
-    json.writeStringField("leader_after", fault.leaderAfter().orElse(null));
-    json.writeStringField("evidence", fault.evidence());
-    json.writeEndObject();
+  private void fault(ObjectNode json, Injection fault) {
+    json.put("fault", fault.fault())
+        .put("what", fault.what())
+        .putPOJO("links", fault.links().stream().map(Link::toString).sorted().toList())
+        .putPOJO("nodes", new TreeSet<>(fault.nodes()))
+        .putPOJO("sides", fault.sides().stream().map(TreeSet::new).toList())
+        .put("injected_ms", millis(OptionalLong.of(fault.injectedNanos())))
+        .put("bit_ms", millis(fault.bitNanos()))
+        .put("ended_ms", millis(OptionalLong.of(fault.endedNanos())))
+        .put("healed_ms", millis(fault.healedNanos()))
+        .put("leader_before", fault.leaderBefore().orElse(null))
+        .put("leader_after", fault.leaderAfter().orElse(null))
+        .put("evidence", fault.evidence());
   }
 
-  private void link(JsonGenerator json, LinkTimes link) throws IOException {
-    json.writeStartObject();
-    json.writeNumberField("fault", link.injection());
-    json.writeStringField("from", link.link().from());
-    json.writeStringField("to", link.link().to());
-    time(json, "bit_ms", link.bitNanos());
-    time(json, "healed_ms", link.healedNanos());
-    json.writeEndObject();
+  private void link(ObjectNode json, LinkTimes link) {
+    json.put("fault", link.injection())
+        .put("from", link.link().from())
+        .put("to", link.link().to())
+        .put("bit_ms", millis(link.bitNanos()))
+        .put("healed_ms", millis(link.healedNanos()));
   }
 
-  private void time(JsonGenerator json, String name, OptionalLong nanos) throws IOException {
-    if (nanos.isPresent()) {
-      json.writeNumberField(name, Numbers.millis(nanos.getAsLong() - clock.originNanos()));
-    } else {
-      json.writeNullField(name);
-    }
+  private @Nullable Double millis(OptionalLong nanos) {
+    return nanos.isPresent() ? Numbers.millis(nanos.getAsLong() - clock.originNanos()) : null;
   }
 }

@@ -30,6 +30,22 @@ class ResultsFileTest {
   }
 
   @Test
+  void theFormatsOfRelease2AreReadAndWritten() throws IOException {
+    String line =
+        "{\"lab\":\"trial\",\"commit\":\"abc\",\"seed\":1,\"operations\":10,\"verdict\":\"GOOD\","
+            + "\"expected\":true,\"seconds\":2.000,\"java\":\"17\",\"when\":\"2026-01-02T03:04:05Z\","
+            + "\"details\":{\"a\":\"1\",\"inFlight\":\"x\"}}";
+    assertEquals(line, ResultLine.parse(line).json());
+
+    String state = "{\"pid\":12,\"seeds\":\"1..20\",\"commit\":\"abc\",\"from\":3}\n";
+    Path stateFile = Files.writeString(directory.resolve("state"), state);
+    RunState run = RunState.read(stateFile).orElseThrow();
+    assertEquals(new RunState(12, new Seeds(1, 20), "abc", 3), run);
+    run.write(stateFile);
+    assertEquals(state, Files.readString(stateFile));
+  }
+
+  @Test
   void whatIsAppendedIsReadBack() throws IOException {
     try (ResultsFile results = ResultsFile.open(file)) {
       results.append(kit.line(1));
@@ -76,7 +92,7 @@ class ResultsFileTest {
 
   @Test
   void aWholeLineThatIsNoResultIsRefusedWithItsNumber() throws IOException {
-    write(kit.line(1).json() + "\n{\"seed\":2}\n", new byte[0]);
+    write(kit.line(1).json() + "\n{\"lab\":\"a\",\"commit\":\"b\",\"seed\":2}\n", new byte[0]);
     CommandFailed refused = assertThrows(CommandFailed.class, () -> ResultsFile.read(file));
     assertEquals(
         file + ", line 2 is no result of a lab: \"operations\" is missing", refused.getMessage());

@@ -1,11 +1,11 @@
 package io.capstan.client.shell.bulk;
 
-import com.fasterxml.jackson.core.JsonFactory;
-import com.fasterxml.jackson.core.JsonParser;
-import com.fasterxml.jackson.core.JsonToken;
+import com.fasterxml.jackson.annotation.JsonIgnoreProperties;
 import io.capstan.client.shell.CommandFailed;
 import io.capstan.client.shell.bulk.Checkpoint.Target;
 import io.capstan.client.shell.output.Json;
+import io.capstan.client.shell.output.JsonBinding;
+import io.capstan.client.shell.output.JsonBinding.Range;
 import io.capstan.session.ClusterIncarnation;
 import java.io.IOException;
 import java.nio.ByteBuffer;
@@ -16,10 +16,9 @@ import java.nio.file.NoSuchFileException;
 import java.nio.file.Path;
 import java.nio.file.StandardCopyOption;
 import java.nio.file.StandardOpenOption;
-import java.util.HashMap;
 import java.util.HexFormat;
-import java.util.Map;
 import java.util.Optional;
+import org.jspecify.annotations.Nullable;
 
 /**
  * A file that stores a checkpoint as one JSON object. Each update is synced to disk and then
@@ -29,9 +28,7 @@ import java.util.Optional;
  */
 record CheckpointFile(Path path) {
   private static final String FORMAT = "1";
-  private static final String CLUSTER_INCARNATION = "cluster_incarnation";
   private static final String SUFFIX = ".capstan-load";
-  private static final JsonFactory FACTORY = new JsonFactory();
 
   /** An instance that disables checkpointing. */
   static final CheckpointFile NONE = new CheckpointFile(Path.of(""));
@@ -91,13 +88,14 @@ record CheckpointFile(Path path) {
     }
   }
 
+  /** Does not use {@link JsonBinding}, so that only a resumed load pays for initializing it. */
   private static String text(Checkpoint checkpoint) {
     return Json.text(
             json -> {
               json.writeStringField("format", FORMAT);
               json.writeStringField("cluster", checkpoint.target().cluster());
               json.writeStringField(
-                  CLUSTER_INCARNATION,
+                  "cluster_incarnation",
                   HexFormat.of().toHexDigits(checkpoint.target().clusterIncarnation()));
               json.writeStringField("keyspace", checkpoint.target().keyspace());
               json.writeNumberField("incarnation", checkpoint.target().incarnation());
@@ -115,62 +113,40 @@ record CheckpointFile(Path path) {
   }
 
   private static Checkpoint parse(String text) throws IOException {
-    Map<String, String> fields = fields(text);
-    if (!FORMAT.equals(fields.get("format"))) {
+    if (!new JsonBinding<>(Header.class).read(text).format().equals(FORMAT)) {
       throw new IllegalArgumentException("its format is not " + FORMAT);
     }
-    return new Checkpoint(
-        new Target(
-            string(fields, "cluster"),
-            clusterIncarnation(fields),
-            string(fields, "keyspace"),
-            (int) number(fields, "incarnation"),
-            string(fields, "options")),
-        new Fingerprint(
-            number(fields, "file_bytes"),
-            string(fields, "head_sha256"),
-            string(fields, "tail_sha256")),
-        new LoadProgress(
-            new Position(number(fields, "offset"), number(fields, "line")),
-            number(fields, "loaded"),
-            number(fields, "superseded"),
-            number(fields, "rejected")));
+    return new JsonBinding<>(Stored.class).read(text).toCheckpoint();
   }
 
-  /** Returns the cluster incarnation, or unknown if the release that wrote the file omitted it. */
-  private static long clusterIncarnation(Map<String, String> fields) {
-    String digits = fields.get(CLUSTER_INCARNATION);
-    return digits == null ? ClusterIncarnation.UNKNOWN : HexFormat.fromHexDigitsToLong(digits);
-  }
+  @JsonIgnoreProperties(ignoreUnknown = true)
+  private record Header(String format) {}
 
-  private static Map<String, String> fields(String text) throws IOException {
-    Map<String, String> fields = new HashMap<>();
-    try (JsonParser parser = FACTORY.createParser(text)) {
-      if (parser.nextToken() != JsonToken.START_OBJECT) {
-        throw new IllegalArgumentException("it is not a JSON object");
-      }
-      while (parser.nextToken() == JsonToken.FIELD_NAME) {
-        String name = parser.currentName();
-        parser.nextToken();
-        fields.put(name, parser.getText());
-      }
+  /** The fields of format 1. Older releases omit the cluster incarnation. */
+  @JsonIgnoreProperties(ignoreUnknown = true)
+  private record Stored(
+      String cluster,
+      @Nullable String clusterIncarnation,
+      String keyspace,
+      @Range(min = 0, max = Integer.MAX_VALUE) long incarnation,
+      String options,
+      @Range(min = 0) long fileBytes,
+      String headSha256,
+      String tailSha256,
+      @Range(min = 0) long offset,
+      @Range(min = 0) long line,
+      @Range(min = 0) long loaded,
+      @Range(min = 0) long superseded,
+      @Range(min = 0) long rejected) {
+    Checkpoint toCheckpoint() {
+      long known =
+          clusterIncarnation == null
+              ? ClusterIncarnation.UNKNOWN
+              : HexFormat.fromHexDigitsToLong(clusterIncarnation);
+      return new Checkpoint(
+          new Target(cluster, known, keyspace, (int) incarnation, options),
+          new Fingerprint(fileBytes, headSha256, tailSha256),
+          new LoadProgress(new Position(offset, line), loaded, superseded, rejected));
     }
-    return fields;
-  }
-
-  private static String string(Map<String, String> fields, String name) {
-    String value = fields.get(name);
-    if (value == null) {
-      throw new IllegalArgumentException("it has no \"" + name + "\"");
-    }
-    return value;
-  }
-
-  private static long number(Map<String, String> fields, String name) {
-    long value = Long.parseLong(string(fields, name));
-    if (value < 0) {
-      throw new IllegalArgumentException("its \"" + name + "\" is negative");
-    }
-    return value;
   }
 }
