@@ -121,6 +121,7 @@
                     <!-- The kv command, which has libraries of its own. -->
                     <exclude>io/capstan/client/shell/**</exclude>
                     <exclude>io/capstan/client/bench/**</exclude>
+                    <exclude>io/capstan/client/html/**</exclude>
                     <exclude>io/capstan/client/examples/**</exclude>
                     <exclude>META-INF/services/io.capstan.client.shell.*</exclude>
                   </excludes>

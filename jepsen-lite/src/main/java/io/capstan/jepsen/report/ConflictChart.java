@@ -1,5 +1,6 @@
 package io.capstan.jepsen.report;
 
+import io.capstan.client.html.Markup;
 import io.capstan.jepsen.history.Operation;
 import java.util.List;
 
@@ -28,7 +29,7 @@ final class ConflictChart {
 
   void draw() {
     int bottom = TOP + ROW * operations.size();
-    Plot.begin(html, bottom + 20, "Conflicting operations");
+    html.svg(Plot.WIDTH, bottom + 20, "Conflicting operations");
     for (int i = 0; i < operations.size(); i++) {
       row(operations.get(i), TOP + i * ROW);
     }
@@ -42,25 +43,25 @@ final class ConflictChart {
         "" + Plot.RIGHT,
         "y2",
         "" + bottom);
-    text("text.tick", LABELS, bottom + 15, Numbers.seconds(from));
-    text("text.tick.end", Plot.RIGHT, bottom + 15, Numbers.seconds(until));
+    html.label("text.tick", LABELS, bottom + 15, Numbers.seconds(from));
+    html.label("text.tick.end", Plot.RIGHT, bottom + 15, Numbers.seconds(until));
     html.close();
   }
 
   private void row(Operation operation, double top) {
     String asked = shortened(Marks.asked(operation));
     String who = "process " + operation.invoke().process();
-    text("text.label", 10, top + 17, who + ": " + asked);
+    html.label("text.label", 10, top + 17, who + ": " + asked);
     double start = x(operation.invoke().nanos());
     double end = operation.unknown() ? Plot.RIGHT : x(operation.end().nanos());
     html.open(
         "rect.bar-" + Marks.word(operation.end().type()),
         "x",
-        Plot.at(start),
+        Markup.at(start),
         "y",
-        Plot.at(top + 5),
+        Markup.at(top + 5),
         "width",
-        Plot.at(Math.max(4, end - start)),
+        Markup.at(Math.max(4, end - start)),
         "height",
         "16",
         "rx",
@@ -70,10 +71,6 @@ final class ConflictChart {
 
   private static String shortened(String text) {
     return text.length() <= 36 ? text : text.substring(0, 35) + "…";
-  }
-
-  private void text(String tag, double x, double y, String text) {
-    html.element(tag, text, "x", Plot.at(x), "y", Plot.at(y));
   }
 
   private double x(long nanos) {

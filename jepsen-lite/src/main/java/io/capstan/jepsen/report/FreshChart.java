@@ -1,5 +1,6 @@
 package io.capstan.jepsen.report;
 
+import io.capstan.client.html.Markup;
 import java.time.Duration;
 
 /**
@@ -20,22 +21,24 @@ final class FreshChart {
   }
 
   void draw(String lane) {
-    Plot.begin(html, BOTTOM + 46, "Fraction of fresh reads by time since acknowledgment, " + lane);
+    html.svg(
+        Plot.WIDTH, BOTTOM + 46, "Fraction of fresh reads by time since acknowledgment, " + lane);
     for (int percent = 0; percent <= 100; percent += 25) {
       plot.level(y(percent, 100), percent + " %");
     }
-    plot.line("axis", Plot.LEFT, BOTTOM, Plot.RIGHT, BOTTOM);
+    plot.html().segment("axis", Plot.LEFT, BOTTOM, Plot.RIGHT, BOTTOM);
     StringBuilder data = new StringBuilder();
     for (int i = 0; i < curve.steps().size(); i++) {
       FreshCurve.Step step = curve.steps().get(i);
       if (step.reads() > 0) {
-        data.append(data.isEmpty() ? 'M' : 'L').append(Plot.at(x(i))).append(' ');
-        data.append(Plot.at(y(step.fresh(), step.reads())));
+        data.append(data.isEmpty() ? 'M' : 'L').append(Markup.at(x(i))).append(' ');
+        data.append(Markup.at(y(step.fresh(), step.reads())));
       }
       double edge = x(i - 0.5);
-      plot.line("axis", edge, BOTTOM, edge, BOTTOM + 4);
-      plot.text("text.tick.mid", edge, BOTTOM + 18, unit(step.from()));
-      plot.text("text.tick.mid.faint", x(i), BOTTOM + 34, "n=" + Numbers.count(step.reads()));
+      plot.html().segment("axis", edge, BOTTOM, edge, BOTTOM + 4);
+      plot.html().label("text.tick.mid", edge, BOTTOM + 18, unit(step.from()));
+      plot.html()
+          .label("text.tick.mid.faint", x(i), BOTTOM + 34, "n=" + Numbers.count(step.reads()));
     }
     plot.path("median", data);
     for (int i = 0; i < curve.steps().size(); i++) {
@@ -48,7 +51,7 @@ final class FreshChart {
     FreshCurve.Step step = curve.steps().get(at);
     if (step.reads() > 0) {
       double y = y(step.fresh(), step.reads());
-      html.open("circle.dot", "cx", Plot.at(x(at)), "cy", Plot.at(y), "r", "4");
+      html.open("circle.dot", "cx", Markup.at(x(at)), "cy", Markup.at(y), "r", "4");
       html.element("title", title(step)).close();
     }
   }

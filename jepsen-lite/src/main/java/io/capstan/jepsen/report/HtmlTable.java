@@ -1,5 +1,6 @@
 package io.capstan.jepsen.report;
 
+import io.capstan.client.html.Markup;
 import java.util.List;
 
 /**

@@ -1,5 +1,6 @@
 package io.capstan.jepsen.report;
 
+import io.capstan.client.html.Markup;
 import io.capstan.jepsen.checker.Verdict;
 import io.capstan.jepsen.checker.version.Staleness;
 import io.capstan.jepsen.workload.Guarantee;
@@ -95,8 +96,8 @@ final class LaneSection {
 
   private String timelineCaption(TimelineChart timeline) {
     return "Operations grouped by their client's node, with one row per concurrent operation (at"
-               + " most ten). Nodes on the minority side or targeted by a fault are shaded darker."
-               + " Operations with the same outcome closer than "
+        + " most ten). Nodes on the minority side or targeted by a fault are shaded darker."
+        + " Operations with the same outcome closer than "
         + Numbers.nanos(timeline.markNanos())
         + " share a mark; each of the "
         + Numbers.count(lane.conflicting().size())

@@ -1,5 +1,6 @@
 package io.capstan.jepsen.report;
 
+import io.capstan.client.html.Markup;
 import io.capstan.jepsen.history.Event;
 import io.capstan.jepsen.history.Operation;
 import java.time.Duration;
@@ -37,7 +38,7 @@ final class LatencyChart {
   }
 
   void draw(Slots slots) {
-    Plot.begin(plot.html(), BOTTOM + 22, "Latency over time of lane " + lane.name());
+    plot.html().svg(Plot.WIDTH, BOTTOM + 22, "Latency over time of lane " + lane.name());
     plot.shades(TOP, BOTTOM);
     plot.timeAxis(TOP, BOTTOM);
     for (int power = lowest; power <= highest; power++) {
@@ -82,7 +83,7 @@ final class LatencyChart {
         double x = plot.x(operation.invoke().nanos());
         double y = y(power(Slots.latency(operation)));
         if (cell == 0 || taken.add(Math.round(x / cell) * 10_000 + Math.round(y / cell))) {
-          data.append('M').append(Plot.at(x)).append(' ').append(Plot.at(y)).append(shape);
+          data.append('M').append(Markup.at(x)).append(' ').append(Markup.at(y)).append(shape);
         }
       }
     }
@@ -97,8 +98,8 @@ final class LatencyChart {
       boolean enough = slot.ok() >= MEDIAN_MIN;
       if (enough) {
         data.append(drawing ? 'L' : 'M');
-        data.append(Plot.at(plot.x((i + 0.5) * slots.seconds()))).append(' ');
-        data.append(Plot.at(y(power(slot.median()))));
+        data.append(Markup.at(plot.x((i + 0.5) * slots.seconds()))).append(' ');
+        data.append(Markup.at(y(power(slot.median()))));
       }
       drawing = enough;
     }

@@ -1,5 +1,6 @@
 package io.capstan.jepsen.report;
 
+import io.capstan.client.html.Markup;
 import io.capstan.jepsen.run.RunResult;
 import io.capstan.jepsen.workload.Guarantee;
 import java.io.IOException;
@@ -11,15 +12,15 @@ import java.util.Objects;
 
 /** The report as a single self-contained HTML page that is also well-formed XML. */
 final class Page {
-  private static final String POLICY = "default-src 'none'; style-src 'unsafe-inline'";
-
-  private final Markup html = new Markup();
+  private final Markup html;
   private final RunResult result;
   private final String replay;
   private final RunClock clock;
   private final List<LaneFacts> lanes;
 
   private Page(RunResult result, String replay) {
+    String verdict = result.verdict().kind().name();
+    this.html = new Markup(verdict + " · " + HeadlineSection.subject(result.plan()), css());
     this.result = result;
     this.replay = replay;
     this.clock = RunClock.of(result);
@@ -34,13 +35,10 @@ final class Page {
   static String of(RunResult result, String replay) {
     Page page = new Page(result, replay);
     page.write();
-    return "<!DOCTYPE html>\n" + page.html.page() + "\n";
+    return page.html.finish();
   }
 
   private void write() {
-    html.open("html", "xmlns", "http://www.w3.org/1999/xhtml", "lang", "en");
-    head();
-    html.open("body");
     patterns();
     new HeadlineSection(html, result, lanes).write();
     html.open("main");
@@ -52,17 +50,7 @@ final class Page {
     }
     new PlanSection(html, result, replay).write();
     glossary();
-    html.close().close().close();
-  }
-
-  private void head() {
-    html.open("head").empty("meta", "charset", "utf-8");
-    html.empty("meta", "http-equiv", "Content-Security-Policy", "content", POLICY);
-    html.empty("meta", "name", "viewport", "content", "width=device-width, initial-scale=1");
-    html.empty("meta", "name", "color-scheme", "content", "light dark");
-    String verdict = result.verdict().kind().name();
-    html.element("title", verdict + " · " + HeadlineSection.subject(result.plan()));
-    html.style(css()).close().line();
+    html.close();
   }
 
   /** Defines fill patterns, so that areas can be distinguished without color. */

@@ -1,5 +1,6 @@
 package io.capstan.jepsen.report;
 
+import io.capstan.client.html.Markup;
 import java.util.List;
 
 /**
@@ -34,11 +35,6 @@ final class Plot {
 
   RunClock clock() {
     return clock;
-  }
-
-  /** Opens an SVG element. */
-  static void begin(Markup html, int height, String label) {
-    html.open("svg", "viewBox", "0 0 " + WIDTH + " " + height, "role", "img", "aria-label", label);
   }
 
   /** Returns the x coordinate of a time, clamped to the duration of the run. */
@@ -84,7 +80,7 @@ final class Plot {
       double at = late ? x(fault.until()) : x(fault.injected());
       boolean few = faults.size() <= NAMES_MAX;
       String name = few ? fault.label() : fault.label().substring(0, fault.label().indexOf(' '));
-      text("text.fault" + (late ? ".end" : ""), at, baseline, name);
+      html.label("text.fault" + (late ? ".end" : ""), at, baseline, name);
     }
   }
 
@@ -95,28 +91,16 @@ final class Plot {
       step = STEPS[i];
     }
     for (int i = 0; i * step <= clock.seconds(); i++) {
-      line("grid", x(i * step), top, x(i * step), bottom);
-      text("text.tick.mid", x(i * step), bottom + 15, Numbers.plain(i * step) + " s");
+      html.segment("grid", x(i * step), top, x(i * step), bottom);
+      html.label("text.tick.mid", x(i * step), bottom + 15, Numbers.plain(i * step) + " s");
     }
-    line("axis", LEFT, bottom, RIGHT, bottom);
+    html.segment("axis", LEFT, bottom, RIGHT, bottom);
   }
 
   /** Draws a labeled horizontal grid line. */
   void level(double y, String label) {
-    line("grid", LEFT, y, RIGHT, y);
-    text("text.tick.end", LEFT - 6, y + 4, label);
-  }
-
-  void line(String kind, double fromX, double fromY, double toX, double toY) {
-    html.empty("line." + kind, "x1", at(fromX), "y1", at(fromY), "x2", at(toX), "y2", at(toY));
-  }
-
-  /**
-   * Draws text with its baseline at y. The CSS class {@code end} or {@code mid} sets its anchor at
-   * x.
-   */
-  void text(String tag, double x, double y, String text) {
-    html.element(tag, text, "x", at(x), "y", at(y));
+    html.segment("grid", LEFT, y, RIGHT, y);
+    html.label("text.tick.end", LEFT - 6, y + 4, label);
   }
 
   void path(String kind, CharSequence data) {
@@ -130,17 +114,12 @@ final class Plot {
     html.empty(
         "rect." + kind,
         "x",
-        at(x(from)),
+        Markup.at(x(from)),
         "y",
-        at(top),
+        Markup.at(top),
         "width",
-        at(width),
+        Markup.at(width),
         "height",
-        at(bottom - top));
-  }
-
-  /** Formats a coordinate, rounded to one decimal place. */
-  static String at(double coordinate) {
-    return Numbers.plain(Math.round(coordinate * 10) / 10.0);
+        Markup.at(bottom - top));
   }
 }

@@ -1,5 +1,7 @@
 package io.capstan.jepsen.report;
 
+import io.capstan.client.html.Markup;
+
 /** A chart of a lane's completed operations per second, stacked by outcome. */
 final class RateChart {
   private static final int TOP = 8;
@@ -36,7 +38,7 @@ final class RateChart {
   }
 
   void draw() {
-    Plot.begin(plot.html(), BOTTOM + 22, "Rate over time of lane " + lane.name());
+    plot.html().svg(Plot.WIDTH, BOTTOM + 22, "Rate over time of lane " + lane.name());
     plot.shades(TOP, BOTTOM);
     plot.timeAxis(TOP, BOTTOM);
     for (int i = 0; i <= 2; i++) {
@@ -68,13 +70,13 @@ final class RateChart {
           .empty(
               "rect." + kind,
               "x",
-              Plot.at(from + Math.min(1, width / 8)),
+              Markup.at(from + Math.min(1, width / 8)),
               "y",
-              Plot.at(top),
+              Markup.at(top),
               "width",
-              Plot.at(Math.max(0.6, width - Math.min(2, width / 4))),
+              Markup.at(Math.max(0.6, width - Math.min(2, width / 4))),
               "height",
-              Plot.at(y(below / slots.seconds()) - top));
+              Markup.at(y(below / slots.seconds()) - top));
     }
   }
 

@@ -1,5 +1,6 @@
 package io.capstan.jepsen.report;
 
+import io.capstan.client.html.Markup;
 import io.capstan.client.shell.output.Table;
 import io.capstan.jepsen.checker.Verdict;
 import io.capstan.jepsen.checker.linear.KeyFinding;
@@ -51,7 +52,7 @@ public final class TextReport {
     lanes.forEach(this::reasons);
     out.println();
     Verdict verdict = result.verdict();
-    out.println(paint.verdict(verdict.kind()) + "  " + PlainText.visible(verdict.reason()));
+    out.println(paint.verdict(verdict.kind()) + "  " + Markup.visible(verdict.reason()));
   }
 
   private void faults() {
@@ -60,7 +61,7 @@ public final class TextReport {
     for (Injection fault : result.injections()) {
       table.row(
           PlainText.brief(fault.fault()),
-          PlainText.visible(fault.what()),
+          Markup.visible(fault.what()),
           Numbers.seconds(clock.seconds(fault.injectedNanos())),
           FaultSection.after(fault.injectedNanos(), fault.bitNanos(), "no effect observed"),
           Numbers.seconds(clock.seconds(fault.endedNanos())),
@@ -136,8 +137,7 @@ public final class TextReport {
       lines.add("not served: " + failures);
     }
     if (!lane.result().sufficiency().isValid()) {
-      lines.add(
-          "insufficient evidence: " + PlainText.visible(lane.result().sufficiency().reason()));
+      lines.add("insufficient evidence: " + Markup.visible(lane.result().sufficiency().reason()));
     }
     new TreeMap<>(lane.result().judgement().verdicts())
         .entrySet().stream()
@@ -167,6 +167,6 @@ public final class TextReport {
             promised ? paint.verdict(verdict.kind()) : verdict.kind().name(),
             guarantee.label(),
             promised ? "" : " (observed, not promised)",
-            PlainText.visible(verdict.reason()));
+            Markup.visible(verdict.reason()));
   }
 }

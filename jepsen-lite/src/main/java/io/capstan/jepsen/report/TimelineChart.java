@@ -1,5 +1,6 @@
 package io.capstan.jepsen.report;
 
+import io.capstan.client.html.Markup;
 import io.capstan.jepsen.history.Event;
 import io.capstan.jepsen.history.Operation;
 import java.util.List;
@@ -29,7 +30,7 @@ final class TimelineChart {
   void draw(Slots slots) {
     int rows = nodes.stream().mapToInt(node -> node.rows().size()).sum();
     int bottom = TOP + rows * ROW + nodes.size() * GAP;
-    Plot.begin(plot.html(), bottom + 22, "Timeline of lane " + lane.name());
+    plot.html().svg(Plot.WIDTH, bottom + 22, "Timeline of lane " + lane.name());
     plot.shades(TOP, bottom);
     plot.faultNames(TOP - 7);
     double top = TOP;
@@ -57,9 +58,9 @@ final class TimelineChart {
 
   private void background(Rows node, double top, double bottom) {
     plot.hit(node.node(), top, bottom);
-    plot.line("grid", Plot.LEFT, bottom, Plot.RIGHT, bottom);
+    plot.html().segment("grid", Plot.LEFT, bottom, Plot.RIGHT, bottom);
     String name = node.node().isEmpty() ? "any node" : PlainText.brief(node.node());
-    plot.text("text.tick.end", Plot.LEFT - 6, (top + bottom) / 2 + 4, name);
+    plot.html().label("text.tick.end", Plot.LEFT - 6, (top + bottom) / 2 + 4, name);
   }
 
   private void slotTitles(Slots slots, double bottom) {
@@ -70,13 +71,13 @@ final class TimelineChart {
           .open(
               "rect.slot",
               "x",
-              Plot.at(from),
+              Markup.at(from),
               "y",
               String.valueOf(TOP),
               "width",
-              Plot.at(until - from),
+              Markup.at(until - from),
               "height",
-              Plot.at(bottom - TOP))
+              Markup.at(bottom - TOP))
           .element("title", RateChart.title(slots, i))
           .close();
     }
@@ -102,8 +103,8 @@ final class TimelineChart {
       double until = Math.max(from + 1, plot.x(operation.end().nanos()));
       if (operation.end().type() == type && until > drawnUntil) {
         boolean apart = from > drawnUntil;
-        data.append(apart ? "M" + Plot.at(from) + " " + Plot.at(y) : "");
-        data.append('H').append(Plot.at(until));
+        data.append(apart ? "M" + Markup.at(from) + " " + Markup.at(y) : "");
+        data.append('H').append(Markup.at(until));
         drawnUntil = until;
       }
     }
@@ -116,7 +117,7 @@ final class TimelineChart {
     for (Operation operation : row) {
       double x = plot.x(operation.end().nanos());
       if (operation.unknown() && x >= last + 1) {
-        data.append('M').append(Plot.at(x)).append(' ').append(Plot.at(y - 3));
+        data.append('M').append(Markup.at(x)).append(' ').append(Markup.at(y - 3));
         data.append("l3 3-3 3-3-3z");
         last = x;
       }
@@ -130,7 +131,7 @@ final class TimelineChart {
     for (Operation operation : row) {
       double x = plot.x(operation.end().nanos());
       if (operation.end().type() == Event.Type.FAIL && x >= last + 1) {
-        data.append('M').append(Plot.at(x - 2.5)).append(' ').append(Plot.at(y - 2.5));
+        data.append('M').append(Markup.at(x - 2.5)).append(' ').append(Markup.at(y - 2.5));
         data.append("l5 5m0-5l-5 5");
         last = x;
       }
@@ -144,7 +145,7 @@ final class TimelineChart {
         double from = plot.x(operation.invoke().nanos());
         double width = Math.max(4, plot.x(operation.end().nanos()) - from);
         String[] place = {
-          "x", Plot.at(from), "y", Plot.at(y - 4), "width", Plot.at(width), "height", "8"
+          "x", Markup.at(from), "y", Markup.at(y - 4), "width", Markup.at(width), "height", "8"
         };
         if (titled++ < TITLES_MAX) {
           plot.html().open("rect.conflict", place);

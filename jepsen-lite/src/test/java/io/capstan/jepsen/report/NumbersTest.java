@@ -2,6 +2,7 @@ package io.capstan.jepsen.report;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
 
+import io.capstan.client.html.Markup;
 import java.time.Duration;
 import org.junit.jupiter.api.Test;
 
@@ -35,9 +36,9 @@ class NumbersTest {
 
   @Test
   void whatATerminalObeysIsShownByItsNumber() {
-    assertEquals("a\\u001b[31mb", PlainText.visible("a\033[31mb"));
-    assertEquals("\\u202eabc\\ud800", PlainText.visible("\u202eabc\ud800"));
-    assertEquals("ключ → 値 😀", PlainText.visible("ключ → 値 😀"));
+    assertEquals("a\\u001b[31mb", Markup.visible("a\033[31mb"));
+    assertEquals("\\u202eabc\\ud800", Markup.visible("\u202eabc\ud800"));
+    assertEquals("ключ → 値 😀", Markup.visible("ключ → 値 😀"));
   }
 
   @Test

@@ -4,6 +4,7 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
+import io.capstan.client.html.Markup;
 import io.capstan.jepsen.run.RunResult;
 import io.capstan.jepsen.workload.Judgement;
 import java.nio.charset.StandardCharsets;
@@ -50,7 +51,7 @@ class PageTest {
   @Test
   void hostileTextIsShownAsText() {
     ParsedPage page = parsed(SampleRun.hostile(HOSTILE));
-    String shown = PlainText.visible(HOSTILE);
+    String shown = Markup.visible(HOSTILE);
     assertTrue(shown.endsWith("& \\u202e\\u0007\\u001b[31m"), shown);
     assertEquals(shown, page.elements("p", "reason").get(0).getTextContent());
     Set<String> known = Set.of("class", "d", "id", "title", "aria-label", "href", "viewBox");

@@ -2,6 +2,7 @@ package io.capstan.client.bench;
 
 import static java.nio.charset.StandardCharsets.UTF_8;
 
+import io.capstan.client.html.Markup;
 import java.io.ByteArrayOutputStream;
 import java.io.PrintStream;
 import java.util.List;
@@ -12,23 +13,16 @@ public final class BenchPage {
   private static final List<String> PERCENTILES =
       List.of("10", "50", "75", "90", "95", "99", "99.9", "99.99", "100");
 
-  private static final String HEAD =
+  private static final String CSS =
       """
-      <!DOCTYPE html>
-      <html lang="en">
-      <meta charset="utf-8">
-      <meta name="viewport" content="width=device-width, initial-scale=1">
-      <title>kv bench</title>
-      <style>
-      :root { color-scheme: light dark }
       body { font: 15px/1.5 system-ui, sans-serif; max-width: 54em; margin: 2em auto; padding: 0 1em }
       h2 { font-size: 1.1em; margin: 1.5em 0 0 }
       pre { font-size: 13px; overflow-x: auto }
       text { font-size: 12px; fill: currentColor }
       polyline { fill: none; stroke-width: 2 }
       .grid { stroke: #8884 }
-      </style>
-      <h1>kv bench</h1>
+      .mid { text-anchor: middle }
+      .end { text-anchor: end }
       """;
 
   private BenchPage() {}
@@ -39,13 +33,15 @@ public final class BenchPage {
    * @param notes plain-text paragraphs that describe the run and any warnings
    */
   public static String of(List<String> notes, Measurement run) {
-    StringBuilder page = new StringBuilder(HEAD);
-    notes.forEach(note -> page.append("<p>").append(escape(note)).append("</p>\n"));
+    Markup html = new Markup("kv bench", CSS).element("h1", "kv bench").line();
+    notes.forEach(note -> html.element("p", note).line());
     var summary = new ByteArrayOutputStream();
     run.result().print(new PrintStream(summary, true, UTF_8));
-    page.append("<pre>").append(escape(summary.toString(UTF_8))).append("</pre>\n");
-    charts(run).forEach(chart -> page.append(chart.toHtml()));
-    return page.append("</html>\n").toString();
+    html.open("pre");
+    summary.toString(UTF_8).lines().forEach(line -> html.text(line).line());
+    html.close().line();
+    charts(run).forEach(chart -> chart.write(html));
+    return html.finish();
   }
 
   private static List<Chart> charts(Measurement run) {
@@ -79,9 +75,5 @@ public final class BenchPage {
 
   private static String second(int point) {
     return (point + 1) + " s";
-  }
-
-  private static String escape(String text) {
-    return text.replace("&", "&amp;").replace("<", "&lt;").replace(">", "&gt;");
   }
 }

@@ -1,18 +1,18 @@
 package io.capstan.client.bench;
 
-import com.google.errorprone.annotations.FormatMethod;
+import io.capstan.client.html.Markup;
 import java.math.BigDecimal;
 import java.math.MathContext;
 import java.util.List;
 import java.util.Locale;
+import java.util.StringJoiner;
 import java.util.function.IntFunction;
 import java.util.stream.IntStream;
 
 /**
  * An SVG line chart over evenly spaced points. The vertical axis starts at 0.
  *
- * @param labels returns the label of a point by index; labels and line names are not escaped and
- *     must be safe in HTML
+ * @param labels returns the label of a point by index
  */
 record Chart(String title, IntFunction<String> labels, List<Line> lines) {
   private static final int LEFT = 70;
@@ -24,37 +24,37 @@ record Chart(String title, IntFunction<String> labels, List<Line> lines) {
 
   record Line(String name, List<Double> values) {}
 
-  String toHtml() {
+  void write(Markup html) {
     int points = lines.get(0).values().size();
     double highest =
         lines.stream().flatMap(line -> line.values().stream()).mapToDouble(v -> v).max().orElse(0);
     double step = step(highest);
     int steps = Math.max(1, (int) Math.ceil(highest / step));
-    StringBuilder html = new StringBuilder("<h2>" + title + "</h2>\n<p>");
+    html.element("h2", title).open("p");
     for (int i = 0; i < lines.size(); i++) {
-      html.append(
-          format("<b style='color:%s'>&mdash;</b> %s ", COLOURS.get(i), lines.get(i).name()));
+      html.element("b", "—", "style", "color:" + COLOURS.get(i));
+      html.text(" " + lines.get(i).name() + " ");
     }
-    html.append(format("</p>\n<svg viewBox='0 0 800 240' role='img' aria-label='%s'>\n", title));
+    html.close().svg(800, 240, title).line();
     for (int i = 0; i <= steps; i++) {
       double y = y(i, steps);
-      html.append(format("<path class='grid' d='M%d %.1fh%d'/>", LEFT, y, WIDTH));
-      html.append(text(LEFT - 8, y + 4, "end", number(i * step)));
+      html.segment("grid", LEFT, y, LEFT + WIDTH, y);
+      html.label("text.end", LEFT - 8, y + 4, number(i * step));
     }
     for (int i = 0; i < points; i += (points + LABELS_MAX - 1) / LABELS_MAX) {
-      html.append(text(x(i, points), TOP + HEIGHT + 20, "middle", labels.apply(i)));
+      html.label("text.mid", x(i, points), TOP + HEIGHT + 20, labels.apply(i));
     }
     for (int i = 0; i < lines.size(); i++) {
-      html.append(format("<polyline stroke='%s' points='", COLOURS.get(i)));
+      StringJoiner path = new StringJoiner(" ");
       List<Double> values = lines.get(i).values();
       // a single point is drawn as a horizontal line
       for (int at = 0; at < Math.max(2, points) && points > 0; at++) {
         double value = values.get(Math.min(at, points - 1));
-        html.append(format("%.1f,%.1f ", x(at, points), y(value, steps * step)));
+        path.add(Markup.at(x(at, points)) + "," + Markup.at(y(value, steps * step)));
       }
-      html.append("'/>\n");
+      html.empty("polyline", "stroke", COLOURS.get(i), "points", path.toString()).line();
     }
-    return html.append("</svg>\n").toString();
+    html.close().line();
   }
 
   /**
@@ -78,18 +78,9 @@ record Chart(String title, IntFunction<String> labels, List<Line> lines) {
     return TOP + HEIGHT * (1 - value / top);
   }
 
-  private static String text(double x, double y, String anchor, String text) {
-    return format("<text x='%.1f' y='%.1f' text-anchor='%s'>%s</text>\n", x, y, anchor, text);
-  }
-
   private static String number(double value) {
     return value >= 1000
-        ? format("%,.0f", value)
+        ? String.format(Locale.ROOT, "%,.0f", value)
         : BigDecimal.valueOf(value).round(new MathContext(3)).stripTrailingZeros().toPlainString();
-  }
-
-  @FormatMethod
-  private static String format(String format, Object... values) {
-    return String.format(Locale.ROOT, format, values);
   }
 }
