@@ -93,7 +93,7 @@ class DamagedDiskTest {
     assertFalse(refusals.isEmpty());
     for (CapstanException refusal : refusals) {
       assertEquals(Failure.CORRUPT_ROW, refusal.failure());
-      assertSays(refusal, rows.getFileName().toString(), "another replica may have it whole");
+      assertSays(refusal, rows.getFileName().toString(), "another replica may have an intact copy");
     }
   }
 

@@ -45,7 +45,7 @@ class OlderDiskTest {
       Files.move(older, disk);
 
       IOException refusal = assertThrows(IOException.class, () -> nodes.start(3));
-      assertTrue(refusal.toString().contains("an older copy of itself"), refusal::toString);
+      assertTrue(refusal.toString().contains("is an outdated copy"), refusal::toString);
       nodes.stop(3);
 
       Files.move(disk, older);

@@ -43,14 +43,14 @@ class AnalyzeCommandTest {
   @Test
   void aValidHistoryExitsWith0() throws IOException {
     assertEquals(0, analyze(VALID));
-    assertTrue(text(out).contains("VALID: 2 operations can be brought into one order"), text(out));
+    assertTrue(text(out).contains("VALID: 2 operations are linearizable"), text(out));
     assertTrue(text(out).contains("format edn, model register"), text(out));
   }
 
   @Test
   void anInvalidHistoryExitsWith1AndShowsWhatIsInConflict() throws IOException {
     assertEquals(1, analyze(INVALID));
-    assertTrue(text(out).contains("fails from event 6 on, which ends at line 6"), text(out));
+    assertTrue(text(out).contains("fails at event 6, which ends at line 6"), text(out));
     assertTrue(text(out).contains("process 1 cas [2 3] -> ok [event 5 to 6]"), text(out));
     assertTrue(text(out).endsWith("INVALID\n"), text(out));
   }
@@ -90,18 +90,18 @@ class AnalyzeCommandTest {
   @Test
   void whatIsWrongIsToldWithItsPlaceAndExitsWith2() throws IOException {
     assertEquals(2, analyze(VALID + "{:process 1 :type :inv"));
-    assertTrue(text(err).contains("line 5, column 23: the text ends in"), text(err));
+    assertTrue(text(err).contains("line 5, column 23: unexpected end of input in"), text(err));
     assertEquals(2, analyze(VALID + "{:process 7 :type :ok :f :read :value 1}"));
-    assertTrue(text(err).contains("line 5, column 1: process 7 ends what it did not"), text(err));
+    assertTrue(text(err).contains("line 5, column 1: process 7 has a completion without an invocation"), text(err));
     assertEquals(2, analyze(INVALID, "--model", "set"));
-    assertTrue(text(err).contains("line 1, column 1: operation \"write\" is none"), text(err));
+    assertTrue(text(err).contains("line 1, column 1: operation \"write\" is not one of"), text(err));
     assertEquals(2, analyze(VALID, "--model", "bank"));
     assertTrue(text(err).contains("unknown model \"bank\""), text(err));
     assertEquals(2, run(directory.resolve("missing")));
-    assertTrue(text(err).contains("there is no such file"), text(err));
+    assertTrue(text(err).contains("missing: no such file"), text(err));
     Files.write(directory.resolve("history"), new byte[] {(byte) 0xff});
     assertEquals(2, run(directory.resolve("history")));
-    assertTrue(text(err).contains("it is not UTF-8"), text(err));
+    assertTrue(text(err).contains("not valid UTF-8"), text(err));
   }
 
   private int analyze(String history, String... options) throws IOException {

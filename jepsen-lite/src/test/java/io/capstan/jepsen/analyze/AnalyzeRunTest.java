@@ -61,7 +61,7 @@ class AnalyzeRunTest {
   void tooLittleIsUnknown() throws IOException {
     RunDirectory run = stored(StoredRuns.run(Flaw.NONE));
     assertEquals(4, kv.run("jepsen", "analyze", run.root()));
-    assertTrue(kv.out().contains("the fault kill did not bite"), kv::out);
+    assertTrue(kv.out().contains("the fault kill had no observed effect"), kv::out);
   }
 
   @Test
@@ -70,7 +70,7 @@ class AnalyzeRunTest {
     assertEquals(1, kv.run("jepsen", "analyze", alone));
     assertTrue(kv.out().contains("lane strong: INVALID ("), kv::out);
     assertTrue(kv.out().contains("lane eventual-one: VALID ("), kv::out);
-    assertTrue(kv.out().contains("in conflict:"), kv::out);
+    assertTrue(kv.out().contains("conflicting operations:"), kv::out);
     assertTrue(kv.out().endsWith("\nINVALID\n"), kv::out);
     assertEquals(1, kv.run("jepsen", "analyze", alone, "--json"));
     assertTrue(kv.out().contains("{\"lane\":\"strong\",\"verdict\":\"INVALID\""), kv::out);
@@ -81,7 +81,7 @@ class AnalyzeRunTest {
     RunDirectory run = stored(STALE);
     Files.delete(run.facts());
     assertEquals(2, kv.run("jepsen", "analyze", run.root()));
-    assertTrue(kv.err().contains("the run did not come to its end"), kv::err);
+    assertTrue(kv.err().contains("the run did not finish"), kv::err);
     assertTrue(kv.err().contains("kv jepsen analyze " + run.history()), kv::err);
     assertEquals(1, kv.run("jepsen", "analyze", run.history()));
     assertTrue(kv.out().contains("lane strong: INVALID"), kv::out);
@@ -104,15 +104,15 @@ class AnalyzeRunTest {
   @Test
   void whatIsNoRunIsRefused() throws IOException {
     assertEquals(2, kv.run("jepsen", "analyze", parent));
-    assertTrue(kv.err().contains("plan.json: there is no such file"), kv::err);
+    assertTrue(kv.err().contains("plan.json: no such file"), kv::err);
     assertEquals(2, kv.run("jepsen", "analyze", parent.resolve("missing")));
-    assertTrue(kv.err().contains("there is no such file"), kv::err);
+    assertTrue(kv.err().contains("no such file"), kv::err);
     RunDirectory run = stored(STALE);
     assertEquals(2, kv.run("jepsen", "analyze", run.root(), "--model", "register"));
-    assertTrue(kv.err().contains("leave out --model"), kv::err);
+    assertTrue(kv.err().contains("omit --model"), kv::err);
     Files.writeString(
         run.plan(), Files.readString(run.plan()).replace("\"register\"", "\"registry\""));
     assertEquals(2, kv.run("jepsen", "analyze", run.root()));
-    assertTrue(kv.err().contains("workload \"registry\" is none of register"), kv::err);
+    assertTrue(kv.err().contains("workload \"registry\" is not one of register"), kv::err);
   }
 }

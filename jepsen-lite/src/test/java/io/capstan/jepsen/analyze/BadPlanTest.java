@@ -43,13 +43,13 @@ class BadPlanTest {
       value = {
         "\"n1\"          | \"n9\"            | kill: there is no n9; there are [n1, n2, n3]",
         "\"n1\"          | \"n1->n9\"        | kill: there is no n1->n9",
-        "\"n1\"          | \"n1->n2\"        | kill cannot be done to [n1->n2]",
+        "\"n1\"          | \"n1->n2\"        | kill cannot be applied to [n1->n2]",
         "\"kill\"        | \"earthquake\"    | there is no fault \"earthquake\"; there are [address",
         "\"strong\"      | \"weak\"          | has no lane \"weak\"; it has [strong",
-        "\"register\"    | \"bank\"          | workload \"bank\" is none of register",
+        "\"register\"    | \"bank\"          | workload \"bank\" is not one of register",
         "\"proxy\"       | \"pigeons\"       | there is no back-end \"pigeons\"; there are [proxy",
         "\"capstan\"     | \"oracle\"        | there is no target \"oracle\"; there are [capstan",
-        "\"kill\"        | \"partition-ring\"| partition-ring wants more than 3 nodes",
+        "\"kill\"        | \"partition-ring\"| partition-ring needs more than 3 nodes",
       })
   void whatThereIsNotIsToldWithWhatThereIs(String from, String to, String told) throws IOException {
     assertTrue(PLAN.contains(from));
@@ -91,7 +91,7 @@ class BadPlanTest {
   void aRateTooLowForAVerdictIsRefused() {
     Path runs = parent.resolve("runs");
     assertEquals(2, kv.run("jepsen", "run", "--out", runs, "--rate", 1));
-    assertTrue(kv.err().contains("give a higher --rate or more --seconds"), kv::err);
+    assertTrue(kv.err().contains("increase --rate or --seconds"), kv::err);
     assertNoRun(runs);
   }
 
@@ -101,7 +101,7 @@ class BadPlanTest {
     assertTrue(kv.err().contains("plan.json: line 2, column "), kv::err);
     assertFalse(Files.exists(parent.resolve("runs")));
     assertEquals(2, kv.run("jepsen", "replay", parent.resolve("missing")));
-    assertTrue(kv.err().contains("missing: there is no such file"), kv::err);
+    assertTrue(kv.err().contains("missing: no such file"), kv::err);
   }
 
   @Test
@@ -112,7 +112,7 @@ class BadPlanTest {
     assertEquals(2, kv.run("jepsen", "replay", 7, "--out", parent.resolve("runs")));
     assertTrue(kv.err().contains("there is no n9"), kv::err);
     assertEquals(2, kv.run("jepsen", "replay", 8, "--out", parent.resolve("runs")));
-    assertTrue(kv.err().contains("no run of seed 8 is under " + parent), kv::err);
+    assertTrue(kv.err().contains("no run with seed 8 found under " + parent), kv::err);
     assertTrue(kv.err().contains("kv jepsen run --seed 8"), kv::err);
   }
 

@@ -26,8 +26,8 @@ class ShrinkCommandTest {
   void aHandfulOfOperationsIsLeftThatBreaksThePromiseToo() throws IOException {
     RunDirectory run = stored(Flaw.STALE);
     assertEquals(1, kv.run("jepsen", "shrink", run.root()));
-    assertTrue(kv.out().startsWith("lane strong: linearizable is INVALID by"), kv::out);
-    assertTrue(kv.out().contains("none of them can be taken away alone"), kv::out);
+    assertTrue(kv.out().startsWith("lane strong: linearizable is INVALID because of"), kv::out);
+    assertTrue(kv.out().contains("no single operation can be removed"), kv::out);
     Path witness = run.root().resolve("witness.jsonl");
     assertTrue(kv.out().endsWith("Witness: " + witness + "\n"), kv::out);
     assertTrue(Files.readAllLines(witness).size() <= 8, kv::out);
@@ -63,18 +63,18 @@ class ShrinkCommandTest {
         1,
         kv.run(
             "jepsen", "shrink", run.root(), "--guarantee", "no-lost-writes", "--lane", "strong"));
-    assertTrue(kv.out().startsWith("lane strong: no-lost-writes is INVALID by"), kv::out);
+    assertTrue(kv.out().startsWith("lane strong: no-lost-writes is INVALID because of"), kv::out);
     assertEquals(2, kv.run("jepsen", "shrink", run.root(), "--lane", "eventual-one"));
-    assertTrue(kv.err().contains("broken are lane strong: linearizable; "), kv::err);
+    assertTrue(kv.err().contains("the violations are: lane strong: linearizable; "), kv::err);
     assertEquals(2, kv.run("jepsen", "shrink", run.root(), "--guarantee", "speed"));
-    assertTrue(kv.err().contains("there is no guarantee \"speed\""), kv::err);
+    assertTrue(kv.err().contains("unknown guarantee \"speed\""), kv::err);
   }
 
   @Test
   void aRunThatIsNotInvalidIsRefused() throws IOException {
     RunDirectory run = stored(Flaw.NONE);
     assertEquals(2, kv.run("jepsen", "shrink", run.root()));
-    assertTrue(kv.err().contains("the run is UNKNOWN: no promise is broken"), kv::err);
+    assertTrue(kv.err().contains("the run is UNKNOWN: no guarantee was violated"), kv::err);
     assertFalse(Files.exists(run.root().resolve("witness.jsonl")));
   }
 
@@ -85,7 +85,7 @@ class ShrinkCommandTest {
     assertTrue(kv.err().contains(missing + " does not exist"), kv::err);
     RunDirectory run = stored(Flaw.STALE);
     assertEquals(2, kv.run("jepsen", "shrink", run.history()));
-    assertTrue(kv.err().contains(run.history() + " is no directory"), kv::err);
+    assertTrue(kv.err().contains(run.history() + " is not a directory"), kv::err);
     assertEquals(2, kv.run("jepsen", "shrink", run.root(), "--runs", "-1"));
     assertTrue(kv.err().contains("--runs is -1"), kv::err);
   }

@@ -46,38 +46,38 @@ class ContradictionTest {
   @Test
   void anAnswerWithoutEnoughReplicasIsAContradiction() {
     one(
-        "STRONG get STRONG beside n1 was not to be served, but was",
+        "STRONG get STRONG beside n1 should have failed, but was served",
         read(Stage.CUT_OFF, DemoRequest.STRONG_GET_STRONG, "before", "n1"));
   }
 
   @Test
   void noAnswerWithEnoughReplicasIsAContradiction() {
     one(
-        "EVENTUAL put MAJORITY beside n2 was to be served, but was not: unknown",
+        "EVENTUAL put MAJORITY beside n2 should have been served, but was not: unknown",
         failed(Stage.OTHERS, DemoRequest.PUT_MAJORITY, Failure.OUTCOME_UNKNOWN));
   }
 
   @Test
   void aFailureThatNoPartitionExplainsIsAContradiction() {
     one(
-        "STRONG get STRONG beside n1 was to fail for want of replicas, but did by CORRUPT_ROW",
+        "STRONG get STRONG beside n1 should have failed for lack of replicas, but failed with CORRUPT_ROW",
         failed(Stage.CUT_OFF, DemoRequest.STRONG_GET_STRONG, Failure.CORRUPT_ROW));
   }
 
   @Test
   void aReceiptThatNamesANodeBeyondTheCutIsAContradiction() {
     one(
-        "EVENTUAL get ONE beside n1 was to do without n2, but the receipt names it",
+        "EVENTUAL get ONE beside n1 should not have involved n2, but its receipt says it did",
         read(Stage.CUT_OFF, DemoRequest.GET_ONE, "minority", "n2"));
   }
 
   @Test
   void aReadThatIsOlderThanItMayBeIsAContradiction() {
     one(
-        "STRONG get SESSION beside n2 was to give 'majority', but gave 'before'",
+        "STRONG get SESSION beside n2 should have returned 'majority', but returned 'before'",
         read(Stage.OTHERS, DemoRequest.STRONG_GET_SESSION, "before", "n2"));
     one(
-        "EVENTUAL get ONE beside n1 was to give 'majority', but gave 'minority'",
+        "EVENTUAL get ONE beside n1 should have returned 'majority', but returned 'minority'",
         read(Stage.HEALED, DemoRequest.GET_ONE, "minority", "n1"));
   }
 
@@ -85,10 +85,10 @@ class ContradictionTest {
   void linksOnWhichCanariesArriveWereNotCut() {
     none(ClusterObservation.bite(List.of(LINK), List.of(), TIME));
     one(
-        "the links n1->n2 were to be cut, but canaries go on to arrive on n1->n2",
+        "the links n1->n2 should have been cut, but canaries still arrive on n1->n2",
         ClusterObservation.bite(List.of(LINK), List.of(LINK), TIME));
     one(
-        "the links n1->n2 were to heal within 3 ms",
+        "the links n1->n2 should have healed within 3 ms",
         ClusterObservation.healing(List.of(LINK), List.of(LINK), TIME));
   }
 
@@ -96,10 +96,10 @@ class ContradictionTest {
   void aLeaderThatWasCutOffLeadsNoMore() {
     none(ClusterObservation.successor("n1", read(Stage.OTHERS, DemoRequest.STRONG_PUT, "", "n2")));
     one(
-        "another node than n1 was to lead, but n1 served the STRONG put",
+        "a node other than n1 should have become leader, but n1 served the STRONG put",
         ClusterObservation.successor("n1", read(Stage.OTHERS, DemoRequest.STRONG_PUT, "", "n1")));
     one(
-        "another node than n1 was to lead, but nobody served the STRONG put",
+        "a node other than n1 should have become leader, but nobody served the STRONG put",
         ClusterObservation.successor(
             "n1", failed(Stage.OTHERS, DemoRequest.STRONG_PUT, Failure.UNAVAILABLE)));
   }
@@ -122,20 +122,20 @@ class ContradictionTest {
     none(ClusterObservation.fate(unknown, served("before", "n2", DemoRequest.STRONG_GET_STRONG)));
     none(ClusterObservation.fate(refused, served("before", "n2", DemoRequest.STRONG_GET_STRONG)));
     one(
-        "of the put of 'minority', which ended as refused, the row was not to be minority",
+        "after the put of 'minority', which ended as refused, the row should not be minority",
         ClusterObservation.fate(refused, served("minority", "n2", DemoRequest.STRONG_GET_STRONG)));
     one(
-        "of the put of 'minority', which ended as unknown, the row was not to be (not served)",
+        "after the put of 'minority', which ended as unknown, the row should not be (not served)",
         ClusterObservation.fate(unknown, new Result.Failed(Failure.UNAVAILABLE, "silence")));
   }
 
   @Test
   void replicasThatStayDifferentAndARunThatIsNotValidAreContradictions() {
     none(ClusterObservation.equality(true, TIME));
-    one("the replicas were to become equal within 3 ms", ClusterObservation.equality(false, TIME));
+    one("the replicas should have converged within 3 ms", ClusterObservation.equality(false, TIME));
     none(ClusterObservation.card("VALID", "all kept", "report.html"));
     one(
-        "the run was to be VALID, but is UNKNOWN: too few",
+        "the run should have been VALID, but is UNKNOWN: too few",
         ClusterObservation.card("UNKNOWN", "too few", "report.html"));
   }
 

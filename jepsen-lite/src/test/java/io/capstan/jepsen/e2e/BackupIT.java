@@ -159,7 +159,7 @@ class BackupIT {
         "again");
 
     assertTrue(kv.err().contains(victim.getFileName().toString()), kv::err);
-    assertTrue(kv.err().contains("is damaged"), kv::err);
+    assertTrue(kv.err().contains("is corrupt"), kv::err);
     assertTrue(
         get(lab.client(heir.addresses()).cluster()).keyspace("again").isEmpty(),
         "nothing was restored");

@@ -39,13 +39,13 @@ class DemoIT {
     assertEquals(0, run.code(), run::toString);
     Lab.measured("kv demo: %,d ms", run.millis());
     run.has(
-        ".* (n\\d->n\\d, ){3}n\\d->n\\d are silent: no canary came later than .* after the cut");
-    run.has(".* n\\d serves a STRONG put after .* ms, as leader of term \\d+ \\(before: n\\d\\)");
+        ".* (n\\d->n\\d, ){3}n\\d->n\\d are cut: no canary arrived later than .* after the cut");
+    run.has(".* n\\d serves a STRONG put after .* ms, as leader of term \\d+ \\(previous leader: n\\d\\)");
     run.has(".* beside (n\\d): EVENTUAL put ONE +ok +'minority' by \\1: stored by \\1, 1 needed.*");
     run.has(".* row 'register' .*: 'before' beside n\\d .*, 'majority' beside n\\d .*");
-    run.has(".* have healed: a canary arrived on each .* ms after the healing");
+    run.has(".* have healed: a canary arrived on each within .* ms");
     run.has(".* the STRONG put of 'minority' beside n\\d, which ended as .*: its row is '.*'");
-    run.has(".* the replicas on all nodes are equal .* ms after the healing .*");
+    run.has(".* the replicas on all nodes are equal .* ms after the partition healed .*");
     run.has("STRONG +get STRONG +ok +refused \\w+ +ok +ok");
     run.has("STRONG +get EVENTUAL +ok +ok +ok +ok");
     run.has("EVENTUAL +put MAJORITY +ok +(unknown|refused UNAVAILABLE) +ok +ok");
@@ -59,10 +59,10 @@ class DemoIT {
   void withoutAPartitionItSaysWhatDidNotHappen() throws Exception {
     Run run = demo("--no-partition", "--out", lab.directory("runs").toString());
     assertEquals(3, run.code(), run::toString);
-    run.has("kv: did not happen: the links .* were to be cut, but canaries go on to arrive on .*");
-    run.has("kv: did not happen: another node than (n\\d) was to lead, but \\1 served .*");
-    run.has("kv: did not happen: STRONG put beside n\\d was not to be served, but was");
-    run.has("kv: did not happen: the sides were to differ in .*");
+    run.has("kv: unexpected result: the links .* should have been cut, but canaries still arrive on .*");
+    run.has("kv: unexpected result: a node other than (n\\d) should have become leader, but \\1 served .*");
+    run.has("kv: unexpected result: STRONG put beside n\\d should have failed, but was served");
+    run.has("kv: unexpected result: the two sides should have differed in .*");
     assertFalse(Files.exists(lab.directory("runs")), "there is no report card");
     assertNothingIsLeft();
   }
@@ -73,12 +73,12 @@ class DemoIT {
     Path out = output();
     Process demo = start(out);
     Lab.AWAIT.until(
-        () -> "links are cut: " + read(out), Lab.LONGEST, () -> read(out).contains("are silent"));
+        () -> "links are cut: " + read(out), Lab.LONGEST, () -> read(out).contains("are cut: no canary"));
     List<ProcessHandle> nodes = demo.descendants().filter(DemoIT::isServer).toList();
     assertEquals(3, nodes.size());
     demo.destroy();
     assertTrue(demo.waitFor(1, TimeUnit.MINUTES), "it ends");
-    assertFalse(read(out).contains("did not happen"), () -> read(out));
+    assertFalse(read(out).contains("unexpected result"), () -> read(out));
     assertTrue(nodes.stream().noneMatch(ProcessHandle::isAlive), "no node runs on");
     assertNothingIsLeft();
   }
@@ -149,11 +149,11 @@ class DemoIT {
 
   /** What a command printed on both streams, and how it ended. */
   private record Run(int code, String text, long millis) {
-    /** What did not happen comes first: reports of tests show the first line alone. */
+    /** Lists unexpected results first, because test reports show only the first line. */
     @Override
     public String toString() {
       String missing =
-          text.lines().filter(line -> line.contains("did not happen")).collect(joining("; "));
+          text.lines().filter(line -> line.contains("unexpected result")).collect(joining("; "));
       return "exit %d, %s%n%s".formatted(code, missing, text);
     }
 

@@ -63,7 +63,7 @@ class JoinIT {
     int port = cluster.node("n2").plan().ports().raft();
     try (ServerSocket unused = new ServerSocket(port, 1, InetAddress.getLoopbackAddress())) {
       String said = assertThrows(CommandFailed.class, cluster::start).getMessage();
-      assertTrue(said != null && said.startsWith("n2 ended with code 1"), said);
+      assertTrue(said != null && said.startsWith("n2 exited with code 1"), said);
     }
   }
 

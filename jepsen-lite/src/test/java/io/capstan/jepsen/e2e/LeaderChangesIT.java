@@ -77,7 +77,7 @@ class LeaderChangesIT {
     Lab.AWAIT.until(
         () -> copied.id() + " gets a copy: " + copied.tail(20),
         Lab.LONGEST,
-        () -> copied.console().contains("Shard 0 goes on from log entry"));
+        () -> copied.console().contains("Installed a snapshot of shard 0 at"));
     for (ServerProcess next : List.of(copied, first)) {
       lead(cluster, next);
       assertEquals(answers, answers(other, unknown), () -> "by " + next.id());

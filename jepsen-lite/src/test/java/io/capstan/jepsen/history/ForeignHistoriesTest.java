@@ -125,25 +125,25 @@ class ForeignHistoriesTest {
       delimiter = '|',
       quoteCharacter = '\0',
       value = {
-        "EDN|[{:process 0 :type :invoke :f :read}|1|37|the text ends in what opens at line 1",
-        "EDN|{:process 0 :type :inv|1|23|the text ends in what opens at line 1, column 1",
-        "EDN|{:process 0 :value \"x|1|22|the text ends in the string that opens at",
-        "EDN|{:process 0] |1|12|\"]\" where \"}\" is due",
+        "EDN|[{:process 0 :type :invoke :f :read}|1|37|unexpected end of input in the sequence that opens at line 1",
+        "EDN|{:process 0 :type :inv|1|23|unexpected end of input in the collection that opens at line 1, column 1",
+        "EDN|{:process 0 :value \"x|1|22|unexpected end of input in the string that opens at",
+        "EDN|{:process 0] |1|12|\"]\" where \"}\" is expected",
         "EDN|{:process}|1|1|a map with a key that has no value",
-        "EDN|{:f 1 :f 2}|1|1|\"f\" stands twice",
-        "EDN|{:type :ok}\u00b6)|2|1|\")\" closes nothing",
-        "EDN|[{:type :ok}] 7|1|15|something follows the end",
+        "EDN|{:f 1 :f 2}|1|1|\"f\" appears twice",
+        "EDN|{:type :ok}\u00b6)|2|1|\")\" has no matching opening delimiter",
+        "EDN|[{:type :ok}] 7|1|15|unexpected content after the end",
         "EDN|7|1|1|not a map of fields",
-        "EDN|{:type :okay}|1|1|type \"OKAY\" is none of invoke, ok, fail, info",
+        "EDN|{:type :okay}|1|1|type \"OKAY\" is not one of invoke, ok, fail, info",
         "EDN|{:type :ok :process -1}|1|1|process -1 is not from 0",
-        "EDN|{:type :ok :time soon}|1|1|time \"soon\" is no time",
+        "EDN|{:type :ok :time soon}|1|1|time \"soon\" is not a valid time",
         "EDN|{:value \"\\q\"}|1|9|a string with an unknown escape",
         "JSON|[{\"type\":\"invoke\"},|1|20|not JSON",
         "JSON|[{\"type\":\"invoke\"}\u00b6{\"type\"|2|1|not JSON",
         "JSON|[7]|1|2|not a map of fields",
-        "LOG|jepsen.util - 0 :invoke :cas [1 2|1|34|the text ends in what opens at",
-        "LOG|INFO jepsen.util - 0 :invoke|1|29|the text ends where a value is due",
-        "LOG|INFO  jepsen.util - 0 :ok :read 1\u00b6INFO  jep|2|1|no line of a Jepsen log",
+        "LOG|jepsen.util - 0 :invoke :cas [1 2|1|34|unexpected end of input in the collection that opens at",
+        "LOG|INFO jepsen.util - 0 :invoke|1|29|unexpected end of input; expected a value",
+        "LOG|INFO  jepsen.util - 0 :ok :read 1\u00b6INFO  jep|2|1|not a Jepsen log line",
         "CAPSTAN|{\"type\":\"invoke\"|1|17|not JSON",
       })
   void whatIsUnreadableIsNamedByItsPlace(
@@ -166,9 +166,9 @@ class ForeignHistoriesTest {
   @CsvSource(
       delimiter = '|',
       value = {
-        "0 :ok :read 1|1|process 0 ends what it did not begin",
-        "0 :invoke :read nil/0 :ok :read 1/0 :ok :read 1|3|process 0 ends what it did not begin",
-        "0 :invoke :read nil/1 :invoke :read nil/0 :invoke :read nil|3|has a request open already",
+        "0 :ok :read 1|1|process 0 has a completion without an invocation",
+        "0 :invoke :read nil/0 :ok :read 1/0 :ok :read 1|3|process 0 has a completion without an invocation",
+        "0 :invoke :read nil/1 :invoke :read nil/0 :invoke :read nil|3|already has a request in flight",
       })
   void whatCannotHaveHappenedIsNamedByItsPlace(String lines, long line, String problem)
       throws IOException {

@@ -52,10 +52,10 @@ class HistoryFileTest {
         "{\"type\":\"invoke\"|not JSON",
         "{\"type\":\"invoke\"}|\"process\" is missing",
         "{\"colour\":\"red\"}|unknown field \"colour\"",
-        "{\"type\":\"a\",\"type\":\"b\"}|\"type\" stands twice",
-        "{\"type\":null}|\"type\" is no text or number",
+        "{\"type\":\"a\",\"type\":\"b\"}|\"type\" appears twice",
+        "{\"type\":null}|\"type\" is not a string or number",
         "{} {}|more than one object",
-        "{\"type\":\"okay\"}|type \"okay\" is none of invoke, ok, fail, info",
+        "{\"type\":\"okay\"}|type \"okay\" is not one of invoke, ok, fail, info",
       })
   void aBadLineIsNamedByItsNumber(String line, String problem) {
     MalformedHistoryException refused =

@@ -96,7 +96,7 @@ class LabRunTest {
     run(kit.lab(2), "c", SEEDS, false);
     assertTrue(Files.isDirectory(files.directory(2)));
     assertFalse(Files.exists(files.directory(3)));
-    assertTrue(kit.err().contains("it left its files in " + files.directory(2)), kit.err());
+    assertTrue(kit.err().contains("files kept in " + files.directory(2)), kit.err());
   }
 
   /** As when a process is killed while it works at the third seed. */

@@ -95,7 +95,7 @@ class ResultsFileTest {
     write(kit.line(1).json() + "\n{\"lab\":\"a\",\"commit\":\"b\",\"seed\":2}\n", new byte[0]);
     CommandFailed refused = assertThrows(CommandFailed.class, () -> ResultsFile.read(file));
     assertEquals(
-        file + ", line 2 is no result of a lab: \"operations\" is missing", refused.getMessage());
+        file + ", line 2 is not a valid lab result: \"operations\" is missing", refused.getMessage());
   }
 
   @Test
@@ -105,7 +105,7 @@ class ResultsFileTest {
       assertTrue(ResultsFile.isOpen(file));
       CommandFailed refused = assertThrows(CommandFailed.class, () -> ResultsFile.open(file));
       assertEquals(Exit.UNAVAILABLE, refused.exit());
-      assertEquals("another lab writes to " + file, refused.getMessage());
+      assertEquals("another lab is writing to " + file, refused.getMessage());
       results.append(kit.line(1));
     }
     assertFalse(ResultsFile.isOpen(file));

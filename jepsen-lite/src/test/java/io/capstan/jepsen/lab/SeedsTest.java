@@ -24,13 +24,13 @@ class SeedsTest {
   @CsvSource(
       delimiter = '|',
       value = {
-        "5|'5' is no range of seeds",
-        "a..b|'a..b' is no range of seeds",
-        "-1..3|'-1..3' is no range of seeds",
-        "1..|'1..' is no range of seeds",
-        "1..9999999999999999999|'1..9999999999999999999' is no range of seeds",
+        "5|'5' is not a seed range",
+        "a..b|'a..b' is not a seed range",
+        "-1..3|'-1..3' is not a seed range",
+        "1..|'1..' is not a seed range",
+        "1..9999999999999999999|'1..9999999999999999999' is not a seed range",
         "5..4|'5..4' ends before it begins",
-        "1..1000001|'1..1000001' are 1000001 seeds; at most 1000000",
+        "1..1000001|'1..1000001' contains 1000001 seeds; the maximum is 1000000",
       })
   void anythingElseIsRefusedWithWhatIsWrong(String text, String message) {
     CommandFailed refused = assertThrows(CommandFailed.class, () -> Seeds.parse(text));

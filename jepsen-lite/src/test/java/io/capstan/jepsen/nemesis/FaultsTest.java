@@ -46,7 +46,7 @@ class FaultsTest {
             UnsupportedFaultException refusal =
                 assertThrows(
                     UnsupportedFaultException.class, () -> faults.require(fault, List.of()));
-            assertEquals("the disk of n1 cannot be broken", refusal.getMessage());
+            assertEquals("cannot inject disk faults on n1", refusal.getMessage());
           }
         });
   }

@@ -99,7 +99,7 @@ class NemesisTest {
     assertEquals(
         List.of(
             "fault: something",
-            "fault bites after 3000 ms: its word",
+            "fault took effect after 3000 ms: its word",
             "fault healed after 2000 ms"),
         told);
   }

@@ -98,7 +98,7 @@ class PageTest {
             "✓ VALIDobserved"),
         page.table("card").get(1));
     String note =
-        "Promised on some lane, but not judged in this run: read your writes, monotonic reads,"
+        "Promised on some lane, but not checked in this run: read your writes, monotonic reads,"
             + " monotonic writes, writes follow reads.";
     assertTrue(page.text().contains(note));
   }
@@ -123,7 +123,7 @@ class PageTest {
             List.of(told, silent));
     List<String> row = parsed(both).table("card").get(2);
     assertEquals(
-        List.of("not judgedpromised", "not judgednot promised", "not judgednot promised"),
+        List.of("not checkedpromised", "not checkednot promised", "not checkednot promised"),
         row.subList(1, 4));
   }
 
@@ -136,7 +136,7 @@ class PageTest {
     assertTrue(
         parsed(SampleRun.tooLittle())
             .text()
-            .contains("lane strong, too little happened: the fault partition-leader did not bite"));
+            .contains("lane strong, insufficient evidence: the fault partition-leader had no observed effect"));
   }
 
   @Test
@@ -145,7 +145,7 @@ class PageTest {
         List.of(
             "strong",
             "✗ INVALID",
-            "1 broken, 4 not judged",
+            "1 broken, 4 not checked",
             "key k: a read missed 2",
             "yes: 2,900 acknowledged operations",
             "5",
@@ -208,16 +208,16 @@ class PageTest {
   @Test
   void aFaultThatDidNotBiteIsSaidAndNotShaded() {
     ParsedPage page = parsed(SampleRun.tooLittle());
-    assertEquals("never bit", page.table("faults").get(1).get(3));
-    assertEquals("not seen to heal", page.table("faults").get(1).get(5));
+    assertEquals("no effect observed", page.table("faults").get(1).get(3));
+    assertEquals("recovery not observed", page.table("faults").get(1).get(5));
     assertEquals(1, page.elements("rect", "bite").size(), "the legend's alone");
-    assertTrue(page.text().contains("was not seen to bite"));
+    assertTrue(page.text().contains(", no effect observed"));
   }
 
   @Test
   void aRunWithoutFaultsSaysThatItSaysNothingOfFaults() {
     ParsedPage page = parsed(SampleRun.calm());
-    assertTrue(page.text().contains("No fault was done"));
+    assertTrue(page.text().contains("No faults were injected"));
     assertEquals(List.of(), page.elements("table", "faults"));
   }
 

@@ -105,7 +105,7 @@ class ReportTest {
             .findFirst()
             .orElseThrow();
     assertEquals(
-        "INVALID strong STRONG 1 broken, 4 not judged 5 1 1 75.0 % 2.0 ms 4.0 ms 100 % 7.0 ms"
+        "INVALID strong STRONG 1 broken, 4 not checked 5 1 1 75.0 % 2.0 ms 4.0 ms 100 % 7.0 ms"
             + " 7.0 ms 0.0 % – – 66.6 % 0 ms 100 ms 100 ms",
         line.replaceAll(" +", " "));
   }

@@ -104,9 +104,9 @@ class ConclusivenessCheckTest {
     Optional<String> n2 = Optional.of("n2");
     OptionalLong never = OptionalLong.empty();
     OptionalLong once = OptionalLong.of(600);
-    assertUnknown("not seen to bite", judge(injection(never, once, n1, n2), true, Event.Type.OK));
+    assertUnknown("not observed to be in effect", judge(injection(never, once, n1, n2), true, Event.Type.OK));
     assertUnknown(
-        "not seen to heal",
+        "not observed to heal",
         judge(injection(OptionalLong.of(100), never, n1, n2), true, Event.Type.OK));
   }
 
@@ -118,7 +118,7 @@ class ConclusivenessCheckTest {
     for (Optional<String> before : leaders) {
       for (Optional<String> after : leaders) {
         assertUnknown(
-            "nobody else was seen to lead",
+            "no leader change was observed",
             judge(injection(bit, healed, before, after), true, Event.Type.OK));
       }
     }
@@ -126,19 +126,19 @@ class ConclusivenessCheckTest {
 
   @Test
   void replicasThatWereNotSeenToBeEqualTellNothing() {
-    assertUnknown("equal", judge(GOOD, false, Event.Type.OK));
+    assertUnknown("not observed to converge", judge(GOOD, false, Event.Type.OK));
   }
 
   @Test
   void aLastReadThatNoTryGaveTellsNothing() {
-    assertUnknown("1 last read", judge(GOOD, true, Event.Type.FAIL, Event.Type.FAIL));
+    assertUnknown("1 final read", judge(GOOD, true, Event.Type.FAIL, Event.Type.FAIL));
     assertTrue(judge(GOOD, true, Event.Type.FAIL, Event.Type.OK).isValid());
   }
 
   @Test
   void whereOneReplicaAnswersALastReadThatAnotherNodeAnsweredTellsNothing() {
-    assertUnknown("1 last read", judge(lane(true), GOOD, true, "n2", Event.Type.OK));
-    assertUnknown("1 last read", judge(lane(true), GOOD, true, "", Event.Type.OK));
+    assertUnknown("1 final read", judge(lane(true), GOOD, true, "n2", Event.Type.OK));
+    assertUnknown("1 final read", judge(lane(true), GOOD, true, "", Event.Type.OK));
     assertTrue(judge(lane(false), GOOD, true, "n2", Event.Type.OK).isValid());
   }
 }

@@ -79,7 +79,7 @@ class HarnessTest {
     RunResult result = run(plan("register", List.of(step("kill", 50, "n2"), step("pause", 300))));
     assertEquals(Verdict.Kind.VALID, result.verdict().kind(), result.verdict()::reason);
     assertEquals(0, store.clients.get());
-    assertTrue(told().contains(" bites after "), this::told);
+    assertTrue(told().contains(" took effect after "), this::told);
   }
 
   @Test
@@ -109,7 +109,7 @@ class HarnessTest {
 
     assertEquals(Verdict.Kind.UNKNOWN, result.verdict().kind(), result.verdict()::reason);
     assertTrue(
-        result.verdict().reason().contains("kill (n2) was not seen to heal"),
+        result.verdict().reason().contains("kill (n2) was not observed to heal"),
         result.verdict()::reason);
     List<Boolean> healed =
         result.injections().stream().map(one -> one.healedNanos().isPresent()).toList();

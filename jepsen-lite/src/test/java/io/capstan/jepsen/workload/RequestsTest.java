@@ -128,7 +128,7 @@ class RequestsTest {
     Exception refusal =
         assertThrows(IllegalArgumentException.class, () -> Workloads.named("registre"));
     assertEquals(
-        "workload \"registre\" is none of register, cas, set, counter, append, session,"
+        "workload \"registre\" is not one of register, cas, set, counter, append, session,"
             + " session-keys, delete, batch, mixed, watch, lock, lock-unfenced, lease, coordination",
         refusal.getMessage());
   }

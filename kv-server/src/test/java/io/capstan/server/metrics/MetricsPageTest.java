@@ -13,7 +13,7 @@ class MetricsPageTest {
       `GET /metrics` on the admin port returns the node's metrics in the Prometheus text format.
       Metric names have the form `capstan_<area>_<what>_<unit>`.
 
-      Only the metrics of requests, and of what they meet, have labels:
+      Some metrics have labels:
 
       - `operation`: the kind of operation, such as `get` or `put`.
       - `level`: the consistency level of a read, such as `strong`; `none` for reads without one, and for writes.

@@ -83,7 +83,7 @@ public final class LargeMoveLab implements Lab {
           receiver
               .console()
               .lines()
-              .filter(line -> line.contains("Shard 0 is copied from"))
+              .filter(line -> line.contains("Fetching a snapshot of shard 0 from"))
               .count();
       long failed = writes.due() - writes.served();
       boolean good = transfers == 1 && failed == 0;

@@ -281,14 +281,14 @@ final class CapstanStoreClient implements StoreClient {
 
   private static String words(io.capstan.v1.Receipt receipt) {
     StringBuilder words = new StringBuilder(receipt.getServedBy());
-    words.append(receipt.getByLeader() ? " leads" : "");
+    words.append(receipt.getByLeader() ? " (leader)" : "");
     words.append(", ").append(receipt.getPath().name().substring("PATH_".length()));
     if (receipt.getLogIndex() > 0) {
       words.append(", index ").append(receipt.getLogIndex());
       words.append(" of term ").append(receipt.getTerm());
     }
     if (receipt.getReplicasCount() > 0) {
-      words.append(", rests on ").append(String.join(" ", receipt.getReplicasList()));
+      words.append(", based on ").append(String.join(" ", receipt.getReplicasList()));
     }
     return words.toString();
   }

@@ -29,7 +29,7 @@ final class KillAtSwitch implements NodeChange {
    * a voter, or the old voter is being removed.
    */
   private static final List<String> MOMENTS =
-      List.of("Shard 0 goes on from log entry", "Removing %s from the voters of shard 0");
+      List.of("Installed a snapshot of shard 0 at", "Removing %s from the voters of shard 0");
 
   private final CapstanClient client;
   private final Members members;

@@ -127,8 +127,8 @@ class LinearizabilityTest {
     clock.set(Duration.ofSeconds(1).toNanos());
     assertEquals(
         Verdict.Kind.INVALID, Linearizability.overall(check(easy, "counter", each)).kind());
-    assertUnknown("more than 1000 ms for all that is judged", easy, together);
-    assertUnknown("more than 1000 ms for all that is judged", easy, together.atMost(1_000));
+    assertUnknown("more than 1000 ms for all checks", easy, together);
+    assertUnknown("more than 1000 ms for all checks", easy, together.atMost(1_000));
   }
 
   @Test

@@ -35,7 +35,7 @@ class SufficiencyTest {
         PARTITION,
         BITES);
     assertVerdict(
-        "UNKNOWN: 2 acknowledged operations while a fault bit, fewer than 3",
+        "UNKNOWN: 2 acknowledged operations during a fault, fewer than 3",
         new Sufficiency(3, 3, 1),
         PARTITION,
         BITES);
@@ -45,7 +45,7 @@ class SufficiencyTest {
         PARTITION,
         List.of(new Bite("partition", 15 * MILLI, 91 * MILLI)));
     assertVerdict(
-        "UNKNOWN: the fault kill did not bite",
+        "UNKNOWN: the fault kill had no observed effect",
         new Sufficiency(3, 2, 1),
         List.of("partition", "kill"),
         BITES);

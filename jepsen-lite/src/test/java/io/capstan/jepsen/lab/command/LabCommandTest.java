@@ -37,14 +37,14 @@ class LabCommandTest {
   @CsvSource(
       delimiter = '|',
       value = {
-        "lab trail|kv: there is no lab 'trail'",
-        "lab status trail|kv: there is no lab 'trail'",
-        "lab stop trail|kv: there is no lab 'trail'",
-        "lab trial|kv: this kv is no checkout's, so that there is no lab-results to write to",
+        "lab trail|kv: unknown lab 'trail'",
+        "lab status trail|kv: unknown lab 'trail'",
+        "lab stop trail|kv: unknown lab 'trail'",
+        "lab trial|kv: kv is not running from a checkout, so there is no lab-results directory",
         "lab trial --foreground --results r --seeds 3..1|kv: '3..1' ends before it begins",
-        "lab --resume|kv: which lab?",
-        "lab trial --short --resume|kv: --short is one seed here, and keeps no line",
-        "lab trial --seed 3|kv: --seed is for --short",
+        "lab --resume|kv: no lab specified",
+        "lab trial --short --resume|kv: --short runs one seed in the foreground and does not save the result",
+        "lab trial --seed 3|kv: --seed requires --short",
         "lab failover --kills 0|kv: --kills 0 is not between 1 and 10000",
       })
   void whatMakesNoSenseIsRefusedBeforeAnythingRuns(String words, String message) {
@@ -68,7 +68,7 @@ class LabCommandTest {
             .contains("\"objections\":[\"1 not as expected\"],\"verdicts\":{\"BAD\":1,\"GOOD\":2}"),
         kit.out());
     assertEquals(0, kv("lab", "stop", "trial", "--results", results));
-    assertEquals("trial does not run\n", kit.out());
+    assertEquals("trial is not running\n", kit.out());
   }
 
   @Test
@@ -77,7 +77,7 @@ class LabCommandTest {
     ResultsFile first = ResultsFile.open(results);
     try (first) {
       assertEquals(5, kv("lab", "trial", "--results", results.toString()));
-      assertTrue(kit.err().startsWith("kv: a lab writes to " + results + " already"), kit.err());
+      assertTrue(kit.err().startsWith("kv: a lab is writing to " + results + " already"), kit.err());
       assertEquals(5, kv("lab", "trial", "--foreground", "--results", results.toString()));
       assertEquals(List.of(), kit.ran);
     }
@@ -86,7 +86,7 @@ class LabCommandTest {
   @Test
   void aShortRunSaysItsSeedAndKeepsNoLine() {
     assertEquals(0, kv("lab", "trial", "--short", "--seed", "7"));
-    assertTrue(kit.err().contains("again with: kv lab trial --short --seed 7"), kit.err());
+    assertTrue(kit.err().contains("rerun with: kv lab trial --short --seed 7"), kit.err());
     assertEquals(1, kv("lab", "trial", "--short", "--seed", "10", "--json"));
     assertTrue(kit.out().contains("\"seed\":10,\"operations\":10,\"verdict\":\"BAD\""), kit.out());
     kv("lab", "trial", "--short");

@@ -13,14 +13,14 @@ class KnownKeyTest {
     assertEquals(Optional.empty(), key.fault(KnownKey.NONE));
     key.acknowledged("1");
     assertEquals(Optional.empty(), key.fault("1"));
-    assertEquals(Optional.of("k: 'no row' is there instead of [1]"), key.fault(KnownKey.NONE));
+    assertEquals(Optional.of("k: 'no row' was read instead of [1]"), key.fault(KnownKey.NONE));
   }
 
   @Test
   void aDeletedValueThatIsReadIsBack() {
     key.acknowledged("1");
     key.acknowledged(KnownKey.NONE);
-    assertEquals(Optional.of("k: '1' is back instead of [no row]"), key.fault("1"));
+    assertEquals(Optional.of("k: '1' reappeared instead of [no row]"), key.fault("1"));
   }
 
   @Test
@@ -32,6 +32,6 @@ class KnownKeyTest {
     assertEquals(Optional.empty(), key.fault("2"));
     assertEquals(Optional.empty(), key.fault(KnownKey.NONE));
     key.acknowledged("3");
-    assertEquals(Optional.of("k: '2' is back instead of [3]"), key.fault("2"));
+    assertEquals(Optional.of("k: '2' reappeared instead of [3]"), key.fault("2"));
   }
 }

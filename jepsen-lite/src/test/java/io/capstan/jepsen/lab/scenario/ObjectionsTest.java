@@ -32,7 +32,7 @@ class ObjectionsTest {
     seeds(1, "unknown", true, "", 50);
     assertEquals(List.of(), new HonestLab().objections(lines));
     seeds(1, "unknown", true, "", 50);
-    assertEquals(List.of("2 unknown, more than 1"), new HonestLab().objections(lines));
+    assertEquals(List.of("2 seeds unknown, at most 1 allowed"), new HonestLab().objections(lines));
   }
 
   @Test
@@ -63,7 +63,7 @@ class ObjectionsTest {
     seeds(8, "invalid", true, "lost-hints", 20);
     seeds(2, "valid", false, "lost-hints", 20);
     assertEquals(
-        List.of("lost-hints found within 60 s by 8 of 10"), new BrokenLab().objections(lines));
+        List.of("lost-hints detected within 60 s by 8 of 10 seeds"), new BrokenLab().objections(lines));
   }
 
   @Test
@@ -71,6 +71,6 @@ class ObjectionsTest {
     seeds(8, "invalid", true, "dirty-read", 60);
     seeds(2, "invalid", true, "dirty-read", 61);
     assertEquals(
-        List.of("dirty-read found within 60 s by 8 of 10"), new BrokenLab().objections(lines));
+        List.of("dirty-read detected within 60 s by 8 of 10 seeds"), new BrokenLab().objections(lines));
   }
 }

@@ -131,7 +131,7 @@ class ReopeningTest {
     deleteLog(node);
     reopen(node);
     String failure = String.valueOf(node.group().status().failure());
-    assertTrue(failure.contains("it cannot be opened again: the log in "), failure);
+    assertTrue(failure.contains("it cannot be reopened: the log in "), failure);
     assertFalse(node.group().running());
   }
 
@@ -178,7 +178,7 @@ class ReopeningTest {
           return node.disk.restored() >= restored + 2;
         });
     String failure = String.valueOf(node.group().status().failure());
-    assertTrue(failure.contains("it cannot be opened again"), failure);
+    assertTrue(failure.contains("it cannot be reopened"), failure);
     Await.until("no thread of its log runs", () -> !runs(node, "cacheEviction"));
   }
 

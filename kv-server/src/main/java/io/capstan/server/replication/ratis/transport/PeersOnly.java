@@ -55,7 +55,7 @@ public final class PeersOnly implements GrpcServices.Customizer, ServerIntercept
     }
     String because = served ? "only nodes may call this port" : service + " is not served";
     Audit.refused(
-        "a stranger",
+        "an unauthenticated caller",
         String.valueOf(call.getAttributes().get(Grpc.TRANSPORT_ATTR_REMOTE_ADDR)),
         call.getMethodDescriptor().getFullMethodName(),
         because);

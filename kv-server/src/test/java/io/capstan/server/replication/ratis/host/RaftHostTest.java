@@ -277,7 +277,7 @@ class RaftHostTest {
     node.disk.wasOfTerm(99);
     try (RaftHost host = cluster.host(node, cluster.settings(), Disk::counter)) {
       assertSays(
-          "but the rows are at that entry of term 99",
+          "but the rows were applied up to that entry with term 99",
           assertThrows(IOException.class, host::start));
     }
   }

@@ -77,7 +77,7 @@ class SegmentTailTest {
   void aDamagedRecordBeforeAWholeOneIsRefused() throws IOException {
     log[at("second")] ^= 4;
     leave();
-    assertRefused("a whole one follows");
+    assertRefused("a valid record follows");
   }
 
   @Test
@@ -85,7 +85,7 @@ class SegmentTailTest {
     int from = at("second");
     Arrays.fill(log, from, from + "second".length() + 4, (byte) 0);
     leave();
-    assertRefused("a whole one follows");
+    assertRefused("a valid record follows");
   }
 
   @Test
