@@ -132,15 +132,18 @@ public final class ReplicaCheck {
       String from,
       ByteString sha256,
       Map<String, ByteString> heard) {
-    if (sha256.isEmpty() || heard.putIfAbsent(from, sha256) != null) {
-      return;
+    Map<String, ByteString> others;
+    synchronized (heard) {
+      if (sha256.isEmpty() || heard.putIfAbsent(from, sha256) != null) {
+        return;
+      }
+      others = Map.copyOf(heard);
     }
     ByteString mine = own.digest().sha256();
-    if (sha256.equals(mine)) {
-      return;
-    }
-    Optional<String> right = majority(mine, Map.copyOf(heard), shard.getReplicasCount());
-    if (right.isPresent()) {
+    int replicas = shard.getReplicasCount();
+    Optional<String> right = majority(mine, others, replicas);
+    // Acts only on the response that completes the majority, not again on later ones.
+    if (right.isPresent() && count(others, sha256) == replicas / 2 + 1) {
       differences.increment();
       LOG.error(
           "REPLICA_DIFFERS: the local replica of shard {} differs from the others after log entry"
@@ -149,11 +152,10 @@ public final class ReplicaCheck {
           own.digest().position().index(),
           right.get());
       restore.replace(shard, right.get());
-    } else if (heard.size() == shard.getReplicasCount() - 1 && !heard.containsValue(mine)) {
+    } else if (isSplit(mine, others, replicas)) {
       differences.increment();
       LOG.error(
-          "REPLICA_DIFFERS: no two replicas of shard {} are the same after log entry {}. Find out"
-              + " which is right, and replace the others with: kv admin rebuild",
+          "REPLICA_DIFFERS: the replicas of shard {} differ after log entry {}, and no majority agrees. Determine which is correct, and replace the others with: kv admin rebuild",
           shard.getId(),
           own.digest().position().index());
     }
@@ -167,6 +169,13 @@ public final class ReplicaCheck {
         .map(Map.Entry::getKey)
         .sorted()
         .findFirst();
+  }
+
+  /** Returns true if all replicas have reported their digests and no digest has a majority. */
+  static boolean isSplit(ByteString own, Map<String, ByteString> others, int replicas) {
+    return others.size() == replicas - 1
+        && count(others, own) + 1 <= replicas / 2
+        && majority(own, others, replicas).isEmpty();
   }
 
   private static long count(Map<String, ByteString> others, ByteString hash) {
