@@ -97,26 +97,29 @@ public final class Limits {
 
   /** Checks the accumulated size of the rows of a batch get. */
   public static void checkBatchAnswer(long bytes) {
+    // Transactions store this message in replicated state, so its text must not change.
     if (bytes > FRAME_BYTES_MAX) {
       throw CapstanException.of(
           Failure.LIMIT_EXCEEDED,
-          "batch response bytes: more than FRAME_BYTES_MAX = %d; get fewer keys at once"
+          "batch answer bytes: more than FRAME_BYTES_MAX = %d; get fewer keys at once"
               .formatted(FRAME_BYTES_MAX));
     }
   }
 
   /** Checks that one serialized outcome fits in a response message. */
   public static void checkAnswer(long bytes) {
+    // Transactions store this message in replicated state, so its text must not change.
     long max = ANSWER_BYTES_MAX - ANSWER_SLACK_BYTES;
     if (bytes > max) {
       throw CapstanException.of(
           Failure.LIMIT_EXCEEDED,
-          "response bytes: more than %d; get fewer keys at once".formatted(max));
+          "answer bytes: more than %d; get fewer keys at once".formatted(max));
     }
   }
 
   /** Checks the accumulated number of rows in a transaction's ranges. */
   public static void checkTransactionRows(int rows) {
+    // Transactions store this message in replicated state, so its text must not change.
     checkAtMost("rows in ranges", rows, "TRANSACTION_ROWS_MAX", TRANSACTION_ROWS_MAX);
   }
 

@@ -13,7 +13,12 @@ final class Outcomes {
 
   private Outcomes() {}
 
-  /** Returns the outcome of a command that was rejected and had no effect. */
+  /**
+   * Returns the outcome of a command that was rejected and had no effect.
+   *
+   * <p>The message is stored in the deduplication table, so it is replicated state. Rewording it
+   * would make replicas that run different releases diverge.
+   */
   static WriteOutcome refused(Failure failure, String message) {
     return WriteOutcome.newBuilder().setError(failure.proto()).setMessage(message).build();
   }
