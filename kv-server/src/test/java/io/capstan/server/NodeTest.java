@@ -208,7 +208,7 @@ class NodeTest {
         Node node = new Node(test.config(), Seams.system())) {
       taken.bind(new InetSocketAddress(InetAddress.getLoopbackAddress(), port));
       Exception refusal = assertThrows(Exception.class, node::start);
-      assertSays(refusal, "127.0.0.1:" + port, "Stop what uses the port", flag + "=");
+      assertSays(refusal, "127.0.0.1:" + port, "Stop the process that uses the port", flag + "=");
     }
   }
 

@@ -130,12 +130,12 @@ record ClusterObservation(
     return of(
         3,
         "fate",
-        "the STRONG put of '%s' beside %s, which ended as %s, has %s: its row is %s"
+        "the STRONG put of '%s' beside %s, which ended as %s, was %s: its row is %s"
             .formatted(
                 value,
                 told.scene().beside(),
                 told.verdict().word(),
-                happened ? "happened" : "not happened",
+                happened ? "applied" : "not applied",
                 found.map(row -> "'" + row + "'").orElse("absent")),
         known && !(happened && told.verdict() == Verdict.REFUSED),
         "after the put of '%s', which ended as %s, the row should not be %s"

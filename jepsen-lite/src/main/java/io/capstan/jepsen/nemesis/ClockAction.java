@@ -40,7 +40,7 @@ final class ClockAction implements Action {
 
   @Override
   public String what() {
-    String how = drifts ? " drifts by " + jump.toMillis() + " ms a second" : " jumps by " + jump;
+    String how = drifts ? " drifts by " + jump.toMillis() + " ms per second" : " jumps by " + jump;
     return "the clock of " + node + how;
   }
 
@@ -125,6 +125,6 @@ final class ClockAction implements Action {
 
   @Override
   public String evidence() {
-    return "the node says that its clock is off from the others'";
+    return "the node reports clock skew relative to the others";
   }
 }

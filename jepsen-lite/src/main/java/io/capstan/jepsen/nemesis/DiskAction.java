@@ -82,6 +82,6 @@ final class DiskAction implements Action {
 
   @Override
   public String evidence() {
-    return "writes or syncs of the node met its disk so";
+    return "the node's writes or syncs hit the injected disk fault";
   }
 }

@@ -98,7 +98,7 @@ public final class Faults {
       boolean isLink = name.contains(Link.ARROW);
       if (isLink ? !network.links().contains(Link.parse(name)) : !ids().contains(name)) {
         throw new IllegalArgumentException(
-            "%s: there is no %s; there are %s".formatted(fault, name, ids()));
+            "%s: unknown target %s; the nodes are %s".formatted(fault, name, ids()));
       }
     }
     requireSupportedBy(network.name(), fault);
@@ -122,7 +122,7 @@ public final class Faults {
     if ((wantsProxy && !network.equals("proxy"))
         || (wantsNoContainer && network.equals("docker"))) {
       throw new UnsupportedFaultException(
-          "the back-end " + network + " cannot do " + fault + "; --backend proxy can");
+          "the back-end " + network + " cannot inject " + fault + "; --backend proxy can");
     }
   }
 
@@ -217,7 +217,7 @@ public final class Faults {
   public static void requireKnown(String fault) {
     if (!DESCRIPTIONS.containsKey(fault)) {
       throw new UnsupportedFaultException(
-          "there is no fault \"" + fault + "\"; there are " + DESCRIPTIONS.keySet());
+          "unknown fault \"" + fault + "\"; expected one of " + DESCRIPTIONS.keySet());
     }
   }
 

@@ -50,7 +50,7 @@ public final class LinkAction implements Action {
     List<Set<String>> sides = sides();
     return sides.size() > 1
         ? String.join(" | ", sides.stream().map(side -> String.join(" ", side)).toList())
-        : links.size() + " links cut, all nodes reach each other over others";
+        : links.size() + " links cut, all nodes are still connected indirectly";
   }
 
   @Override
@@ -164,9 +164,9 @@ public final class LinkAction implements Action {
   @Override
   public String evidence() {
     return isMessageFault()
-        ? "messages of the store were hit, of those that each node sends and of those it is sent"
+        ? "the fault affected both incoming and outgoing messages of every node"
         : how instanceof Disturbance.Delay
-            ? "canaries on every link travel as long"
+            ? "canaries on every link show the injected delay"
             : "no canary arrives on any of the links";
   }
 }

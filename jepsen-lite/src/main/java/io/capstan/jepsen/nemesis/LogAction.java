@@ -53,7 +53,7 @@ final class LogAction implements Action {
 
   @Override
   public String what() {
-    return "the logs of %s, written while %s did not run"
+    return "the logs of %s, written while %s were down"
         .formatted(victim.id(), String.join(" ", away.stream().map(Node::id).toList()));
   }
 
@@ -94,6 +94,6 @@ final class LogAction implements Action {
 
   @Override
   public String evidence() {
-    return damaged.orElse("there was nothing to damage");
+    return damaged.orElse("there was nothing to corrupt");
   }
 }

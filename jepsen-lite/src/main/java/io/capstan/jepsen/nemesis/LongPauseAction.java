@@ -42,7 +42,7 @@ final class LongPauseAction implements Action {
 
   @Override
   public String what() {
-    return node.id() + " for " + LENGTH.toMinutes() + " minutes of its own time";
+    return node.id() + " for " + LENGTH.toMinutes() + " minutes by its own clock";
   }
 
   @Override
@@ -79,6 +79,6 @@ final class LongPauseAction implements Action {
 
   @Override
   public String evidence() {
-    return "the node has measured so much more time";
+    return "the node's clock has advanced by the length of the pause";
   }
 }

@@ -48,7 +48,7 @@ final class NameAction implements Action {
 
   @Override
   public String what() {
-    return "the name of " + victim.id() + ", and " + asker.id() + " was started without it";
+    return asker.id() + " was started while the name of " + victim.id() + " did not resolve";
   }
 
   /** Returns only the victim, which determines the peer that is restarted. */

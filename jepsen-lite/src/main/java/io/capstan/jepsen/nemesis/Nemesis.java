@@ -151,7 +151,7 @@ public final class Nemesis {
 
     void inject() {
       injectedNanos = ticker.nanos();
-      done = succeeds("done", action::inject);
+      done = succeeds("injected", action::inject);
     }
 
     /**

@@ -26,11 +26,11 @@ final class NodeAction implements Action {
 
   /** SIGKILL, followed by a restart. */
   static final Kind KILL =
-      new Kind(Node::kill, node -> !node.isAlive(), Node::start, "the processes are gone");
+      new Kind(Node::kill, node -> !node.isAlive(), Node::start, "the processes have exited");
 
   /** SIGSTOP, followed by SIGCONT. */
   static final Kind PAUSE =
-      new Kind(Node::pause, Node::isPaused, Node::resume, "the processes stand still");
+      new Kind(Node::pause, Node::isPaused, Node::resume, "the processes are suspended");
 
   /** The operations that inject, verify and end a process fault. */
   record Kind(Consumer<Node> inject, Predicate<Node> bites, Consumer<Node> end, String evidence) {}

@@ -168,7 +168,8 @@ record NodeFaults(FaultyNetwork network, Target target, Ticker ticker, RandomGen
     return Kind.of(fault)
         .flatMap(kind -> target.change(kind, node))
         .orElseThrow(
-            () -> new UnsupportedFaultException(target.name() + " cannot do " + fault + " here"));
+            () ->
+                new UnsupportedFaultException(target.name() + " cannot inject " + fault + " here"));
   }
 
   private NodeTime time(Node node) {

@@ -35,9 +35,9 @@ final class FaultSection {
     List<String> headings =
         List.of(
             "fault",
-            "what was done",
+            "details",
             "injected",
-            "bit after",
+            "took effect after",
             "ended",
             "healed after",
             "leader",
@@ -89,7 +89,8 @@ final class FaultSection {
     boolean many = result.links().size() > 24;
     html.open("details", many ? new String[0] : new String[] {"open", "open"});
     html.element("summary", "Links: " + Numbers.count(result.links().size()) + " affected");
-    List<String> headings = List.of("link", "fault", "bit", "bit after", "healed", "healed after");
+    List<String> headings =
+        List.of("link", "fault", "took effect", "took effect after", "healed", "healed after");
     String caption =
         "Measured by canaries on each directed link; delays are relative to the start and end of"
             + " the fault";

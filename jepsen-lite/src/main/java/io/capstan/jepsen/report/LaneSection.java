@@ -107,8 +107,8 @@ final class LaneSection {
   private void legend() {
     html.open("p.legend", "aria-hidden", "true");
     sample("bar-ok", "ok (bar, dot)");
-    sample("bar-fail", "fail: did not happen (cross)");
-    sample("bar-info", "info: may have happened (diamond)");
+    sample("bar-fail", "fail: had no effect (cross)");
+    sample("bar-info", "info: outcome unknown (diamond)");
     sample("conflict", "conflicting (framed)");
     sample("wait", "fault injected (hatched)");
     sample("bite", "fault in effect (shaded)");

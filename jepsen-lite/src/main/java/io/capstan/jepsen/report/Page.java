@@ -79,7 +79,8 @@ final class Page {
         "VALID, INVALID, UNKNOWN",
         "The guarantee held in this run; it was violated; the run is inconclusive.");
     entry(
-        "bite, heal", "When canaries on a link stopped arriving normally, and when they resumed.");
+        "took effect, healed",
+        "When canaries on a link stopped arriving normally, and when they resumed.");
     entry(
         "majority, minority",
         "The side of a partition with more than half of the nodes; any other side.");

@@ -57,7 +57,7 @@ public final class TextReport {
 
   private void faults() {
     Table table =
-        new Table("FAULT", "WHAT", "INJECTED", "BIT AFTER", "ENDED", "HEALED AFTER", "LEADER");
+        new Table("FAULT", "WHAT", "INJECTED", "EFFECT AFTER", "ENDED", "HEALED AFTER", "LEADER");
     for (Injection fault : result.injections()) {
       table.row(
           PlainText.brief(fault.fault()),

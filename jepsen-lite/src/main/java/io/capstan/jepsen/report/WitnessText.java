@@ -20,7 +20,7 @@ public final class WitnessText {
    */
   public static void print(List<Operation> operations, RunResult run, PrintStream out) {
     RunClock clock = RunClock.of(run);
-    Table table = new Table("FROM", "TO", "PROCESS", "BESIDE", "KEY", "ASKED", "TOLD", "UNDER");
+    Table table = new Table("FROM", "TO", "PROCESS", "NODE", "KEY", "REQUEST", "RESULT", "FAULT");
     for (Operation operation : operations) {
       Event invoke = operation.invoke();
       String value = invoke.value();

@@ -127,7 +127,7 @@ public final class Run {
     }
     boolean settled = settle();
     long quietNanos = recorder.nanos();
-    progress.accept("reading every key once more from every node");
+    progress.accept("doing the final reads of every key on every node");
     loads.forEach(this::readLast);
     return new Recorded(recorder.events(), outcomes, quietNanos, settled, ids());
   }

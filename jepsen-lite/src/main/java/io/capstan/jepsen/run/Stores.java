@@ -137,7 +137,7 @@ public record Stores(ServerJvm jvm, Map<String, String> settings, Duration timeo
   private static void requireAmong(List<String> known, String what, String name) {
     if (!known.contains(name)) {
       throw new IllegalArgumentException(
-          "there is no %s \"%s\"; there are %s".formatted(what, name, known));
+          "unknown %s \"%s\"; expected one of %s".formatted(what, name, known));
     }
   }
 

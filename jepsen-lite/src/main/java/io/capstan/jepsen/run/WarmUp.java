@@ -77,7 +77,7 @@ final class WarmUp {
     return CommandFailed.unavailable(
         "the store sustains %d requests per second on each lane, too few for a verdict within %d s"
             .formatted(rate, planner.limit(Math.max(1, rate)).toSeconds()),
-        "give fewer --lanes or --nodes, or stop other programs on this machine");
+        "use fewer --lanes or --nodes, or stop other programs on this machine");
   }
 
   private Throughput measure(List<Lane> lanes, List<String> nodes) {

@@ -71,7 +71,7 @@ public final class CoordinationRequests implements AutoCloseable {
       case "lock" -> told = Long.toString(lock(key));
       case "stall", "unlock" -> {
         if (lease == 0) {
-          return Reply.fail("NOT_HELD: it has not got the lock");
+          return Reply.fail("NOT_HELD: the client does not hold the lock");
         } else if (request.operation().equals("stall")) {
           boolean unused = new Poll(Ticker.system(), STALL).pause();
         } else {
@@ -126,7 +126,8 @@ public final class CoordinationRequests implements AutoCloseable {
         .map(
             all ->
                 Reply.ok("[" + String.join(" ", all) + "]", request.node(), "revision " + revision))
-        .orElseGet(() -> Reply.fail("WATCH_BEHIND: it has not reached revision " + revision));
+        .orElseGet(
+            () -> Reply.fail("WATCH_BEHIND: the watch has not reached revision " + revision));
   }
 
   @Override

@@ -92,9 +92,12 @@ class AnalyzeCommandTest {
     assertEquals(2, analyze(VALID + "{:process 1 :type :inv"));
     assertTrue(text(err).contains("line 5, column 23: unexpected end of input in"), text(err));
     assertEquals(2, analyze(VALID + "{:process 7 :type :ok :f :read :value 1}"));
-    assertTrue(text(err).contains("line 5, column 1: process 7 has a completion without an invocation"), text(err));
+    assertTrue(
+        text(err).contains("line 5, column 1: process 7 has a completion without an invocation"),
+        text(err));
     assertEquals(2, analyze(INVALID, "--model", "set"));
-    assertTrue(text(err).contains("line 1, column 1: operation \"write\" is not one of"), text(err));
+    assertTrue(
+        text(err).contains("line 1, column 1: operation \"write\" is not one of"), text(err));
     assertEquals(2, analyze(VALID, "--model", "bank"));
     assertTrue(text(err).contains("unknown model \"bank\""), text(err));
     assertEquals(2, run(directory.resolve("missing")));

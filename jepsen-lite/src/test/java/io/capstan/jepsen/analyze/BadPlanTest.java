@@ -41,14 +41,14 @@ class BadPlanTest {
   @CsvSource(
       delimiter = '|',
       value = {
-        "\"n1\"          | \"n9\"            | kill: there is no n9; there are [n1, n2, n3]",
-        "\"n1\"          | \"n1->n9\"        | kill: there is no n1->n9",
+        "\"n1\"          | \"n9\"            | kill: unknown target n9; the nodes are [n1, n2, n3]",
+        "\"n1\"          | \"n1->n9\"        | kill: unknown target n1->n9",
         "\"n1\"          | \"n1->n2\"        | kill cannot be applied to [n1->n2]",
-        "\"kill\"        | \"earthquake\"    | there is no fault \"earthquake\"; there are [address",
+        "\"kill\"        | \"earthquake\"    | unknown fault \"earthquake\"; expected one of [address",
         "\"strong\"      | \"weak\"          | has no lane \"weak\"; it has [strong",
         "\"register\"    | \"bank\"          | workload \"bank\" is not one of register",
-        "\"proxy\"       | \"pigeons\"       | there is no back-end \"pigeons\"; there are [proxy",
-        "\"capstan\"     | \"oracle\"        | there is no target \"oracle\"; there are [capstan",
+        "\"proxy\"       | \"pigeons\"       | unknown back-end \"pigeons\"; expected one of [proxy",
+        "\"capstan\"     | \"oracle\"        | unknown target \"oracle\"; expected one of [capstan",
         "\"kill\"        | \"partition-ring\"| partition-ring needs more than 3 nodes",
       })
   void whatThereIsNotIsToldWithWhatThereIs(String from, String to, String told) throws IOException {
@@ -74,7 +74,7 @@ class BadPlanTest {
       throws IOException {
     String plan = PLAN.replace("proxy", backend).replace("\"kill\"", "\"" + fault + "\"");
     assertEquals(2, replay(plan));
-    String told = "the back-end " + backend + " cannot do " + fault + "; --backend proxy can";
+    String told = "the back-end " + backend + " cannot inject " + fault + "; --backend proxy can";
     assertTrue(kv.err().contains(told), kv::err);
     assertNoRun(parent.resolve("runs"));
   }
@@ -110,7 +110,7 @@ class BadPlanTest {
     Files.createDirectories(run);
     Files.writeString(run.resolve("plan.json"), PLAN.replace("\"n1\"", "\"n9\""));
     assertEquals(2, kv.run("jepsen", "replay", 7, "--out", parent.resolve("runs")));
-    assertTrue(kv.err().contains("there is no n9"), kv::err);
+    assertTrue(kv.err().contains("unknown target n9"), kv::err);
     assertEquals(2, kv.run("jepsen", "replay", 8, "--out", parent.resolve("runs")));
     assertTrue(kv.err().contains("no run with seed 8 found under " + parent), kv::err);
     assertTrue(kv.err().contains("kv jepsen run --seed 8"), kv::err);

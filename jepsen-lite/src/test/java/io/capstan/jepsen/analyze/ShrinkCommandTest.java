@@ -39,7 +39,7 @@ class ShrinkCommandTest {
     assertEquals(1, kv.run("jepsen", "shrink", stored(Flaw.LOST).root()));
     String[] lines = kv.out().split("\n", -1);
     assertEquals(
-        "FROM  TO  PROCESS  BESIDE  KEY  ASKED  TOLD  UNDER",
+        "FROM  TO  PROCESS  NODE  KEY  REQUEST  RESULT  FAULT",
         lines[1].replaceAll("  +", "  "),
         kv::out);
     assertTrue(lines[2].matches("\\S+ s +\\S+ s +\\d+ +n\\d +k\\S+ +write \\d+ +ok .*"), kv::out);

@@ -40,7 +40,8 @@ class DemoIT {
     Lab.measured("kv demo: %,d ms", run.millis());
     run.has(
         ".* (n\\d->n\\d, ){3}n\\d->n\\d are cut: no canary arrived later than .* after the cut");
-    run.has(".* n\\d serves a STRONG put after .* ms, as leader of term \\d+ \\(previous leader: n\\d\\)");
+    run.has(
+        ".* n\\d serves a STRONG put after .* ms, as leader of term \\d+ \\(previous leader: n\\d\\)");
     run.has(".* beside (n\\d): EVENTUAL put ONE +ok +'minority' by \\1: stored by \\1, 1 needed.*");
     run.has(".* row 'register' .*: 'before' beside n\\d .*, 'majority' beside n\\d .*");
     run.has(".* have healed: a canary arrived on each within .* ms");
@@ -59,8 +60,10 @@ class DemoIT {
   void withoutAPartitionItSaysWhatDidNotHappen() throws Exception {
     Run run = demo("--no-partition", "--out", lab.directory("runs").toString());
     assertEquals(3, run.code(), run::toString);
-    run.has("kv: unexpected result: the links .* should have been cut, but canaries still arrive on .*");
-    run.has("kv: unexpected result: a node other than (n\\d) should have become leader, but \\1 served .*");
+    run.has(
+        "kv: unexpected result: the links .* should have been cut, but canaries still arrive on .*");
+    run.has(
+        "kv: unexpected result: a node other than (n\\d) should have become leader, but \\1 served .*");
     run.has("kv: unexpected result: STRONG put beside n\\d should have failed, but was served");
     run.has("kv: unexpected result: the two sides should have differed in .*");
     assertFalse(Files.exists(lab.directory("runs")), "there is no report card");
@@ -73,7 +76,9 @@ class DemoIT {
     Path out = output();
     Process demo = start(out);
     Lab.AWAIT.until(
-        () -> "links are cut: " + read(out), Lab.LONGEST, () -> read(out).contains("are cut: no canary"));
+        () -> "links are cut: " + read(out),
+        Lab.LONGEST,
+        () -> read(out).contains("are cut: no canary"));
     List<ProcessHandle> nodes = demo.descendants().filter(DemoIT::isServer).toList();
     assertEquals(3, nodes.size());
     demo.destroy();

@@ -69,7 +69,8 @@ class FormedAnewIT {
 
   private static void assertAnother(Failure expected, CapstanException refusal) {
     assertEquals(expected, refusal.failure(), refusal::toString);
-    assertTrue(refusal.toString().matches("(?s).*(another|a different) cluster.*"), refusal::toString);
+    assertTrue(
+        refusal.toString().matches("(?s).*(another|a different) cluster.*"), refusal::toString);
   }
 
   private static byte[] bytes(String text) {

@@ -33,7 +33,8 @@ import org.junit.jupiter.api.io.TempDir;
 @Tag("tools")
 class LabIT {
   private static final Duration LONGEST = Lab.LONGEST;
-  private static final Pattern PROCESS = Pattern.compile("is running as process (\\d+), seeds 1\\.\\.3");
+  private static final Pattern PROCESS =
+      Pattern.compile("is running as process (\\d+), seeds 1\\.\\.3");
   private static final Pattern SEED = Pattern.compile("\"seed\":(\\d+),");
 
   @RegisterExtension final Lab lab = new Lab();

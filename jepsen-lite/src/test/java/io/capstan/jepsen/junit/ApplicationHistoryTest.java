@@ -27,7 +27,9 @@ final class ApplicationHistoryTest {
     assertEquals(Verdict.Kind.INVALID, verdict.kind());
     List<String> lines = verdict.reason().lines().toList();
     assertEquals(3, lines.size(), verdict::reason);
-    assertTrue(lines.get(0).startsWith("\"12A\": a mutex must have at most one holder at a time."), lines.get(0));
+    assertTrue(
+        lines.get(0).startsWith("\"12A\": a mutex must have at most one holder at a time."),
+        lines.get(0));
     assertTrue(lines.get(1).endsWith(" ms, client 0: acquire Ann -> ok"), lines.get(1));
     assertTrue(lines.get(2).endsWith(" ms, client 1: acquire Bob -> ok"), lines.get(2));
     AssertionError failure = assertThrows(AssertionError.class, seats::assertValid);

@@ -95,7 +95,8 @@ class ResultsFileTest {
     write(kit.line(1).json() + "\n{\"lab\":\"a\",\"commit\":\"b\",\"seed\":2}\n", new byte[0]);
     CommandFailed refused = assertThrows(CommandFailed.class, () -> ResultsFile.read(file));
     assertEquals(
-        file + ", line 2 is not a valid lab result: \"operations\" is missing", refused.getMessage());
+        file + ", line 2 is not a valid lab result: \"operations\" is missing",
+        refused.getMessage());
   }
 
   @Test

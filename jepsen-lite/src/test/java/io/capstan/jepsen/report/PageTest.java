@@ -136,7 +136,8 @@ class PageTest {
     assertTrue(
         parsed(SampleRun.tooLittle())
             .text()
-            .contains("lane strong, insufficient evidence: the fault partition-leader had no observed effect"));
+            .contains(
+                "lane strong, insufficient evidence: the fault partition-leader had no observed effect"));
   }
 
   @Test

@@ -67,7 +67,8 @@ final class SampleRun {
   /** Too little happened, and the fault did not bite: UNKNOWN. */
   static RunResult tooLittle() {
     Verdict little =
-        new Verdict(Verdict.Kind.UNKNOWN, "the fault partition-leader had no observed effect; 9 reads");
+        new Verdict(
+            Verdict.Kind.UNKNOWN, "the fault partition-leader had no observed effect; 9 reads");
     Injection done = cut();
     Injection toothless =
         new Injection(

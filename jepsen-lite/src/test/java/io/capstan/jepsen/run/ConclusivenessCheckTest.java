@@ -104,7 +104,8 @@ class ConclusivenessCheckTest {
     Optional<String> n2 = Optional.of("n2");
     OptionalLong never = OptionalLong.empty();
     OptionalLong once = OptionalLong.of(600);
-    assertUnknown("not observed to be in effect", judge(injection(never, once, n1, n2), true, Event.Type.OK));
+    assertUnknown(
+        "not observed to be in effect", judge(injection(never, once, n1, n2), true, Event.Type.OK));
     assertUnknown(
         "not observed to heal",
         judge(injection(OptionalLong.of(100), never, n1, n2), true, Event.Type.OK));

@@ -152,7 +152,7 @@ class HarnessTest {
     assertEquals(Verdict.Kind.UNKNOWN, result.verdict().kind());
     Injection injection = result.injections().get(0);
     assertTrue(injection.bitNanos().isEmpty());
-    assertTrue(told().contains("kill could not be done: n2 does not end"), this::told);
+    assertTrue(told().contains("kill could not be injected: n2 does not end"), this::told);
   }
 
   @Test

@@ -13,7 +13,7 @@ final class Alarms {
   /** Returns one sentence per problem, or an empty list if the cluster is healthy. */
   static List<String> of(ClusterAnswers answers, List<ShardReport> shards) {
     if (!answers.state().formed()) {
-      return List.of("Node %s belongs to no cluster yet.".formatted(answers.askedNode()));
+      return List.of("Node %s has not joined a cluster yet.".formatted(answers.askedNode()));
     }
     List<String> alarms = new ArrayList<>();
     for (Member member : answers.members()) {
@@ -21,7 +21,7 @@ final class Alarms {
           .status()
           .ifPresentOrElse(
               status -> ofNode(member.id(), status, alarms),
-              () -> alarms.add("Node %s does not answer.".formatted(member.id())));
+              () -> alarms.add("Node %s is not responding.".formatted(member.id())));
     }
     shards.forEach(shard -> ofShard(shard, alarms));
     return alarms;

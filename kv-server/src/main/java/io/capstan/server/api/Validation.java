@@ -71,7 +71,7 @@ final class Validation {
   private static void checkHeader(OperationHeader header) {
     if (header.getLevel() == Level.UNRECOGNIZED) {
       throw invalid(
-          "unknown level %d; known are STRONG, SESSION, BOUNDED and EVENTUAL"
+          "unknown level %d; expected one of STRONG, SESSION, BOUNDED and EVENTUAL"
               .formatted(header.getLevelValue()));
     }
     boolean bounded = header.getLevel() == Level.LEVEL_BOUNDED;

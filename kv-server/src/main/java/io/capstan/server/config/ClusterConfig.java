@@ -72,8 +72,8 @@ public record ClusterConfig(
           "replace-after",
           ValueTypes.duration("0", "24h"),
           "0",
-          "a spare takes the place of a node that has not answered for this long; 0 means never",
-          "a node that restarts should not cost a copy of all its data; at least 10s, the same on"
+          "a spare replaces a node that has been unresponsive for this long; 0 means never",
+          "a restart should not trigger a transfer of all the node's data; at least 10s, the same on"
               + " every node");
 
   static final Setting<Boolean> REJOIN =

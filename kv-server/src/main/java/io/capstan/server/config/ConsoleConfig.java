@@ -31,7 +31,7 @@ public record ConsoleConfig(
           ValueTypes.listOf(ValueTypes.initialNode()),
           "",
           "admin addresses of other nodes that the playground can query",
-          "nodes do not tell each other their admin addresses; kv up and kv demo do");
+          "nodes do not exchange their admin addresses; kv up and kv demo set them");
 
   static final Setting<Optional<HostPort>> LINKS =
       Setting.of(

@@ -9,7 +9,7 @@ public final class Help {
       capstan-server: one node of a Capstan cluster.
 
       Each setting is a flag (--port=7400), an environment variable (CAPSTAN_PORT=7400) or a line
-      in capstan.properties (port=7400); the first wins. --config=FILE names another file.
+      in capstan.properties (port=7400); flags take precedence, then variables. --config=FILE names another file.
 
       A cluster of one, for trying things out:
         capstan-server --cluster-id=demo --node-id=n1 --initial-nodes=n1=127.0.0.1:7400

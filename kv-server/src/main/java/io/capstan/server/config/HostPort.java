@@ -30,7 +30,7 @@ public record HostPort(String host, int port) {
     }
     int port = Integer.parseInt(text.substring(colon + 1));
     if (port == 0) {
-      throw new IllegalArgumentException("port 0 cannot be called");
+      throw new IllegalArgumentException("cannot connect to port 0");
     }
     return new HostPort(withoutBrackets(text.substring(0, colon)), port);
   }

@@ -37,7 +37,7 @@ public record ListenConfig(
           "advertise",
           ValueTypes.optionalHost(),
           "",
-          "host name or IP address that clients and other nodes use; if empty, that of listen",
+          "host name or IP address that clients and other nodes use; if empty, the value of listen",
           "both are the same unless listen is a wildcard address or the node is behind NAT");
 
   static final Setting<Integer> PORT =

@@ -26,7 +26,7 @@ public enum Listener {
    */
   public ConfigException cannotListen(HostPort address, IOException cause) {
     return new ConfigException(
-        "%s cannot listen on %s (%s). Stop what uses the port, or choose another with --%s=…"
+        "%s cannot listen on %s (%s). Stop the process that uses the port, or choose another with --%s=…"
             .formatted(what, address, cause.getMessage(), key),
         cause);
   }

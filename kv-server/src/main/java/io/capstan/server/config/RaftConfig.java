@@ -46,7 +46,7 @@ public record RaftConfig(
           "1s",
           "a follower starts an election after at least this long without hearing from the leader,"
               + " or at once if the leader's process is gone",
-          "above the pauses of a busy machine; heartbeats go out every half of it and cost CPU");
+          "above the pauses of a busy machine; heartbeats are sent at half this interval and cost CPU");
 
   static final Setting<Duration> ELECTION_TIMEOUT_MAX =
       Setting.of(

@@ -133,7 +133,7 @@ final class Routing {
       case READ_CHANGES -> named(state, keyspace, operation, operation.getReadChanges().getShard());
       default ->
           throw CapstanException.of(
-              Failure.OPERATION_UNSUPPORTED, "the operation is of a kind this node does not know");
+              Failure.OPERATION_UNSUPPORTED, "this node does not support the operation");
     };
   }
 

@@ -107,7 +107,7 @@ final class StrongWrites {
       case ABSENT -> condition.setAbsent(true);
       case PRESENT -> condition.setPresent(true);
       case EXPECTED_VALUE -> condition.setExpectedValue(request.getExpectedValue());
-      case EXPECTED_NOT_SET -> throw new AssertionError("validated before");
+      case EXPECTED_NOT_SET -> throw new AssertionError("already validated");
     }
     if (request.getUpdateCase() == CompareAndSet.UpdateCase.DELETE) {
       condition.setDelete(true);
@@ -138,7 +138,7 @@ final class StrongWrites {
             case DELETE -> delete(write.getDelete().getKey());
             case COMPARE_AND_SET -> compareAndSet(write.getCompareAndSet());
             case INCREMENT -> increment(write.getIncrement());
-            case KIND_NOT_SET -> throw new AssertionError("validated before");
+            case KIND_NOT_SET -> throw new AssertionError("already validated");
           });
     }
     return batch.build();
@@ -226,7 +226,7 @@ final class StrongWrites {
         case DELETE -> written.setDelete(deleted(part));
         case COMPARE_AND_SET -> written.setCompareAndSet(compared(part));
         case INCREMENT -> written.setIncrement(incremented(part));
-        case KIND_NOT_SET -> throw new AssertionError("validated before");
+        case KIND_NOT_SET -> throw new AssertionError("already validated");
       }
       result.addResults(written);
     }
@@ -244,7 +244,7 @@ final class StrongWrites {
       case DELETE -> write.getDelete().getKey();
       case COMPARE_AND_SET -> write.getCompareAndSet().getKey();
       case INCREMENT -> write.getIncrement().getKey();
-      case KIND_NOT_SET -> throw new AssertionError("validated before");
+      case KIND_NOT_SET -> throw new AssertionError("already validated");
     };
   }
 
@@ -305,7 +305,7 @@ final class StrongWrites {
       case GET, BATCH_GET, SCAN, REVERSE_SCAN, HISTORY_READ, READ_CHANGES -> false;
       case KIND_NOT_SET ->
           throw CapstanException.of(
-              Failure.OPERATION_UNSUPPORTED, "the operation is of a kind this node does not know");
+              Failure.OPERATION_UNSUPPORTED, "this node does not support the operation");
     };
   }
 }

@@ -30,7 +30,7 @@ public final class EntryCodec {
     try {
       entry.writeTo(CodedOutputStream.newInstance(bytes, 1, bytes.length - 1));
     } catch (IOException e) {
-      throw new AssertionError("an array has no input or output that can fail", e);
+      throw new AssertionError("I/O on a byte array cannot fail", e);
     }
     return bytes;
   }
@@ -48,7 +48,7 @@ public final class EntryCodec {
     int format = Byte.toUnsignedInt(rest.get());
     if (format < FORMAT || format > FORMAT_MAX) {
       throw new UnknownCommandException(
-          "an entry of format " + format + ", known are formats up to " + FORMAT_MAX);
+          "an entry of format " + format + ", but this release reads formats up to " + FORMAT_MAX);
     }
     try {
       return ShardEntry.parseFrom(rest);

@@ -129,7 +129,7 @@ final class Histories {
         yield applied.outcome();
       }
       case DELETE_RANGE -> deleteRange(history, command.getDeleteRange(), rangeRowsMax, latest);
-      case KIND_NOT_SET -> throw new UnknownCommandException("a history command of no known kind");
+      case KIND_NOT_SET -> throw new UnknownCommandException("unknown kind of history command");
     };
   }
 

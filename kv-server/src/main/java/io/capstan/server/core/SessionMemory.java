@@ -102,7 +102,7 @@ public final class SessionMemory {
     }
     Remembered entry = Remembered.newBuilder().setSequence(sequence).setOutcome(outcome).build();
     if (remembered.putIfAbsent(sequence, entry) != null) {
-      throw new IllegalStateException("sequence " + sequence + " has an outcome already");
+      throw new IllegalStateException("sequence " + sequence + " already has an outcome");
     }
   }
 
@@ -130,6 +130,6 @@ public final class SessionMemory {
         + Limits.SESSION_WINDOW
         + " from the first incomplete "
         + firstIncomplete
-        + "; wait for answers";
+        + "; wait for responses";
   }
 }

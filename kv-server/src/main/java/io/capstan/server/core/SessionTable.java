@@ -108,7 +108,8 @@ public final class SessionTable {
   public void remember(long session, long sequence, WriteOutcome outcome) {
     SessionMemory memory = find(session);
     if (memory == null) {
-      throw new IllegalStateException("session " + session + " is gone between two of its steps");
+      throw new IllegalStateException(
+          "session " + session + " disappeared between two of its steps");
     }
     memory.remember(sequence, outcome);
   }
@@ -142,7 +143,7 @@ public final class SessionTable {
 
   private void register(long session, SessionMemory memory) {
     if (sessions.putIfAbsent(session, memory) != null) {
-      throw new IllegalStateException("session " + session + " is registered already");
+      throw new IllegalStateException("session " + session + " is already registered");
     }
     byLastUse.add(new LastUse(memory.lastUsedMillis(), session));
   }

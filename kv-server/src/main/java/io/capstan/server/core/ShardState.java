@@ -211,7 +211,7 @@ public final class ShardState {
       case RAISE_VERSIONS -> raiseVersions(command.getRaiseVersions(), at, rows);
       case MARK -> Outcomes.DONE;
       case FIND_OUTCOME -> once(command, () -> Outcomes.FENCED);
-      case KIND_NOT_SET -> throw new UnknownCommandException("a command without a known kind");
+      case KIND_NOT_SET -> throw new UnknownCommandException("unknown kind of command");
     };
   }
 

@@ -54,7 +54,7 @@ public final class Transition {
       case TOUCH -> touch(expiryMillis, live, version);
       case GET_AND_SET -> withOldValue(live, stored(write.getGetAndSet(), expiryMillis, version));
       case GET_AND_DELETE -> withOldValue(live, delete(live, version));
-      case KIND_NOT_SET -> throw new UnknownCommandException("a write without a known kind");
+      case KIND_NOT_SET -> throw new UnknownCommandException("unknown kind of write");
     };
   }
 
@@ -125,7 +125,7 @@ public final class Transition {
       case VALUE -> stored(change.getValue(), expiryMillis, version);
       case DELETE -> new Applied(Outcomes.DONE, current == null ? Effect.NONE : Effect.REMOVE);
       case UPDATE_NOT_SET ->
-          throw new UnknownCommandException("a compare-and-set without a known update");
+          throw new UnknownCommandException("unknown kind of compare-and-set update");
     };
   }
 
@@ -136,7 +136,7 @@ public final class Transition {
       case PRESENT -> current != null;
       case EXPECTED_VALUE -> current != null && current.payload().equals(change.getExpectedValue());
       case EXPECTED_NOT_SET ->
-          throw new UnknownCommandException("a compare-and-set without a known expectation");
+          throw new UnknownCommandException("unknown kind of compare-and-set condition");
     };
   }
 

@@ -122,7 +122,7 @@ public record EventualSlices(String self, MembershipView view) {
     if (!state.holdersOfSlice(slice).include(self)
         && Long.compareUnsigned(callersEpoch, state.epoch()) <= 0) {
       throw CapstanException.of(
-          Failure.NOT_A_REPLICA, "slice %d is not held by this node any more".formatted(slice));
+          Failure.NOT_A_REPLICA, "slice %d is no longer held by this node".formatted(slice));
     }
   }
 

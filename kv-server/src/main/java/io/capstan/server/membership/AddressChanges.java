@@ -123,7 +123,7 @@ public final class AddressChanges {
     if (runsWhereItWas) {
       copies.put(caller.getAddress(), ticker.nanos());
     } else {
-      LOG.info("Node {} is at {} now", caller.getId(), caller.getAddress());
+      LOG.info("Node {} is now at {}", caller.getId(), caller.getAddress());
       view.moved(caller);
     }
   }

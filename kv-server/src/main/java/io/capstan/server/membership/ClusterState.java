@@ -314,7 +314,7 @@ public final class ClusterState {
     if (Long.compareUnsigned(callersEpoch, changed) < 0) {
       throw CapstanException.of(
           Failure.EPOCH_STALE,
-          "slice %d has changed its holders in epoch %d, and the caller knows epoch %s"
+          "slice %d changed replicas in epoch %d, but the caller has epoch %s"
               .formatted(slice, changed, Long.toUnsignedString(callersEpoch)));
     }
   }

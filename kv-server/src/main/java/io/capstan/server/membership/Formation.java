@@ -158,7 +158,7 @@ public final class Formation {
     if (cause instanceof CapstanException refusal && !refusal.failure().retryable()) {
       throw refusal;
     }
-    LOG.debug("{} at {} does not answer yet", node.getId(), node.getAddress(), cause);
+    LOG.debug("{} at {} is not responding yet", node.getId(), node.getAddress(), cause);
   }
 
   private Node known(String id) {

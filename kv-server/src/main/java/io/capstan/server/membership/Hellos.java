@@ -61,7 +61,7 @@ public final class Hellos {
       if (hello == null || hello.getMetadataFormat() < format) {
         throw CapstanException.of(
             Failure.VERSION_UNSUPPORTED,
-            "node %s does not answer, or runs an earlier release".formatted(node));
+            "node %s is not responding, or runs an earlier release".formatted(node));
       }
     }
   }

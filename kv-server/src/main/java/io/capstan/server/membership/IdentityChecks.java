@@ -94,7 +94,7 @@ final class IdentityChecks {
   private static CapstanException moved(Node known, Node caller) {
     return CapstanException.of(
         Failure.INVALID_ARGUMENT,
-        "the cluster knows node '%s' at %s, but it is configured for %s; give it its old address and ports back"
+        "the cluster knows node '%s' at %s, but it is configured for %s; restore its previous address and ports"
             .formatted(known.getId(), addresses(known), addresses(caller)));
   }
 

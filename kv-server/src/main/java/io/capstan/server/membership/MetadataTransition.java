@@ -197,7 +197,7 @@ public final class MetadataTransition {
           state,
           Failure.INVALID_ARGUMENT,
           registers
-              ? "the writes of linearizable registers have an order, and leave no siblings; choose"
+              ? "writes to linearizable registers are ordered and leave no siblings; choose"
                   + " one of the two"
               : "siblings are for EVENTUAL keyspaces; in a STRONG one every write has seen the one"
                   + " before it");
@@ -284,14 +284,14 @@ public final class MetadataTransition {
       return quorums
           ? Optional.of(
               "quorums, min_write, sync_interval and conflict_journal are for EVENTUAL keyspaces; a"
-                  + " STRONG one writes to a majority, syncs always, and has no conflicts")
+                  + " STRONG one writes to a majority, always syncs, and has no conflicts")
           : Optional.empty();
     }
     int write =
         Quorums.needed(Quorum.QUORUM_UNSPECIFIED, options.getWriteQuorum(), state.getReplication());
     if (options.getMinWrite() > write) {
       return Optional.of(
-          "min_write is %d, but writes wait for %d of %d replicas unless they say otherwise"
+          "min_write is %d, but writes wait for %d of %d replicas by default"
               .formatted(options.getMinWrite(), write, state.getReplication()));
     }
     return options.getDefaultLevel() == Level.LEVEL_STRONG

@@ -98,7 +98,7 @@ public record MovePlan(
     if (holders < Math.min(replication, present)) {
       throw CapstanException.of(
           Failure.INVALID_ARGUMENT,
-          "%d nodes would be left, and every shard has %d replicas; add a node first"
+          "%d nodes would be left, but every shard has %d replicas; add a node first"
               .formatted(holders, Math.min(replication, present)));
     }
   }

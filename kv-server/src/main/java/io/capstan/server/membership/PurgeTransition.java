@@ -20,7 +20,7 @@ final class PurgeTransition {
     if (!command.getAbandon()
         && (command.getSlicesChanged() != slicesChanged(state) || slicesMove(state))) {
       return MetadataTransition.refused(
-          state, Failure.EPOCH_STALE, "slices have changed their holders since the round began");
+          state, Failure.EPOCH_STALE, "slice replicas have changed since the round began");
     }
     ClusterMetadata after = state;
     for (int keyspace : command.getKeyspaceIncarnationsList()) {

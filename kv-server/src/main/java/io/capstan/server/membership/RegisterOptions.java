@@ -27,15 +27,15 @@ final class RegisterOptions {
     }
     if (mode != Mode.MODE_EVENTUAL) {
       return Optional.of(
-          "linearizable registers are for EVENTUAL keyspaces; the rows of a STRONG one are linearizable always");
+          "linearizable registers are for EVENTUAL keyspaces; the rows of a STRONG one are always linearizable");
     }
     if (options.getWriteQuorum() == Quorum.QUORUM_ONE) {
       return Optional.of(
-          "writes to linearizable registers wait for a majority at least; choose write quorum majority or all");
+          "writes to linearizable registers need at least a majority; choose write quorum majority or all");
     }
     if (options.getSyncIntervalMillis() != 0) {
       return Optional.of(
-          "linearizable registers are on disk before a write is answered; leave the sync interval at 0");
+          "linearizable registers are on disk before a write is acknowledged; leave the sync interval at 0");
     }
     // Among EVENTUAL keyspaces, only those with registers support STRONG reads.
     boolean strong = options.getDefaultLevel() == Level.LEVEL_STRONG;

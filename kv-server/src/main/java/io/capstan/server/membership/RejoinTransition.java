@@ -85,7 +85,7 @@ public final class RejoinTransition {
       if (group.getReplicasList().contains(id) && group.getReplicasCount() < 3) {
         throw CapstanException.of(
             Failure.INVALID_ARGUMENT,
-            "node '%s' cannot rejoin: %s has no majority without its lost disk. See 'Most nodes are lost' in docs/operations.md"
+            "node '%s' cannot rejoin: %s has no majority without its lost disk. See 'Most nodes are lost' in docs/operations/recovery.md"
                 .formatted(
                     id, group.getSlices() == 0 ? "the metadata group" : "shard " + group.getId()));
       }

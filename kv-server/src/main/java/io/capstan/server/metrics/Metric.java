@@ -141,8 +141,7 @@ public enum Metric {
       "capstan_watch_waiting_requests",
       Kind.GAUGE,
       Labels.NONE,
-      "requests of watches that wait for a change in STRONG shards; a client's equal watches share"
-          + " one"),
+      "watch requests waiting for a change in STRONG shards; a client's identical watches share one request"),
 
   ACCESS_REFUSED(
       "capstan_access_refused_total",

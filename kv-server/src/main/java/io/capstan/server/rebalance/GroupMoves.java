@@ -266,7 +266,7 @@ public final class GroupMoves {
       RaftGroup replica, Leadership leadership, ClusterState state) {
     Shard group = state.group(replica.lineage());
     if (group.getNextReplicasCount() == 0) {
-      LOG.info("{} is held by {} now", name(group), group.getReplicasList());
+      LOG.info("{} is now held by {}", name(group), group.getReplicasList());
       return CompletableFuture.completedFuture(null);
     }
     if (!replica.leads(leadership.term())) {

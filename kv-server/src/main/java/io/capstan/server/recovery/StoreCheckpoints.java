@@ -198,7 +198,7 @@ public final class StoreCheckpoints implements BackupService.Checkpoints, AutoCl
     Open checkpoint = open.get(request.getCheckpoint());
     if (checkpoint == null) {
       throw CapstanException.of(
-          Failure.UNAVAILABLE, "this node does not have the checkpoint any more; begin a new one");
+          Failure.UNAVAILABLE, "this node no longer has the checkpoint; start a new one");
     }
     checkpoint.usedNanos = ticker.nanos();
     CheckpointFile file =

@@ -39,7 +39,7 @@ public record Caller(String name, Proof proof, ByteString tokenHash, String addr
   /** Returns a human-readable description. */
   String describe() {
     return switch (proof) {
-      case NOT_NEEDED -> "anybody";
+      case NOT_NEEDED -> "an anonymous caller";
       case NONE -> "an unauthenticated caller";
       case NODE -> "a node";
       case CERTIFICATE, TOKEN -> "user '" + name + "'";

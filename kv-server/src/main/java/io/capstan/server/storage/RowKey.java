@@ -69,7 +69,7 @@ public record RowKey(Kind kind, int keyspaceIncarnation, int shard, ByteString r
           return kind;
         }
       }
-      throw new IllegalArgumentException("no kind of key has number " + number);
+      throw new IllegalArgumentException("unknown key kind " + number);
     }
 
     private boolean isOfKeyspace() {

@@ -13,7 +13,7 @@ public final class StoreCorruptException extends StoreUnreadableException {
             + " is corrupt: "
             + cause.getMessage()
             + ". Do not repair it. Any other replicas continue to serve; see 'A node is lost' in"
-            + " docs/operations.md.",
+            + " docs/operations/recovery.md.",
         cause);
     this.found = String.valueOf(cause.getMessage());
   }

@@ -310,7 +310,7 @@ public final class ShardRestore {
         return peers.copyShard(from, request).toCompletableFuture().join();
       } catch (CompletionException e) {
         if (attempt == ATTEMPTS || !new Poll(ticker, PAUSE).pause()) {
-          throw new IOException("node " + from + " does not answer", e.getCause());
+          throw new IOException("node " + from + " is not responding", e.getCause());
         }
       }
     }

@@ -183,7 +183,7 @@ final class PeerConnection implements AutoCloseable {
 
   private static String reason(@Nullable Throwable thrown) {
     return thrown == null
-        ? "no answer"
+        ? "no response"
         : String.valueOf(GrpcErrors.fromStatus(thrown).getMessage());
   }
 
@@ -251,7 +251,7 @@ final class PeerConnection implements AutoCloseable {
     public void onCompleted() {
       R response = value;
       if (response == null) {
-        onError(new IllegalStateException("the call to " + address + " ended without an answer"));
+        onError(new IllegalStateException("the call to " + address + " ended without a response"));
       } else {
         future.complete(response);
       }

@@ -88,7 +88,7 @@ final class ReplicaLink {
       now.abort(
           CapstanException.of(
               Failure.UNAVAILABLE,
-              "the replica at " + connection.address() + " has stopped answering"));
+              "the replica at " + connection.address() + " has stopped responding"));
       connection.disconnect();
     }
   }

@@ -84,7 +84,7 @@ class ConsoleApiTest {
   @Test
   void aSilentNodeStandsOutAndTheOthersAreShown() {
     nodes.remove("n3");
-    assertShows("\"alarms\":[\"Node n3 does not answer.\"]");
+    assertShows("\"alarms\":[\"Node n3 is not responding.\"]");
     assertShows("\"answers\":false,\"silent_because\":\"UNAVAILABLE: n3 is down\"}");
     assertShows("{\"node\":\"n3\",\"placed\":true}");
   }
@@ -148,7 +148,7 @@ class ConsoleApiTest {
   @Test
   void aNodeWithoutAClusterSaysSo() {
     state = new ClusterState(ClusterMetadata.getDefaultInstance());
-    assertShows("\"alarms\":[\"Node n1 belongs to no cluster yet.\"]");
+    assertShows("\"alarms\":[\"Node n1 has not joined a cluster yet.\"]");
   }
 
   @Test

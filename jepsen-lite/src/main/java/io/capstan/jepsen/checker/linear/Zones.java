@@ -119,7 +119,7 @@ final class Zones {
       if (place < forward.size()
           && forward.get(place).low() < backward.low()
           && backward.high() < forward.get(place).high()) {
-        return invalid("held within the time of another", forward.get(place), backward);
+        return invalid("held within the interval of another", forward.get(place), backward);
       }
     }
     return Finding.valid();

@@ -33,7 +33,7 @@ record CounterSpec() implements Spec<CounterSpec.Step> {
       } else if (step instanceof Read read) {
         return state == read.value() ? state : null;
       }
-      throw new AssertionError("a new kind of step: " + step);
+      throw new AssertionError("unhandled step: " + step);
     }
 
     @Override

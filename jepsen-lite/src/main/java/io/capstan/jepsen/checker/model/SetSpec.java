@@ -37,7 +37,7 @@ record SetSpec() implements Spec<SetSpec.Step> {
         after.add(add.element());
         return after;
       }
-      throw new AssertionError("a new kind of step: " + step);
+      throw new AssertionError("unhandled step: " + step);
     }
 
     @Override

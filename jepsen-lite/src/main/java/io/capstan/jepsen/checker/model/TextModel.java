@@ -60,7 +60,7 @@ final class TextModel implements Model<TextModel.State, TextStep> {
     } else if (step instanceof All all) {
       return all(state, all);
     }
-    throw new AssertionError("a new kind of step: " + step);
+    throw new AssertionError("unhandled step: " + step);
   }
 
   @Override

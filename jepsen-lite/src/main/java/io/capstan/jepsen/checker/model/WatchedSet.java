@@ -69,7 +69,7 @@ final class WatchedSet implements Model<BitSet, Step> {
       int bit = bits.getOrDefault(add.element(), UNREAD);
       return state.get(bit) ? state : added(state, bit);
     }
-    throw new AssertionError("a new kind of step: " + step);
+    throw new AssertionError("unhandled step: " + step);
   }
 
   private @Nullable BitSet added(BitSet state, int bit) {

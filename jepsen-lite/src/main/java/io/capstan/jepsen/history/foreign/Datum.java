@@ -61,6 +61,6 @@ public sealed interface Datum {
           .map(field -> field.getKey() + " " + field.getValue().edn())
           .collect(Collectors.joining(", ", "{", "}"));
     }
-    throw new AssertionError("a new kind of datum: " + this);
+    throw new AssertionError("unhandled datum: " + this);
   }
 }

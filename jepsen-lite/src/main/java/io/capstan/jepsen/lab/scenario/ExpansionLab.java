@@ -45,7 +45,7 @@ public final class ExpansionLab implements Lab {
   private static final int PUT_PERCENT = 50;
   private static final int REPLICAS = 3;
 
-  /** How long all five nodes serve load before measurements start. */
+  /** The time for which all five nodes serve load before measurements start. */
   private static final Duration WARM_UP = Duration.ofSeconds(90);
 
   /** Larger than the default, so that the nodes use both JIT compilers, as in {@code kv up}. */

@@ -136,7 +136,7 @@ public final class DockerNetwork implements FaultyNetwork {
   /** Starts a node's placeholder container and canary agent, and returns the node's address. */
   private String attach(String node, Set<Integer> ports) {
     if (hosts.containsKey(node)) {
-      throw new IllegalStateException(node + " is attached already");
+      throw new IllegalStateException(node + " is already attached");
     }
     String host = peers.host(hosts.size() + 1);
     startPlace(node, host, ports);

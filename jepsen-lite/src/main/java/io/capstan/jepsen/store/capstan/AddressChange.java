@@ -55,6 +55,6 @@ final class AddressChange implements NodeChange {
 
   @Override
   public String evidence() {
-    return "the cluster knows the node's other address";
+    return "the cluster knows the node's new address";
   }
 }

@@ -153,7 +153,7 @@ record CapstanCoordinator(ShardHistory shard, Duration limit) implements Coordin
     } catch (CompletionException e) {
       UnknownWrite.of(e).ifPresent(UnknownWrite::forget);
       throw e.getCause() instanceof TimeoutException
-          ? CapstanException.of(Failure.DEADLINE_EXCEEDED, "others have held the lock")
+          ? CapstanException.of(Failure.DEADLINE_EXCEEDED, "the lock was held by other clients")
           : CapstanException.from(e);
     }
   }

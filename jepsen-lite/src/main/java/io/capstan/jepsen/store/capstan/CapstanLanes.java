@@ -63,7 +63,7 @@ final class CapstanLanes {
           eventual("eventual-session", Level.SESSION, Quorum.MAJORITY, SESSION),
           eventual("eventual-one", Level.EVENTUAL, Quorum.ONE, Set.of()),
           merging("eventual-siblings", "siblings"),
-          merging("eventual-merging", "sets and counters that merge"),
+          merging("eventual-merging", "CRDT sets and counters"),
           history());
 
   /**

@@ -202,7 +202,7 @@ final class CapstanStoreClient implements StoreClient {
       Optional<Value> row = keyspace.with(strong()).get(key).value();
       String held = row.map(value -> text(value.bytes())).orElse("[]");
       if (!held.startsWith("[") || !held.endsWith("]")) {
-        return Reply.fail("the row is no list: " + held);
+        return Reply.fail("the row is not a list: " + held);
       }
       List<String> list = new ArrayList<>(listOf(held));
       list.add(element);
@@ -212,7 +212,7 @@ final class CapstanStoreClient implements StoreClient {
         return done(answer, null);
       }
     }
-    return Reply.fail("others came first for " + timeout.toMillis() + " ms");
+    return Reply.fail("lost to concurrent writes for " + timeout.toMillis() + " ms");
   }
 
   private static Reply compareAndSet(Keyspace keyspace, byte[] key, List<String> fromTo) {

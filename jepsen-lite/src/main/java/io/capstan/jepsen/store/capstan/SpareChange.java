@@ -55,7 +55,7 @@ abstract class SpareChange implements NodeChange {
 
   @Override
   public String evidence() {
-    return "the cluster says that the spare takes replicas";
+    return "the cluster reports that replicas are moving to the spare";
   }
 
   /** Creates a {@link NodeChange.Kind#DRAIN} change. */

@@ -175,7 +175,7 @@ final class EtcdClient implements StoreClient {
         String held = row.map(EtcdClient::text).orElse(null);
         Optional<String> changed = change.of(held);
         if (changed.isEmpty()) {
-          return Reply.fail("the row cannot be understood: " + held);
+          return Reply.fail("cannot parse the row: " + held);
         }
         TxnResponse answer =
             writeIf(writtenBy(row.map(KeyValue::getModRevision).orElse(0L)), changed.get());
@@ -183,7 +183,7 @@ final class EtcdClient implements StoreClient {
           return ok(tells ? changed.get() : null, answer.getHeader());
         }
       }
-      return Reply.fail("others wrote between each read and its write");
+      return Reply.fail("every attempt lost to a concurrent write");
     }
 
     /** Writes the value if the comparison succeeds. A null value deletes the key. */

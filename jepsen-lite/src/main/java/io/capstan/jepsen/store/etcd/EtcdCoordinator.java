@@ -102,8 +102,7 @@ record EtcdCoordinator(EtcdNodes nodes, String node, Duration limit) implements 
     return first(RangeRequest.newBuilder().setKey(key))
         .orElseThrow(
             () ->
-                EtcdException.of(
-                    Status.NOT_FOUND.withDescription("the lease of the lock has ended")))
+                EtcdException.of(Status.NOT_FOUND.withDescription("the lock's lease has expired")))
         .getCreateRevision();
   }
 

@@ -30,7 +30,7 @@ class FailureCodesTest {
                 "DISK_FULL: 0 bytes are free",
                 "",
                 "OUTCOME_UNKNOWN: not served in 3 attempts",
-                "the row is no list: 7",
+                "the row is not a list: 7",
                 "OUTCOME_UNKNOWN")
             .toString());
   }

@@ -77,7 +77,8 @@ class LabCommandTest {
     ResultsFile first = ResultsFile.open(results);
     try (first) {
       assertEquals(5, kv("lab", "trial", "--results", results.toString()));
-      assertTrue(kit.err().startsWith("kv: a lab is writing to " + results + " already"), kit.err());
+      assertTrue(
+          kit.err().startsWith("kv: a lab is writing to " + results + " already"), kit.err());
       assertEquals(5, kv("lab", "trial", "--foreground", "--results", results.toString()));
       assertEquals(List.of(), kit.ran);
     }

@@ -63,7 +63,8 @@ class ObjectionsTest {
     seeds(8, "invalid", true, "lost-hints", 20);
     seeds(2, "valid", false, "lost-hints", 20);
     assertEquals(
-        List.of("lost-hints detected within 60 s by 8 of 10 seeds"), new BrokenLab().objections(lines));
+        List.of("lost-hints detected within 60 s by 8 of 10 seeds"),
+        new BrokenLab().objections(lines));
   }
 
   @Test
@@ -71,6 +72,7 @@ class ObjectionsTest {
     seeds(8, "invalid", true, "dirty-read", 60);
     seeds(2, "invalid", true, "dirty-read", 61);
     assertEquals(
-        List.of("dirty-read detected within 60 s by 8 of 10 seeds"), new BrokenLab().objections(lines));
+        List.of("dirty-read detected within 60 s by 8 of 10 seeds"),
+        new BrokenLab().objections(lines));
   }
 }

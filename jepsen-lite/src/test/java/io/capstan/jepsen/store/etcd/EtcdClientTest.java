@@ -173,7 +173,7 @@ class EtcdClientTest {
 
     Reply reply = client(PATIENT).call(request(operation, "1"));
 
-    assertEquals(Reply.fail("the row cannot be understood: abc"), reply);
+    assertEquals(Reply.fail("cannot parse the row: abc"), reply);
     assertEquals(1, asked.size());
   }
 

@@ -92,7 +92,7 @@ final class ConsoleProxy {
     boolean called = !(cause instanceof ConnectException);
     return CapstanException.of(
         called ? Failure.DEADLINE_EXCEEDED : Failure.UNAVAILABLE,
-        who + (called ? " has not answered in time" : " cannot be reached"));
+        who + (called ? " did not respond in time" : " cannot be reached"));
   }
 
   private static HttpRequest.Builder request(String scheme, HostPort address, String path) {

@@ -55,6 +55,6 @@ public final class Budget {
 
   static CapstanException usedUp() {
     return CapstanException.of(
-        Failure.OVERLOADED, "other requests compare or delete many rows at this moment");
+        Failure.OVERLOADED, "concurrent requests are comparing or deleting too many rows");
   }
 }

@@ -116,7 +116,7 @@ public final class History {
       case KEEP_ALIVE -> outcome.setLease(leases.keepAlive(write.getKeepAlive()));
       case REVOKE -> leases.revoke(write.getRevoke(), budget, latest);
       case COMPACT -> revisions.compact(write.getCompact());
-      case KIND_NOT_SET -> throw new IllegalStateException("a history write without a known kind");
+      case KIND_NOT_SET -> throw new IllegalStateException("unknown kind of history write");
     }
     return outcome.setRevision(head.getRevision()).build();
   }

@@ -90,7 +90,7 @@ final class Leases {
       long id = HistoryKeys.leaseOf(end.key());
       LeaseRecord lease = records.get(HistoryKeys.lease(id), LeaseRecord.parser());
       if (lease == null) {
-        throw new IllegalStateException("lease " + id + " has an end and no record");
+        throw new IllegalStateException("lease " + id + " has an expiry time but no record");
       }
       if (lease.getEndMillis() > timeMillis || remove(id, lease, budget, latest) != Removed.ALL) {
         head.setLeasesDueMillis(lease.getEndMillis());

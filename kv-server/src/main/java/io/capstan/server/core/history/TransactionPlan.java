@@ -65,7 +65,7 @@ final class TransactionPlan {
         case PUT -> put(step.getPut());
         case DELETE -> delete(step.getDelete().getKeys());
         case NESTED -> plan(step.getNested());
-        case KIND_NOT_SET -> throw new IllegalStateException("a step without a known kind");
+        case KIND_NOT_SET -> throw new IllegalStateException("unknown kind of step");
       }
     }
   }
@@ -124,7 +124,7 @@ final class TransactionPlan {
           case MODIFIED -> Long.compare(row.getModified(), comparison.getModified());
           case WRITES -> Long.compare(row.getWrites(), comparison.getWrites());
           case LEASE -> Long.compare(row.getLease(), comparison.getLease());
-          case GIVEN_NOT_SET -> throw new IllegalStateException("a comparison of no known field");
+          case GIVEN_NOT_SET -> throw new IllegalStateException("unknown field in a comparison");
         };
     return switch (comparison.getRelation()) {
       case RELATION_EQUAL -> order == 0;
@@ -132,7 +132,7 @@ final class TransactionPlan {
       case RELATION_LESS -> order < 0;
       case RELATION_GREATER -> order > 0;
       case RELATION_UNSPECIFIED, UNRECOGNIZED ->
-          throw new IllegalStateException("a comparison without a known relation");
+          throw new IllegalStateException("unknown relation in a comparison");
     };
   }
 

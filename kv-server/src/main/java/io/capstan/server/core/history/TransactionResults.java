@@ -73,7 +73,7 @@ public final class TransactionResults {
         case PUT -> told.setWritten(written(step.getPut().getWantBefore()));
         case DELETE -> told.setWritten(written(step.getDelete().getWantBefore()));
         case NESTED -> told.setNested(of(step.getNested()));
-        case KIND_NOT_SET -> throw new AssertionError("validated before");
+        case KIND_NOT_SET -> throw new AssertionError("already validated");
       }
     }
     return result.build();

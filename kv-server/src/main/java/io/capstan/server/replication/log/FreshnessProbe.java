@@ -56,7 +56,7 @@ public final class FreshnessProbe implements AutoCloseable {
 
   public synchronized void start(Duration interval) {
     if (timer != null) {
-      throw new IllegalStateException("started already");
+      throw new IllegalStateException("already started");
     }
     timer =
         runtime

@@ -122,7 +122,7 @@ public final class StrongShard implements ShardLog, AutoCloseable {
     String seen = known.isPresent() ? known.getAsLong() + " ms" : "not known";
     return refuse(
         Failure.BOUND_NOT_MET,
-        "staleness of this replica: " + seen + ", bound asked " + boundMillis + " ms");
+        "staleness of this replica: " + seen + ", requested bound " + boundMillis + " ms");
   }
 
   private CompletionStage<ReadPoint> local() {

@@ -53,7 +53,7 @@ final class Submissions {
     CapstanException unknown =
         CapstanException.of(
             Failure.OUTCOME_UNKNOWN,
-            "the leader of group " + lineage + " stepped down; the entry may yet commit");
+            "the leader of group " + lineage + " stepped down; the entry may still commit");
     open.values().forEach(outcome -> outcome.completeExceptionally(unknown));
     open.values().removeIf(CompletableFuture::isDone);
   }

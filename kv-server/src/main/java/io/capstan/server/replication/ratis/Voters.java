@@ -107,7 +107,7 @@ public final class Voters {
     List<RaftPeer> current = List.copyOf(leader.getRaftConf().getCurrentPeers());
     if (!current.stream().map(Voters::id).collect(Collectors.toSet()).equals(expected)) {
       return CompletableFuture.failedFuture(
-          CapstanException.of(Failure.OUTCOME_UNKNOWN, "the voters have changed meanwhile"));
+          CapstanException.of(Failure.OUTCOME_UNKNOWN, "the voters were changed concurrently"));
     }
     List<RaftPeer> next = new ArrayList<>(current);
     edit.accept(next);
@@ -153,7 +153,7 @@ public final class Voters {
             : thrown;
     if (cause instanceof ReconfigurationTimeoutException) {
       return CapstanException.of(
-          Failure.OUTCOME_UNKNOWN, "the new replica does not answer, or is no longer planned");
+          Failure.OUTCOME_UNKNOWN, "the new replica is not responding, or is no longer planned");
     }
     boolean deposed =
         cause instanceof NotLeaderException || cause instanceof LeaderNotReadyException;

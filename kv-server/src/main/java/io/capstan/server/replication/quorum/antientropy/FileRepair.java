@@ -190,7 +190,7 @@ public final class FileRepair implements AutoCloseable {
 
   private void noteLoss(String damage) {
     try {
-      completeness.lost("a file was damaged: " + damage, random);
+      completeness.lost("a file was corrupt: " + damage, random);
     } catch (IOException e) {
       throw new UncheckedIOException(e);
     }

@@ -58,7 +58,7 @@ public final class Purge {
   private final BooleanSupplier lacksRows;
   private final ReplicaWriter writer;
   private final LocalReplica own;
-  private final Replica mending;
+  private final Replica repairing;
   private final LongSupplier youngestMillis;
   private final Supplier<Optional<CapstanException>> newRefused;
   private final PeerTimeout timeout;
@@ -73,7 +73,7 @@ public final class Purge {
    * Creates an instance.
    *
    * @param lacksRows tests whether this node has lost rows that are not yet rebuilt
-   * @param mending a view of the local replica that repairs corrupt rows
+   * @param repairing a view of the local replica that repairs corrupt rows
    * @param youngestMillis supplies the latest time, by the local clock, before which no write can
    *     still be in flight; throws if the clock is unreliable
    * @param newRefused supplies the reason why features unknown to release 1 are disallowed, or
@@ -85,7 +85,7 @@ public final class Purge {
       BooleanSupplier lacksRows,
       ReplicaWriter writer,
       LocalReplica own,
-      Replica mending,
+      Replica repairing,
       LongSupplier youngestMillis,
       Supplier<Optional<CapstanException>> newRefused,
       PeerTimeout timeout,
@@ -95,7 +95,7 @@ public final class Purge {
     this.lacksRows = lacksRows;
     this.writer = writer;
     this.own = own;
-    this.mending = mending;
+    this.repairing = repairing;
     this.youngestMillis = youngestMillis;
     this.newRefused = newRefused;
     this.timeout = timeout;
@@ -224,7 +224,7 @@ public final class Purge {
   private void look(KeyspaceSlice slice, @Nullable MerkleTree tree)
       throws ReplicaLostException, InterruptedException {
     if (tree == null) {
-      var unused = timeout.answer(mending.sum(slice.keyspaceIncarnation(), slice.slice()));
+      var unused = timeout.answer(repairing.sum(slice.keyspaceIncarnation(), slice.slice()));
       return;
     }
     long due = tree.removableFromMillis();

@@ -122,7 +122,7 @@ public final class ReplicaRequests {
               ReplicaAnswer.newBuilder().setRemovable(encode(purge.removableFromMillis())));
       case KIND_NOT_SET ->
           throw CapstanException.of(
-              Failure.OPERATION_UNSUPPORTED, "the request is of a kind this node does not know");
+              Failure.OPERATION_UNSUPPORTED, "this node does not support the request");
     };
   }
 

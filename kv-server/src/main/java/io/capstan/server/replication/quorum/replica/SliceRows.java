@@ -194,7 +194,7 @@ public final class SliceRows {
 
     private Entry entry() {
       if (at == null) {
-        throw new IllegalStateException("the cursor is at no row");
+        throw new IllegalStateException("the cursor is not positioned at a row");
       }
       return at;
     }

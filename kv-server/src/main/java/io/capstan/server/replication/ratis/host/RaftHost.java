@@ -106,7 +106,7 @@ public final class RaftHost implements AutoCloseable {
    */
   public synchronized void start() throws IOException {
     if (server != null) {
-      throw new IllegalStateException("started already");
+      throw new IllegalStateException("already started");
     }
     directory.check();
     for (long lineage : directory.left()) {

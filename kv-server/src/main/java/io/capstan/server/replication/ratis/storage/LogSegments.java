@@ -29,7 +29,7 @@ public final class LogSegments {
   /** The operator advice for a corrupt log. */
   public static final String ADVICE =
       "Do not repair or delete log files: restore them if possible, or else leave this node"
-          + " stopped; see 'A node is lost' in docs/operations.md";
+          + " stopped; see 'A node is lost' in docs/operations/recovery.md";
 
   private static final Logger LOG = LoggerFactory.getLogger(LogSegments.class);
   private static final SizeInBytes ENTRY_BYTES_MAX = SizeInBytes.valueOf(64 << 20);

@@ -195,7 +195,7 @@ public record RaftDirectory(Path root, long clusterFingerprint) {
     }
     if (last < had && had > before) {
       throw new IOException(
-          "the log in %s ends at entry %d, but other nodes know that this node had entry %d. This directory is an outdated copy: restore the latest one, or let the node rejoin with an empty one; see 'A node is lost' in docs/operations.md"
+          "the log in %s ends at entry %d, but other nodes know that this node had entry %d. This directory is an outdated copy: restore the latest one, or let the node rejoin with an empty one; see 'A node is lost' in docs/operations/recovery.md"
               .formatted(group(lineage), last, had));
     }
   }
