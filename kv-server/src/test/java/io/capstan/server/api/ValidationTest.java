@@ -109,7 +109,7 @@ class ValidationTest {
   void aRangeToDeleteHasABound() {
     refuses(
         Failure.INVALID_ARGUMENT,
-        "is every row",
+        "to delete every row",
         Operation.newBuilder().setDeleteRange(DeleteRange.newBuilder()));
     accepts(Operation.newBuilder().setDeleteRange(DeleteRange.newBuilder().setPrefix(KEY)));
     accepts(Operation.newBuilder().setDeleteRange(DeleteRange.newBuilder().setStart(KEY)));
@@ -145,11 +145,11 @@ class ValidationTest {
     String message = "batch operations: 513, limit BATCH_OPERATIONS_MAX = 512";
     refuses(Failure.LIMIT_EXCEEDED, message, writes(513));
     accepts(writes(512));
-    refuses(Failure.INVALID_ARGUMENT, "at least one of its writes", writes(0));
+    refuses(Failure.INVALID_ARGUMENT, "empty list of writes", writes(0));
     var reads = Operation.newBuilder();
     refuses(
         Failure.INVALID_ARGUMENT,
-        "at least one of its keys",
+        "empty list of keys",
         reads.setBatchGet(BatchGet.getDefaultInstance()));
     for (int i = 0; i < 513; i++) {
       reads.getBatchGetBuilder().addKeys(KEY);
@@ -189,7 +189,7 @@ class ValidationTest {
   void compareAndSetNeedsAConditionAndAnUpdate() {
     refuses(
         Failure.INVALID_ARGUMENT,
-        "needs what to expect",
+        "needs a condition",
         Operation.newBuilder().setCompareAndSet(compareAndSet().clearExpected()));
     refuses(
         Failure.INVALID_ARGUMENT,
@@ -217,8 +217,8 @@ class ValidationTest {
 
   @Test
   void aRequestHoldsAnOperation() {
-    refuses(Failure.INVALID_ARGUMENT, "no operation that this node knows", Operation.newBuilder());
-    refuses(Failure.INVALID_ARGUMENT, "no known kind", batch(BatchWrite.Write.newBuilder()));
+    refuses(Failure.INVALID_ARGUMENT, "no operation, or one unknown to this node", Operation.newBuilder());
+    refuses(Failure.INVALID_ARGUMENT, "unknown kind of write", batch(BatchWrite.Write.newBuilder()));
   }
 
   @Test
@@ -227,7 +227,7 @@ class ValidationTest {
     var remembered = OperationHeader.newBuilder().setRequestId(id);
     var put = Operation.newBuilder().setPut(Put.getDefaultInstance());
     assertDoesNotThrow(() -> Validation.check(remembered.build(), outcomeOf(put)));
-    refuses("without a session", OperationHeader.newBuilder(), outcomeOf(put));
+    refuses("had no session", OperationHeader.newBuilder(), outcomeOf(put));
     var get = Operation.newBuilder().setGet(Get.getDefaultInstance());
     refuses("the kind of the write", remembered, outcomeOf(get));
     refuses("the kind of the write", remembered, outcomeOf(Operation.newBuilder()));
@@ -246,7 +246,7 @@ class ValidationTest {
     refuses("BOUNDED needs max_staleness", header.setLevel(Level.LEVEL_BOUNDED), read);
     header.setMaxStalenessMillis(1);
     assertDoesNotThrow(() -> Validation.check(header.build(), read));
-    refuses("goes with level BOUNDED only", header.setLevel(Level.LEVEL_STRONG), read);
+    refuses("requires level BOUNDED", header.setLevel(Level.LEVEL_STRONG), read);
   }
 
   private static ByteString bytes(int length) {

@@ -88,7 +88,7 @@ class ServerConfigTest {
     file("port=74000");
     assertRefused("port in " + directory.resolve("capstan.properties") + ": \"74000\"");
     assertRefused(
-        "--port: \"x\" is not a whole number; allowed: 1 to 65535. Change it there", "--port=x");
+        "--port: \"x\" is not a whole number; allowed: 1 to 65535. Correct it there", "--port=x");
   }
 
   @Test
@@ -161,7 +161,7 @@ class ServerConfigTest {
 
   @Test
   void nodesThatRaftCannotCallByTheirNamesAreRefused() {
-    String refusal = "The host db_1 has an underscore, and Raft cannot call a node by such a name";
+    String refusal = "The host db_1 contains an underscore, which Raft cannot resolve";
     assertRefusedExactly(
         refusal, "--node-id=n1", "--cluster-id=demo", "--initial-nodes=n1=db_1:1,n2=h:2");
     assertRefusedExactly(
@@ -192,8 +192,7 @@ class ServerConfigTest {
   @Test
   void relatedSettingsOutOfOrderAreRefusedWithTheReason() {
     assertRefused(
-        "raft-election-timeout-min (2s) must be less than raft-election-timeout-max (2s): elections"
-            + " need a range to draw from. Lower the first or raise the second.",
+        "raft-election-timeout-min (2s) must be less than raft-election-timeout-max (2s): election timeouts are chosen at random from this range. Lower the first or raise the second.",
         "--raft-election-timeout-min=2s");
     assertRefused("timeout-session-wait (1s) must be less than", "--timeout-request-max=900ms");
     assertRefused("timeout-term-check (3s) must be less than", "--timeout-term-check=3s");

@@ -75,7 +75,7 @@ class CoordinatorTest {
         var header = OneNode.header().setKeyspace(keyspace);
         assertRefused(
             Failure.WRONG_CLUSTER,
-            "another cluster that is named demo, too",
+            "another cluster that is also named demo",
             node.execute(other, header, operation).outcome());
       }
     }
@@ -92,7 +92,7 @@ class CoordinatorTest {
       var header = OneNode.header().setKeyspace(keyspace).setLevel(Level.LEVEL_SESSION);
       assertRefused(
           Failure.TOKEN_FOREIGN,
-          "another cluster of the same name",
+          "another cluster with the same name",
           node.execute(header.setSession(bytes(other)), get("k")).outcome());
       SessionToken unknown = SessionToken.empty(own.clusterFingerprint()).withStrong(1, 1);
       for (SessionToken good : List.of(own.withStrong(1, 1), unknown)) {
@@ -128,7 +128,7 @@ class CoordinatorTest {
           node.execute(write.clearShard(), put(key, "v")).outcome());
       assertRefused(
           Failure.EPOCH_STALE,
-          "lies in shard " + right,
+          "is in shard " + right,
           node.execute(write.setShard(1 - right), put(key, "v")).outcome());
       assertTrue(node.execute(write.setShard(right), put(key, "v")).outcome().hasPut());
     }
@@ -191,7 +191,7 @@ class CoordinatorTest {
             .setCreateKeyspace(
                 CreateKeyspaceRequest.newBuilder().setName("strong").setMode(Mode.MODE_STRONG))
             .build());
-    assertRefused(Failure.KEYSPACE_GONE, "made again", node.execute(knew, put("k", "v")).outcome());
+    assertRefused(Failure.KEYSPACE_GONE, "recreated", node.execute(knew, put("k", "v")).outcome());
     assertFalse(node.outcome(put("k", "v")).hasError());
     assertEquals(3, node.shard.written.get(0).getKeyspaceIncarnation());
   }
@@ -343,7 +343,7 @@ class CoordinatorTest {
   void aCorruptRowIsNeverServed() {
     node.damage("k");
     Error error =
-        assertRefused(Failure.CORRUPT_ROW, "another replica may have it", node.outcome(get("k")));
+        assertRefused(Failure.CORRUPT_ROW, "another replica may have an intact copy", node.outcome(get("k")));
     assertTrue(Failure.of(error.getCode()).definite());
   }
 

@@ -47,7 +47,7 @@ class SlowRequestsTest {
 
     assertEquals(1, lines.list.size());
     assertEquals(
-        "put in keyspace orders took 800 ms. Longest answers of replicas in the last 10 s:"
+        "put in keyspace orders took 800 ms. Slowest replica responses in the last 10 s:"
             + " n2 790 ms, n1 3 ms",
         lines.list.get(0).getFormattedMessage());
   }

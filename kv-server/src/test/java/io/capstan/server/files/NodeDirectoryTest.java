@@ -86,7 +86,7 @@ class NodeDirectoryTest {
   void aDamagedIdentityIsRefusedAndLeftAlone() throws IOException {
     open("demo", "n1").close();
     writeIdentity("format=1\n".getBytes(UTF_8));
-    assertRefused("IDENTITY is damaged", "demo", "n1");
+    assertRefused("IDENTITY is corrupt", "demo", "n1");
     assertEquals("format=1\n", Files.readString(root().resolve("IDENTITY")));
   }
 

@@ -106,7 +106,7 @@ class MetadataTransitionTest {
 
   @Test
   void aKeyspaceThatExistsIsNotMadeAgain() {
-    assertRefused(Clusters.create("strong"), Failure.KEYSPACE_EXISTS, "'strong' exists already");
+    assertRefused(Clusters.create("strong"), Failure.KEYSPACE_EXISTS, "'strong' already exists");
   }
 
   @Test
@@ -246,7 +246,7 @@ class MetadataTransitionTest {
   @Test
   void aCommandOfNoKnownKindIsRefusedAndChangesNothing() {
     assertRefused(
-        MetadataCommand.getDefaultInstance(), Failure.OPERATION_UNSUPPORTED, "no kind that");
+        MetadataCommand.getDefaultInstance(), Failure.OPERATION_UNSUPPORTED, "does not support the command's kind");
   }
 
   @Test

@@ -19,6 +19,7 @@ class MetricsPageTest {
       - `level`: the consistency level of a read, such as `strong`; `none` for reads without one, and for writes.
       - `keyspace`: the name of the keyspace, for the first 64 keyspaces that a node serves. All
         others share the value `other`. Operations without a keyspace have the value `none`.
+      - `peer`: the ID of the other node, for anti-entropy metrics.
 
       A timer is a Prometheus histogram, with buckets, `_count` and `_sum`. A summary has `_count`
       and `_sum`. Both also have a gauge `…_max`, the largest value of the last few minutes.

@@ -69,9 +69,8 @@ class WatchedExporterTest {
     export(100);
     assertEquals(
         List.of(
-            "The collector at http://collector:4318/v1/traces takes no traces, and they are left"
-                + " out until it does: it answers, but refuses them",
-            "The collector at http://collector:4318/v1/traces takes traces again"),
+            "Cannot export spans to http://collector:4318/v1/traces; dropping them until the collector recovers: the collector rejected them",
+            "Exporting spans to http://collector:4318/v1/traces again"),
         lines.list.stream().map(ILoggingEvent::getFormattedMessage).toList());
   }
 }

@@ -142,7 +142,7 @@ class GrpcPeerClientTest {
   void aNodeThatIsNoMemberIsNotCalled() throws Exception {
     CapstanException failure = failure(client.propose("n9", PROPOSAL));
     assertEquals(Failure.UNAVAILABLE, failure.failure());
-    assertTrue(failure.error().getMessage().contains("n9 is not a member"));
+    assertTrue(failure.error().getMessage().contains("n9 is not a known member"));
   }
 
   @Test
@@ -177,12 +177,12 @@ class GrpcPeerClientTest {
       String address = members.get("n2");
       assertEquals(
           List.of(
-              "WARN " + address + " does not answer any more",
-              "INFO " + address + " answers again"),
+              "WARN " + address + " is no longer reachable",
+              "INFO " + address + " is reachable again"),
           log.list.stream()
               .map(event -> event.getLevel() + " " + event.getFormattedMessage())
               .map(
-                  line -> line.replace("The node at ", "").replaceAll(" any more: .*", " any more"))
+                  line -> line.replace("The node at ", "").replaceAll(" reachable: .*", " reachable"))
               .toList());
     } finally {
       logger.detachAppender(log);

@@ -63,16 +63,16 @@ class PlaygroundTest {
     assertTrue(session.find(), put);
     String get = "'keyspace':'strong','verb':'get','key':'k','level':'session','session':'%s'";
     assertHas(rows(get.formatted(session.group(1))), "'level_given':'session'");
-    assertRefused(400, "\"session\" is not one", get.formatted("?"));
+    assertRefused(400, "\"session\" is not a valid session token", get.formatted("?"));
   }
 
   @Test
   void whatIsMalformedIsRefusedWithTheReason() {
-    assertRefused(400, "\"verb\" is get, put or delete", "'keyspace':'strong','key':'k'");
+    assertRefused(400, "\"verb\" must be get, put or delete", "'keyspace':'strong','key':'k'");
     assertRefused(400, "\"verb\" cannot be \"drop\"", "'verb':'drop'");
     assertRefused(400, "\"level\" cannot be \"best\"", "'verb':'get','level':'best'");
-    assertRefused(400, "a level is for reads", "'verb':'put','level':'strong'");
-    assertRefused(400, "\"ttl\" is none of the fields", "'verb':'put','ttl':'1'");
+    assertRefused(400, "a level applies only to reads", "'verb':'put','level':'strong'");
+    assertRefused(400, "unknown field \"ttl\"; expected one of", "'verb':'put','ttl':'1'");
     assertRefused(400, "\"key\" is no text", "'verb':'get','key':7");
     assertRefused(400, "the key is empty", "'verb':'get','keyspace':'strong'");
     assertRefused(400, "cannot be read", "'verb':");
@@ -103,7 +103,7 @@ class PlaygroundTest {
           playground,
           Playgrounds.posted(own, origin, JSON, ""),
           403,
-          "a page of " + origin + " may do nothing here");
+          "cross-origin requests from " + origin + " are not allowed");
     }
     assertRefused(
         playground,
@@ -133,7 +133,7 @@ class PlaygroundTest {
             .json()
             .contains("\"needs_token\":true"));
     assertRefused(secured, put(""), 401, "send a certificate or a token");
-    assertRefused(secured, put("Bearer capstan.ann.x"), 401, "nobody has this token");
+    assertRefused(secured, put("Bearer capstan.ann.x"), 401, "unknown token");
     assertRefused(secured, put("Bearer " + reader.token()), 403, "user 'ann' needs role 'write'");
     assertEquals(200, Playgrounds.send(secured, put("Bearer " + writer.token())).status());
   }
