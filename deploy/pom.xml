@@ -54,7 +54,7 @@
         <configuration>
           <finalName>kv</finalName>
           <outputDirectory>${project.build.directory}/dist/lib</outputDirectory>
-          <!-- The launcher compares its time with the sources' to know whether it is current. -->
+          <!-- The launcher compares the jar's timestamp with the sources' to detect a stale build. -->
           <forceCreation>true</forceCreation>
           <archive>
             <manifest>

@@ -18,7 +18,7 @@
       <groupId>io.capstan</groupId>
       <artifactId>kv-client</artifactId>
     </dependency>
-    <!-- Of the kv command, which this adds to. -->
+    <!-- This module adds subcommands to the kv command. -->
     <dependency>
       <groupId>info.picocli</groupId>
       <artifactId>picocli</artifactId>
@@ -41,13 +41,13 @@
       <groupId>org.jline</groupId>
       <artifactId>jline-terminal-jni</artifactId>
     </dependency>
-    <!-- What clusters run; known by its command line alone. -->
+    <!-- The server that clusters run; used only through its command line. -->
     <dependency>
       <groupId>io.capstan</groupId>
       <artifactId>kv-server</artifactId>
       <scope>runtime</scope>
     </dependency>
-    <!-- Both for runs through the etcd API, of which an application's tests make none. -->
+    <!-- These two are needed only for runs through the etcd API, not by application tests. -->
     <dependency>
       <groupId>io.etcd</groupId>
       <artifactId>jetcd-grpc</artifactId>
@@ -59,13 +59,13 @@
       <scope>runtime</scope>
       <optional>true</optional>
     </dependency>
-    <!-- The server's, named here to prevail over an older one of what an application tests with. -->
+    <!-- The server's version, declared here to override an older one in an application's test dependencies. -->
     <dependency>
       <groupId>org.slf4j</groupId>
       <artifactId>slf4j-api</artifactId>
       <scope>runtime</scope>
     </dependency>
-    <!-- Each for whose tests use it: io.capstan.jepsen.junit and io.capstan.jepsen.container. -->
+    <!-- Needed only by users of io.capstan.jepsen.junit and io.capstan.jepsen.container. -->
     <dependency>
       <groupId>org.junit.jupiter</groupId>
       <artifactId>junit-jupiter-api</artifactId>
@@ -101,9 +101,9 @@
         <artifactId>maven-failsafe-plugin</artifactId>
         <configuration>
           <environmentVariables>
-            <!-- Servers start sooner with an archive of their classes. -->
+            <!-- Servers start faster with a class-data archive. -->
             <KV_SERVER_ARCHIVES>${project.build.directory}</KV_SERVER_ARCHIVES>
-            <!-- Testcontainers removes containers itself; its image for that cannot be had everywhere. -->
+            <!-- Testcontainers removes containers itself; the Ryuk image is not available everywhere. -->
             <TESTCONTAINERS_RYUK_DISABLED>true</TESTCONTAINERS_RYUK_DISABLED>
           </environmentVariables>
         </configuration>

@@ -65,7 +65,7 @@
       <artifactId>opentelemetry-sdk-trace</artifactId>
       <version>${opentelemetry.version}</version>
     </dependency>
-    <!-- For traces alone, and over the JDK's own HTTP client. -->
+    <!-- Used only for traces, which are exported with the JDK's HTTP client. -->
     <dependency>
       <groupId>io.opentelemetry</groupId>
       <artifactId>opentelemetry-exporter-otlp</artifactId>

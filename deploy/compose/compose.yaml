@@ -1,22 +1,22 @@
-# Three nodes on one machine, in containers of the image that deploy/docker/build makes:
+# Three nodes on one machine, in containers of the image built by deploy/docker/build:
 #
 #   docker compose up -d --wait
 #   docker compose exec n1 kv put greeting hello
 #
-# With --profile monitoring also Prometheus (http://127.0.0.1:9090) and Grafana with the dashboard
-# (http://127.0.0.1:3000). With --profile tracing also Jaeger (http://127.0.0.1:16686), to which the
+# --profile monitoring adds Prometheus (http://127.0.0.1:9090) and Grafana with the dashboard
+# (http://127.0.0.1:3000). --profile tracing adds Jaeger (http://127.0.0.1:16686), to which the
 # nodes send traces when CAPSTAN_TRACE_ENDPOINT is http://jaeger:4318/v1/traces.
 #
-# Clients connect to the names n1, n2 and n3, so they need to be in the network "capstan", as any
-# further service of this file is. The project's name, capstan, is in .env: docker-compose 1.29 knows
-# no other place for it.
+# Clients connect to the names n1, n2 and n3, so they need to be in the network "capstan", like any
+# other service in this file. The project's name, capstan, is in .env: docker-compose 1.29
+# cannot read it from this file.
 x-node: &node
   image: capstan
   restart: unless-stopped
   stop_grace_period: 30s
-  mem_limit: 3g # a quarter of it is Java's heap
+  mem_limit: 3g # the Java heap gets a quarter
   healthcheck:
-    # The image has no HTTP client but bash.
+    # The image has no HTTP client, so this uses bash.
     test:
       - CMD
       - bash
@@ -31,7 +31,7 @@ x-settings: &settings
   CAPSTAN_CLUSTER_ID: compose
   CAPSTAN_INITIAL_NODES: n1=n1:7400,n2=n2:7400,n3=n3:7400
   CAPSTAN_LISTEN: 0.0.0.0
-  # Nothing but the containers of this file reaches the nodes.
+  # Only the containers in this file can reach the nodes.
   CAPSTAN_INSECURE: "true"
   CAPSTAN_TRACE_ENDPOINT: ${CAPSTAN_TRACE_ENDPOINT:-}
 

@@ -1,4 +1,4 @@
-# Where Grafana finds the dashboard of deploy/monitoring.
+# Provisions the dashboard in deploy/monitoring.
 apiVersion: 1
 providers:
   - name: Capstan

@@ -1,4 +1,4 @@
-# The Prometheus of compose.yaml, for Grafana.
+# Provisions the Prometheus service of compose.yaml as Grafana's data source.
 apiVersion: 1
 datasources:
   - name: Prometheus

@@ -1,5 +1,5 @@
-# Tests of alerts.yml: promtool test rules alerts-test.yml. In each, one node or cluster is well and
-# one is not; only the latter may have an alert, and only after its time.
+# Tests of alerts.yml: promtool test rules alerts-test.yml. In each, one node or cluster is healthy
+# and one is not. Only the latter may fire the alert, and only after the alert's "for" duration.
 rule_files:
   - alerts.yml
 evaluation_interval: 1m
@@ -17,7 +17,7 @@ tests:
         eval_time: 5m
         exp_samples: [{ labels: '{alertname="CapstanNodeDown", instance="ill"}', value: 1 }]
 
-  - name: CapstanShardWithoutLeader, and an election that took its time
+  - name: CapstanShardWithoutLeader, and a slow election
     interval: 1m
     input_series:
       - { series: 'capstan_raft_leaderless_groups{cluster="well", instance="n1"}', values: "0 0 1 0x10" }
@@ -50,7 +50,7 @@ tests:
         eval_time: 5m
         exp_samples: [{ labels: '{alertname="CapstanDiskRefusesWrites", instance="ill"}', value: 1 }]
 
-  # 1 GB has a reserve of a quarter, 1 TB one of 5%.
+  # The reserve is 25% of a 1 GB disk and 5% of a 1 TB disk.
   - name: CapstanDiskNearlyFull
     interval: 1m
     input_series:
@@ -190,8 +190,8 @@ tests:
           - { labels: '{alertname="CapstanClockSkew", instance="behind"}', value: 1 }
           - { labels: '{alertname="CapstanClockSkew", instance="ahead"}', value: 1 }
 
-  # 100 requests a second: 1% fail in one keyspace, 10% in each of two others. Of a single request
-  # that fails nobody has to know.
+  # 100 requests per second: 1% fail in one keyspace, 10% in each of two others. A single failed
+  # request must not fire the alert.
   - name: CapstanRequestsFail
     interval: 1m
     input_series:

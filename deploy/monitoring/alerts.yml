@@ -1,5 +1,5 @@
-# Alerts for clusters of Capstan. "critical": requests fail, or copies of data are at risk; look at
-# once. "warning": look today. alerts-test.yml tests each of them.
+# Alerts for Capstan clusters. "critical": requests are failing or replicas are at risk; respond
+# immediately. "warning": investigate the same day. alerts-test.yml tests each of them.
 groups:
   - name: capstan
     rules:
@@ -8,7 +8,7 @@ groups:
         for: 1m
         labels: { severity: critical }
         annotations:
-          summary: "{{ $labels.instance }} does not answer"
+          summary: "{{ $labels.instance }} is not responding"
           description: "Start the node with the same command. If its disk is lost, replace the node."
 
       - alert: CapstanShardWithoutLeader
@@ -18,8 +18,8 @@ groups:
         annotations:
           summary: "{{ $value }} Raft groups of {{ $labels.cluster }} have no leader"
           description: >-
-            A shard takes no writes: start the nodes that are down. If none is, look whether the
-            nodes reach each other.
+            A shard without a leader accepts no writes. Start the nodes that are down. If all are up,
+            check the network between them.
 
       - alert: CapstanReplicaStopped
         expr: capstan_raft_failed_groups > 0
@@ -27,7 +27,7 @@ groups:
         labels: { severity: critical }
         annotations:
           summary: "{{ $value }} replicas on {{ $labels.instance }} have stopped"
-          description: "They do not recover by themselves. kv admin node list says why."
+          description: "They have not recovered automatically. kv admin node list shows the cause."
 
       - alert: CapstanDiskRefusesWrites
         expr: capstan_disk_refusing_boolean == 1
@@ -35,9 +35,9 @@ groups:
         labels: { severity: critical }
         annotations:
           summary: "The disk of {{ $labels.instance }} is full"
-          description: "The node refuses writes with DISK_FULL until there is room."
+          description: "The node refuses writes with DISK_FULL until disk space is freed."
 
-      # The second part of the sum is the least reserve of a node with default settings.
+      # The second part of the sum is the minimum reserve of a node with default settings.
       - alert: CapstanDiskNearlyFull
         expr: |
           capstan_disk_free_bytes
@@ -45,7 +45,7 @@ groups:
         for: 10m
         labels: { severity: warning }
         annotations:
-          summary: "{{ $labels.instance }} has {{ $value | humanize1024 }}B of its disk left"
+          summary: "{{ $labels.instance }} has {{ $value | humanize1024 }}B of disk space left"
           description: "Below storage-disk-reserve the node refuses writes."
 
       - alert: CapstanReplicaLags
@@ -53,23 +53,23 @@ groups:
         for: 5m
         labels: { severity: warning }
         annotations:
-          summary: "{{ $labels.instance }} has yet to apply {{ $value }} log entries"
-          description: "Its processor or its disk is too slow for the writes of the cluster."
+          summary: "{{ $labels.instance }} is {{ $value }} log entries behind"
+          description: "The node's CPU or disk is too slow for the cluster's write load."
 
       - alert: CapstanReplicaDiffers
         expr: increase(capstan_raft_differing_replicas_total[1d]) > 0
         labels: { severity: critical }
         annotations:
           summary: "A replica on {{ $labels.instance }} differed from the others"
-          description: "This must never happen. It is replaced by a copy: look for a failing disk."
+          description: "This should never happen. If a majority agrees, the replica is restored from a snapshot; otherwise see the node's log. Check for a failing disk."
 
       - alert: CapstanRowsLost
         expr: capstan_eventual_incomplete_boolean == 1
         for: 15m
         labels: { severity: critical }
         annotations:
-          summary: "{{ $labels.instance }} may lack rows of EVENTUAL keyspaces"
-          description: "It counts in no quorum until it has merged its rows with the others. /ready says why."
+          summary: "{{ $labels.instance }} may have lost rows of EVENTUAL keyspaces"
+          description: "The node does not count toward quorums until it has rebuilt its rows from the other replicas. /ready shows the cause."
 
       - alert: CapstanFileDamaged
         expr: |
@@ -77,7 +77,7 @@ groups:
             or increase(capstan_eventual_file_repairs_total[1d]) > 0
         labels: { severity: warning }
         annotations:
-          summary: "The disk of {{ $labels.instance }} has damaged a file of EVENTUAL rows"
+          summary: "{{ $labels.instance }} found a corrupt file of EVENTUAL rows"
           description: "The node repairs it from the other replicas, or logs why it cannot. Check the disk."
 
       - alert: CapstanDeletedRowSeenAgain
@@ -85,22 +85,22 @@ groups:
         labels: { severity: warning }
         annotations:
           summary: "{{ $labels.instance }} was sent rows that were deleted and purged"
-          description: "It has refused them. Find out whether a node was started on an old copy of its directory."
+          description: "The node rejected them. Check whether a node was started on an old copy of its directory."
 
       - alert: CapstanStampConflict
         expr: increase(capstan_eventual_stamp_conflicts_total[1h]) > 0
         labels: { severity: warning }
         annotations:
           summary: "{{ $labels.instance }} was sent different values of a key with the same stamp"
-          description: "The larger value is kept. Find the client that makes its own stamps and uses one twice."
+          description: "The larger value is kept. Find the client that generates its own stamps and reuses one."
 
       - alert: CapstanDeletedRowsStay
         expr: max by (cluster) (capstan_eventual_purge_delay_seconds) > 3600
         for: 10m
         labels: { severity: warning }
         annotations:
-          summary: "{{ $labels.cluster }} has not removed deleted rows for {{ $value | humanizeDuration }}"
-          description: "Mostly a node is down, or lacks rows: start it, or replace it. Until then deletes free no room."
+          summary: "Tombstone GC in {{ $labels.cluster }} is {{ $value | humanizeDuration }} overdue"
+          description: "Usually a node is down or has lost rows; start or replace it. Until then, deletes free no disk space."
 
       - alert: CapstanNodeOutdated
         expr: |
@@ -109,7 +109,7 @@ groups:
         for: 5m
         labels: { severity: warning }
         annotations:
-          summary: "{{ $labels.instance }} does not learn of changes of the cluster"
+          summary: "{{ $labels.instance }} is not receiving cluster metadata updates"
           description: "Check the network between this node and the others."
 
       - alert: CapstanHintsPileUp
@@ -117,10 +117,10 @@ groups:
         for: 5m
         labels: { severity: warning }
         annotations:
-          summary: "{{ $labels.instance }} keeps many rows for replicas that cannot store them"
+          summary: "{{ $labels.instance }} has a large backlog of hints"
           description: >-
             A node is down, cannot be reached, or has a full disk. Beyond eventual-hint-rows-max and
-            eventual-hint-bytes-max, rows wait for the next comparison of the replicas.
+            eventual-hint-bytes-max, rows are left to anti-entropy.
 
       - alert: CapstanClockSkew
         expr: capstan_clock_skew_millis > 1000 or capstan_clock_skew_millis < -1000
@@ -142,8 +142,8 @@ groups:
         for: 5m
         labels: { severity: critical }
         annotations:
-          summary: "{{ $value | humanize }} requests a second fail in keyspace {{ $labels.keyspace }}"
-          description: "That is more than 5% of them. The dashboard shows which, and whether they were refused."
+          summary: "{{ $value | humanize }} requests per second are failing in keyspace {{ $labels.keyspace }}"
+          description: "More than 5% of requests are failing. The dashboard shows which operations, and whether they were refused."
 
       - alert: CapstanMovesDoNotEnd
         expr: |
@@ -152,5 +152,5 @@ groups:
           max by (cluster) (resets(capstan_cluster_moves_left[1h])) == 0
         labels: { severity: warning }
         annotations:
-          summary: "None of the moves in {{ $labels.cluster }} has ended for an hour"
-          description: "They wait for every node that keeps its replicas. kv admin node list shows which does not answer."
+          summary: "No replica move in {{ $labels.cluster }} has finished in the last hour"
+          description: "Moves wait for every node that keeps its replicas. kv admin node list shows which node is not responding."

@@ -1,4 +1,4 @@
-# Whoever drains machines takes one node at a time: two of three would leave no majority.
+# Limits evictions to one node at a time: losing two of three would leave no majority.
 apiVersion: policy/v1
 kind: PodDisruptionBudget
 metadata:

@@ -10,7 +10,7 @@ resources:
   - service.yaml
   - nodes.yaml
   - disruption.yaml
-# Where deploy/docker/build's image was pushed to.
+# Set this to the location where you pushed the image built by deploy/docker/build.
 images:
   - name: capstan
     newName: capstan

@@ -11,7 +11,7 @@ spec:
   template:
     spec:
       terminationGracePeriodSeconds: 60
-      # Otherwise the Service sets CAPSTAN_PORT and others, which a node takes for settings.
+      # Otherwise the Service sets CAPSTAN_PORT and others, which a node would read as settings.
       enableServiceLinks: false
       automountServiceAccountToken: false
       affinity:
@@ -48,14 +48,14 @@ spec:
               value: capstan-0=capstan-0.capstan:7400,capstan-1=capstan-1.capstan:7400,capstan-2=capstan-2.capstan:7400
             - name: CAPSTAN_LISTEN
               value: 0.0.0.0
-            # Whoever reaches the ports may read and write everything. The overlay tls ends that.
+            # Anyone who can reach the ports can read and write all data. The tls overlay prevents this.
             - name: CAPSTAN_INSECURE
               value: "true"
           ports:
             - { name: data, containerPort: 7400 }
             - { name: raft, containerPort: 7500 }
             - { name: admin, containerPort: 7600 }
-          # It may take long to apply the log after a crash.
+          # Replaying the log after a crash can take a long time.
           startupProbe:
             httpGet: { path: /health, port: admin }
             periodSeconds: 5
@@ -69,7 +69,7 @@ spec:
             httpGet: { path: /ready, port: admin }
             periodSeconds: 5
             timeoutSeconds: 5
-          # A quarter of the memory is Java's heap.
+          # The Java heap gets a quarter of the memory.
           resources:
             requests: { cpu: "1", memory: 3Gi }
             limits: { memory: 3Gi }

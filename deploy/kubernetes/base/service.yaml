@@ -1,4 +1,4 @@
-# Gives each node a name: capstan-0.capstan, capstan-1.capstan, … Clients begin with capstan:7400.
+# Gives each node a name: capstan-0.capstan, capstan-1.capstan, … Clients use capstan:7400 as a seed.
 apiVersion: v1
 kind: Service
 metadata:

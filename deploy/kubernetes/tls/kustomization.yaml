@@ -1,6 +1,6 @@
-# The nodes of base with TLS and users: kubectl apply -k deploy/kubernetes/tls
+# The base deployment with TLS and users: kubectl apply -k deploy/kubernetes/tls
 #
-# The Secret capstan-tls has ca.crt, tls.crt and tls.key, as cert-manager makes them from a Certificate with
+# The Secret capstan-tls has ca.crt, tls.crt and tls.key, as cert-manager creates them from a Certificate with
 # commonName: node and privateKey.encoding: PKCS8.
 apiVersion: kustomize.config.k8s.io/v1beta1
 kind: Kustomization

@@ -318,7 +318,7 @@ class CoordinatorTest {
   void anUnknownOperationIsRefused() {
     assertRefused(
         Failure.OPERATION_UNSUPPORTED,
-        "does not know",
+        "does not support the operation",
         node.outcome(Operation.getDefaultInstance()));
   }
 

@@ -1,4 +1,4 @@
-// Small line charts. The lines are stretched to the width of the page, the texts are not.
+// Small line charts. The lines scale to the page width; the labels do not.
 
 import {each, html, set, show, svg} from './dom.js';
 
@@ -10,7 +10,7 @@ export class Chart {
   #lines = svg('g', {});
   #format;
 
-  /** A chart with a title; `format` makes a text of a value. */
+  /** Creates a chart with a title. `format` converts a value to text. */
   constructor(parent, title, format) {
     this.#format = format;
     this.#svg = svg('svg', {preserveAspectRatio: 'none', 'aria-hidden': true});
@@ -24,7 +24,7 @@ export class Chart {
       html('span', 'from', '5 minutes ago'), html('span', 'to', 'now'));
   }
 
-  /** Draws lines, each with the class of its colour and its values, oldest first; null is a gap. */
+  /** Draws lines, each given as a color class and values, oldest first. A null value is a gap. */
   update(lines) {
     const top = roundUp(Math.max(0, ...lines.flatMap(line => line.values)));
     const steps = Math.max(2, ...lines.map(line => line.values.length)) - 1;
@@ -44,13 +44,13 @@ function draw(values, top) {
       return '';
     }
     const point = `${pen}${i} ${(HEIGHT * (1 - value / top)).toFixed(1)}`;
-    const dot = pen === 'M' ? 'h0' : ''; // shows also where there is no next value
+    const dot = pen === 'M' ? 'h0' : ''; // Makes an isolated point visible.
     pen = 'L';
     return point + dot;
   }).join('');
 }
 
-/** The next of 1, 2, 5, 10, 20, … */
+/** Rounds up to one of 1, 2, 5, 10, 20, … */
 function roundUp(value) {
   if (value <= 0) {
     return 0;

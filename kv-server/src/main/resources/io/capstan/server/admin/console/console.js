@@ -1,4 +1,4 @@
-// Asks the node again and again how the cluster is, and has the parts of the page show it.
+// Polls the node for the cluster's status and updates each section of the page.
 
 import {Chart} from './charts.js';
 import {Colours, each, html, set, show, showName} from './dom.js';
@@ -16,8 +16,8 @@ const seconds = () => performance.now() / 1000;
 const nodeColours = new Colours(false);
 const keyspaceColours = new Colours(true);
 const ring = new Ring(find('#ring'), find('#slice'), find('#holders'), nodeColours);
-const throughput = new Chart(find('#throughput'), 'Requests a second', rate);
-const latency = new Chart(find('#latency'), 'Duration, 99th percentile', duration);
+const throughput = new Chart(find('#throughput'), 'Requests per second', rate);
+const latency = new Chart(find('#latency'), 'Latency, 99th percentile', duration);
 const traffic = new Traffic();
 const playground = new Playground(find('#playground'), nodeColours);
 let answered = seconds();
@@ -39,7 +39,7 @@ async function poll() {
   }
   try {
     if (!caughtUp) {
-      takeIn((await get('/api/requests')).nodes);
+      recordTraffic((await get('/api/requests')).nodes);
       caughtUp = true;
     }
     update(await get('/api/cluster'));
@@ -48,13 +48,13 @@ async function poll() {
     await playground.refresh();
   } catch (failure) {
     const ago = Math.round(seconds() - answered);
-    show(find('#stale'), `This node has not answered for ${ago} s. What you see is from before.`);
+    show(find('#stale'), `This node has not responded for ${ago} s. The data shown is out of date.`);
     find('#stale').hidden = false;
   }
   setTimeout(poll, PAUSE_MILLIS);
 }
 
-function takeIn(nodes) {
+function recordTraffic(nodes) {
   nodes.forEach(node => traffic.add(node.id, node.requests ?? [], seconds()));
 }
 
@@ -64,7 +64,7 @@ function update(cluster) {
     : `(${cluster.alarms.length}) ${cluster.cluster_id} – Capstan`;
   show(find('#cluster'), cluster.cluster_id);
   show(find('#summary'),
-    `${cluster.nodes.length} nodes, epoch ${cluster.epoch}, as node ${cluster.answered_by} sees it`);
+    `${cluster.nodes.length} nodes, epoch ${cluster.epoch}, as seen by node ${cluster.answered_by}`);
   set(find('#alarms'), {class: cluster.alarms.length === 0 ? 'well' : 'alarmed'});
   const alarms = cluster.alarms.length === 0 ? ['None. All nodes are ready.'] : cluster.alarms;
   each(find('#alarms ul'), alarms, () => html('li'), show);
@@ -73,7 +73,7 @@ function update(cluster) {
   ring.update(cluster.slices, cluster.nodes, cluster.moves_left);
   showNodes(find('#members tbody'), cluster.nodes, nodeColours);
   showShards(find('#shards tbody'), cluster.shards, nodeColours);
-  takeIn(cluster.nodes);
+  recordTraffic(cluster.nodes);
   showTraffic(traffic.series(seconds()));
 }
 

@@ -1,10 +1,10 @@
-// Making and changing elements. Whatever comes from the cluster becomes text, never markup.
+// DOM helpers. Data from the cluster is always inserted as text, never as markup.
 
 const SVG = 'http://www.w3.org/2000/svg';
 const COLOURS = 30;
 const BACKWARDS_FROM = 9;
 
-/** An HTML element of a class, with text or elements in it. */
+/** Creates an HTML element with the given class and children. */
 export function html(tag, className, ...content) {
   const element = document.createElement(tag);
   if (className) {
@@ -14,14 +14,14 @@ export function html(tag, className, ...content) {
   return element;
 }
 
-/** An SVG element with these attributes. */
+/** Creates an SVG element with the given attributes. */
 export function svg(tag, attributes) {
   const element = document.createElementNS(SVG, tag);
   set(element, attributes);
   return element;
 }
 
-/** Sets the attributes that differ; null takes one away. */
+/** Sets the attributes that differ; null removes an attribute. */
 export function set(element, attributes) {
   for (const [name, value] of Object.entries(attributes)) {
     if (value === null) {
@@ -32,14 +32,14 @@ export function set(element, attributes) {
   }
 }
 
-/** Shows a text, unless it is there already: readers are not told twice. */
+/** Sets an element's text only if it differs, so that screen readers do not repeat it. */
 export function show(element, text) {
   if (element.textContent !== text) {
     element.textContent = text;
   }
 }
 
-/** Shows a name behind its colour. */
+/** Shows a name after its color swatch. */
 export function showName(element, name, colour) {
   if (!element.firstElementChild) {
     element.replaceChildren(html('span', 'name', html('span'), html('span')));
@@ -49,7 +49,7 @@ export function showName(element, name, colour) {
   show(text, name);
 }
 
-/** Has a parent hold one child for each item, in their order; children that stay are kept. */
+/** Renders one child per item, in order, reusing existing children. */
 export function each(parent, items, make, update) {
   while (parent.children.length > items.length) {
     parent.lastElementChild.remove();
@@ -60,7 +60,7 @@ export function each(parent, items, make, update) {
   });
 }
 
-/** Gives names colours, the same for as long as the page is open. */
+/** An assignment of colors to names that is stable while the page is open. */
 export class Colours {
   #given = new Map();
   #backwards;
@@ -69,7 +69,7 @@ export class Colours {
     this.#backwards = backwards;
   }
 
-  /** The class that has the colour. */
+  /** Returns the CSS class of the name's color. */
   of(name) {
     if (!this.#given.has(name)) {
       this.#given.set(name, this.#given.size % COLOURS);

@@ -1,4 +1,4 @@
-// A receipt as a picture: who answered, whom that node asked, and who said nothing.
+// A diagram of a receipt: the serving node, the replicas it contacted, and which of them responded.
 
 import {each, set, show, svg} from './dom.js';
 import {outcome} from './words.js';
@@ -32,7 +32,7 @@ export class Picture {
     this.#svg.append(this.#others, this.#served, this.#you);
   }
 
-  /** Shows what an answer rests on. */
+  /** Shows how a request was served. */
   update(answer, links) {
     const others = answer.holders
       .filter(node => node !== answer.asked)
@@ -47,7 +47,7 @@ export class Picture {
     this.#draw(others, `${answer.asked}${role(answer)} was asked`);
   }
 
-  /** Shows what several nodes say who were asked one by one. */
+  /** Shows the responses of several nodes that were queried separately. */
   compare(answers) {
     set(this.#served, {visibility: 'hidden'});
     set(this.#you, {x: WIDTH / 2, y: TOP - 8});
@@ -60,7 +60,7 @@ export class Picture {
   }
 
   #draw(nodes, title) {
-    // Many have their words in two lines by turns, so that they do not overlap.
+    // With many nodes, labels alternate between two rows so that they do not overlap.
     const lines = nodes.length > ABREAST ? 2 : 1;
     each(this.#others, nodes, () => other(), (group, {node, kind, words}) => {
       const number = nodes.findIndex(each => each.node === node);
@@ -116,12 +116,12 @@ function noteOf({error, receipt}) {
   }
   if (receipt.path === 'local') {
     const millis = receipt.staleness_bound_millis;
-    return millis === undefined ? 'rows of unknown age' : `rows at most ${millis.toLocaleString('en')} ms old`;
+    return millis === undefined ? 'staleness unknown' : `at most ${millis.toLocaleString('en')} ms stale`;
   }
   return receipt.path === 'quorum' ? '' : 'up to date';
 }
 
-/** What one replica had to do with the answer, as far as is known. */
+/** Returns a replica's part in the response, as far as it is known. */
 function part(node, {asked, request, error, receipt}, links) {
   if (links && (links.cut.includes(node) || links.cut.includes(asked))) {
     return {kind: 'cut', words: 'cut off'};
@@ -133,7 +133,7 @@ function part(node, {asked, request, error, receipt}, links) {
     return {kind: 'idle', words: ''};
   }
   if (receipt.hinted.includes(node)) {
-    return {kind: 'missed', words: 'gets it later'};
+    return {kind: 'missed', words: 'hint stored'};
   }
   if (receipt.replicas.includes(node)) {
     return {kind: 'counted', words: request.verb === 'get' ? 'answered' : 'stored it'};

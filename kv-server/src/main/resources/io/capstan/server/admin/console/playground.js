@@ -3,7 +3,7 @@
 import {each, html, set, show, showName} from './dom.js';
 import {Picture} from './picture.js';
 import {row, titlesOf} from './tables.js';
-import {agreement, asked, comparison, outcome, restsOn, situation, why} from './words.js';
+import {agreement, asked, basis, comparison, outcome, situation, why} from './words.js';
 
 const PATH = '/api/playground';
 const TIMEOUT_MILLIS = 10_000;
@@ -48,7 +48,7 @@ export class Playground {
     this.#find('#heal').addEventListener('click', () => this.#change('heal', ''));
     this.#find('#forget').addEventListener('click', () => {
       this.#session = '';
-      show(this.#find('#outcome'), 'A new session: it has seen nothing yet.');
+      show(this.#find('#outcome'), 'Started a new session.');
     });
   }
 
@@ -56,12 +56,12 @@ export class Playground {
     return this.#section.querySelector(selector);
   }
 
-  /** Takes note of who there is. */
+  /** Records the cluster's current nodes. */
   update(nodes) {
     this.#nodes = nodes.map(node => node.id);
   }
 
-  /** Asks the node what can be done here; where nothing can, only once. */
+  /** Fetches the playground's capabilities. Stops asking once it is known to be disabled. */
   async refresh() {
     if (this.#offer?.on === false) {
       return;
@@ -82,8 +82,8 @@ export class Playground {
     options(keyspace, Object.fromEntries(this.#offer.keyspaces.map(({name}) => [name, name])));
     const others = this.#offer.nodes.length === 0 ? [this.#offer.asked] : this.#offer.nodes;
     options(node, {
-      '': 'who can answer', ...Object.fromEntries(others.map(id => [id, `${id} alone`])),
-      ...(others.length > 1 ? {[EACH]: 'each in turn'} : {}),
+      '': 'any node', ...Object.fromEntries(others.map(id => [id, `${id} only`])),
+      ...(others.length > 1 ? {[EACH]: 'each node in turn'} : {}),
     });
     const eventual = this.#mode() === 'eventual';
     const {strong, ...weaker} = LEVELS;
@@ -103,8 +103,8 @@ export class Playground {
     const readOnly = wants && !this.#token();
     this.#form.firstElementChild.disabled = readOnly;
     show(this.#find('#situation'), readOnly
-      ? 'This cluster serves known users, and this page does not know you: it shows the cluster and no'
-        + ' rows. An administrator makes a token with kv user token NAME. It stays in this page until you close it.'
+      ? 'This cluster requires a token to read or write rows. An administrator can create one with'
+        + ' kv user token NAME. The token is kept only until you close this page.'
       : situation(this.#nodes, this.#links, this.#wasCut));
   }
 
@@ -137,7 +137,7 @@ export class Playground {
     }
     set(this.#section, {'aria-busy': true});
     if (node.value === EACH) {
-      // To compare nodes is not to have seen what they say: a session would refuse the older ones.
+      // A comparison does not advance the session, which would make lagging nodes reject the read.
       const answers = [];
       for (const id of this.#offer.nodes) {
         answers.push(await this.#ask(id, request));
@@ -156,7 +156,7 @@ export class Playground {
     set(this.#section, {'aria-busy': null});
   }
 
-  /** As a client does: a node that cannot answer says who may. */
+  /** Sends a request and follows redirects, as a client does. */
   async #follow(request) {
     const hops = [];
     let answer = await this.#ask(this.#offer.asked, request);
@@ -173,7 +173,7 @@ export class Playground {
       const answer = await this.#fetch(path, {...request, session: this.#session});
       return {holders: [], hops: [], ...answer, asked: node, request};
     } catch (failure) {
-      const error = {code: 'UNAVAILABLE', message: `${node} does not answer`, definite: false};
+      const error = {code: 'UNAVAILABLE', message: `${node} is not responding`, definite: false};
       return {holders: [], hops: [], asked: node, request, error};
     }
   }
@@ -193,7 +193,7 @@ export class Playground {
       showName(node, each.asked, this.#colours.of(each.asked));
       show(request, asked(each.request));
       show(answered, outcome(each));
-      show(base, restsOn(each));
+      show(base, basis(each));
     });
   }
 
@@ -207,13 +207,13 @@ export class Playground {
       this.#showLinks(changed);
       this.#explain();
     } catch (failure) {
-      show(this.#find('#situation'), 'This node did not answer: nothing may have changed.');
+      show(this.#find('#situation'), 'This node did not respond; the change may not have been applied.');
     }
   }
 
   #showLinks(links) {
     if (!links.cut) {
-      return; // what cuts them does not answer; the next time it may
+      return; // The link controller did not respond; the next refresh retries.
     }
     this.#wasCut ||= links.cut.length > 0;
     this.#links = links;
@@ -227,14 +227,14 @@ export class Playground {
       item.dataset.node = node;
       set(item, {class: isCut || isPaused ? 'bad' : null});
       showName(name, node, this.#colours.of(node));
-      show(state, [isCut && 'cut off', isPaused && 'paused'].filter(Boolean).join(', ') || 'in reach');
+      show(state, [isCut && 'cut off', isPaused && 'paused'].filter(Boolean).join(', ') || 'connected');
       set(cut, {'aria-label': `Cut off ${node}`});
       cut.disabled = isCut;
       show(pause, isPaused ? 'Resume' : 'Pause');
       set(pause, {'aria-label': `${pause.textContent} ${node}`});
       pause.dataset.action = isPaused ? 'resume' : 'pause';
       pause.disabled = node === this.#offer.asked;
-      pause.title = pause.disabled ? 'This page comes from it: pause it from the console of another node' : '';
+      pause.title = pause.disabled ? 'This node serves the page; pause it from the console of another node' : '';
     });
   }
 
@@ -249,7 +249,7 @@ export class Playground {
   }
 }
 
-/** Has a list of choices offer these, and keeps what is chosen; where that is gone, the first counts. */
+/** Replaces the options of a select, keeping the selection if possible and otherwise the first. */
 function options(select, choices) {
   const chosen = select.value;
   each(select, Object.entries(choices), () => html('option'), (option, [value, text]) => {

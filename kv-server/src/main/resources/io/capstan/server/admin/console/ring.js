@@ -1,4 +1,4 @@
-// The ring of slices: each in the colour of the node that holds its first replica.
+// The ring of slices: each has the color of the node that holds its first replica.
 
 import {each, html, set, show, showName, svg} from './dom.js';
 
@@ -12,14 +12,14 @@ export class Ring {
   #holders;
   #svg = svg('svg', {
     viewBox: '-100 -100 200 200', tabindex: 0, role: 'listbox',
-    'aria-label': 'Slices; the arrow keys go from one to the next',
+    'aria-label': 'Slices; use the arrow keys to move between them',
   });
   #slices = [];
   #shown = [];
   #chosen = -1;
   #node = null;
 
-  /** Draws into an element; a line of text tells of the chosen slice, a list explains the colours. */
+  /** Takes the elements for the ring, the description of the selected slice, and the legend. */
   constructor(parent, readout, holders, colours) {
     this.#colours = colours;
     this.#readout = readout;
@@ -83,7 +83,7 @@ export class Ring {
   #holder() {
     const button = html('button');
     button.type = 'button';
-    button.title = 'Shows only the slices of which this node has a replica';
+    button.title = 'Shows only the slices that have a replica on this node';
     button.addEventListener('click', () => {
       this.#node = this.#node === button.dataset.node ? null : button.dataset.node;
       this.#shown.forEach((slice, i) => this.#colour(this.#slices[i], slice));
@@ -115,17 +115,17 @@ export class Ring {
     if (group) {
       set(group, {'aria-selected': true});
       set(this.#svg, {'aria-activedescendant': group.id});
-      this.#svg.append(group); // on top of its neighbours, so that its whole outline shows
+      this.#svg.append(group); // Drawn last, so that its neighbors do not cover its outline.
     }
     this.#tell();
   }
 
   #tell() {
     const slice = this.#shown[this.#chosen];
-    const marks = this.#shown.some(moves) ? ' Marked slices have yet to move.' : '';
+    const marks = this.#shown.some(moves) ? ' Marked slices have a pending move.' : '';
     show(this.#readout, slice
       ? `${describe(slice, this.#chosen)}.`
-      : `The colour tells who has the first replica. Point at a slice to see the others.${marks}`);
+      : `The color shows which node has the first replica. Point at a slice to see all its replicas.${marks}`);
   }
 }
 
@@ -136,7 +136,7 @@ function moves(slice) {
 function describe(slice, number) {
   const end = slice.planned_replicas.length > 0 ? slice.planned_replicas : slice.next_replicas;
   const held = `Slice ${number} is on ${slice.replicas.join(', ')}`;
-  return moves(slice) ? `${held}, and moves to ${end.join(', ')}` : held;
+  return moves(slice) ? `${held}, and is moving to ${end.join(', ')}` : held;
 }
 
 function sector(inner, outer, from, to) {

@@ -4,7 +4,7 @@ import {each, html, set, show, showName} from './dom.js';
 
 const UNITS = ['bytes', 'KiB', 'MiB', 'GiB', 'TiB', 'PiB'];
 
-/** One row a node. */
+/** Renders one row per node. */
 export function showNodes(body, nodes, colours) {
   const titles = titlesOf(body);
   each(body, nodes, () => row(titles), (line, node) => {
@@ -23,7 +23,7 @@ export function showNodes(body, nodes, colours) {
   });
 }
 
-/** One row a shard. */
+/** Renders one row per shard. */
 export function showShards(body, shards, colours) {
   const titles = titlesOf(body);
   each(body, shards, () => row(titles), (line, shard) => {
@@ -47,7 +47,7 @@ export function showShards(body, shards, colours) {
   });
 }
 
-/** Replicas for which no move has begun yet. */
+/** Returns the planned replicas whose move has not started. */
 function planned(shard) {
   const known = new Set(shard.replicas.map(replica => replica.node));
   return shard.planned_replicas
@@ -63,7 +63,7 @@ function stateOfReplica(replica) {
     return 'stopped';
   }
   if (replica.copied_bytes !== undefined) {
-    return `copying, ${bytes(replica.copied_bytes)} so far`;
+    return `receiving a snapshot, ${bytes(replica.copied_bytes)} so far`;
   }
   return replica.lag_entries?.toLocaleString('en') ?? '?';
 }
@@ -78,14 +78,14 @@ function moveOf(replica, shard) {
 
 function stateOf(node) {
   if (!node.answers) {
-    return 'does not answer';
+    return 'not responding';
   }
   return node.ready ? 'ready' : `not ready: ${node.not_ready_because}`;
 }
 
 function diskOf(node) {
   const free = `${bytes(node.disk_free_bytes)} of ${bytes(node.disk_total_bytes)}`;
-  return node.writes_refused_for_disk ? `${free}; refuses writes` : free;
+  return node.writes_refused_for_disk ? `${free}; rejecting writes` : free;
 }
 
 function hintsOf(node) {
@@ -94,12 +94,12 @@ function hintsOf(node) {
     : node.hints.map(hint => `${hint.rows.toLocaleString('en')} for ${hint.node}`).join(', ');
 }
 
-/** What stands above the columns. */
+/** Returns the column headings. */
 export function titlesOf(body) {
   return [...body.parentElement.querySelectorAll('thead th')].map(title => title.textContent);
 }
 
-/** An empty row; on a narrow screen each cell shows its title itself. */
+/** Creates an empty row. On a narrow screen, each cell shows its own heading. */
 export function row(titles) {
   const cells = titles.map((title, i) => {
     const cell = html(i === 0 ? 'th' : 'td');
@@ -109,7 +109,7 @@ export function row(titles) {
   return html('tr', '', ...cells);
 }
 
-/** A size for a person. */
+/** Formats a size in human-readable units. */
 export function bytes(count) {
   const unit = count < 1 ? 0 : Math.min(UNITS.length - 1, Math.floor(Math.log2(count) / 10));
   const value = count / 1024 ** unit;

@@ -1,21 +1,21 @@
-// Requests over time. Nodes say how many there have been since they started, as /metrics does; this
-// turns the growth between two answers into rates and percentiles, in steps of some seconds.
+// Requests over time. Nodes report cumulative counts, as /metrics does. This module converts the
+// increase between two samples into rates and percentiles, in steps of a few seconds.
 
 const STEP_SECONDS = 5;
 const STEPS = 60;
 const PERCENTILE = 0.99;
 
-/** A node that has said nothing for so long is not waited for. */
+/** The charts stop waiting for a node that has been silent for this long. */
 const SILENCE_SECONDS = 10;
 
-/** An answer can be this much older than it seems. */
+/** A sample can be this much older than its reported age. */
 const DELAY_SECONDS = 3;
 
 export class Traffic {
   #nodes = new Map();
   #steps = new Map();
 
-  /** Takes in what a node has said, oldest first; what it has said before does no harm. */
+  /** Adds a node's samples, oldest first. Samples that were already added are ignored. */
   add(id, samples, nowSeconds) {
     if (samples.length === 0) {
       return;
@@ -24,12 +24,12 @@ export class Traffic {
     const started = nowSeconds - latest / 1000;
     let node = this.#nodes.get(id);
     if (!node || latest < node.last.uptime_millis) {
-      // Known and started again: all that it counts is new.
+      // A known node has restarted, so its counters began again at zero.
       node = {started, last: node ? {uptime_millis: 0, keyspaces: []} : samples[0]};
       this.#nodes.set(id, node);
     } else if (started < node.started) {
       if (node.started - started > DELAY_SECONDS) {
-        this.#steps.clear(); // the page's clock stood still while the computer slept
+        this.#steps.clear(); // The page's clock stopped while the computer was asleep.
       }
       node.started = started;
     }
@@ -42,14 +42,14 @@ export class Traffic {
   }
 
   /**
-   * For each keyspace its requests a second and the 99th percentile of their durations in seconds,
-   * oldest first; null where there were none.
+   * Returns each keyspace's requests per second and 99th percentile latency in seconds,
+   * oldest first; null for steps without requests.
    */
   series(nowSeconds) {
     const heard = [...this.#nodes.values()]
       .map(node => node.started + node.last.uptime_millis / 1000)
       .filter(time => time > nowSeconds - SILENCE_SECONDS);
-    const last = Math.floor(Math.min(nowSeconds, ...heard) / STEP_SECONDS) - 1; // the last whole one
+    const last = Math.floor(Math.min(nowSeconds, ...heard) / STEP_SECONDS) - 1; // the last complete step
     const first = last - STEPS + 1;
     const names = new Set();
     for (const [step, keyspaces] of this.#steps) {
@@ -70,7 +70,7 @@ export class Traffic {
     });
   }
 
-  /** Spreads what has come since the last sample evenly over the time between. */
+  /** Spreads the increase since the last sample evenly over the elapsed time. */
   #grow(node, sample) {
     const from = node.started + node.last.uptime_millis / 1000;
     const to = node.started + sample.uptime_millis / 1000;
@@ -105,7 +105,7 @@ export class Traffic {
   }
 }
 
-/** As Prometheus's histogram_quantile: between the bounds of a bucket, evenly. */
+/** Interpolates linearly within a bucket, like Prometheus's histogram_quantile. */
 function percentile({requests, within}) {
   const rank = requests * PERCENTILE;
   let lower = 0;

@@ -1,70 +1,70 @@
-// What an answer means, in words. Pure: texts in, texts out.
+// Pure functions that explain the playground's responses in words.
 
 const list = names => new Intl.ListFormat('en', {type: 'conjunction'}).format(names);
 const verb = (names, one, more) => `${list(names)} ${names.length === 1 ? one : more}`;
 const count = number => number.toLocaleString('en');
 
-/** What was wanted. */
+/** Describes a request. */
 export function asked({verb: what, keyspace, key, value, level, quorum}) {
   const terms = [level && `level ${level}`, quorum && `quorum ${quorum}`].filter(Boolean);
   const sent = what === 'put' ? ` = ${value}` : '';
   return `${what} ${key}${sent}\nin ${keyspace}${terms.length > 0 ? `, ${terms.join(', ')}` : ''}`;
 }
 
-/** What came of it. */
+/** Describes the result of a request. */
 export function outcome({request, error, found, value, escaped, superseded}) {
   if (error) {
-    const unknown = request.verb === 'get' ? 'Not answered' : 'Nobody knows yet';
+    const unknown = request.verb === 'get' ? 'No response' : 'Outcome unknown';
     return `${error.definite ? 'Refused' : unknown}: ${error.code}`;
   }
   if (request.verb === 'get') {
-    return found ? `${value}${escaped ? ' (bytes, escaped)' : ''}` : 'There is no such row.';
+    return found ? `${value}${escaped ? ' (bytes, escaped)' : ''}` : 'Row not found.';
   }
   if (superseded) {
-    return 'A later write was there already, and holds.';
+    return 'Superseded: the row already has a newer write.';
   }
   return request.verb === 'put' ? 'Stored.' : 'Deleted.';
 }
 
-/** What several nodes say of the same row. */
+/** Groups several nodes by their response for the same row. */
 export function comparison(answers) {
   const saying = new Map();
   answers.forEach(answer => {
     const words = outcome(answer);
     saying.set(words, [...saying.get(words) ?? [], answer.asked]);
   });
-  return [...saying].map(([words, nodes]) => `${verb(nodes, 'says', 'say')}: ${words}`).join('\n');
+  return [...saying].map(([words, nodes]) => `${list(nodes)} returned: ${words}`).join('\n');
 }
 
-/** What to think of it. */
+/** Explains whether the nodes' responses agree. */
 export function agreement(answers) {
   return new Set(answers.map(outcome)).size === 1
-    ? 'All nodes say the same.'
-    : 'The nodes do not agree. Weak levels and small quorums allow that, until the nodes have brought each other up to date.';
+    ? 'All nodes agree.'
+    : 'The nodes disagree. Weak levels and small quorums allow this until the replicas converge.';
 }
 
-/** What the answer rests on, in a few words. */
-export function restsOn({error, receipt}) {
+/** Summarizes how a request was served. */
+export function basis({error, receipt}) {
   if (error || !receipt) {
     return '–';
   }
   switch (receipt.path) {
-    case 'log': return 'the log, which a majority has';
+    case 'log': return 'the Raft log on a majority';
     case 'term_check': return `the leader, confirmed by ${list(receipt.replicas)}`;
-    case 'local': return `the rows of ${receipt.served_by} alone, ${age(receipt)}`;
-    default: return `${list(receipt.replicas)}; ${receipt.replicas_needed} had to answer`;
+    case 'local': return `a local read on ${receipt.served_by}, ${age(receipt)}`;
+    default: return `${list(receipt.replicas)}; ${receipt.replicas_needed} required`;
   }
 }
 
 function age({staleness_bound_millis: millis}) {
-  return millis === undefined ? 'of unknown age' : `at most ${count(millis)} ms old`;
+  return millis === undefined ? 'of unknown staleness' : `at most ${count(millis)} ms stale`;
 }
 
-/** Why it came out so. */
+/** Explains a response in detail. */
 export function why(answer, nodes) {
   const {error, hops, receipt, holders, micros} = answer;
   const way = hops.length > 0
-    ? `${list(hops)} cannot answer this and named ${answer.asked}, as it tells a client. ` : '';
+    ? `${list(hops)} could not serve this request and redirected it to ${answer.asked}. ` : '';
   const what = error ? refusal(answer) : grounds(answer);
   const without = nodes.filter(node => !holders.includes(node));
   const rest = receipt && without.length > 0 ? ` ${verb(without, 'has', 'have')} no replica of this row.` : '';
@@ -76,13 +76,13 @@ function grounds({request, receipt, holders}) {
   const {served_by: node, replicas, replicas_needed: needed, hinted} = receipt;
   switch (receipt.path) {
     case 'log':
-      return `${node} leads. The write is in the log on the disks of a majority: it stays, whichever node is lost.`;
+      return `${node} is the leader. The write is in the on-disk log of a majority, so it survives the loss of any minority.`;
     case 'term_check':
-      return `${node} leads, and a majority confirmed it just now: no newer write had been acknowledged when you asked.`;
+      return `A majority confirmed that ${node} is the leader, so the read reflects every write acknowledged before it began.`;
     case 'local': {
       const waited = receipt.waited_micros >= 1000
-        ? `, after it had waited ${count(Math.round(receipt.waited_micros / 1000))} ms for what this page has seen` : '';
-      return `${node} asked nobody and answered from its own rows${waited}; they were ${age(receipt)}.`;
+        ? `, after waiting ${count(Math.round(receipt.waited_micros / 1000))} ms to catch up` : '';
+      return `${node} read its local replica without contacting other nodes${waited}; the data was ${age(receipt)}.`;
     }
     default:
       return quorum(request, node, replicas, needed, hinted, holders);
@@ -90,21 +90,21 @@ function grounds({request, receipt, holders}) {
 }
 
 function quorum(request, node, replicas, needed, hinted, holders) {
-  const of = `${needed} of ${holders.length} replicas had to answer`;
+  const of = `${needed} of ${holders.length} replicas had to respond`;
   if (request.verb === 'get') {
-    const alone = replicas.length === 1 ? ' Others may have a later write.' : ' The latest write among them holds.';
+    const alone = replicas.length === 1 ? ' Other replicas may have a newer write.' : ' The newest write among them wins.';
     return `${of}, and ${list(replicas)} did.${alone}`;
   }
-  const kept = hinted.length > 0 ? ` ${node} keeps it for ${list(hinted)}.` : '';
+  const kept = hinted.length > 0 ? ` ${node} stored a hint for ${list(hinted)}.` : '';
   const alone = hinted.length === 0 && replicas.length === 1 && holders.length > 1
-    ? ' The others get it as soon as they can be reached.' : '';
+    ? ' The other replicas receive it as soon as they are reachable.' : '';
   return `${of}, and ${list(replicas)} stored it.${kept}${alone}`;
 }
 
 const LESSONS = {
-  OUTCOME_UNKNOWN: 'It was sent, and may be stored yet: get the row to see, before you put it again.',
-  NOT_CAUGHT_UP: 'This page has seen something newer elsewhere. A session is refused rather than shown older rows; a new session may see them.',
-  BOUND_NOT_MET: 'The node cannot prove that its rows are new enough, so it does not show them at this level.',
+  OUTCOME_UNKNOWN: 'The write was sent and may still be applied. Read the row before writing it again.',
+  NOT_CAUGHT_UP: 'This session has seen newer data on another node, so the read fails instead of returning older data. A new session can read it.',
+  BOUND_NOT_MET: 'The node cannot prove that its data is within the staleness bound, so it rejects the read.',
 };
 
 function refusal({request, error, mode, holders, asked: node}) {
@@ -116,38 +116,38 @@ function refusal({request, error, mode, holders, asked: node}) {
 
 function strongLesson({try_node: leader}) {
   return leader
-    ? `Only the leader takes puts and strong gets, and that is ${leader}.`
-    : 'Consistent, not available: without a majority there is no leader, and so neither puts nor strong gets. Weaker levels still read.';
+    ? `Only the leader, ${leader}, serves puts and strong gets.`
+    : 'Consistent, not available: without a majority there is no leader, so puts and strong gets fail. Reads at weaker levels still succeed.';
 }
 
 function sentence(message) {
   return /[.!?]$/.test(message) ? message : `${message}.`;
 }
 
-/** What can be learnt now. */
+/** Describes the state of the links and suggests what to try next. */
 export function situation(nodes, links, wasCut) {
   if (!links) {
-    return 'Put a row and get it through each node, at each level. The picture shows who was asked and who answered.'
-      + ' A cluster whose nodes can be cut off from here starts with kv demo --console.';
+    return 'Put a row and get it through each node, at each level. The picture shows which nodes were contacted and which responded.'
+      + ' To isolate nodes from this page, start a cluster with kv demo --console.';
   }
   const texts = [];
   if (links.cut.length > 0) {
     const left = nodes.filter(node => !links.cut.includes(node));
     const majority = left.length > nodes.length / 2;
     texts.push(
-      `${verb(links.cut, 'reaches no other node', 'reach no other node')}, but you reach all of them.`,
+      `${verb(links.cut, 'is', 'are')} cut off from the other nodes, but this page can still reach every node.`,
       majority
-        ? `STRONG keyspaces choose consistency: ${verb(left, 'goes', 'go')} on, if need be with a new leader after some seconds, and ${verb(links.cut, 'refuses', 'refuse')} puts.`
-        : 'STRONG keyspaces choose consistency: no side has a majority, so nobody takes a put.',
-      'EVENTUAL ones let you choose: at quorum one both sides answer, and may differ; at majority only the larger one does.');
+        ? `STRONG keyspaces choose consistency: ${verb(left, 'stays', 'stay')} available, after a leader election of a few seconds if necessary, and ${verb(links.cut, 'refuses', 'refuse')} puts.`
+        : 'STRONG keyspaces choose consistency: no side has a majority, so no node accepts puts.',
+      'EVENTUAL keyspaces let you choose: at quorum one both sides respond and may diverge; at majority only a side with a majority responds.');
   }
   if (links.paused.length > 0) {
-    texts.push(`${verb(links.paused, 'stands', 'stand')} still. To the others that looks like a cut link, or a slow node.`);
+    texts.push(`${verb(links.paused, 'is', 'are')} paused. The other nodes cannot distinguish this from a cut link or a slow node.`);
   }
   if (texts.length > 0) {
     return texts.join(' ');
   }
   return wasCut
-    ? 'All nodes reach each other again and bring each other up to date. Get the row through each node: of two EVENTUAL writes the later one holds.'
-    : 'All nodes reach each other. Put a row, cut a node off, put another value through a node on each side, and get the row through each node.';
+    ? 'All nodes are connected again and are converging. Get the row through each node: the later of two EVENTUAL writes wins.'
+    : 'All nodes are connected. Put a row, cut a node off, put another value through a node on each side, and get the row through each node.';
 }
