@@ -107,7 +107,7 @@ class EventualShardsTest {
   @Test
   void aNodeIsNotReadyUntilItHasTriedToReachTheOthers() throws IOException {
     EventualShards shards = shards(node("n1"), node("n2"));
-    assertTrue(shards.notReady().orElse("").contains("has not reached"), "not ready at once");
+    assertTrue(shards.notReady().orElse("").contains("has not connected to"), "not ready at once");
     nanos.set(TimeUnit.SECONDS.toNanos(3) - 1);
     assertTrue(shards.notReady().isPresent());
     nanos.incrementAndGet();

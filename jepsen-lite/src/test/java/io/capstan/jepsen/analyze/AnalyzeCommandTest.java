@@ -97,7 +97,9 @@ class AnalyzeCommandTest {
         text(err));
     assertEquals(2, analyze(INVALID, "--model", "set"));
     assertTrue(
-        text(err).contains("line 1, column 1: operation \"write\" is not one of"), text(err));
+        text(err)
+            .contains("line 1, column 1: operation \"write\" is not supported by the set model"),
+        text(err));
     assertEquals(2, analyze(VALID, "--model", "bank"));
     assertTrue(text(err).contains("unknown model \"bank\""), text(err));
     assertEquals(2, run(directory.resolve("missing")));

@@ -199,7 +199,10 @@ class CoordinatorTest {
   @Test
   void aKeyspaceThatThisNodeHasNotHeardOfIsTriedAgain() {
     var newer = OneNode.header().setKeyspace("new").setKeyspaceIncarnation(9);
-    assertRefused(Failure.EPOCH_STALE, "has not heard", node.execute(newer, get("k")).outcome());
+    assertRefused(
+        Failure.EPOCH_STALE,
+        "does not know keyspace 'new' yet",
+        node.execute(newer, get("k")).outcome());
   }
 
   @Test
@@ -343,7 +346,8 @@ class CoordinatorTest {
   void aCorruptRowIsNeverServed() {
     node.damage("k");
     Error error =
-        assertRefused(Failure.CORRUPT_ROW, "another replica may have an intact copy", node.outcome(get("k")));
+        assertRefused(
+            Failure.CORRUPT_ROW, "another replica may have an intact copy", node.outcome(get("k")));
     assertTrue(Failure.of(error.getCode()).definite());
   }
 

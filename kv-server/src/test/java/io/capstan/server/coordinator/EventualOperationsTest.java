@@ -266,7 +266,7 @@ class EventualOperationsTest {
     OperationHeader.Builder session = header().setSession(put.header().getSession());
     node.n1.mute(true);
     assertEquals(
-        "the page needs all of the replicas [n1, n2] of its slices, and [n2] did not answer; scan at level eventual or with a smaller quorum to do with fewer, or when they are back",
+        "the page needs all of the replicas [n1, n2] of its slices, and [n2] did not answer; scan at level eventual or with a smaller quorum, or when they are back",
         error(session, scan(10, ByteString.EMPTY)).getMessage());
   }
 

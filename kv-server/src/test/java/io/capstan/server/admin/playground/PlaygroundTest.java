@@ -73,7 +73,7 @@ class PlaygroundTest {
     assertRefused(400, "\"level\" cannot be \"best\"", "'verb':'get','level':'best'");
     assertRefused(400, "a level applies only to reads", "'verb':'put','level':'strong'");
     assertRefused(400, "unknown field \"ttl\"; expected one of", "'verb':'put','ttl':'1'");
-    assertRefused(400, "\"key\" is no text", "'verb':'get','key':7");
+    assertRefused(400, "\"key\" must be a string", "'verb':'get','key':7");
     assertRefused(400, "the key is empty", "'verb':'get','keyspace':'strong'");
     assertRefused(400, "cannot be read", "'verb':");
   }
