@@ -46,7 +46,8 @@ final class PemFiles {
             .filter(PemFiles::isValid)
             .toArray(X509Certificate[]::new);
     if (valid.length == 0) {
-      throw new CertificateFileException(file, "its certificates have expired");
+      throw new CertificateFileException(
+          file, "its certificates have expired or are not yet valid");
     }
     return valid;
   }

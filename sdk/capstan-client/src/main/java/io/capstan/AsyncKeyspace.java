@@ -15,6 +15,7 @@ import java.util.Map;
 import java.util.Objects;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CompletionException;
 import java.util.concurrent.CompletionStage;
 import java.util.concurrent.Executor;
 import java.util.concurrent.atomic.AtomicReference;
@@ -537,10 +538,21 @@ public final class AsyncKeyspace<K, V> {
             cached ->
                 cached.isPresent()
                     ? CompletableFuture.completedFuture(cached.get())
-                    : loader
-                        .apply(key)
-                        .thenCompose(
-                            loaded -> put(key, loaded, ttl).handle((version, failure) -> loaded)));
+                    : loader.apply(key).thenCompose(loaded -> store(key, loaded, ttl)));
+  }
+
+  /** Puts a loaded value, ignoring failures that only cause the next caller to load it again. */
+  private CompletionStage<V> store(K key, V loaded, Duration ttl) {
+    return put(key, Objects.requireNonNull(loaded, "the loader returned null"), ttl)
+        .handle(
+            (version, failure) -> {
+              if (failure == null
+                  || failure instanceof UnavailableException
+                  || failure instanceof OutcomeUnknownException) {
+                return loaded;
+              }
+              throw new CompletionException(failure);
+            });
   }
 
   /**

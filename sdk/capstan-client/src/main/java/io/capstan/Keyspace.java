@@ -586,6 +586,7 @@ public final class Keyspace<K, V> {
     @Override
     public boolean hasNext() {
       if (!page.hasNext() && !last) {
+        Call.checkMayBlock();
         page = Call.await(scan.next()).iterator();
         last = !page.hasNext();
       }

@@ -164,6 +164,17 @@ class FailuresTest {
   }
 
   @Test
+  void aBlockingScanOnAClientThreadIsRejected() {
+    Keyspace<String, String> rows = client.keyspace("strong");
+    List<Throwable> refused = new ArrayList<>();
+    rows.receipts(
+            receipt ->
+                refused.add(assertThrows(IllegalStateException.class, () -> rows.scan().toList())))
+        .get("a");
+    assertTrue(refused.toString().contains("would deadlock"), refused::toString);
+  }
+
+  @Test
   void callbacksMayBlockOnAnExecutorOfTheirOwn() {
     ExecutorService one = Executors.newSingleThreadExecutor();
     try (Capstan patient = Capstan.builder().seeds(node.address).callbacks(one).build()) {

@@ -2,6 +2,7 @@ package io.capstan;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
+import static org.junit.jupiter.api.Assertions.assertInstanceOf;
 import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
@@ -14,6 +15,8 @@ import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CompletionException;
 import java.util.stream.IntStream;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
@@ -332,6 +335,22 @@ class KeyspaceTest {
   void aCacheIsFilledByWhoFindsItEmpty() {
     assertEquals("loaded cached", rows.getOrLoad("cached", key -> "loaded " + key, LONG));
     assertEquals("loaded cached", rows.getOrLoad("cached", key -> "again", LONG));
+  }
+
+  @Test
+  void getOrLoadReportsARefusedPut() {
+    String tooLarge = "x".repeat(2 << 20);
+    assertThrows(RefusedException.class, () -> rows.getOrLoad("large", key -> tooLarge, LONG));
+    CompletableFuture<String> refused =
+        rows.async().getOrLoad("large", key -> CompletableFuture.completedFuture(tooLarge), LONG);
+    assertInstanceOf(
+        RefusedException.class, assertThrows(CompletionException.class, refused::join).getCause());
+    assertEquals(
+        "small",
+        rows.async()
+            .getOrLoad("large", key -> CompletableFuture.completedFuture("small"), LONG)
+            .join());
+    assertEquals(Optional.of("small"), rows.get("large"));
   }
 
   @Test

@@ -46,7 +46,7 @@ final class ValueTypes {
     long most = Quantities.parse(max, BYTES);
     return new ValueType<>(
         "number of bytes",
-        "B, KiB, MiB or GiB, from " + min + " to " + max,
+        "B, KiB, MiB, GiB or TiB, from " + min + " to " + max,
         text -> inRange(Quantities.parse(text, BYTES), least, most));
   }
 

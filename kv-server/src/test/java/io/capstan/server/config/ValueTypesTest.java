@@ -82,6 +82,16 @@ class ValueTypesTest {
   }
 
   @Test
+  void aRejectedSizeListsAllUnits() {
+    var refusal =
+        assertThrows(
+            IllegalArgumentException.class, () -> ValueTypes.bytes("1MiB", "1TiB").parse("5"));
+    assertEquals(
+        "\"5\" is not a number of bytes; allowed: B, KiB, MiB, GiB or TiB, from 1MiB to 1TiB",
+        refusal.getMessage());
+  }
+
+  @Test
   void aRefusalNamesTheTextTheTypeAndWhatIsAllowed() {
     var refusal =
         assertThrows(

@@ -29,7 +29,7 @@ public record Bounds(
   public Bounds {
     if (stepsMax < 1 || memoryWordsMax < 1 || time.isNegative()) {
       throw new IllegalArgumentException(
-          "bounds of %d steps, %d words and %s; each must be positive"
+          "bounds of %d steps, %d words and %s; steps and words must be positive, and the time must not be negative"
               .formatted(stepsMax, memoryWordsMax, time));
     }
   }

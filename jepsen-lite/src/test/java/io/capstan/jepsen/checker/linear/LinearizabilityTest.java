@@ -117,6 +117,16 @@ class LinearizabilityTest {
   }
 
   @Test
+  void theTimeLimitMayBeZeroButNotNegative() {
+    assertEquals(Duration.ZERO, new Bounds(1, 1, () -> 0, Duration.ZERO).time());
+    var refusal =
+        assertThrows(
+            IllegalArgumentException.class,
+            () -> new Bounds(1, 1, () -> 0, Duration.ofSeconds(-1)));
+    assertTrue(refusal.toString().contains("the time must not be negative"), refusal::toString);
+  }
+
+  @Test
   void analysesThatShareTheirTimeHaveWhatIsLeftOfIt() throws IOException {
     AtomicLong clock = new AtomicLong();
     Bounds each = new Bounds(1 << 20, 1 << 20, clock::get, Duration.ofSeconds(1));

@@ -62,6 +62,7 @@ import picocli.CommandLine.Parameters;
     })
 public final class LoadCommand implements Callable<Integer> {
   private static final int IN_FLIGHT_MAX = 4096;
+  private static final String SEE_HELP = "see: kv load --help";
 
   @Mixin private ConnectionFlags connection = new ConnectionFlags();
   @Mixin private KeyspaceFlag keyspace = new KeyspaceFlag();
@@ -114,7 +115,7 @@ public final class LoadCommand implements Callable<Integer> {
   @Option(
       names = "--checkpoint",
       paramLabel = "PATH",
-      description = "Where the progress is kept: FILE.capstan-load.")
+      description = "The checkpoint file; default: FILE.capstan-load.")
   private @Nullable Path checkpoint;
 
   @Option(names = "--restart", description = "Ignores the checkpoint and loads from the beginning.")
@@ -138,7 +139,7 @@ public final class LoadCommand implements Callable<Integer> {
   @Option(
       names = "--rejects",
       paramLabel = "PATH",
-      description = "Appends the rejected lines' numbers and reasons there.")
+      description = "Appends rejected line numbers and reasons to this file.")
   private @Nullable Path rejects;
 
   @Option(names = "--json", description = "Prints the summary as one JSON object.")
@@ -154,8 +155,8 @@ public final class LoadCommand implements Callable<Integer> {
   public Integer call() {
     Format format = formats.format(file);
     var plan = new LoadPlan(format, formats.dialect(format), header, key, value);
-    requireRange("--in-flight", inFlight, IN_FLIGHT_MAX);
-    requireRange("--max-rejects", rejectsMax + 1, Long.MAX_VALUE);
+    CommandFailed.requireRange("--in-flight", inFlight, 1, IN_FLIGHT_MAX, SEE_HELP);
+    CommandFailed.requireRange("--max-rejects", rejectsMax, 0, Long.MAX_VALUE, SEE_HELP);
     try (NormalizedInput source = open(encoding == null ? null : Encoding.named(encoding))) {
       Preamble preamble = Preamble.read(source.channel(), source.start(), skip);
       LoadPlan told =
@@ -250,11 +251,5 @@ public final class LoadCommand implements Callable<Integer> {
                         Failure.KEYSPACE_UNKNOWN, "there is no keyspace \"" + name + "\""));
     return new Target(
         view.clusterId(), view.incarnation(), name, into.getIncarnation(), plan.text());
-  }
-
-  private static void requireRange(String option, long number, long max) {
-    if (number < 1 || number > max) {
-      throw CommandFailed.usage(option + " is out of range", "see: kv load --help");
-    }
   }
 }

@@ -200,9 +200,14 @@ record SiblingValues(Terminal terminal, boolean json, Keyspace rows) {
     boolean existed =
         !found.values().isEmpty() || !others.set().isEmpty() || !others.map().isEmpty();
     if (!existed && others.counter() != 0) {
+      // No single increment can cancel the minimum value.
+      String reset =
+          others.counter() == Long.MIN_VALUE
+              ? "1, then kv incr KEY -- " + Long.MAX_VALUE
+              : Long.toString(-others.counter());
       throw CommandFailed.usage(
           "a counter cannot be deleted, because other clients may be incrementing it",
-          "set it to 0: kv incr KEY -- " + Math.negateExact(others.counter()));
+          "set it to 0: kv incr KEY -- " + reset);
     }
     var answers = new Answers(terminal, json);
     answers.print(

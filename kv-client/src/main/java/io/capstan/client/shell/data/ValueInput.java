@@ -110,8 +110,8 @@ public final class ValueInput {
   }
 
   private byte[] readStandardInput(boolean askedFor, Terminal terminal) throws IOException {
-    boolean required =
-        valueRequired || !terminal.environment().getOrDefault(VALUE_REQUIRED, "").isEmpty();
+    String setting = terminal.environment().getOrDefault(VALUE_REQUIRED, "");
+    boolean required = valueRequired || !setting.matches("(?i)|0|false");
     if (!askedFor && (required || terminal.interactive().in())) {
       throw CommandFailed.usage(
           "the value is missing", "give it as an argument, with --file PATH, or through a pipe");

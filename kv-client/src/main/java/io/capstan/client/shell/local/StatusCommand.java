@@ -218,7 +218,7 @@ public final class StatusCommand implements Callable<Integer> {
 
   private static void writeJson(JsonGenerator json, LocalCluster cluster, List<NodeLine> lines)
       throws IOException {
-    json.writeStringField("cluster_id", cluster.id());
+    json.writeStringField("cluster_id", cluster.clusterId());
     json.writeArrayFieldStart("nodes");
     for (NodeLine line : lines) {
       writeNode(json, line);

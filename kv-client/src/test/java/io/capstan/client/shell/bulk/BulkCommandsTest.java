@@ -137,6 +137,13 @@ final class BulkCommandsTest {
   }
 
   @Test
+  void theLargestRejectLimitIsAccepted() throws IOException {
+    Path file = file("rows.csv", "a,1\nbad\nb,2\n");
+    kv(3, "load " + file + " --key 0 --value 1 --max-rejects " + Long.MAX_VALUE);
+    assertEquals("2", cluster.row("b"));
+  }
+
+  @Test
   void columnsMayHaveNamesAndTheWholeLineMayBeTheValue() throws IOException {
     Path file = file("rows.tsv", "id\tname\r\n7\tseven\r\n8\teight\r\n");
     kv(0, "load " + file + " --header --key name --value line");

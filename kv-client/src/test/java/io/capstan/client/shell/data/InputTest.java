@@ -14,6 +14,7 @@ import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
+import java.util.Map;
 import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
@@ -54,6 +55,20 @@ class InputTest {
   @Test
   void aPersonWhoGivesNoValueIsNotWaitedFor() {
     assertThrows(CommandFailed.class, () -> value(CapturedTerminal.interactive(), null));
+  }
+
+  @ParameterizedTest
+  @ValueSource(strings = {"1", "true"})
+  void theEnvironmentCanRequireAValue(String setting) {
+    var terminal = CapturedTerminal.within(Map.of("KV_VALUE_REQUIRED", setting));
+    assertThrows(CommandFailed.class, () -> value(terminal, null));
+  }
+
+  @ParameterizedTest
+  @ValueSource(strings = {"", "0", "false"})
+  void aDisabledSettingDoesNotRequireAValue(String setting) {
+    var terminal = CapturedTerminal.within(Map.of("KV_VALUE_REQUIRED", setting));
+    assertArrayEquals(new byte[0], value(terminal, null));
   }
 
   @Test

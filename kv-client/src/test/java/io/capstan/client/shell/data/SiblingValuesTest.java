@@ -114,6 +114,15 @@ class SiblingValuesTest {
   }
 
   @Test
+  void deletingACounterAtTheMinimumSuggestsTwoIncrements() {
+    run(0, "incr", "low", "-k", "carts", Long.toString(Long.MIN_VALUE));
+    String hint = run(2, "del", "low", "-k", "carts").err();
+    assertTrue(hint.contains("kv incr KEY -- 1, then kv incr KEY -- " + Long.MAX_VALUE), hint);
+    run(0, "incr", "low", "1", "-k", "carts");
+    assertEquals("0\n", run(0, "incr", "low", Long.toString(Long.MAX_VALUE), "-k", "carts").out());
+  }
+
+  @Test
   void whatIsForOtherKeyspacesIsRefused() {
     run(2, "put", "a", "1", "-k", "k", "--seen", "none");
     run(2, "put", "a", "1", "-k", "carts", "--seen", "%");

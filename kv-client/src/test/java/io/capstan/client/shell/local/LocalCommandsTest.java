@@ -35,6 +35,17 @@ class LocalCommandsTest {
   }
 
   @Test
+  void statusReportsTheConfiguredClusterId() {
+    ClusterDirectory cluster =
+        makeClusterOn(
+            new LocalNode(
+                "n1", LocalNode.HOST, UnusedPorts.one(), UnusedPorts.one(), UnusedPorts.one()));
+    cluster.write(cluster.require().with(LocalCluster.HEAP, Map.of("cluster-id", "shop")));
+    assertEquals(5, kv("status", "--json", "--timeout", "200ms"));
+    assertTrue(terminal.out().startsWith("{\"cluster_id\":\"shop\","), terminal.out());
+  }
+
+  @Test
   void downWithoutRunningNodesIsNoError() {
     makeCluster(1, 7400);
     assertEquals(0, kv("down"));
