@@ -65,7 +65,7 @@ final class Manifests {
     TextFormat.Parser.newBuilder().setAllowUnknownFields(true).build().merge(text, manifest);
     if (manifest.getFormat() != FORMAT) {
       throw new IOException(
-          "it has format %d, and this kv knows format %d: use a later release"
+          "it has format %d, but this kv supports format %d: use a later release"
               .formatted(manifest.getFormat(), FORMAT));
     }
     requirePlainNames(manifest);

@@ -48,7 +48,7 @@ class ManifestsTest {
 
     String refusal = refusal(new String(Manifests.toBytes(later), UTF_8));
 
-    assertTrue(refusal.contains("format 2, and this kv knows format 1"), refusal);
+    assertTrue(refusal.contains("format 2, but this kv supports format 1"), refusal);
   }
 
   @Test

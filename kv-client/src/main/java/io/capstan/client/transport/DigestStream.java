@@ -48,7 +48,7 @@ public final class DigestStream implements ClientResponseObserver<DigestRequest,
   /** Cancels the call, which disarms the node. */
   public void cancel() {
     if (call != null) {
-      call.cancel("the digest is no longer wanted", null);
+      call.cancel("the digest is no longer needed", null);
     }
   }
 

@@ -59,7 +59,7 @@ final class EndState {
             key -> {
               if (!leftBehind(key).isEmpty()) {
                 judge.violated(
-                    "key %d is still at %s, which gave its slice away"
+                    "key %d is still at %s, which no longer holds its slice"
                         .formatted(key, leftBehind(key)));
               }
               judge.atEnd(key, rows(key));

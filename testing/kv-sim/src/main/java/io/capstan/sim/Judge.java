@@ -193,7 +193,7 @@ final class Judge {
     }
     ClientWrite write = byStamp.get(version);
     if (write == null || write.key() != read.key()) {
-      return Optional.of("nobody has written " + version);
+      return Optional.of("no client wrote " + version);
     }
     write.read();
     if (write.isRefused()) {
@@ -270,7 +270,7 @@ final class Judge {
     } else if (stamp != null) {
       ClientWrite write = byStamp.get(stamp);
       if (write == null || write.isRefused()) {
-        violated("key %d has %s, which nobody has written".formatted(key, stamp));
+        violated("key %d has %s, which no client wrote".formatted(key, stamp));
       }
     }
   }

@@ -187,7 +187,7 @@ public final class ConflictsCommand implements Callable<Integer> {
         description = "The stamp of the lost write as listed, or its full version.")
     private String stamp = "";
 
-    @Option(names = "--yes", description = "Restores it without asking.")
+    @Option(names = "--yes", description = "Skips the confirmation.")
     private boolean confirmed;
 
     Restore(Terminal terminal) {
@@ -246,7 +246,7 @@ public final class ConflictsCommand implements Callable<Integer> {
             .println(
                 superseded
                     ? "superseded: a later write of this key holds; the value is lost again, as"
-                          + " version "
+                        + " version "
                         + version
                     : "restored, version " + version);
       }

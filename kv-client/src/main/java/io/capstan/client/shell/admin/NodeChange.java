@@ -28,7 +28,7 @@ abstract class NodeChange implements Callable<Integer> {
 
   @Mixin private AdminFlags flags = new AdminFlags();
 
-  @Option(names = "--plan", description = "Only shows what would move, and changes nothing.")
+  @Option(names = "--plan", description = "Shows the planned moves without making them.")
   private boolean planOnly;
 
   @Option(

@@ -112,7 +112,7 @@ public final class UserCommand implements Callable<Integer> {
     @Option(
         names = "--write",
         paramLabel = "KEYSPACE[,KEYSPACE...]",
-        description = "May read and write these.")
+        description = "May read and write these keyspaces.")
     private List<String> write = new ArrayList<>();
 
     @Option(

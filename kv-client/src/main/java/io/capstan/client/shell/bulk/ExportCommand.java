@@ -69,7 +69,7 @@ public final class ExportCommand implements Callable<Integer> {
           "The output file; standard output if - or omitted. Compressed if it ends with .gz.")
   private @Nullable Path file;
 
-  @Option(names = "--prefix", paramLabel = "TEXT", description = "Only keys that begin with it.")
+  @Option(names = "--prefix", paramLabel = "TEXT", description = "Only keys with this prefix.")
   private String prefix = "";
 
   @Option(

@@ -75,7 +75,7 @@ public final class BenchCommand implements Callable<Integer> {
   @Option(
       names = "--distribution",
       paramLabel = "uniform|zipfian",
-      description = "How often each key is chosen: uniform.")
+      description = "The key distribution; default: uniform.")
   private Distribution distribution = Distribution.UNIFORM;
 
   @Option(

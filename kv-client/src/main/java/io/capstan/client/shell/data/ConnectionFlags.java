@@ -43,7 +43,7 @@ public final class ConnectionFlags {
       names = "--timeout",
       paramLabel = "TIME",
       converter = Durations.class,
-      description = "How long one request may take: 5s.")
+      description = "The request timeout; default: 5s.")
   private @Nullable Duration timeout;
 
   @Option(

@@ -42,13 +42,13 @@ public final class DeleteCommand implements Callable<Integer>, WritingCommand {
   @Parameters(arity = "0..1", paramLabel = "KEY", description = "The key.")
   private @Nullable String key;
 
-  @Option(names = "--prefix", paramLabel = "PREFIX", description = "All keys that begin with it.")
+  @Option(names = "--prefix", paramLabel = "PREFIX", description = "All keys with this prefix.")
   private String prefix = "";
 
-  @Option(names = "--start", paramLabel = "KEY", description = "All keys from this one on.")
+  @Option(names = "--start", paramLabel = "KEY", description = "The start key, inclusive.")
   private String start = "";
 
-  @Option(names = "--end", paramLabel = "KEY", description = "All keys before this one.")
+  @Option(names = "--end", paramLabel = "KEY", description = "The end key, exclusive.")
   private String end = "";
 
   @Option(names = "--yes", description = "Deletes a range without asking.")

@@ -24,7 +24,7 @@ import picocli.CommandLine.ParseResult;
       "%nExamples:",
       "  explain get greeting --level strong",
       "  explain put greeting hello -k eventual",
-      "%nIt asks a node for its view of the cluster, and sends nothing to a replica."
+      "%nFetches the cluster view from one node; nothing is sent to a replica."
     })
 final class ExplainCommand implements Callable<Integer> {
   @Parameters(

@@ -18,7 +18,7 @@ import picocli.CommandLine.Parameters;
       "%nExamples:",
       "  session show      the minimum freshness of reads at level session",
       "  session new       starts an empty session",
-      "  session off       each command has a session and a connection of its own"
+      "  session off       each command uses its own session and connection"
     })
 final class SessionCommand implements Callable<Integer> {
   @Parameters(

@@ -45,7 +45,7 @@ final class ShellCommands {
         "  put greeting 'hello, world'",
         "  put poem \"\"\"           lines follow, up to a line with \"\"\"",
         "  use orders             the keyspace of the next commands",
-        "  explain get greeting   who would be asked, and how many must answer",
+        "  explain get greeting   which nodes it contacts, and the quorum",
         "  help scan              more about one command");
     return line;
   }

@@ -195,7 +195,7 @@ public record ClusterDirectory(Path root) {
           "cannot write in " + root + ": " + FileErrors.reason(e),
           e instanceof AccessDeniedException
               ? "run it as the owner of the directory"
-              : "choose another place with --dir");
+              : "choose another directory with --dir");
     }
   }
 

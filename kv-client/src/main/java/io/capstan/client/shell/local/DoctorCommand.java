@@ -24,7 +24,7 @@ import picocli.CommandLine.Option;
  */
 @Command(
     name = "doctor",
-    description = "Checks what a cluster on this machine needs, and says what to do.",
+    description = "Checks the prerequisites of a local cluster, and suggests fixes.",
     footer = {
       "%nExamples:",
       "  kv doctor              before the first kv up, or when something does not work",

@@ -80,7 +80,6 @@ final class Launcher {
     ClusterDirectory.replace(
         directory.configuration(node),
         ClusterFile.properties(
-            "Written anew by each kv up that starts the node; change it with kv up --set.",
-            settings));
+            "Rewritten by each kv up that starts the node; change it with kv up --set.", settings));
   }
 }

@@ -50,10 +50,11 @@ final class MachineChecks {
       return Finding.fail(
           "disk space",
           found + ", below " + FREE_PERCENT_MIN + " %",
-          "free some: nodes refuse writes on a full disk");
+          "free disk space: nodes refuse writes on a full disk");
     }
     return freePercent < FREE_PERCENT_GOOD
-        ? Finding.warn("disk space", found, "free some soon: nodes refuse writes on a full disk")
+        ? Finding.warn(
+            "disk space", found, "free disk space soon: nodes refuse writes on a full disk")
         : Finding.ok("disk space", found);
   }
 

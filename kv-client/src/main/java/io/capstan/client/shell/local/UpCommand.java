@@ -37,7 +37,7 @@ import picocli.CommandLine.Parameters;
       "  kv up --nodes 4                      adds a fourth node to the cluster",
       "  kv up n2                             one node",
       "  kv up --base-port 8400 --dir other   a second cluster beside the first",
-      "%nA second kv up starts the nodes that do not run. kv down stops them; the data stays."
+      "%nA second kv up starts stopped nodes. kv down stops them; the data stays."
     })
 public final class UpCommand implements Callable<Integer> {
   @Parameters(
