@@ -113,9 +113,8 @@ final class WriteOutcomes {
               return row.filter(value -> Arrays.equals(value.version(), stamp)).isPresent()
                   ? new WriteOutcome.Done(new WriteResult.Put(stamp, false))
                   : new WriteOutcome.Unknown(
-                      "keyspace '%s' is EVENTUAL and remembers no writes, only rows: it can tell"
-                          + " that a put has happened while its row is the latest, and nothing else"
-                              .formatted(keyspace));
+                      "keyspace '%s' is EVENTUAL and remembers no writes, only rows: it can tell that a put has happened while its row is the latest, and nothing else"
+                          .formatted(keyspace));
             });
   }
 }

@@ -11,6 +11,7 @@ import io.capstan.error.Failure;
 import io.capstan.ring.PartKey;
 import io.capstan.runtime.Randoms;
 import io.capstan.v1.Keyspace;
+import java.math.BigInteger;
 import java.util.ArrayList;
 import java.util.Iterator;
 import java.util.LinkedHashMap;
@@ -81,11 +82,12 @@ public final class AsyncCounters {
         .read(bytes, PartKey.prefix(bytes, PartKey.Kind.COUNT))
         .thenApply(
             read -> {
-              long sum = 0;
+              BigInteger sum =
+                  BigInteger.ZERO; // a partial sum may overflow when the total does not
               for (Parts.Part part : read.value()) {
-                sum = sum(sum, Long.parseLong(new String(part.row().value(), US_ASCII)));
+                sum = sum.add(new BigInteger(new String(part.row().value(), US_ASCII)));
               }
-              return new Answer<>(sum, read.receipts());
+              return new Answer<>(exact(sum), read.receipts());
             });
   }
 
@@ -162,7 +164,8 @@ public final class AsyncCounters {
               long total = counted.total;
               for (Addition addition : additions) {
                 try {
-                  total = sum(total, addition.delta());
+                  total =
+                      exact(BigInteger.valueOf(total).add(BigInteger.valueOf(addition.delta())));
                 } catch (CapstanException tooLarge) {
                   end(addition, tooLarge);
                 }
@@ -225,9 +228,9 @@ public final class AsyncCounters {
     }
   }
 
-  private static long sum(long a, long b) {
+  private static long exact(BigInteger sum) {
     try {
-      return Math.addExact(a, b);
+      return sum.longValueExact();
     } catch (ArithmeticException e) {
       throw CapstanException.of(
           Failure.LIMIT_EXCEEDED, "the counter would overflow the range -2^63 to 2^63-1");

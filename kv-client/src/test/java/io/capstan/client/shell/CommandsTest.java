@@ -88,7 +88,10 @@ final class CommandsTest {
     cluster.forgetSessions();
     runInOrder(
         says("outcome " + never, 4, "unknown: the shard has forgotten the write.*"),
-        fails("outcome hello", 2, "(?s)kv: INVALID_ARGUMENT: this is no request id.*"));
+        fails(
+            "outcome hello",
+            2,
+            "(?s)kv: INVALID_ARGUMENT: the request id is invalid or incomplete.*"));
   }
 
   private String requestIdOfLostWrite(Behaviour lost, String line) {
@@ -263,7 +266,10 @@ final class CommandsTest {
             0,
             "(?s)\\{\"key\":\"a\".*\\{\"continue\":\"[\\w-]+\"}"),
         fails("scan -k k --page-size 0", 2, "(?s)kv: --page-size 0 is not between 1 and 1000.*"),
-        fails("scan -k k --start a --continue x", 2, "(?s)kv: --start and --continue exclude .*"),
+        fails(
+            "scan -k k --start a --continue x",
+            2,
+            "(?s)kv: --start and --continue are mutually exclusive.*"),
         fails("scan -k k --continue x", 2, "(?s).*TOKEN_MALFORMED.*"),
         says("scan -k k b --values-only", 0, "2"),
         says("scan -k k --count", 0, "3"),
