@@ -15,7 +15,7 @@ import io.capstan.server.membership.MetadataGroup;
 import io.capstan.server.replication.ratis.RaftGroup;
 import io.capstan.server.replication.ratis.host.GroupSpec;
 import io.capstan.server.replication.ratis.host.RaftHost;
-import io.capstan.server.strong.LocalShards;
+import io.capstan.server.strong.RaftPeers;
 import io.capstan.server.strong.ReplicaStates;
 import io.capstan.server.transport.PeerClient;
 import io.capstan.v1.Node;
@@ -28,6 +28,7 @@ import java.util.concurrent.CompletionStage;
 import java.util.concurrent.Executor;
 import java.util.concurrent.ScheduledExecutorService;
 import java.util.concurrent.TimeUnit;
+import java.util.function.BooleanSupplier;
 import java.util.stream.Stream;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -116,6 +117,16 @@ final class ClusterEntry {
     return (seeds.isEmpty() ? form() : join(seeds)).exceptionallyCompose(this::rejoin);
   }
 
+  /**
+   * Returns a check of whether the local metadata log may still contain unapplied membership
+   * commands from before the restart. Must be called before {@link #start}, which can create the
+   * group.
+   */
+  BooleanSupplier recovering() {
+    boolean wasMember = replica().filter(RaftGroup::hasPeers).isPresent();
+    return () -> wasMember && replica().filter(RaftGroup::hasUnreadCommands).isPresent();
+  }
+
   /** Returns the error that stops a node after it has been removed from the cluster. */
   static CapstanException removed(String self) {
     return CapstanException.of(
@@ -177,7 +188,7 @@ final class ClusterEntry {
       var unused =
           host.open(
               new GroupSpec(
-                  states.metadataLineage(), holders.stream().map(LocalShards::voter).toList()));
+                  states.metadataLineage(), holders.stream().map(RaftPeers::voter).toList()));
     } catch (IOException e) {
       throw new UncheckedIOException("the metadata group cannot be opened", e);
     }

@@ -9,6 +9,7 @@ import io.capstan.server.config.ServerConfig;
 import io.capstan.server.coordinator.Request;
 import io.capstan.server.coordinator.Response;
 import io.capstan.server.eventual.Decisions;
+import io.capstan.server.eventual.EventualStatus;
 import io.capstan.server.eventual.KnownEpochs;
 import io.capstan.server.membership.ClusterState;
 import io.capstan.server.membership.MembershipView;
@@ -113,15 +114,15 @@ public final class EventualNode {
             substitutes);
     requests = shards.requests();
     Ticker ticker = machine.runtime().ticker();
-    WorkerLagProbe strain =
+    WorkerLagProbe workerLag =
         new WorkerLagProbe(threads, ticker); // Requests never queue for a thread here.
-    moves = new SliceMoves(view, machine.decisions(), machine.epochs(), strain, ticker);
+    moves = new SliceMoves(view, machine.decisions(), machine.epochs(), workerLag, ticker);
     transfers =
         shards.transfers(
             machine.decisions(),
             machine.epochs(),
             new PeerTimeout(config.timeouts().requestDeadlineMax(), machine.waiting()),
-            strain,
+            workerLag,
             substitutes);
     view.listen(state -> threads.execute(this::moveSlices));
   }
@@ -162,11 +163,12 @@ public final class EventualNode {
 
   /** Returns the number of pending hints for each target node. */
   public Map<String, Long> hints() {
-    return shards.hints();
+    return shards.status().hints();
   }
 
   /** Returns the reason why the node is not ready for requests, or empty if it is ready. */
   public Optional<String> notReady() {
-    return shards.failure().or(shards::incomplete).or(shards::notReady);
+    EventualStatus status = shards.status();
+    return status.failure().or(status::incomplete).or(status::notReady);
   }
 }

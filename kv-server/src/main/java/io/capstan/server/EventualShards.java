@@ -13,13 +13,14 @@ import io.capstan.server.coordinator.Placements;
 import io.capstan.server.coordinator.StalenessChecks;
 import io.capstan.server.eventual.Decisions;
 import io.capstan.server.eventual.EventualSlices;
+import io.capstan.server.eventual.EventualStatus;
 import io.capstan.server.eventual.KnownEpochs;
 import io.capstan.server.eventual.RemoteReplicas;
 import io.capstan.server.eventual.SliceDigests;
+import io.capstan.server.eventual.SliceReplicas;
 import io.capstan.server.eventual.TombstoneGc;
 import io.capstan.server.eventual.TombstoneGcTask;
 import io.capstan.server.membership.MembershipView;
-import io.capstan.server.membership.SliceHolders;
 import io.capstan.server.metrics.Metric;
 import io.capstan.server.metrics.Metrics;
 import io.capstan.server.metrics.WorkerLagProbe;
@@ -29,15 +30,11 @@ import io.capstan.server.replication.clock.PeerClocks;
 import io.capstan.server.replication.clock.SteadyClock;
 import io.capstan.server.replication.quorum.PeerTimeout;
 import io.capstan.server.replication.quorum.QuorumOperations;
-import io.capstan.server.replication.quorum.Replica;
-import io.capstan.server.replication.quorum.ReplicaKey;
 import io.capstan.server.replication.quorum.ReplicaTimes;
 import io.capstan.server.replication.quorum.antientropy.AntiEntropy;
 import io.capstan.server.replication.quorum.antientropy.FileRepair;
 import io.capstan.server.replication.quorum.antientropy.Rebuild;
-import io.capstan.server.replication.quorum.antientropy.Rebuild.Held;
 import io.capstan.server.replication.quorum.antientropy.RepairBudget;
-import io.capstan.server.replication.quorum.feed.MergeFeeds;
 import io.capstan.server.replication.quorum.hints.HintDelivery;
 import io.capstan.server.replication.quorum.hints.HintStore;
 import io.capstan.server.replication.quorum.purge.Purge;
@@ -46,23 +43,16 @@ import io.capstan.server.replication.quorum.replica.ArrivingRows;
 import io.capstan.server.replication.quorum.replica.ClosedStamps;
 import io.capstan.server.replication.quorum.replica.Completeness;
 import io.capstan.server.replication.quorum.replica.ConflictPages;
-import io.capstan.server.replication.quorum.replica.CountedReplica;
 import io.capstan.server.replication.quorum.replica.HeldReplica;
 import io.capstan.server.replication.quorum.replica.LocalReplica;
-import io.capstan.server.replication.quorum.replica.RepairingReplica;
-import io.capstan.server.replication.quorum.replica.RepairingReplica.Part;
 import io.capstan.server.replication.quorum.replica.ReplicaWriter;
 import io.capstan.server.replication.quorum.replica.SliceRows;
 import io.capstan.server.storage.RowStore;
-import io.capstan.server.storage.StoreException;
 import io.capstan.server.tracing.Tracing;
 import io.capstan.server.transport.ReplicaPeers;
-import io.capstan.v1.SliceDigest;
 import java.time.Duration;
 import java.util.List;
-import java.util.Map;
 import java.util.Optional;
-import java.util.concurrent.CompletionStage;
 import java.util.function.IntPredicate;
 import java.util.function.LongSupplier;
 import java.util.function.Supplier;
@@ -82,20 +72,16 @@ final class EventualShards implements AutoCloseable {
   private final EventualThreads threads;
   private final ReplicaWriter writer;
   private final SliceRows rows;
-  private final ConflictPages conflicts;
-  private final SliceDigests digests;
-  private final EventualSlices slices;
   private final ReplicaRequests.Fence fence;
-  private final Replica local;
+  private final SliceReplicas replicas;
   private final HintStore hints;
   private final ReplicaPeers links;
   private final RemoteReplicas remotes;
   private final QuorumOperations quorum;
   private final HintDelivery delivery;
-  private final AntiEntropy convergence;
+  private final AntiEntropy antiEntropy;
   private final Completeness completeness;
   private final Ticker ticker;
-  private final CountedReplica counted;
   private final ArrivingRows arriving;
   private final Rebuild rebuild;
   private final FileRepair fileRepair;
@@ -103,6 +89,7 @@ final class EventualShards implements AutoCloseable {
   private final ClockSkew skew;
   private final StalenessChecks checks;
   private final EventualOperations operations;
+  private final EventualStatus status;
   private final Purge purge;
   private final TombstoneGcTask purges;
 
@@ -148,7 +135,7 @@ final class EventualShards implements AutoCloseable {
     placements = new Placements(view, runtime.replies(), runtime.timers());
     remotes = new RemoteReplicas(links, view, placements, runtime.ticker());
     writer =
-        ReplicaWriter.on(
+        new ReplicaWriter(
             threads.writing(),
             rows,
             runtime.ticker(),
@@ -159,8 +146,7 @@ final class EventualShards implements AutoCloseable {
             threads.fetching(),
             QUEUED_BYTES_MAX);
     this.rows = new SliceRows(rows);
-    conflicts = new ConflictPages(rows, this.rows);
-    slices = new EventualSlices(self, view);
+    EventualSlices slices = new EventualSlices(self, view);
     fence = substitutes.fence(slices::check);
     LocalReplica own =
         new LocalReplica(
@@ -171,15 +157,6 @@ final class EventualShards implements AutoCloseable {
             threads.summing(),
             full,
             runtime.ticker());
-    local =
-        new RepairingReplica(
-            own,
-            this::others,
-            closed,
-            slice -> slices.part(slice, completeness.loss().isPresent()));
-    // A slice that has moved away is merged with the other replicas before it is deleted.
-    Replica copying =
-        new RepairingReplica(own.takingOldRows(), this::others, closed, slice -> Part.SOME);
     IntPredicate holds = slice -> view.get().holdersOfSlice(slice).include(self);
     this.completeness = completeness;
     this.ticker = runtime.ticker();
@@ -196,9 +173,9 @@ final class EventualShards implements AutoCloseable {
             runtime.random(),
             threads.rebuilding(),
             runtime.timers());
-    counted = new CountedReplica(fileRepair.guard(local), completeness);
-    arriving = new ArrivingRows(copying);
-    digests = new SliceDigests(self, view, this.rows, threads.summing());
+    replicas =
+        new SliceReplicas(self, view, slices, own, closed, completeness, fileRepair, remotes);
+    arriving = new ArrivingRows(replicas.copying());
     hints =
         new HintStore(
             rows,
@@ -208,18 +185,18 @@ final class EventualShards implements AutoCloseable {
             () -> full.get().isEmpty());
     quorum =
         new QuorumOperations(
-            this::replica,
+            replicas::of,
             substitutes.hintKeeper(hints),
             runtime.ticker(),
             runtime.timers(),
             eventual.hedgeAfter(),
             this::hasRegisters);
-    delivery = new HintDelivery(hints, this::replica, runtime.replies(), runtime.timers());
+    delivery = new HintDelivery(hints, replicas::of, runtime.replies(), runtime.timers());
     RepairBudget budget =
         new RepairBudget(eventual.repairBytesPerSecond(), remotes::comparedBytes, ticker, timeout);
-    convergence =
+    antiEntropy =
         new AntiEntropy(
-            new HeldReplica(local, holds),
+            new HeldReplica(replicas.local(), holds),
             remotes::forComparison,
             node -> substitutes.comparedSlices(slices.compared(node)),
             this::comparedMembers,
@@ -232,7 +209,7 @@ final class EventualShards implements AutoCloseable {
     rebuild =
         new Rebuild(
             completeness,
-            new HeldReplica(copying, holds),
+            new HeldReplica(replicas.copying(), holds),
             remotes::forComparison,
             () -> slices.held().map(substitutes::rebuiltSlices),
             timeout,
@@ -262,6 +239,20 @@ final class EventualShards implements AutoCloseable {
             checks,
             runtime.ticker(),
             runtime.replies());
+    status =
+        new EventualStatus(
+            self,
+            view,
+            writer,
+            this.rows,
+            new ConflictPages(rows, this.rows),
+            new SliceDigests(self, view, this.rows, threads.summing()),
+            arriving,
+            hints,
+            completeness,
+            rebuild,
+            quorum,
+            clocks);
     Duration purgeAfter = Tuning.purgeAfter(config);
     Duration inFlight = Tuning.maxInFlightStampLag(config);
     LongSupplier clock =
@@ -277,7 +268,7 @@ final class EventualShards implements AutoCloseable {
             () -> completeness.loss().isPresent(),
             writer,
             own,
-            local,
+            replicas.local(),
             () -> clock.getAsLong() - inFlight.minus(eventual.clockSkewMax()).toMillis(),
             newRefused,
             timeout,
@@ -298,7 +289,7 @@ final class EventualShards implements AutoCloseable {
                     node.equals(self)
                         ? requests.answer(request.build()).thenApply(EventualShards::accepted)
                         : links.replicate(node, request.setEpoch(view.get().epoch())),
-                node -> replica(node).orElseThrow(),
+                node -> replicas.of(node).orElseThrow(),
                 timeout,
                 runtime.ticker(),
                 runtime.random()),
@@ -324,13 +315,17 @@ final class EventualShards implements AutoCloseable {
     return operations;
   }
 
+  EventualStatus status() {
+    return status;
+  }
+
   ReplicaTimes replicaTimes() {
     return quorum.times();
   }
 
   /** Returns a handler for requests from other coordinators. */
   ReplicaRequests requests() {
-    return new ReplicaRequests(counted, fence, tracing, purge);
+    return new ReplicaRequests(replicas.counted(), fence, tracing, purge);
   }
 
   /**
@@ -341,7 +336,7 @@ final class EventualShards implements AutoCloseable {
       Decisions decisions,
       KnownEpochs epochs,
       PeerTimeout timeout,
-      WorkerLagProbe strain,
+      WorkerLagProbe workerLag,
       Substitutes substitutes) {
     return new SliceTransfers(
         self,
@@ -349,85 +344,16 @@ final class EventualShards implements AutoCloseable {
         decisions,
         epochs,
         arriving,
-        this::replica,
+        replicas::of,
         rows,
         writer,
         () -> purges.bind(view.get()),
         timeout,
-        strain,
+        workerLag,
         substitutes::arrivingSlices,
         ticker,
         threads.transferring(),
         threads.merging());
-  }
-
-  /** Returns the bytes received in slice transfers since the node started. */
-  long copiedBytes() {
-    return arriving.bytes();
-  }
-
-  /** Returns the approximate size of the rows on disk, or 0 while the store is not open. */
-  long diskBytes() {
-    try {
-      return rows.diskBytes();
-    } catch (StoreException notOpen) {
-      return 0;
-    }
-  }
-
-  MergeFeeds feeds() {
-    return writer.feeds();
-  }
-
-  /** Returns this node's conflict journal. */
-  ConflictPages conflicts() {
-    return conflicts;
-  }
-
-  /** Returns the number of pending hints for each target node. */
-  Map<String, Long> hints() {
-    return hints.pending();
-  }
-
-  /** Returns the reason why rows cannot be written, or empty if they can. */
-  Optional<String> failure() {
-    return writer
-        .failure()
-        .map(cause -> "rows of EVENTUAL keyspaces cannot be written now: " + cause);
-  }
-
-  /**
-   * Returns why this node is excluded from quorums and how to recover, or empty if it is not
-   * excluded.
-   */
-  Optional<String> incomplete() {
-    return completeness
-        .loss()
-        .map(
-            loss ->
-                "the node has lost rows of EVENTUAL keyspaces (%s) and does not count toward quorums until it has rebuilt them from the other replicas%s. If they have lost the rows too, or there are no other replicas, start the node with eventual-accept-loss=%s to continue with the remaining rows"
-                    .formatted(
-                        loss.found(),
-                        rebuild.obstacle().map(why -> " (" + why + ")").orElse(""),
-                        loss.id()));
-  }
-
-  /**
-   * Returns a reason if the node has not yet tried to reach all peers or to read their clocks. An
-   * unreachable peer delays readiness only briefly.
-   */
-  Optional<String> notReady() {
-    if (!clocks.hasTried() && reachable() < others().size()) {
-      return Optional.of("the node has not connected to all other replicas yet");
-    }
-    return clocks.isSettled()
-        ? Optional.empty()
-        : Optional.of("the node has not compared its clock with all other nodes yet");
-  }
-
-  /** Computes a digest of each slice that this node holds, over all EVENTUAL keyspaces. */
-  CompletionStage<List<SliceDigest>> digest() {
-    return digests.take();
   }
 
   void watch(Metrics metrics) {
@@ -437,28 +363,20 @@ final class EventualShards implements AutoCloseable {
     metrics.count(Metric.EVENTUAL_CONFLICTS, writer.conflicts()::journalled);
     metrics.count(Metric.EVENTUAL_CONFLICTS_EVICTED, writer.conflicts()::evicted);
     metrics.count(Metric.EVENTUAL_STAMP_CONFLICTS, writer::stampConflicts);
-    metrics.count(Metric.EVENTUAL_COMPARED_ROWS, convergence::repaired);
+    metrics.count(Metric.EVENTUAL_COMPARED_ROWS, antiEntropy::repaired);
     metrics.count(Metric.EVENTUAL_COMPARED_BYTES, remotes::comparedBytes);
     metrics.watch(Metric.EVENTUAL_INCOMPLETE, () -> completeness.loss().isPresent() ? 1 : 0);
     metrics.watch(Metric.EVENTUAL_DAMAGED, () -> fileRepair.isDamaged() ? 1 : 0);
     metrics.count(Metric.EVENTUAL_FILE_REPAIRS, fileRepair::repairs);
-    metrics.count(Metric.EVENTUAL_COMPARISONS_FAILED, convergence::failed);
-    metrics.watchByPeer(Metric.EVENTUAL_UNCOMPARED_SLICES, convergence::slicesLeft);
-    metrics.watchByPeer(Metric.EVENTUAL_AGREEMENT_AGE, convergence::agreementAgeSeconds);
+    metrics.count(Metric.EVENTUAL_COMPARISONS_FAILED, antiEntropy::failed);
+    metrics.watchByPeer(Metric.EVENTUAL_UNCOMPARED_SLICES, antiEntropy::slicesLeft);
+    metrics.watchByPeer(Metric.EVENTUAL_AGREEMENT_AGE, antiEntropy::agreementAgeSeconds);
     metrics.watch(Metric.CLOCK_SKEW, () -> clocks.compared().aheadMillis());
     metrics.watch(Metric.STAMP_SKEW, skew::lastMillis);
     metrics.count(Metric.CLOCK_SKEW_REFUSED, skew::refused);
-    metrics.watch(Metric.EVENTUAL_REACHABLE, this::reachable);
+    metrics.watch(Metric.EVENTUAL_REACHABLE, status::reachable);
     purges.watch(metrics);
     checks.setListener(metrics.staleness()::compared);
-  }
-
-  private long reachable() {
-    return others().stream().filter(quorum::isReachable).count();
-  }
-
-  private List<String> others() {
-    return view.others(self);
   }
 
   /**
@@ -469,23 +387,7 @@ final class EventualShards implements AutoCloseable {
     if (completeness.loss().isPresent()) {
       return List.of();
     }
-    return others().stream().filter(node -> node.compareTo(self) > 0).toList();
-  }
-
-  private Optional<Replica> replica(String node) {
-    return Optional.of(node.equals(self) ? counted : remotes.of(node));
-  }
-
-  private RepairingReplica.Others others(ReplicaKey key) {
-    Held held = slices.held(key.keyspaceIncarnation(), key.slice());
-    SliceHolders holders = view.get().holdersOfSlice(key.slice());
-    List<Replica> replicas =
-        held.others().stream()
-            // A node that still awaits the slice lacks rows.
-            .filter(node -> !holders.awaitRowsAt(node))
-            .flatMap(node -> replica(node).stream())
-            .toList();
-    return new RepairingReplica.Others(replicas, held.needed());
+    return view.others(self).stream().filter(node -> node.compareTo(self) > 0).toList();
   }
 
   /** Returns the response, or throws its error, so that a local call behaves like a remote one. */
@@ -509,7 +411,7 @@ final class EventualShards implements AutoCloseable {
     clocks.close();
     purges.close();
     delivery.close();
-    convergence.close();
+    antiEntropy.close();
     rebuild.close();
     fileRepair.close();
     quorum.close();

@@ -25,7 +25,7 @@ import java.util.concurrent.ScheduledExecutorService;
  * @param completeness tracks whether {@code eventual} has lost rows
  * @param closed the stamps up to which {@code eventual} rejects old rows
  * @param disk monitors free disk space
- * @param wayBack keeps the directory readable by the release that created it
+ * @param downgradeGuard keeps the directory readable by the release that created it
  */
 record NodeStorage(
     NodeDirectory directory,
@@ -34,7 +34,7 @@ record NodeStorage(
     Completeness completeness,
     ClosedStamps closed,
     DiskGuard disk,
-    DowngradeGuard wayBack) {
+    DowngradeGuard downgradeGuard) {
   /**
    * Opens the directory and the stores. If any part fails to open, the parts already opened are
    * closed.
@@ -72,7 +72,7 @@ record NodeStorage(
     long diskBytes = diskBytes(seams.files(), directory.root());
     RocksOptions strongOptions = Tuning.strongRows(config.storage(), diskBytes);
     RocksOptions eventualOptions = Tuning.eventualRows(config.storage(), diskBytes);
-    DowngradeGuard wayBack = DowngradeGuard.of(seams.files(), directory);
+    DowngradeGuard downgradeGuard = DowngradeGuard.of(seams.files(), directory);
     StrongRows strong = new StrongRows(() -> RocksRowStore.open(directory.strong(), strongOptions));
     try {
       Completeness completeness = Completeness.of(seams.files(), directory.root());
@@ -83,7 +83,7 @@ record NodeStorage(
                   seams.substitutes().eventualRows(RocksRowStore::open),
                   eventualOptions,
                   config.eventual().acceptedLosses());
-      if (wayBack.isOpen()) {
+      if (downgradeGuard.isOpen()) {
         HintStore.invalidateTotals(eventual); // Release 1 does not maintain the hint counts.
       }
       DiskGuard disk =
@@ -93,7 +93,8 @@ record NodeStorage(
               Tuning.diskReserve(config, strongOptions, eventualOptions),
               config.timeouts().diskCheckInterval(),
               scheduler);
-      return new NodeStorage(directory, strong, eventual, completeness, closed, disk, wayBack);
+      return new NodeStorage(
+          directory, strong, eventual, completeness, closed, disk, downgradeGuard);
     } catch (IOException | RuntimeException e) {
       strong.close();
       throw e;

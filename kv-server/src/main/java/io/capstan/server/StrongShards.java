@@ -17,12 +17,16 @@ import io.capstan.server.replication.rows.ShardSnapshots;
 import io.capstan.server.strong.LocalShards;
 import io.capstan.server.strong.MetadataRestore;
 import io.capstan.server.strong.RaftLogTruncation;
+import io.capstan.server.strong.RaftPeers;
 import io.capstan.server.strong.ReplicaCheck;
 import io.capstan.server.strong.ReplicaStates;
+import io.capstan.server.strong.ShardCommands;
+import io.capstan.server.strong.ShardHousekeeping;
 import io.capstan.server.strong.ShardRestore;
 import io.capstan.server.strong.StagedSnapshots;
 import io.capstan.server.strong.StrongRows;
 import io.capstan.server.transport.PeerClient;
+import io.capstan.server.upgrade.Upgrade;
 import io.capstan.session.SessionToken;
 import java.io.IOException;
 
@@ -32,6 +36,8 @@ import java.io.IOException;
  * @param raft hosts the Raft groups of the shards and the metadata
  * @param states the groups' state machines
  * @param local the shards by ID
+ * @param commands writes administrative commands to the shards
+ * @param housekeeping writes keyspace drops and ticks to the shards
  * @param restore restores a lagging replica from another node's snapshot
  * @param snapshots serves snapshots to other nodes
  * @param purges truncates the Raft logs
@@ -42,6 +48,8 @@ record StrongShards(
     RaftHost raft,
     ReplicaStates states,
     LocalShards local,
+    ShardCommands commands,
+    ShardHousekeeping housekeeping,
     ShardRestore restore,
     ShardSnapshots snapshots,
     RaftLogTruncation purges,
@@ -63,14 +71,14 @@ record StrongShards(
       PeerClient peers,
       Connections connections,
       ReplicaRuntime runtime,
-      WorkerLagProbe strain,
+      WorkerLagProbe workerLag,
       NodeThreads threads)
       throws IOException {
     String id = self.getId();
     String cluster = config.cluster().clusterId();
     StrongRows rows = storage.strong();
     NodeDirectory directory = storage.directory();
-    VoterAddresses voters = new VoterAddresses(peerId -> LocalShards.raftAddress(view, peerId));
+    VoterAddresses voters = new VoterAddresses(peerId -> RaftPeers.raftAddress(view, peerId));
     view.listenToAddresses(voters::changed);
     ShardSnapshots snapshots =
         new ShardSnapshots(
@@ -87,14 +95,14 @@ record StrongShards(
             metadataCopy,
             snapshots::end,
             view,
-            storage.wayBack()::isOpen,
+            storage.downgradeGuard()::isOpen,
             threads.hashing());
     RaftSettings settings =
         Tuning.raft(config).withPauseMax(seams.substitutes().pauseMax(RaftSettings.ANY_PAUSE));
     RaftHost raft =
         new RaftHost(
             SessionToken.fingerprint(cluster),
-            LocalShards.voter(self),
+            RaftPeers.voter(self),
             directory.raft(),
             settings,
             states,
@@ -109,6 +117,7 @@ record StrongShards(
             settings.shard(),
             runtime,
             own -> seams.substitutes().strongReplica(upgrade.guard(own)));
+    ShardCommands commands = new ShardCommands(local, runtime);
     ShardRestore restore =
         new ShardRestore(
             id,
@@ -120,7 +129,7 @@ record StrongShards(
                 cluster, raft, metadataCopy, peers, runtime.ticker(), threads.membership()),
             peers,
             storage.disk()::hasPlenty,
-            strain,
+            workerLag,
             runtime.ticker(),
             threads.copying());
     Runnable flush = seams.substitutes().flushBeforePurge(() -> rows.get().flush());
@@ -128,6 +137,8 @@ record StrongShards(
         raft,
         states,
         local,
+        commands,
+        new ShardHousekeeping(local, runtime),
         restore,
         snapshots,
         new RaftLogTruncation(
@@ -137,10 +148,10 @@ record StrongShards(
             states,
             restore,
             snapshots,
-            storage.wayBack(),
+            storage.downgradeGuard(),
             storage.disk()::writesAllowed),
         new ReplicaCheck(
-            id, cluster, local, peers, restore, config.raft().checkInterval(), runtime),
+            id, cluster, commands, peers, restore, config.raft().checkInterval(), runtime),
         new FreshnessProbe(id, cluster, local::logs, peers::freshness, runtime));
   }
 

@@ -107,11 +107,13 @@ class EventualShardsTest {
   @Test
   void aNodeIsNotReadyUntilItHasTriedToReachTheOthers() throws IOException {
     EventualShards shards = shards(node("n1"), node("n2"));
-    assertTrue(shards.notReady().orElse("").contains("has not connected to"), "not ready at once");
+    assertTrue(
+        shards.status().notReady().orElse("").contains("has not connected to"),
+        "not ready at once");
     nanos.set(TimeUnit.SECONDS.toNanos(3) - 1);
-    assertTrue(shards.notReady().isPresent());
+    assertTrue(shards.status().notReady().isPresent());
     nanos.incrementAndGet();
-    assertEquals(Optional.empty(), shards.notReady());
+    assertEquals(Optional.empty(), shards.status().notReady());
   }
 
   @Test
@@ -127,6 +129,6 @@ class EventualShardsTest {
 
   @Test
   void aNodeWithoutOthersIsReadyAtOnce() throws IOException {
-    assertEquals(Optional.empty(), shards(node("n1")).notReady());
+    assertEquals(Optional.empty(), shards(node("n1")).status().notReady());
   }
 }

@@ -13,7 +13,7 @@ import io.capstan.server.replication.ratis.RaftGroup;
 import io.capstan.server.replication.ratis.host.GroupSpec;
 import io.capstan.server.replication.ratis.host.RaftHost;
 import io.capstan.server.replication.ratis.transport.RaftTransport;
-import io.capstan.server.strong.LocalShards;
+import io.capstan.server.strong.RaftPeers;
 import io.capstan.session.SessionToken;
 import java.io.IOException;
 import java.nio.ByteBuffer;
@@ -55,7 +55,7 @@ class FirstStartTest {
       new Node(config(i), Seams.system()).close();
       members.add(Tuning.introduction(config(i), incarnation(i)));
     }
-    GroupSpec spec = new GroupSpec(METADATA, members.stream().map(LocalShards::voter).toList());
+    GroupSpec spec = new GroupSpec(METADATA, members.stream().map(RaftPeers::voter).toList());
     List<RaftHost> hosts = new ArrayList<>();
     for (int i = 0; i < 3; i++) {
       hosts.add(host(i, members.get(i)));
@@ -125,7 +125,7 @@ class FirstStartTest {
     Seams seams = Seams.system();
     return new RaftHost(
         SessionToken.fingerprint(TestNode.CLUSTER),
-        LocalShards.voter(self),
+        RaftPeers.voter(self),
         raft(i),
         Tuning.raft(config(i)),
         lineage -> new NoCommands(),

@@ -1,6 +1,6 @@
 /**
- * Connects EVENTUAL replication to the cluster metadata: the slices this node holds, its peers'
- * replicas, and the rounds of tombstone garbage collection.
+ * Connects EVENTUAL replication to the cluster metadata: the slices this node holds, the replicas
+ * by node and their status, and the rounds of tombstone garbage collection.
  */
 @NullMarked
 package io.capstan.server.eventual;

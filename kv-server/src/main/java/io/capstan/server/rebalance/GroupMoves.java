@@ -14,7 +14,7 @@ import io.capstan.server.replication.ratis.Leadership;
 import io.capstan.server.replication.ratis.RaftGroup;
 import io.capstan.server.replication.ratis.host.RaftHost;
 import io.capstan.server.replication.ratis.transport.RaftPeerSpec;
-import io.capstan.server.strong.LocalShards;
+import io.capstan.server.strong.RaftPeers;
 import io.capstan.v1.Shard;
 import java.time.Duration;
 import java.util.Collections;
@@ -296,7 +296,7 @@ public final class GroupMoves {
     String group = name(state.group(replica.lineage()));
     if (step.adds()) {
       LOG.info("Adding {} to the voters of {}", node, group);
-      return replica.voters().add(voters, LocalShards.voter(state.node(node).orElseThrow()));
+      return replica.voters().add(voters, RaftPeers.voter(state.node(node).orElseThrow()));
     }
     LOG.info("Removing {} from the voters of {}", node, group);
     return replica.voters().remove(voters, step.voter());
@@ -305,7 +305,7 @@ public final class GroupMoves {
   private static List<String> peerIds(ClusterState state, List<String> nodes) {
     return nodes.stream()
         .flatMap(id -> state.node(id).stream())
-        .map(node -> LocalShards.voter(node).peerId())
+        .map(node -> RaftPeers.voter(node).peerId())
         .toList();
   }
 

@@ -11,7 +11,7 @@ import java.time.Duration;
  *
  * <p>Thread safety: confined to the merging thread, which it blocks.
  */
-public final class SliceThrottle implements SliceComparison.Pace {
+final class SliceThrottle implements SliceComparison.Pace {
   private static final Duration AFTER_PAGE_MAX = Duration.ofSeconds(2);
   private static final Duration AFTER_SLICE_MAX = Duration.ofMillis(500);
 
@@ -27,7 +27,7 @@ public final class SliceThrottle implements SliceComparison.Pace {
   private long resumedNanos;
 
   /** Creates the throttle for a merge that starts now. */
-  public SliceThrottle(WorkerLagProbe strain, Ticker ticker) {
+  SliceThrottle(WorkerLagProbe strain, Ticker ticker) {
     this.strain = strain;
     this.ticker = ticker;
     this.begunNanos = ticker.nanos();

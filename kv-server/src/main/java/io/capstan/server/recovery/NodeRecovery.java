@@ -20,7 +20,7 @@ import io.capstan.server.replication.rows.ShardApplier;
 import io.capstan.server.storage.RocksOptions;
 import io.capstan.server.storage.RocksRowStore;
 import io.capstan.server.storage.RowStore;
-import io.capstan.server.strong.LocalShards;
+import io.capstan.server.strong.RaftPeers;
 import io.capstan.server.strong.ReplicaStates;
 import io.capstan.server.strong.StagedSnapshots;
 import io.capstan.session.SessionToken;
@@ -189,7 +189,7 @@ public final class NodeRecovery implements AutoCloseable {
             .map(Keyspace::getIncarnation)
             .toList();
     var node = plan.getMetadata().getNodes(0);
-    RaftPeerSpec self = LocalShards.voter(node);
+    RaftPeerSpec self = RaftPeers.voter(node);
     groups.forgetLeft();
     for (RecoveryPlan.Group group : plan.getGroupsList()) {
       LogPosition from = new LogPosition(group.getTerm(), group.getIndex());

@@ -1,14 +1,7 @@
 package io.capstan.server.strong;
 
-import io.capstan.error.CapstanException;
-import io.capstan.error.Failure;
-import io.capstan.log.v1.Command;
-import io.capstan.log.v1.DropKeyspace;
-import io.capstan.log.v1.Mark;
-import io.capstan.runtime.Ticker;
 import io.capstan.server.coordinator.ShardReplica;
 import io.capstan.server.membership.ClusterState;
-import io.capstan.server.membership.MembershipView;
 import io.capstan.server.replication.ReplicaRuntime;
 import io.capstan.server.replication.ShardSettings;
 import io.capstan.server.replication.log.PeerTerms;
@@ -17,27 +10,16 @@ import io.capstan.server.replication.ratis.GroupStatus;
 import io.capstan.server.replication.ratis.RaftGroup;
 import io.capstan.server.replication.ratis.host.GroupSpec;
 import io.capstan.server.replication.ratis.host.RaftHost;
-import io.capstan.server.replication.ratis.transport.RaftPeerSpec;
-import io.capstan.server.replication.rows.Digest;
-import io.capstan.server.replication.rows.DigestMarks;
-import io.capstan.server.replication.rows.ShardApplier;
-import io.capstan.v1.Node;
 import io.capstan.v1.Shard;
-import io.capstan.v1.ShardDigest;
 import java.io.IOException;
-import java.time.Duration;
 import java.util.ArrayList;
 import java.util.Collection;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
-import java.util.Set;
-import java.util.concurrent.CompletableFuture;
-import java.util.concurrent.CompletionStage;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.ConcurrentSkipListMap;
-import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.function.Predicate;
 import java.util.function.UnaryOperator;
@@ -46,35 +28,14 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * This node's replicas of STRONG shards, opened according to the placement.
+ * This node's replicas of STRONG shards. This class opens them according to the placement, looks
+ * them up and reports their state.
  *
  * <p>Thread safety: {@link #open} is called by one thread at a time; the other methods are safe for
  * concurrent use.
  */
 public final class LocalShards implements AutoCloseable {
   private static final Logger LOG = LoggerFactory.getLogger(LocalShards.class);
-  private static final Duration HOUSEKEEPING_DEADLINE = Duration.ofSeconds(10);
-
-  /** Maximum number of keyspace drops in flight for one shard. */
-  private static final int DROPS_MAX = 16;
-
-  /**
-   * A local replica and its state machine.
-   *
-   * @param dropping the keyspaces whose drop command is in flight
-   * @param ticking whether a tick is in flight
-   */
-  private record Local(
-      ShardReplica replica,
-      StrongShard log,
-      ShardApplier applier,
-      DigestMarks marks,
-      Set<Integer> dropping,
-      AtomicBoolean ticking) {
-    GroupStatus status() {
-      return log.status();
-    }
-  }
 
   private final String self;
   private final RaftHost host;
@@ -83,8 +44,7 @@ public final class LocalShards implements AutoCloseable {
   private final ShardSettings settings;
   private final ReplicaRuntime runtime;
   private final UnaryOperator<ShardReplica> served;
-  private final Ticker ticker;
-  private final Map<Integer, Local> shards = new ConcurrentSkipListMap<>();
+  private final Map<Integer, LocalShard> shards = new ConcurrentSkipListMap<>();
   private final Map<Integer, String> unopened = new ConcurrentHashMap<>();
   private final Map<Long, StrongShard> byLineage = new ConcurrentHashMap<>();
 
@@ -109,7 +69,6 @@ public final class LocalShards implements AutoCloseable {
     this.settings = settings;
     this.runtime = runtime;
     this.served = served;
-    this.ticker = runtime.ticker();
   }
 
   /**
@@ -151,7 +110,7 @@ public final class LocalShards implements AutoCloseable {
   }
 
   private boolean isOpen(Shard shard) {
-    Local local = shards.get(shard.getId());
+    LocalShard local = shards.get(shard.getId());
     return local != null
         && host.group(shard.getLineage()).filter(local.log().group()::equals).isPresent();
   }
@@ -159,7 +118,9 @@ public final class LocalShards implements AutoCloseable {
   private static GroupSpec spec(ClusterState state, Shard shard) {
     return new GroupSpec(
         shard.getLineage(),
-        shard.getReplicasList().stream().map(id -> voter(state.node(id).orElseThrow())).toList());
+        shard.getReplicasList().stream()
+            .map(id -> RaftPeers.voter(state.node(id).orElseThrow()))
+            .toList());
   }
 
   private void found(ClusterState state, List<Shard> missing) {
@@ -206,10 +167,10 @@ public final class LocalShards implements AutoCloseable {
     ReplicaStates.Parts parts = states.parts(shard.getId());
     StrongShard log = StrongShard.start(group, peers, state.clusterId(), settings, runtime);
     byLineage.put(shard.getLineage(), log);
-    Local before =
+    LocalShard before =
         shards.put(
             shard.getId(),
-            new Local(
+            new LocalShard(
                 served.apply(new ShardReplica(shard, log, parts.rows())),
                 log,
                 parts.applier(),
@@ -222,27 +183,20 @@ public final class LocalShards implements AutoCloseable {
     }
   }
 
-  public static RaftPeerSpec voter(Node node) {
-    return new RaftPeerSpec(node.getId(), node.getIncarnation(), node.getRaftAddress());
-  }
-
-  /** Returns a voter's current Raft address, or empty if the voter is not a member. */
-  public static Optional<String> raftAddress(MembershipView view, String peerId) {
-    return view.members().stream()
-        .filter(node -> (node.getId() + "." + node.getIncarnation()).equals(peerId))
-        .map(Node::getRaftAddress)
-        .findFirst();
+  /** Returns a live view of the open shards, ordered by ID. Callers must not modify it. */
+  Map<Integer, LocalShard> byId() {
+    return shards;
   }
 
   /** Returns the local replica of a shard, or null if none is open. */
   public @Nullable ShardReplica replica(int shard) {
-    Local local = shards.get(shard);
+    LocalShard local = shards.get(shard);
     return local == null ? null : local.replica();
   }
 
   /** Returns the log of a shard's local replica, or empty if none is open. */
   public Optional<StrongShard> log(int shard) {
-    return Optional.ofNullable(shards.get(shard)).map(Local::log);
+    return Optional.ofNullable(shards.get(shard)).map(LocalShard::log);
   }
 
   public Optional<StrongShard> byLineage(long lineage) {
@@ -258,7 +212,7 @@ public final class LocalShards implements AutoCloseable {
    * unknown or there is no local replica.
    */
   public String leader(int shard) {
-    Local local = shards.get(shard);
+    LocalShard local = shards.get(shard);
     return local == null ? "" : local.log().group().leaderNodeId();
   }
 
@@ -306,7 +260,7 @@ public final class LocalShards implements AutoCloseable {
       if (!shard.getReplicasList().contains(self)) {
         continue;
       }
-      Local local = shards.get(shard.getId());
+      LocalShard local = shards.get(shard.getId());
       if (local == null) {
         String reason = unopened.get(shard.getId());
         return Optional.of(
@@ -325,100 +279,6 @@ public final class LocalShards implements AutoCloseable {
     return Optional.empty();
   }
 
-  /**
-   * Returns one future per local shard, in shard order, for the digest taken at the mark with the
-   * given nonce. Cancel futures that are no longer needed: each shard allows only a few pending
-   * digests.
-   */
-  public List<CompletableFuture<ShardDigest>> digest(long nonce) {
-    List<CompletableFuture<ShardDigest>> digests = new ArrayList<>();
-    shards.forEach((id, local) -> digests.add(toShardDigest(id, local.marks().arm(nonce))));
-    return digests;
-  }
-
-  /**
-   * Converts a pending digest to its response form. Canceling the result also cancels the digest
-   * and frees its slot.
-   */
-  private static CompletableFuture<ShardDigest> toShardDigest(
-      int shard, CompletableFuture<Digest> armed) {
-    CompletableFuture<ShardDigest> told =
-        armed.thenApply(
-            digest ->
-                ShardDigest.newBuilder()
-                    .setShard(shard)
-                    .setLogIndex(digest.position().index())
-                    .setRows(digest.rows())
-                    .setSha256(digest.sha256())
-                    .build());
-    var unused = told.whenComplete((digest, failure) -> armed.cancel(false));
-    return told;
-  }
-
-  /** Returns the local replica's digest at the latest consistency check mark. */
-  Optional<DigestMarks.Compared> compared(int shard) {
-    Local local = shards.get(shard);
-    return local == null ? Optional.empty() : local.marks().compared();
-  }
-
-  /**
-   * Writes a mark at which all replicas of the shard compute a digest. Does nothing unless this
-   * node leads the shard.
-   */
-  void compare(int shard, long nonce) {
-    Local local = shards.get(shard);
-    if (local != null && local.log().group().leads()) {
-      Mark mark = Mark.newBuilder().setNonce(nonce).setCompared(true).build();
-      var unused = local.log().write(Command.newBuilder().setMark(mark).build(), deadline());
-    }
-  }
-
-  /** Writes a mark in every shard that this node leads, and returns the IDs of those shards. */
-  public CompletionStage<List<Integer>> mark(long nonce) {
-    Command mark = Command.newBuilder().setMark(Mark.newBuilder().setNonce(nonce)).build();
-    List<Integer> led = new ArrayList<>();
-    List<CompletableFuture<?>> written = new ArrayList<>();
-    shards.forEach(
-        (id, local) -> {
-          if (local.log().group().leads()) {
-            led.add(id);
-            written.add(local.log().write(mark, deadline()).toCompletableFuture());
-          }
-        });
-    return CompletableFuture.allOf(written.toArray(CompletableFuture<?>[]::new))
-        .thenApply(done -> led);
-  }
-
-  /**
-   * Writes a command that makes the current time permanent to each of the given shards that this
-   * node leads, and returns the shards in which the write succeeded.
-   *
-   * @throws CapstanException UNAVAILABLE while the clocks disagree
-   */
-  public CompletionStage<List<Integer>> writeWhereLeading(
-      Collection<Integer> wanted, Command command) {
-    if (!runtime.shardClock().isConfirmed()) {
-      throw CapstanException.of(
-          Failure.UNAVAILABLE,
-          "the nodes' clocks do not agree; correct them, or start the nodes that are down");
-    }
-    List<Integer> done = new CopyOnWriteArrayList<>();
-    List<CompletableFuture<?>> writes = new ArrayList<>();
-    shards.forEach(
-        (id, local) -> {
-          if (wanted.contains(id) && local.log().group().leads()) {
-            writes.add(
-                local
-                    .log()
-                    .write(command, deadline())
-                    .handle((written, failure) -> failure == null && done.add(id))
-                    .toCompletableFuture());
-          }
-        });
-    return CompletableFuture.allOf(writes.toArray(CompletableFuture<?>[]::new))
-        .thenApply(ended -> done);
-  }
-
   /** Returns the time of the shard clock, in milliseconds since the epoch. */
   public long clockMillis() {
     return runtime.shardClock().millis();
@@ -429,86 +289,13 @@ public final class LocalShards implements AutoCloseable {
    * replica.
    */
   public long timeAheadMillis(int shard) {
-    Local local = shards.get(shard);
+    LocalShard local = shards.get(shard);
     return local == null ? 0 : local.applier().timeAheadMillis(clockMillis());
   }
 
   /** Returns the largest {@link #timeAheadMillis} of all shards, in seconds. */
   public double timeAheadSeconds() {
     return shards.keySet().stream().mapToLong(this::timeAheadMillis).max().orElse(0) / 1000.0;
-  }
-
-  /**
-   * Writes any missing keyspace drops to the log of every shard that this node leads (protocols.md
-   * R8). Called periodically by one thread; skipped or failed drops are retried on a later call.
-   */
-  public void replicateDrops(ClusterState state) {
-    shards.forEach(
-        (id, local) -> {
-          if (local.log().group().leads()) {
-            replicateDrops(id, local, state.metadata().getDroppedList());
-          }
-        });
-  }
-
-  private void replicateDrops(int shard, Local local, List<Integer> incarnations) {
-    ShardApplier applier = local.applier();
-    for (int incarnation : incarnations) {
-      if (local.dropping().size() >= DROPS_MAX) {
-        return;
-      }
-      if (!applier.hasDropped(incarnation) && local.dropping().add(incarnation)) {
-        drop(shard, local, incarnation);
-      }
-    }
-  }
-
-  private void drop(int shard, Local local, int incarnation) {
-    Command drop =
-        Command.newBuilder()
-            .setKeyspaceIncarnation(incarnation)
-            .setDropKeyspace(DropKeyspace.getDefaultInstance())
-            .build();
-    var unused =
-        local
-            .log()
-            .write(drop, deadline())
-            .whenComplete(
-                (written, failure) -> {
-                  local.dropping().remove(incarnation);
-                  if (failure != null) {
-                    LOG.info(
-                        "Shard {} has not dropped keyspace {} yet; will retry",
-                        shard,
-                        incarnation,
-                        failure);
-                  }
-                });
-  }
-
-  /**
-   * Writes a tick to each shard that this node leads if a row may have expired and no other entry
-   * has advanced shard time (protocols.md R9). Called periodically by one thread. Each shard has at
-   * most one tick in flight.
-   */
-  public void tick() {
-    long now = clockMillis();
-    shards.forEach(
-        (id, local) -> {
-          if (local.applier().expiryDue(now)
-              && local.log().group().leads()
-              && local.ticking().compareAndSet(false, true)) {
-            var unused =
-                local
-                    .log()
-                    .tick(deadline())
-                    .whenComplete((position, failure) -> local.ticking().set(false));
-          }
-        });
-  }
-
-  private long deadline() {
-    return ticker.nanos() + HOUSEKEEPING_DEADLINE.toNanos();
   }
 
   /** Rejects all queued writes. The Raft groups are closed by their host. */

@@ -34,7 +34,7 @@ public final class ReplicaCheck {
 
   private final String self;
   private final String clusterId;
-  private final LocalShards shards;
+  private final ShardCommands shards;
   private final PeerClient peers;
   private final ShardRestore restore;
   private final Duration interval;
@@ -52,7 +52,7 @@ public final class ReplicaCheck {
   public ReplicaCheck(
       String self,
       String clusterId,
-      LocalShards shards,
+      ShardCommands shards,
       PeerClient peers,
       ShardRestore restore,
       Duration interval,

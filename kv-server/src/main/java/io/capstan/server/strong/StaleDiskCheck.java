@@ -37,7 +37,7 @@ public final class StaleDiskCheck {
     KnownEntriesRequest request =
         KnownEntriesRequest.newBuilder()
             .setClusterId(state.clusterId())
-            .setPeerId(LocalShards.voter(self).peerId())
+            .setPeerId(RaftPeers.voter(self).peerId())
             .build();
     List<CompletableFuture<?>> answers = new ArrayList<>();
     for (Node node : state.nodes()) {

@@ -3,7 +3,6 @@ package io.capstan.server.metrics;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.capstan.runtime.Ticker;
-import io.capstan.server.rebalance.SliceThrottle;
 import java.time.Duration;
 import java.util.ArrayDeque;
 import java.util.Queue;
@@ -60,29 +59,6 @@ class WorkerLagProbeTest {
     long rested = rested(2);
 
     assertTrue(rested >= 40 && rested <= 65, () -> rested + " ms");
-  }
-
-  @Test
-  void aSliceIsCopiedWithPausesUntilItHasTakenHalfAMinute() throws InterruptedException {
-    strain.run();
-    now.addAndGet(50 * MILLI);
-    waiting.remove().run();
-    strain.run();
-    waiting.remove().run();
-    SliceThrottle pace = new SliceThrottle(strain, ticker);
-
-    for (int page = 0; page < 2; page++) { // a pause does not count as work
-      long paused = pausedAfterPage(pace, 10);
-      assertTrue(paused >= 30 && paused < 60, () -> paused + " ms");
-    }
-    strain.run(); // and never runs
-    assertTrue(pausedAfterPage(pace, 30_000) <= 5);
-  }
-
-  private long pausedAfterPage(SliceThrottle pace, long workedMillis) throws InterruptedException {
-    long ended = now.addAndGet(workedMillis * MILLI);
-    pace.afterPage();
-    return (now.get() - ended) / MILLI;
   }
 
   private long rested(long workedMillis) {

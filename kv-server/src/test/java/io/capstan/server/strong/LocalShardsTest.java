@@ -94,6 +94,8 @@ class LocalShardsTest {
   private ReplicaStates states;
   private RaftHost host;
   private LocalShards shards;
+  private ShardHousekeeping housekeeping;
+  private ShardCommands shardCommands;
 
   private void syncLog() throws IOException {
     if (diskIsFull.get()) {
@@ -145,7 +147,7 @@ class LocalShardsTest {
     host =
         new RaftHost(
             SessionToken.fingerprint(CLUSTER),
-            LocalShards.voter(self),
+            RaftPeers.voter(self),
             directory,
             RaftSettings.defaults().withElections(elections),
             states,
@@ -161,6 +163,8 @@ class LocalShardsTest {
             ShardSettings.defaults(),
             runtime,
             UnaryOperator.identity());
+    housekeeping = new ShardHousekeeping(shards, runtime);
+    shardCommands = new ShardCommands(shards, runtime);
     shards.open(new ClusterState(formed));
     Await.until("the shard is led", () -> shards.notReady(new ClusterState(formed)).isEmpty());
   }
@@ -182,7 +186,7 @@ class LocalShardsTest {
     assertTrue(write(KEYSPACE).getApplied());
     assertTrue(write(KEYSPACE + 1).getApplied());
     assertEquals(2, rowCount());
-    shards.replicateDrops(dropped(KEYSPACE));
+    housekeeping.replicateDrops(dropped(KEYSPACE));
     Await.until("the drop is applied", () -> hasDropped(KEYSPACE));
     assertEquals(ErrorCode.ERROR_CODE_KEYSPACE_GONE, write(KEYSPACE).getError());
     assertEquals(1, rowCount());
@@ -194,7 +198,7 @@ class LocalShardsTest {
     stop();
     start();
     assertEquals(1, rowCount());
-    shards.replicateDrops(dropped(KEYSPACE));
+    housekeeping.replicateDrops(dropped(KEYSPACE));
     Await.until("the drop is applied", () -> hasDropped(KEYSPACE));
     assertEquals(0, rowCount());
   }
@@ -213,13 +217,13 @@ class LocalShardsTest {
 
   @Test
   void whatIsDroppedAlreadyIsNotWrittenAgainByALaterLeader() throws IOException {
-    shards.replicateDrops(dropped(KEYSPACE));
+    housekeeping.replicateDrops(dropped(KEYSPACE));
     Await.until("the drop is applied", () -> hasDropped(KEYSPACE));
     stop();
     start();
     Await.until("the log is replayed", () -> hasDropped(KEYSPACE));
     int before = commands.get();
-    shards.replicateDrops(dropped(KEYSPACE));
+    housekeeping.replicateDrops(dropped(KEYSPACE));
     assertTrue(write(KEYSPACE + 1).getApplied());
     assertEquals(before + 1, commands.get());
   }
@@ -228,14 +232,14 @@ class LocalShardsTest {
   void manyDropsReachTheLogAFewAtATimeAndOnceEach() {
     int many = 40;
     int[] all = IntStream.range(KEYSPACE, KEYSPACE + many).toArray();
-    shards.replicateDrops(dropped(all));
+    housekeeping.replicateDrops(dropped(all));
     assertTrue(write(KEYSPACE + many).getApplied());
     int first = commands.get() - 1;
     assertTrue(first >= 1 && first <= 16, () -> first + " drops at once");
     Await.until(
         "all drops are applied",
         () -> {
-          shards.replicateDrops(dropped(all));
+          housekeeping.replicateDrops(dropped(all));
           return IntStream.of(all).allMatch(this::hasDropped);
         });
     assertTrue(write(KEYSPACE + many).getApplied());
@@ -247,9 +251,9 @@ class LocalShardsTest {
     write(withTtl(put("short", "v"), HOUR));
     write(withTtl(put("long", "v"), 2 * HOUR));
     long entries = states.entriesApplied();
-    shards.tick();
+    housekeeping.tick();
     clockAheadMillis.set(HOUR - 60_000);
-    shards.tick();
+    housekeeping.tick();
     assertTrue(has("short"));
     assertEquals(entries, states.entriesApplied(), "nothing was due");
 
@@ -258,7 +262,7 @@ class LocalShardsTest {
     Await.until(
         "the row is gone",
         () -> {
-          shards.tick();
+          housekeeping.tick();
           return !has("short");
         });
     assertTrue(has("long"));
@@ -278,13 +282,13 @@ class LocalShardsTest {
     Await.until(
         "nothing is due",
         () -> {
-          shards.tick();
+          housekeeping.tick();
           return !states.parts(0).applier().expiryDue(runtime.clock().millis());
         });
     assertFalse(has("k"));
     long entries = states.entriesApplied();
     assertTrue(entries <= 5, () -> entries + " entries");
-    shards.tick();
+    housekeeping.tick();
     assertTrue(write(KEYSPACE).getApplied());
     assertEquals(entries + 1, states.entriesApplied());
   }
@@ -302,7 +306,7 @@ class LocalShardsTest {
   @Test
   void aDigestThatIsGivenUpGivesItsPlaceBack() {
     for (int i = 0; i < 2 * DigestMarks.ARMED_MAX; i++) {
-      shards.digest(i).forEach(digest -> digest.cancel(false));
+      shardCommands.digest(i).forEach(digest -> digest.cancel(false));
     }
     assertEquals(0, rowCount());
   }
@@ -310,7 +314,7 @@ class LocalShardsTest {
   @Test
   void aReplicaThatIsOpenedAgainServesInThePlaceOfTheOld() {
     assertTrue(write(KEYSPACE).getApplied());
-    CompletableFuture<?> digest = shards.digest(1).get(0);
+    CompletableFuture<?> digest = shardCommands.digest(1).get(0);
     diskIsFull.set(true);
     assertEquals(Failure.OUTCOME_UNKNOWN, Await.code(submit(KEYSPACE)));
     Await.until("the replica is said to have failed", () -> shards.failed() == 1);
@@ -349,8 +353,8 @@ class LocalShardsTest {
 
   private long rowCount() {
     long nonce = runtime.random().nextLong();
-    var digest = shards.digest(nonce).get(0);
-    assertEquals(List.of(0), Await.result(shards.mark(nonce)));
+    var digest = shardCommands.digest(nonce).get(0);
+    assertEquals(List.of(0), Await.result(shardCommands.mark(nonce)));
     return Await.result(digest).getRows();
   }
 }

@@ -23,6 +23,7 @@ import io.capstan.server.replication.quorum.antientropy.SliceComparison;
 import io.capstan.server.replication.quorum.hints.HintStore;
 import io.capstan.server.replication.quorum.merkle.KeyspaceSlice;
 import io.capstan.server.replication.quorum.merkle.SliceSum;
+import io.capstan.server.replication.quorum.replica.ClosedStamps;
 import io.capstan.server.replication.quorum.replica.LocalReplica;
 import io.capstan.server.replication.quorum.replica.ReplicaWriter;
 import io.capstan.server.replication.quorum.replica.SliceRows;
@@ -74,7 +75,16 @@ final class ThreeReplicas implements AutoCloseable {
     private final String id;
     private final MemoryRowStore store = new MemoryRowStore();
     private final ReplicaWriter writer =
-        ReplicaWriter.start(store, Ticker.system(), gone -> false, Runnable::run, 1 << 20);
+        new ReplicaWriter(
+            ReplicaWriter.thread(),
+            store,
+            Ticker.system(),
+            gone -> false,
+            ClosedStamps.none(),
+            keyspace -> 0,
+            Runnable::run,
+            Runnable::run,
+            1 << 20);
     private final Replica real =
         new LocalReplica(
             writer,

@@ -14,6 +14,7 @@ import io.capstan.server.replication.quorum.replica.LocalReplica;
 import io.capstan.server.replication.quorum.replica.RepairingReplica;
 import io.capstan.server.replication.quorum.replica.ReplicaWriter;
 import io.capstan.server.replication.quorum.replica.SliceRows;
+import io.capstan.server.replication.quorum.replica.TestWriters;
 import io.capstan.server.storage.MemoryRowStore;
 import io.capstan.server.storage.RowStore;
 import java.io.IOException;
@@ -37,7 +38,7 @@ public final class FakeReplica implements Replica, AutoCloseable {
   private volatile @Nullable String full;
   private final ClosedStamps closed = closedStamps();
   private final ReplicaWriter writer =
-      ReplicaWriter.on(
+      TestWriters.on(
           ReplicaWriter.thread(),
           store,
           Ticker.system(),

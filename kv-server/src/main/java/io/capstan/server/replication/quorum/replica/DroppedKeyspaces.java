@@ -8,7 +8,7 @@ import io.capstan.server.storage.RowStore.PageLimit;
 import java.util.List;
 import java.util.function.IntPredicate;
 
-/** Cleanup of the rows of dropped EVENTUAL keyspaces. Used only by {@link ReplicaWriter}. */
+/** Cleanup of the rows of dropped EVENTUAL keyspaces. Used only by {@link BulkDeletes}. */
 final class DroppedKeyspaces {
   private DroppedKeyspaces() {}
 

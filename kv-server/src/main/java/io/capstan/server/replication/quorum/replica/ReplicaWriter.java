@@ -22,7 +22,6 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 import java.util.concurrent.Executor;
 import java.util.concurrent.ExecutorService;
-import java.util.concurrent.Future;
 import java.util.concurrent.ScheduledExecutorService;
 import java.util.concurrent.ScheduledThreadPoolExecutor;
 import java.util.concurrent.TimeUnit;
@@ -62,18 +61,27 @@ public final class ReplicaWriter implements AutoCloseable {
   private final MergeFeeds feeds;
   private final ScheduledExecutorService turns;
   private final WriterQueue queue;
+  private final BulkDeletes deletes;
+  // The time of the next sync or, after a failure, of the next recovery attempt.
+  private final WriterDeadline deadline;
   private final StampConflicts stampConflicts = new StampConflicts();
-
-  // The time of the next sync or, after a failure, of the next recovery attempt; null if nothing is
-  // due. Confined to the writer's thread.
-  private @Nullable Long dueNanos;
-  // The timer that starts a turn at that time.
-  private @Nullable Future<?> alarm;
-  private long alarmNanos;
 
   private volatile @Nullable Throwable failure;
 
-  private ReplicaWriter(
+  /**
+   * Creates a writer.
+   *
+   * @param turns a single-threaded executor that may be blocked and is shut down with the writer
+   * @param isDropped tests whether a keyspace incarnation is dropped; once true, it must stay true
+   * @param closedStamps the watermarks below which rows are rejected
+   * @param conflictsMax maps a keyspace incarnation to its journal's capacity: 0 if it has no
+   *     journal, negative if currently unknown
+   * @param replies completes callers' futures
+   * @param readers prefetches rows that are about to be replaced
+   * @param queuedBytesMax the maximum size of queued rows, beyond which writes are rejected
+   */
+  public ReplicaWriter(
+      ScheduledExecutorService turns,
       RowStore store,
       Ticker ticker,
       IntPredicate isDropped,
@@ -81,8 +89,7 @@ public final class ReplicaWriter implements AutoCloseable {
       IntUnaryOperator conflictsMax,
       Executor replies,
       Executor readers,
-      long queuedBytesMax,
-      ScheduledExecutorService turns) {
+      long queuedBytesMax) {
     this.store = store;
     this.ticker = ticker;
     this.isDropped = isDropped;
@@ -96,22 +103,8 @@ public final class ReplicaWriter implements AutoCloseable {
     this.feeds = new MergeFeeds(ticker, replies);
     this.turns = turns;
     this.queue = new WriterQueue(turns, this::turn, queuedBytesMax);
-  }
-
-  /**
-   * Starts a writer on a new thread, without tombstone GC.
-   *
-   * @param isDropped tests whether a keyspace incarnation is dropped; once true, it must stay true
-   * @param replies completes callers' futures
-   * @param queuedBytesMax the maximum size of queued rows, beyond which writes are rejected
-   */
-  public static ReplicaWriter start(
-      RowStore store,
-      Ticker ticker,
-      IntPredicate isDropped,
-      Executor replies,
-      long queuedBytesMax) {
-    return on(thread(), store, ticker, isDropped, ClosedStamps.none(), replies, queuedBytesMax);
+    this.deletes = new BulkDeletes(store, isDropped, trees, conflicts, queue, replies);
+    this.deadline = new WriterDeadline(ticker, turns, queue::wake);
   }
 
   /** Returns a new single-threaded executor for one writer. */
@@ -125,61 +118,6 @@ public final class ReplicaWriter implements AutoCloseable {
   /** Returns a new thread pool for one writer's prefetching. */
   public static ExecutorService readers() {
     return Threads.fixed("capstan-fetch", ReadAhead.THREADS);
-  }
-
-  /**
-   * Creates a writer like {@link #start}, but on the given executor.
-   *
-   * @param closedStamps the watermarks below which rows are rejected
-   * @param turns a single-threaded executor that may be blocked and is shut down with the writer
-   */
-  public static ReplicaWriter on(
-      ScheduledExecutorService turns,
-      RowStore store,
-      Ticker ticker,
-      IntPredicate isDropped,
-      ClosedStamps closedStamps,
-      Executor replies,
-      long queuedBytesMax) {
-    return on(
-        turns,
-        store,
-        ticker,
-        isDropped,
-        closedStamps,
-        keyspace -> 0,
-        replies,
-        Runnable::run,
-        queuedBytesMax);
-  }
-
-  /**
-   * Creates a writer with a conflict journal and prefetching.
-   *
-   * @param conflictsMax maps a keyspace incarnation to its journal's capacity: 0 if it has no
-   *     journal, negative if currently unknown
-   * @param readers prefetches rows that are about to be replaced
-   */
-  public static ReplicaWriter on(
-      ScheduledExecutorService turns,
-      RowStore store,
-      Ticker ticker,
-      IntPredicate isDropped,
-      ClosedStamps closedStamps,
-      IntUnaryOperator conflictsMax,
-      Executor replies,
-      Executor readers,
-      long queuedBytesMax) {
-    return new ReplicaWriter(
-        store,
-        ticker,
-        isDropped,
-        closedStamps,
-        conflictsMax,
-        replies,
-        readers,
-        queuedBytesMax,
-        turns);
   }
 
   /**
@@ -315,36 +253,18 @@ public final class ReplicaWriter implements AutoCloseable {
   }
 
   private void turn() {
-    carryOut(queue.take());
-    queue.endTurn(failure == null, this::setAlarm);
-  }
-
-  /** Schedules a turn for the due time, even if nothing is queued by then. */
-  private void setAlarm() {
-    Long due = dueNanos;
-    if (due == null) {
-      return;
-    }
-    if (alarm != null && !alarm.isDone()) {
-      if (alarmNanos == due) {
-        return;
-      }
-      alarm.cancel(false);
-    }
-    alarmNanos = due;
-    alarm = turns.schedule(queue::wake, due - ticker.nanos(), TimeUnit.NANOSECONDS);
+    process(queue.take());
+    queue.endTurn(failure == null, deadline::schedule);
   }
 
   /** Drains the queue and syncs, as the final turn. */
   private void end() {
-    if (alarm != null) {
-      alarm.cancel(false);
-    }
+    deadline.cancel();
     try {
       for (List<Task> batch = queue.take(); !batch.isEmpty(); batch = queue.take()) {
-        carryOut(batch);
+        process(batch);
       }
-      if (dueNanos != null && failure == null) {
+      if (deadline.isSet() && failure == null) {
         store.flush();
       }
     } catch (RuntimeException e) {
@@ -352,18 +272,15 @@ public final class ReplicaWriter implements AutoCloseable {
     }
   }
 
-  private void carryOut(List<Task> batch) {
+  private void process(List<Task> batch) {
     if (failure != null) {
       fail(batch, failure);
       recoverIfDue();
       return;
     }
     try {
-      if (queue.takeRemoval()) {
-        removeRowsOfDropped();
-      }
-      removeLeaving();
-      flushIfAsked();
+      deletes.runQueued();
+      runQueuedFlushes();
       readAhead.begin(batch);
       List<Stored> done = write(batch);
       sync(batch);
@@ -379,7 +296,7 @@ public final class ReplicaWriter implements AutoCloseable {
 
   private void refuseUntilReopened(Throwable cause) {
     failure = cause;
-    dueNanos = ticker.nanos() + RETRY_NANOS;
+    deadline.setAfter(RETRY_NANOS);
     trees.forget(slice -> true);
     failFlushes(cause);
     unsynced.failed(refusal(cause));
@@ -402,7 +319,7 @@ public final class ReplicaWriter implements AutoCloseable {
     }
   }
 
-  private void flushIfAsked() {
+  private void runQueuedFlushes() {
     for (CompletableFuture<Void> each = queue.takeFlush(); each != null; each = queue.takeFlush()) {
       CompletableFuture<Void> flushed = each;
       try {
@@ -423,7 +340,7 @@ public final class ReplicaWriter implements AutoCloseable {
   }
 
   private void recoverIfDue() {
-    if (dueNanos != null && dueNanos - ticker.nanos() > 0) {
+    if (deadline.isInFuture()) {
       return;
     }
     try {
@@ -434,7 +351,7 @@ public final class ReplicaWriter implements AutoCloseable {
       store.flush();
       unsynced.synced(); // everything now in the store is synced
       failure = null;
-      dueNanos = null;
+      deadline.clear();
       removeDropped(); // a removal may have been interrupted
       LOG.info("Accepting writes to EVENTUAL keyspaces again");
     } catch (StoreCorruptException e) {
@@ -442,42 +359,12 @@ public final class ReplicaWriter implements AutoCloseable {
       failure =
           new StoreException(
               "rows were lost: restart this node to rebuild them from the other replicas", e);
-      dueNanos = ticker.nanos() + Long.MAX_VALUE / 2;
+      deadline.setAfter(Long.MAX_VALUE / 2);
       LOG.error("Writes to EVENTUAL keyspaces are rejected until this node restarts", failure);
     } catch (RuntimeException e) {
       LOG.debug("The disk has not recovered yet", e);
       failure = e;
-      dueNanos = ticker.nanos() + RETRY_NANOS;
-    }
-  }
-
-  /**
-   * Deletes the rows of dropped keyspaces. Rows after an unreadable one stay on disk but are never
-   * served.
-   */
-  private void removeRowsOfDropped() {
-    try {
-      trees.remove(
-          slice -> isDropped.test(slice.keyspaceIncarnation()),
-          () -> DroppedKeyspaces.remove(store, isDropped));
-      conflicts.removeDropped(isDropped);
-    } catch (StoreCorruptException e) {
-      LOG.warn("Some rows of dropped keyspaces cannot be deleted because the store is corrupt", e);
-    }
-  }
-
-  private void removeLeaving() {
-    for (WriterQueue.Leaving each = queue.takeLeaving(); each != null; each = queue.takeLeaving()) {
-      int slice = each.slice();
-      CompletableFuture<Void> removed = each.removed();
-      try {
-        conflicts.removeSlice(slice);
-        trees.remove(tree -> tree.slice() == slice, () -> SliceRows.remove(store, slice));
-      } catch (RuntimeException e) {
-        replies.execute(() -> removed.completeExceptionally(e));
-        throw e;
-      }
-      replies.execute(() -> removed.complete(null));
+      deadline.setAfter(RETRY_NANOS);
     }
   }
 
@@ -487,12 +374,11 @@ public final class ReplicaWriter implements AutoCloseable {
   private void sync(List<Task> batch) {
     long now = ticker.nanos();
     for (Task task : batch) {
-      long due = now + task.syncWithin().toNanos();
-      dueNanos = dueNanos == null ? due : Long.valueOf(Math.min(dueNanos, due));
+      deadline.setAtMost(now + task.syncWithin().toNanos());
     }
-    if (dueNanos != null && dueNanos - now <= 0) {
+    if (deadline.hasPassed(now)) {
       store.flush();
-      dueNanos = null;
+      deadline.clear();
     }
   }
 

@@ -1,48 +1,23 @@
 package io.capstan.server.replication.ratis.host;
 
 import io.capstan.server.replication.LogAppliers;
-import io.capstan.server.replication.LogSize;
 import io.capstan.server.replication.RaftSettings;
 import io.capstan.server.replication.ReplicaRuntime;
-import io.capstan.server.replication.ratis.AppliedIndex;
-import io.capstan.server.replication.ratis.DivisionThreads;
-import io.capstan.server.replication.ratis.DurableRows;
 import io.capstan.server.replication.ratis.Handover;
 import io.capstan.server.replication.ratis.RaftGroup;
-import io.capstan.server.replication.ratis.RatisStateMachine;
-import io.capstan.server.replication.ratis.Remedy;
-import io.capstan.server.replication.ratis.storage.LogPurge;
-import io.capstan.server.replication.ratis.storage.LogSegments;
 import io.capstan.server.replication.ratis.storage.RaftDirectory;
 import io.capstan.server.replication.ratis.storage.SnapshotInstall;
-import io.capstan.server.replication.ratis.transport.Endpoint;
 import io.capstan.server.replication.ratis.transport.RaftPeerSpec;
 import io.capstan.server.replication.ratis.transport.RaftTransport;
-import io.capstan.server.replication.ratis.transport.VoterConnections;
 import java.io.IOException;
 import java.nio.file.Path;
-import java.time.Duration;
 import java.util.Collection;
-import java.util.HashMap;
-import java.util.HashSet;
-import java.util.List;
 import java.util.Map;
 import java.util.Optional;
-import java.util.Set;
-import java.util.StringJoiner;
-import java.util.concurrent.ConcurrentHashMap;
-import org.apache.ratis.protocol.RaftGroupId;
-import org.apache.ratis.protocol.RaftGroupMemberId;
-import org.apache.ratis.protocol.RaftPeer;
-import org.apache.ratis.protocol.RaftPeerId;
-import org.apache.ratis.server.RaftServer;
-import org.apache.ratis.util.LifeCycle;
-import org.jspecify.annotations.Nullable;
-import org.slf4j.Logger;
-import org.slf4j.LoggerFactory;
 
 /**
- * The host of all Raft groups of one node, in a single Ratis server on one port.
+ * The host of all Raft groups of one node, in a single Ratis server on one port. This class is the
+ * entry point, and its lock serializes all operations that open, close or purge a group.
  *
  * <p>{@link #start} opens all groups on disk, or none if any group's state cannot be restored. If a
  * group's applier or log fails later, only that group stops, and its {@link RaftGroup#status} gives
@@ -52,26 +27,12 @@ import org.slf4j.LoggerFactory;
  * {@link #close} block.
  */
 public final class RaftHost implements AutoCloseable {
-  private static final Logger LOG = LoggerFactory.getLogger(RaftHost.class);
-  private static final Duration CLOSING_MAX = Duration.ofSeconds(4);
-
-  private final RaftPeerSpec self;
   private final RaftDirectory directory;
-  private final RaftSettings settings;
   private final LogAppliers appliers;
-  private final RaftTransport transport;
-  private final ReplicaRuntime runtime;
-
-  private final Map<Long, RaftGroup> groups = new ConcurrentHashMap<>();
-  private final Map<RaftGroupId, RatisStateMachine> machines = new ConcurrentHashMap<>();
-  private final GroupManagement management;
-  private final VoterConnections connections;
-  // The fields below are guarded by this.
-  private final Set<Long> keptClosed = new HashSet<>();
-  private final Map<Long, Retries> reopenings = new HashMap<>();
-  private final Retries restarts;
-  private @Nullable RaftServer server;
-  private boolean serving;
+  // Guarded by this, except for the lookups that GroupServer declares thread-safe.
+  private final GroupServer server;
+  private final GroupReopener reopener;
+  private final LogRetention retention;
 
   /**
    * Creates a host without opening any group.
@@ -87,15 +48,12 @@ public final class RaftHost implements AutoCloseable {
       LogAppliers appliers,
       RaftTransport transport,
       ReplicaRuntime runtime) {
-    this.self = self;
     this.directory = new RaftDirectory(storage, clusterFingerprint);
-    this.settings = settings;
     this.appliers = appliers;
-    this.transport = transport;
-    this.runtime = runtime;
-    this.management = new GroupManagement(peerId());
-    this.connections = new VoterConnections(runtime.ticker());
-    this.restarts = new Retries(runtime.ticker());
+    this.retention = new LogRetention(settings.log());
+    this.server =
+        new GroupServer(self, directory, settings, appliers, transport, retention, runtime);
+    this.reopener = new GroupReopener(server, runtime.ticker());
   }
 
   /**
@@ -105,15 +63,7 @@ public final class RaftHost implements AutoCloseable {
    *     belongs to another cluster, or a log is too large or corrupt
    */
   public synchronized void start() throws IOException {
-    if (server != null) {
-      throw new IllegalStateException("already started");
-    }
-    directory.check();
-    for (long lineage : directory.left()) {
-      forget(lineage);
-    }
-    server = listenAndOpen();
-    serving = true;
+    server.start();
   }
 
   /**
@@ -131,70 +81,6 @@ public final class RaftHost implements AutoCloseable {
     }
   }
 
-  private RaftServer listenAndOpen() throws IOException {
-    Endpoint listen = listenAddress();
-    listen.requireFree();
-    for (Exception failure : Parallel.run(directory.lineages(), this::prepare).values()) {
-      if (failure instanceof IOException checked) {
-        throw checked;
-      }
-      throw (RuntimeException) failure;
-    }
-    RaftServer starting = build(listen);
-    try {
-      starting.start();
-      for (RaftGroupId id : starting.getGroupIds()) {
-        adopt(starting, id);
-      }
-    } catch (IOException | RuntimeException e) {
-      starting.close();
-      throw new IOException(
-          "cannot open the Raft groups in %s: %s. %s"
-              .formatted(directory.root(), reasons(e), LogSegments.ADVICE),
-          e);
-    }
-    return starting;
-  }
-
-  /** Restores a group's state machine and validates its log. */
-  private RatisStateMachine prepare(long lineage) throws IOException {
-    var unused = SnapshotInstall.run(appliers, lineage, directory.log(lineage));
-    Path log = directory.log(lineage);
-    AppliedIndex applied = new AppliedIndex(runtime, settings.waitersMax());
-    RatisStateMachine machine =
-        new RatisStateMachine(lineage, appliers.open(lineage), applied, runtime);
-    machine.restore(log);
-    if (!serving
-        && !appliers.keepsLogs()) { // only at startup: later, the restored rows may be unflushed
-      LogPurge.beforeStart(log, machine.rows().position(), kept(Long.MAX_VALUE));
-    }
-    machines.put(groupId(lineage), machine);
-    return machine;
-  }
-
-  /**
-   * Returns how much log to retain for a lagging voter. More than the size of the rows is not
-   * worthwhile, because the voter can fetch a snapshot.
-   */
-  private LogSize kept(long rowBytes) {
-    RaftSettings.Log log = settings.log();
-    return log.kept().withBytesAtMost(Math.max(rowBytes, log.replayed().bytes()));
-  }
-
-  /**
-   * Joins the messages of the whole cause chain, because Ratis puts the details in the root cause.
-   */
-  private static String reasons(Throwable failure) {
-    StringJoiner reasons = new StringJoiner(": ");
-    for (Throwable each = failure; each != null; each = each.getCause()) {
-      if (each.getCause() == null
-          || !String.valueOf(each.getMessage()).contains(each.getCause().toString())) {
-        reasons.add(String.valueOf(each.getMessage()));
-      }
-    }
-    return reasons.toString();
-  }
-
   /**
    * Opens a group unless it is already open.
    *
@@ -202,7 +88,7 @@ public final class RaftHost implements AutoCloseable {
    * @throws IOException with a message for the operator, if the group cannot be opened
    */
   public synchronized RaftGroup open(GroupSpec spec) throws IOException {
-    return open(running(), spec);
+    return server.open(spec);
   }
 
   /**
@@ -211,18 +97,8 @@ public final class RaftHost implements AutoCloseable {
    * @return the exceptions of the groups that cannot be opened
    */
   public synchronized Map<GroupSpec, Exception> openAll(Collection<GroupSpec> specs) {
-    RaftServer running = running();
-    // The lock is held until all threads finish. Each thread touches only its own group's state.
-    return Parallel.run(specs, spec -> open(running, spec));
-  }
-
-  private RaftGroup open(RaftServer running, GroupSpec spec) throws IOException {
-    RaftGroup there = groups.get(spec.lineage());
-    if (there != null && there.hasPeers()) {
-      return there;
-    }
-    // The group may have been opened before and stopped before a leader logged its configuration.
-    return open(running, spec.lineage(), spec.peers().stream().map(RaftPeerSpec::toRatis).toList());
+    // The lock is held until all threads finish.
+    return server.openAll(specs);
   }
 
   /**
@@ -232,35 +108,7 @@ public final class RaftHost implements AutoCloseable {
    * @throws IOException with a message for the operator, if the replica cannot be opened
    */
   public synchronized RaftGroup openToJoin(long lineage) throws IOException {
-    RaftServer running = running();
-    RaftGroup there = groups.get(lineage);
-    return there != null ? there : open(running, lineage, List.of());
-  }
-
-  private RaftGroup open(RaftServer running, long lineage, Collection<RaftPeer> peers)
-      throws IOException {
-    RaftGroupId id = groupId(lineage);
-    management.remove(running, id);
-    RaftGroup before = groups.get(lineage);
-    if (before != null) {
-      before.requireEnded();
-    }
-    boolean comesBack = directory.hasLeft(lineage);
-    if (comesBack) {
-      forget(lineage);
-      directory.rejoin(lineage);
-    }
-    RatisStateMachine machine = prepare(lineage);
-    directory.create(lineage);
-    try {
-      // on rejoining, the leader supplies the peers
-      management.add(running, id, comesBack ? List.of() : peers);
-    } catch (IOException e) {
-      machine.unlock();
-      DivisionThreads.endCacheEviction(RaftGroupMemberId.valueOf(peerId(), id));
-      throw e;
-    }
-    return adopt(running, id);
+    return server.openToJoin(lineage);
   }
 
   /** Returns true if this node has left the group and not rejoined it. */
@@ -280,23 +128,14 @@ public final class RaftHost implements AutoCloseable {
 
   /** Deletes this node's replica of a group. The node must no longer be needed as a voter. */
   public synchronized void leave(long lineage) throws IOException {
-    directory.leave(lineage);
-    groups.remove(lineage);
-    machines.remove(groupId(lineage));
-    reopenings.remove(lineage);
-    keptClosed.remove(lineage);
-    forget(lineage);
+    server.leave(lineage);
+    reopener.forget(lineage);
+    server.deleteData(lineage);
   }
 
   /** Allows a group that was closed for leaving to be reopened. */
   public synchronized void stay(long lineage) {
-    keptClosed.remove(lineage);
-  }
-
-  /** Deletes the remaining data of a group, except its vote. */
-  private void forget(long lineage) throws IOException {
-    appliers.remove(lineage);
-    directory.clean(lineage);
+    reopener.allow(lineage);
   }
 
   /**
@@ -307,38 +146,12 @@ public final class RaftHost implements AutoCloseable {
    *     are closed
    */
   public synchronized void reopen(Runnable reopenRows) {
-    if (!serving) {
-      return;
-    }
-    boolean rows = groups().stream().anyMatch(group -> needs(group, Remedy.ROWS));
-    boolean closed = server == null || server.getLifeCycleState() == LifeCycle.State.CLOSED;
-    if (rows || closed) {
-      if (keptClosed.isEmpty() && restarts.begin()) {
-        reopenAll(closed, rows ? reopenRows : () -> {});
-      }
-      return;
-    }
-    for (RaftGroup group : groups()) {
-      if (needs(group, Remedy.GROUP)
-          && !keptClosed.contains(group.lineage())
-          && !hasCopy(group)
-          && reopenings
-              .computeIfAbsent(group.lineage(), lineage -> new Retries(runtime.ticker()))
-              .begin()) {
-        reopen(group);
-      }
-    }
+    reopener.run(reopenRows);
   }
 
   /** Connects to the other voters in advance, so that elections need not. Called periodically. */
   public synchronized void connect() {
-    if (serving && server != null) {
-      for (RaftGroup group : groups()) {
-        if (group.running()) {
-          connections.open(server.getServerRpc(), group.division().getMemberId(), group.peers());
-        }
-      }
-    }
+    server.connect();
   }
 
   /**
@@ -346,82 +159,9 @@ public final class RaftHost implements AutoCloseable {
    * that are no longer needed. Called periodically.
    */
   public synchronized void purgeLogs(PurgeLimits limits) {
-    List<RaftGroup> running = groups().stream().filter(RaftGroup::running).toList();
-    LogSize inMemory =
-        running.stream().map(group -> group.rows().inMemory()).reduce(LogSize.NONE, LogSize::plus);
-    if (!serving || !inMemory.exceeds(settings.log().replayed())) {
-      return;
+    if (server.isServing()) {
+      retention.purge(groups(), limits);
     }
-    List<DurableRows.Flush> flushes = running.stream().map(group -> group.rows().flush()).toList();
-    limits.flushRows();
-    long rowBytes = limits.rowBytes();
-    flushes.forEach(DurableRows.Flush::done);
-    for (RaftGroup group : running) {
-      long held = limits.held(group.lineage());
-      try {
-        if (held >= 0) {
-          group.purgeLog(kept(rowBytes), held);
-        }
-      } catch (IOException e) {
-        LOG.warn("Cannot purge the log of group {}", group.lineage(), e);
-      }
-    }
-  }
-
-  private static boolean needs(RaftGroup group, Remedy remedy) {
-    return group.remedy().filter(remedy::equals).isPresent();
-  }
-
-  private void reopen(RaftGroup stopped) {
-    try {
-      open(running(), stopped.lineage(), stopped.peers());
-      LOG.info("Reopened the replica of group {}", stopped.lineage());
-    } catch (IOException | RuntimeException e) {
-      stayClosed(stopped, e);
-    }
-  }
-
-  private void reopenAll(boolean serverClosed, Runnable reopenRows) {
-    Collection<RaftGroup> stopped = groups();
-    LOG.info("Reopening all {} Raft groups of this node", stopped.size());
-    try {
-      if (serverClosed) {
-        server = null;
-      }
-      closeAll(stopped);
-      reopenRows.run();
-      stopped.forEach(RaftGroup::rowsReopened);
-      if (serverClosed) {
-        server = listenAndOpen();
-      }
-    } catch (IOException | RuntimeException e) {
-      stopped.forEach(group -> stayClosed(group, e));
-      return;
-    }
-    if (!serverClosed) {
-      // individually, so that one corrupt log does not block the others
-      stopped.forEach(this::reopen);
-    }
-  }
-
-  /**
-   * Closes the groups in parallel, because each takes up to a second.
-   *
-   * @throws IOException if a group does not close, for example because its disk is stalled. The
-   *     other groups stay closed for the next attempt
-   */
-  private static void closeAll(Collection<RaftGroup> all) throws IOException {
-    for (Thread closing : all.stream().map(RaftGroup::close).toList()) {
-      var unused = DivisionThreads.ends(closing, CLOSING_MAX);
-    }
-    for (RaftGroup group : all) {
-      group.requireEnded();
-    }
-  }
-
-  private static void stayClosed(RaftGroup group, Exception e) {
-    LOG.warn("Cannot reopen the replica of group {} yet", group.lineage(), e);
-    group.notReopened(reasons(e));
   }
 
   /**
@@ -437,9 +177,9 @@ public final class RaftHost implements AutoCloseable {
       used = SnapshotInstall.run(appliers, lineage, directory.log(lineage));
     } finally {
       synchronized (this) {
-        keptClosed.remove(lineage);
-        if (serving && !hasCopy(stopped)) { // otherwise the installation is retried
-          open(running(), lineage, stopped.peers());
+        reopener.allow(lineage);
+        if (server.isServing() && !hasCopy(stopped)) { // otherwise the installation is retried
+          server.reopen(stopped);
         }
       }
     }
@@ -453,32 +193,26 @@ public final class RaftHost implements AutoCloseable {
    * it is too slow for the thread that reopens groups.
    */
   public boolean hasCopy(RaftGroup group) {
-    try {
-      return appliers.copy(group.lineage()).isPresent();
-    } catch (IOException e) {
-      return true;
-    }
+    return server.hasStagedSnapshot(group);
   }
 
   private synchronized RaftGroup closeForNow(long lineage) throws IOException {
-    if (keptClosed.contains(lineage)) {
+    if (reopener.isKeptClosed(lineage)) {
       throw new IOException("group " + lineage + " is already closed by another operation");
     }
-    RaftGroup group = Optional.ofNullable(groups.get(lineage)).orElseThrow();
-    management.remove(running(), groupId(lineage));
-    group.requireEnded();
-    keptClosed.add(lineage);
+    RaftGroup group = server.closeGroup(lineage);
+    reopener.keepClosed(lineage);
     return group;
   }
 
   /** Returns the handle of a group, if it is open on this node. */
   public Optional<RaftGroup> group(long lineage) {
-    return Optional.ofNullable(groups.get(lineage));
+    return server.group(lineage);
   }
 
   /** Returns the handles of all open groups. */
   public Collection<RaftGroup> groups() {
-    return List.copyOf(groups.values());
+    return server.groups();
   }
 
   /**
@@ -492,49 +226,6 @@ public final class RaftHost implements AutoCloseable {
   /** Applies the entries known to be committed, and closes all groups and the port. */
   @Override
   public synchronized void close() throws IOException {
-    serving = false;
-    if (server != null) {
-      server.close();
-    }
-  }
-
-  private RaftServer build(Endpoint listen) throws IOException {
-    return new GuardedServer(
-            peerId(),
-            transport,
-            id -> group(id.getUuid().getLeastSignificantBits()),
-            id -> Optional.ofNullable(machines.get(id)))
-        .build(RatisProperties.of(settings, directory.root(), listen), this::groups);
-  }
-
-  private RaftGroup adopt(RaftServer from, RaftGroupId id) throws IOException {
-    RaftServer.Division division = from.getDivision(id);
-    RatisStateMachine machine = (RatisStateMachine) division.getStateMachine();
-    long lineage = id.getUuid().getLeastSignificantBits();
-    RaftGroup group =
-        new RaftGroup(lineage, division, machine, directory, settings.log().entryBytesMax());
-    groups.put(lineage, group);
-    return group;
-  }
-
-  private Endpoint listenAddress() {
-    Endpoint address = Endpoint.parse(self.raftAddress());
-    String host = settings.listenHost();
-    return host.isEmpty() ? address : new Endpoint(host, address.port());
-  }
-
-  private RaftServer running() {
-    if (server == null) {
-      throw new IllegalStateException("not started");
-    }
-    return server;
-  }
-
-  private RaftGroupId groupId(long lineage) {
-    return RaftGroupId.valueOf(directory.groupId(lineage));
-  }
-
-  private RaftPeerId peerId() {
-    return RaftPeerId.valueOf(self.peerId());
+    server.close();
   }
 }

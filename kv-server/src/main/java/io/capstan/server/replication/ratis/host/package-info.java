@@ -1,4 +1,7 @@
-/** The Ratis server that hosts all Raft groups of a node. Start with {@code RaftHost}. */
+/**
+ * The Ratis server that hosts all Raft groups of a node: it opens them, reopens them after failures
+ * and purges their logs. Start with {@code RaftHost}.
+ */
 @NullMarked
 package io.capstan.server.replication.ratis.host;
 

@@ -18,6 +18,7 @@ import io.capstan.server.replication.quorum.antientropy.Rebuild.Held;
 import io.capstan.server.replication.quorum.merkle.KeyspaceSlice;
 import io.capstan.server.replication.quorum.replica.Completeness;
 import io.capstan.server.replication.quorum.replica.ReplicaWriter;
+import io.capstan.server.replication.quorum.replica.TestWriters;
 import io.capstan.server.storage.CrashedRocks;
 import io.capstan.server.storage.RocksOptions;
 import io.capstan.server.storage.RocksRowStore;
@@ -63,7 +64,7 @@ class FileRepairTest {
     CrashedRocks.damageTables(rows);
     store = RocksRowStore.open(rows, OPTIONS);
     assertThrows(StoreCorruptException.class, () -> store.get(KEY));
-    writer = ReplicaWriter.start(store, Ticker.system(), dropped -> false, Runnable::run, 1 << 20);
+    writer = TestWriters.start(store, Ticker.system(), dropped -> false, Runnable::run, 1 << 20);
     completeness = Completeness.of(FileOps.system(), directory);
     repair =
         new FileRepair(

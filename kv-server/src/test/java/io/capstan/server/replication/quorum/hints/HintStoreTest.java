@@ -12,6 +12,7 @@ import io.capstan.server.replication.quorum.Replica;
 import io.capstan.server.replication.quorum.ReplicaKey;
 import io.capstan.server.replication.quorum.replica.ClosedStamps;
 import io.capstan.server.replication.quorum.replica.ReplicaWriter;
+import io.capstan.server.replication.quorum.replica.TestWriters;
 import io.capstan.server.storage.CrashedRocks;
 import io.capstan.server.storage.FaultyRowStore;
 import io.capstan.server.storage.MemoryRowStore;
@@ -47,8 +48,7 @@ class HintStoreTest {
   }
 
   private ReplicaWriter start() {
-    return ReplicaWriter.start(
-        store, Ticker.system(), incarnation -> false, Runnable::run, 1 << 20);
+    return TestWriters.start(store, Ticker.system(), incarnation -> false, Runnable::run, 1 << 20);
   }
 
   private HintStore hints() {
@@ -149,7 +149,7 @@ class HintStoreTest {
   void whereConflictsAreKeptEachWriteIsDeliveredWithWhatItsWriterHadSeen() {
     writer.close();
     writer =
-        ReplicaWriter.on(
+        new ReplicaWriter(
             ReplicaWriter.thread(),
             store,
             Ticker.system(),

@@ -12,6 +12,7 @@ import io.capstan.server.replication.quorum.ReplicaKey;
 import io.capstan.server.replication.quorum.Stored;
 import io.capstan.server.replication.quorum.replica.ReplicaWriter;
 import io.capstan.server.replication.quorum.replica.SliceRows;
+import io.capstan.server.replication.quorum.replica.TestWriters;
 import io.capstan.server.storage.CorruptRowException;
 import io.capstan.server.storage.MemoryRowStore;
 import io.capstan.server.storage.RowStore;
@@ -35,7 +36,7 @@ class MerkleTreesTest {
 
   private final MemoryRowStore store = new MemoryRowStore();
   private final ReplicaWriter writer =
-      ReplicaWriter.start(store, Ticker.system(), dropped -> false, Runnable::run, 1 << 20);
+      TestWriters.start(store, Ticker.system(), dropped -> false, Runnable::run, 1 << 20);
   private final SplittableRandom random = new SplittableRandom(SEED);
 
   @AfterEach

@@ -19,6 +19,7 @@ import io.capstan.server.replication.quorum.replica.ClosedStamps;
 import io.capstan.server.replication.quorum.replica.LocalReplica;
 import io.capstan.server.replication.quorum.replica.ReplicaWriter;
 import io.capstan.server.replication.quorum.replica.SliceRows;
+import io.capstan.server.replication.quorum.replica.TestWriters;
 import io.capstan.server.storage.MemoryRowStore;
 import io.capstan.version.HybridTime;
 import io.capstan.version.Stamp;
@@ -54,7 +55,7 @@ class PurgeTest {
   void open() throws IOException {
     closed = ClosedStamps.of(FileOps.system(), directory, Ticker.system());
     writer =
-        ReplicaWriter.on(
+        TestWriters.on(
             ReplicaWriter.thread(),
             store,
             Ticker.system(),

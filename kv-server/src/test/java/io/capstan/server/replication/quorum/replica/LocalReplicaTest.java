@@ -35,7 +35,7 @@ class LocalReplicaTest {
 
   private final MemoryRowStore store = new MemoryRowStore();
   private final ReplicaWriter writer =
-      ReplicaWriter.start(store, Ticker.system(), dropped -> false, Runnable::run, 1 << 20);
+      TestWriters.start(store, Ticker.system(), dropped -> false, Runnable::run, 1 << 20);
   private final Queue<Runnable> waiting = new ArrayDeque<>();
   private long millis;
   private final LocalReplica replica =

@@ -47,7 +47,7 @@ class ReplicaWriterTest {
   private final MemoryRowStore disk = new MemoryRowStore();
   private final FaultyRowStore store = new FaultyRowStore(disk);
   private final ReplicaWriter writer =
-      ReplicaWriter.start(store, this::nanos, this::isDropped, Runnable::run, 1 << 20);
+      TestWriters.start(store, this::nanos, this::isDropped, Runnable::run, 1 << 20);
   private final LocalReplica replica =
       new LocalReplica(
           writer,

@@ -1,4 +1,4 @@
-package io.capstan.server;
+package io.capstan.server.status;
 
 /** The release version, read from the JAR manifest. */
 final class Version {

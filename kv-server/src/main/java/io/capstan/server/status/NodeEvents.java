@@ -1,10 +1,10 @@
-package io.capstan.server;
+package io.capstan.server.status;
 
 import io.capstan.server.metrics.Metrics;
 import io.capstan.server.replication.ReplicaEvents;
 
 /** Passes replica events on to the metrics and the readiness check. */
-record NodeEvents(Metrics metrics, Readiness readiness) implements ReplicaEvents {
+public record NodeEvents(Metrics metrics, Readiness readiness) implements ReplicaEvents {
   @Override
   public void availabilityChanged() {
     readiness.recheck();

@@ -1,4 +1,4 @@
-package io.capstan.server;
+package io.capstan.server.status;
 
 import java.time.Duration;
 import java.util.concurrent.CompletableFuture;
@@ -18,7 +18,7 @@ import java.util.function.Consumer;
  *
  * <p>Thread safety: safe for concurrent use; never blocks.
  */
-final class Readiness {
+public final class Readiness {
   private final Executor serial;
   private final ScheduledExecutorService timer;
   private final AtomicBoolean queued = new AtomicBoolean();
@@ -30,13 +30,13 @@ final class Readiness {
   /**
    * Creates an instance that runs its checks on {@code serial}, which must run one task at a time.
    */
-  Readiness(Executor serial, ScheduledExecutorService timer) {
+  public Readiness(Executor serial, ScheduledExecutorService timer) {
     this.serial = serial;
     this.timer = timer;
   }
 
   /** Starts checking; earlier events are covered by the first check. */
-  void start(BooleanSupplier isReady, Consumer<Boolean> health) {
+  public void start(BooleanSupplier isReady, Consumer<Boolean> health) {
     check =
         () -> {
           boolean now = isReady.getAsBoolean();
@@ -51,7 +51,7 @@ final class Readiness {
   }
 
   /** Schedules a check. Events that arrive before it runs share it. */
-  void recheck() {
+  public void recheck() {
     if (queued.compareAndSet(false, true)) {
       serial.execute(
           () -> {

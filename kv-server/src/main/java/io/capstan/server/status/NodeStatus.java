@@ -1,4 +1,4 @@
-package io.capstan.server;
+package io.capstan.server.status;
 
 import io.capstan.log.v1.Command;
 import io.capstan.log.v1.RaiseVersions;
@@ -7,6 +7,7 @@ import io.capstan.runtime.Ticker;
 import io.capstan.server.api.AdminService;
 import io.capstan.server.coordinator.RequestRates;
 import io.capstan.server.core.VersionFloor;
+import io.capstan.server.eventual.EventualStatus;
 import io.capstan.server.files.DiskGuard;
 import io.capstan.server.membership.ClusterState;
 import io.capstan.server.membership.MembershipView;
@@ -16,7 +17,9 @@ import io.capstan.server.replication.ratis.GroupStatus;
 import io.capstan.server.replication.ratis.RaftGroup;
 import io.capstan.server.replication.ratis.host.RaftHost;
 import io.capstan.server.strong.LocalShards;
+import io.capstan.server.strong.ShardCommands;
 import io.capstan.server.strong.ShardRestore;
+import io.capstan.server.upgrade.Upgrade;
 import io.capstan.v1.GetNodeStatusRequest;
 import io.capstan.v1.GetNodeStatusResponse;
 import io.capstan.v1.Keyspace;
@@ -44,15 +47,16 @@ import org.jspecify.annotations.Nullable;
  *
  * <p>Thread safety: safe for concurrent use.
  */
-final class NodeStatus implements AdminService.LocalNode {
+public final class NodeStatus implements AdminService.LocalNode {
   private static final long NANOS_PER_MILLI = 1_000_000;
   private static final Duration AWAIT_READY_MAX = Duration.ofMillis(500);
 
   private final Node self;
   private final MembershipView view;
   private final LocalShards shards;
+  private final ShardCommands commands;
   private final ShardRestore restore;
-  private final EventualShards eventual;
+  private final EventualStatus eventual;
   private final RaftHost host;
   private final long metadataLineage;
   private final IntToLongFunction rowBytes;
@@ -66,12 +70,13 @@ final class NodeStatus implements AdminService.LocalNode {
   private final Ticker ticker;
   private final long startedNanos;
 
-  NodeStatus(
+  public NodeStatus(
       Node self,
       MembershipView view,
       LocalShards shards,
+      ShardCommands commands,
       ShardRestore restore,
-      EventualShards eventual,
+      EventualStatus eventual,
       RaftHost host,
       long metadataLineage,
       IntToLongFunction rowBytes,
@@ -86,6 +91,7 @@ final class NodeStatus implements AdminService.LocalNode {
     this.self = self;
     this.view = view;
     this.shards = shards;
+    this.commands = commands;
     this.restore = restore;
     this.eventual = eventual;
     this.host = host;
@@ -103,7 +109,7 @@ final class NodeStatus implements AdminService.LocalNode {
   }
 
   /** Returns the reason why the node is not ready for requests, or empty if it is ready. */
-  Optional<String> notReady() {
+  public Optional<String> notReady() {
     if (!view.get().formed()) {
       return Optional.of("the node has not formed or joined its cluster yet");
     }
@@ -141,12 +147,12 @@ final class NodeStatus implements AdminService.LocalNode {
   }
 
   /** Returns the number of local Raft groups that have failed or cannot be opened. */
-  int failedGroups() {
+  public int failedGroups() {
     return shards.failed() + (metadataFailure().isPresent() ? 1 : 0);
   }
 
   /** Returns the number of local Raft groups without a known leader. */
-  int leaderlessGroups() {
+  public int leaderlessGroups() {
     return (int)
         host.groups().stream()
             .filter(group -> group.running() && group.hasPeers())
@@ -155,7 +161,7 @@ final class NodeStatus implements AdminService.LocalNode {
   }
 
   /** Returns the bytes received from other nodes in snapshot and slice transfers. */
-  long copiedBytes() {
+  public long copiedBytes() {
     return restore.copiedBytes() + eventual.copiedBytes();
   }
 
@@ -226,7 +232,7 @@ final class NodeStatus implements AdminService.LocalNode {
 
   @Override
   public List<CompletableFuture<ShardDigest>> digest(long nonce) {
-    return shards.digest(nonce);
+    return commands.digest(nonce);
   }
 
   @Override
@@ -261,7 +267,7 @@ final class NodeStatus implements AdminService.LocalNode {
 
   @Override
   public CompletionStage<List<Integer>> mark(long nonce) {
-    return shards.mark(nonce);
+    return commands.mark(nonce);
   }
 
   @Override
@@ -273,12 +279,12 @@ final class NodeStatus implements AdminService.LocalNode {
     if (keyspace.hasHistory()) {
       raise.addHistories(keyspace.getIncarnation());
     }
-    return shards.writeWhereLeading(wanted, Command.newBuilder().setRaiseVersions(raise).build());
+    return commands.writeWhereLeading(wanted, Command.newBuilder().setRaiseVersions(raise).build());
   }
 
   @Override
   public CompletionStage<List<Integer>> resetTime(Collection<Integer> wanted) {
-    return shards.writeWhereLeading(
+    return commands.writeWhereLeading(
         wanted, Command.newBuilder().setResetTime(ResetTime.getDefaultInstance()).build());
   }
 }

@@ -1,4 +1,4 @@
-package io.capstan.server;
+package io.capstan.server.upgrade;
 
 import io.capstan.error.CapstanException;
 import io.capstan.log.v1.Command;
@@ -34,10 +34,10 @@ import org.slf4j.LoggerFactory;
  *
  * <p>Thread safety: safe for concurrent use.
  */
-final class Upgrade {
+public final class Upgrade {
   private static final Logger LOG = LoggerFactory.getLogger(Upgrade.class);
 
-  private final DowngradeGuard wayBack;
+  private final DowngradeGuard downgradeGuard;
   private final NodeDirectory directory;
   private final MetadataGroup metadata;
   private final MembershipView view;
@@ -50,14 +50,14 @@ final class Upgrade {
    *
    * @param blocking an executor whose tasks may write to disk
    */
-  Upgrade(
-      DowngradeGuard wayBack,
+  public Upgrade(
+      DowngradeGuard downgradeGuard,
       NodeDirectory directory,
       MetadataGroup metadata,
       MembershipView view,
       PeerClient peers,
       Executor blocking) {
-    this.wayBack = wayBack;
+    this.downgradeGuard = downgradeGuard;
     this.directory = directory;
     this.metadata = metadata;
     this.view = view;
@@ -65,12 +65,12 @@ final class Upgrade {
     this.blocking = blocking;
   }
 
-  boolean isFinished() {
-    return !wayBack.isOpen() && view.get().hasFormat9();
+  public boolean isFinished() {
+    return !downgradeGuard.isOpen() && view.get().hasFormat9();
   }
 
   /** Marks this node's directory once the cluster's upgrade is finished. May block. */
-  void follow() {
+  public void follow() {
     try {
       if (view.get().hasFormat9()) {
         close();
@@ -87,7 +87,7 @@ final class Upgrade {
    * @return a stage that fails with VERSION_UNSUPPORTED if a member does not respond or runs an
    *     earlier release
    */
-  CompletionStage<Void> finish(Collection<String> without) {
+  public CompletionStage<Void> finish(Collection<String> without) {
     List<Node> members =
         view.members().stream().filter(member -> !without.contains(member.getId())).toList();
     return Hellos.of(peers, members)
@@ -106,7 +106,7 @@ final class Upgrade {
       return;
     }
     try {
-      wayBack.close();
+      downgradeGuard.close();
       directory.raiseFormat();
       finishedOnDisk = true;
     } catch (IOException e) {
@@ -117,8 +117,8 @@ final class Upgrade {
   /**
    * Wraps a replica to reject commands that release 1 cannot apply while a downgrade is possible.
    */
-  ShardReplica guard(ShardReplica own) {
-    return !wayBack.isOpen()
+  public ShardReplica guard(ShardReplica own) {
+    return !downgradeGuard.isOpen()
         ? own
         : new ShardReplica(own.shard(), new Guarded(own.log()), own.rows());
   }
@@ -133,7 +133,7 @@ final class Upgrade {
     @Override
     public CompletionStage<Written> write(Command command, long deadlineNanos) {
       Optional<CapstanException> refusal =
-          FirstRelease.knows(command) ? Optional.empty() : wayBack.refusal();
+          FirstRelease.knows(command) ? Optional.empty() : downgradeGuard.refusal();
       return refusal.isPresent()
           ? CompletableFuture.failedFuture(refusal.get())
           : own.write(command, deadlineNanos);

@@ -1,4 +1,4 @@
-package io.capstan.server;
+package io.capstan.server.status;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;

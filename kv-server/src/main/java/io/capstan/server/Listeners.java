@@ -1,0 +1,206 @@
+package io.capstan.server;
+
+import io.capstan.server.admin.AdminHttp;
+import io.capstan.server.admin.AdminPages;
+import io.capstan.server.admin.ConsoleApi;
+import io.capstan.server.admin.playground.Playground;
+import io.capstan.server.api.AdminService;
+import io.capstan.server.api.BackupService;
+import io.capstan.server.api.KeyValueService;
+import io.capstan.server.api.PeerService;
+import io.capstan.server.config.HostPort;
+import io.capstan.server.coordinator.Coordinator;
+import io.capstan.server.coordinator.SlowRequests;
+import io.capstan.server.membership.Greeter;
+import io.capstan.server.membership.MetadataApplier;
+import io.capstan.server.rebalance.LeaderBalance;
+import io.capstan.server.replication.log.FreshnessHandler;
+import io.capstan.server.replication.log.TermCheckHandler;
+import io.capstan.server.security.UserAccounts;
+import io.capstan.server.strong.StaleDiskCheck;
+import io.capstan.server.transport.RunningServer;
+import io.grpc.BindableService;
+import java.io.IOException;
+import java.util.List;
+import java.util.Optional;
+import java.util.function.BooleanSupplier;
+import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * A node's admin, gRPC and etcd ports and the services on them. Raft has its own port.
+ *
+ * <p>Thread safety: each start method is called once; {@link #close} may be called from any thread,
+ * even during startup.
+ */
+final class Listeners {
+  private static final Logger LOG = LoggerFactory.getLogger(Listeners.class);
+  private static final int EVENT_LOOPS = 2;
+
+  private final NodeComponents parts;
+  private volatile @Nullable KeyValueService data;
+  private volatile @Nullable PeerService peerService;
+  private volatile @Nullable RunningServer server;
+  private volatile @Nullable AdminHttp admin;
+  private volatile @Nullable EtcdListener etcd;
+
+  Listeners(NodeComponents parts) {
+    this.parts = parts;
+  }
+
+  /** Binds the admin port. The playground is available once {@link #startGrpc} has been called. */
+  void startAdmin() throws IOException {
+    String host = parts.config.listen().host();
+    ConsoleApi console =
+        new ConsoleApi(
+            parts.self.getId(),
+            parts.view,
+            parts.status::status,
+            parts.peers::nodeStatus,
+            parts.threads.workers(),
+            parts.runtime.ticker());
+    Playground playground =
+        new Playground(
+            parts.config,
+            parts.view,
+            parts.access,
+            () -> Optional.ofNullable(data).map(KeyValueService::operations),
+            parts.connections.https(),
+            parts.threads.workers(),
+            parts.runtime.ticker());
+    AdminPages pages =
+        new AdminPages(
+            parts.metrics::scrape,
+            parts.liveness::notLive,
+            parts.status::notReady,
+            console,
+            playground);
+    admin =
+        AdminHttp.start(
+            new HostPort(host, parts.config.listen().adminPort()),
+            parts.config.limits().adminRequests(),
+            parts.connections.https(),
+            pages);
+  }
+
+  /**
+   * Binds the gRPC port for clients and other nodes.
+   *
+   * @param recovering whether the local metadata log may still contain unapplied membership
+   *     commands
+   */
+  RunningServer startGrpc(BooleanSupplier recovering) {
+    HostPort address = new HostPort(parts.config.listen().host(), parts.config.listen().port());
+    RunningServer listening =
+        parts.connections.servers(EVENT_LOOPS, parts.access).start(address, services(recovering));
+    server = listening;
+    return listening;
+  }
+
+  /** Binds the etcd port, if one is configured. */
+  void startEtcd() {
+    if (parts.config.etcd().port() != 0) {
+      etcd = EtcdListener.start(parts.config, parts.self);
+    }
+  }
+
+  private List<BindableService> services(BooleanSupplier recovering) {
+    Coordinator coordinator =
+        new Coordinator(
+            parts.self.getId(),
+            parts.view,
+            parts.eventual.placements(),
+            parts.shards::replica,
+            parts.disk,
+            parts.inFlight,
+            parts.rates,
+            parts.reads,
+            parts.eventual.operations(),
+            parts.metrics,
+            new SlowRequests(
+                parts.config.log().slowRequests(), parts.eventual.replicaTimes()::longest),
+            parts.tracing,
+            parts.runtime.ticker());
+    Greeter greeter =
+        new Greeter(
+            parts.greeting,
+            ClusterEntry.first(parts.config.cluster()),
+            parts.view,
+            recovering,
+            parts.addressChanges::arrived,
+            () -> LeaderBalance.led(parts.shards.logs()).size());
+    PeerService peerService =
+        new PeerService(
+            greeter,
+            parts.view,
+            parts.metadata,
+            new TermCheckHandler(parts.strong.raft(), parts.greeting.clusterId())::answer,
+            new FreshnessHandler(parts.shards::byLineage, parts.greeting.clusterId(), parts.runtime)
+                ::answer,
+            parts.eventual.requests()::answer,
+            request ->
+                parts.strong.snapshots().answer(request).toBuilder()
+                    .setBusy(parts.workerLag.isHigh())
+                    .build(),
+            () -> MetadataApplier.replica(parts.rows.get()),
+            parts.strong.check()::answer,
+            request -> StaleDiskCheck.answer(request, parts.strong.raft(), parts.view.get()),
+            parts.runtime.clock(),
+            parts.threads.workers());
+    this.peerService = peerService;
+    UserAccounts users =
+        new UserAccounts(parts.view, parts.metadata, parts.peers, parts.runtime.clock());
+    return List.of(
+        data(coordinator),
+        new AdminService(
+            parts.self.getId(),
+            parts.view,
+            parts.metadata,
+            parts.changes,
+            parts.status,
+            parts.access,
+            users,
+            parts.threads.workers()),
+        new BackupService(parts.checkpoints, users, parts.access, parts.threads.backup()),
+        peerService);
+  }
+
+  private KeyValueService data(Coordinator coordinator) {
+    KeyValueService service =
+        new KeyValueService(
+            coordinator,
+            parts.access,
+            parts.threads.workers(),
+            parts.runtime.ticker(),
+            parts.config.timeouts(),
+            parts.config.limits().streamOperations(),
+            parts.substitutes::newFrames);
+    data = service;
+    return service;
+  }
+
+  /** Stops accepting requests, drains the requests in flight, and closes the ports. */
+  void close() {
+    Optional.ofNullable(etcd).ifPresent(EtcdListener::close);
+    RunningServer listening = server;
+    KeyValueService service = data;
+    PeerService peerService = this.peerService;
+    if (listening != null && service != null && peerService != null) {
+      service.endPipelines();
+      peerService.endStreams();
+      try {
+        if (!listening.drain(parts.config.timeouts().drain())) {
+          LOG.warn("some calls did not end within {}", parts.config.timeouts().drain());
+        }
+      } catch (InterruptedException e) {
+        Thread.currentThread().interrupt();
+      }
+      listening.close();
+    }
+    AdminHttp pages = admin;
+    if (pages != null) {
+      pages.close();
+    }
+  }
+}

@@ -1,0 +1,279 @@
+package io.capstan.server;
+
+import io.capstan.error.CapstanException;
+import io.capstan.server.admin.LivenessCheck;
+import io.capstan.server.config.ServerConfig;
+import io.capstan.server.coordinator.InFlight;
+import io.capstan.server.coordinator.RequestRates;
+import io.capstan.server.coordinator.StrongReads;
+import io.capstan.server.eventual.Decisions;
+import io.capstan.server.eventual.KnownEpochs;
+import io.capstan.server.eventual.MetadataDecisions;
+import io.capstan.server.files.DiskGuard;
+import io.capstan.server.files.NodeDirectory;
+import io.capstan.server.membership.AddressChanges;
+import io.capstan.server.membership.Hellos;
+import io.capstan.server.membership.MemberChanges;
+import io.capstan.server.membership.MembershipView;
+import io.capstan.server.membership.MetadataGroup;
+import io.capstan.server.metrics.Metric;
+import io.capstan.server.metrics.Metrics;
+import io.capstan.server.metrics.RecentRequests;
+import io.capstan.server.metrics.WorkerLagProbe;
+import io.capstan.server.rebalance.GroupMoves;
+import io.capstan.server.rebalance.LeaderBalance;
+import io.capstan.server.rebalance.PlacedGroups;
+import io.capstan.server.rebalance.PlacementKeeper;
+import io.capstan.server.rebalance.Replacements;
+import io.capstan.server.rebalance.SliceMoves;
+import io.capstan.server.recovery.StoreCheckpoints;
+import io.capstan.server.replication.LogDisk;
+import io.capstan.server.replication.ReplicaRuntime;
+import io.capstan.server.replication.clock.PeerClocks;
+import io.capstan.server.replication.quorum.PeerTimeout;
+import io.capstan.server.replication.quorum.replica.Completeness;
+import io.capstan.server.replication.rows.ShardContents;
+import io.capstan.server.security.Access;
+import io.capstan.server.status.NodeEvents;
+import io.capstan.server.status.NodeStatus;
+import io.capstan.server.status.Readiness;
+import io.capstan.server.storage.RowStore;
+import io.capstan.server.storage.ShardKeys;
+import io.capstan.server.strong.ClusterClock;
+import io.capstan.server.strong.LocalShards;
+import io.capstan.server.strong.StrongRows;
+import io.capstan.server.tracing.Tracing;
+import io.capstan.server.transport.FormatRanges;
+import io.capstan.server.transport.Greeting;
+import io.capstan.server.transport.GrpcPeerClient;
+import io.capstan.server.transport.PeerClient;
+import io.capstan.server.transport.ReplicaLinks;
+import io.capstan.server.upgrade.Upgrade;
+import io.capstan.transport.ChannelFactory;
+import java.io.IOException;
+import java.time.Instant;
+import java.util.Optional;
+import java.util.function.Consumer;
+
+/**
+ * The composition root of a node: its components, wired together. {@link Node} starts and closes
+ * them.
+ *
+ * <p>Thread safety: the fields are final; each component states its own thread safety.
+ */
+final class NodeComponents {
+  final ServerConfig config;
+  final NodeDirectory directory;
+  final io.capstan.v1.Node self;
+  final ReplicaRuntime runtime;
+  final Substitutes substitutes;
+
+  final NodeThreads threads = NodeThreads.start();
+  final Metrics metrics = new Metrics();
+  final Readiness readiness = new Readiness(threads.membership(), threads.timer());
+  final RecentRequests requests;
+  final MembershipView view = new MembershipView();
+  final Tracing tracing;
+  final Connections connections;
+  final ChannelFactory channels;
+  final DiskGuard disk;
+  final InFlight inFlight;
+  final RequestRates rates;
+  final StrongReads reads;
+  final StrongRows rows;
+  final RowStore eventualRows;
+  final Completeness completeness;
+  final EventualShards eventual;
+  final Greeting greeting;
+  final Upgrade upgrade;
+  final PeerClient peers;
+  final MetadataGroup metadata;
+  final AddressChanges addressChanges;
+  final StrongShards strong;
+  final LocalShards shards;
+  final WorkerLagProbe workerLag;
+  final MemberChanges changes;
+  final PlacementKeeper placement;
+  final StoreCheckpoints checkpoints;
+  final NodeStatus status;
+  final LivenessCheck liveness;
+  final Access access;
+
+  /**
+   * Opens the data directory and the row stores, and wires the components.
+   *
+   * @param fatal receives an error that must stop the node
+   * @throws IOException if a disk operation fails
+   */
+  NodeComponents(ServerConfig config, Seams seams, Consumer<CapstanException> fatal)
+      throws IOException {
+    this.config = config;
+    substitutes = seams.substitutes();
+    connections = Connections.of(config.security());
+    channels = connections.channels();
+    String cluster = config.cluster().clusterId();
+    String id = config.node().id();
+
+    NodeStorage storage = NodeStorage.open(config, seams, threads.timer());
+    directory = storage.directory();
+    rows = storage.strong();
+    eventualRows = storage.eventual();
+    completeness = storage.completeness();
+    disk = storage.disk();
+    self = Tuning.introduction(config, directory.identity().incarnation());
+    tracing = Tracing.start(config.trace().endpoint(), id);
+    inFlight =
+        new InFlight(config.limits().inFlightBytes(), config.limits().latency(), seams.ticker());
+    rates =
+        new RequestRates(
+            config.limits().keyRate(), config.limits().keyspaceRates(), seams.ticker());
+
+    greeting = new Greeting(cluster, self, FormatRanges.OURS);
+    peers =
+        new GrpcPeerClient(
+            channels,
+            view::addresses,
+            greeting,
+            config.timeouts(),
+            seams.ticker(),
+            metrics::peerHelloFailed);
+    PeerClocks clocks =
+        new PeerClocks(
+            () -> view.others(id), peers::clock, seams.clock(), seams.ticker(), threads.timer());
+    ClusterClock shardClock = new ClusterClock(seams.clock(), clocks, view, seams.ticker());
+    runtime =
+        new ReplicaRuntime(
+            seams.ticker(),
+            seams.clock(),
+            threads.timer(),
+            threads.workers(),
+            seams.random(),
+            new NodeEvents(metrics, readiness),
+            seams.substitutes().logDisk(LogDisk.SYSTEM),
+            shardClock);
+    reads = new StrongReads(id, threads.workers(), () -> Instant.ofEpochMilli(shardClock.millis()));
+    metadata = new MetadataGroup(view, peers, config.timeouts().requestDeadlineMax());
+    upgrade =
+        new Upgrade(
+            storage.downgradeGuard(), directory, metadata, view, peers, threads.membership());
+    metadata.refuseNew(storage.downgradeGuard()::refusal);
+    addressChanges =
+        new AddressChanges(
+            self, Tuning.configuredNodes(config), view, metadata, peers, seams.ticker(), fatal);
+    workerLag = new WorkerLagProbe(threads.workers(), seams.ticker());
+    strong =
+        StrongShards.open(
+            config,
+            seams,
+            storage,
+            upgrade,
+            self,
+            view,
+            peers,
+            connections,
+            runtime,
+            workerLag,
+            threads);
+    shards = strong.local();
+    Decisions decisions = new MetadataDecisions(strong.raft(), view, metadata);
+    KnownEpochs epochs = members -> Hellos.epochs(peers, members);
+    eventual =
+        new EventualShards(
+            config,
+            eventualRows,
+            completeness,
+            storage.closed(),
+            decisions,
+            storage.downgradeGuard()::refusal,
+            () -> disk.writesAllowed() ? Optional.empty() : Optional.of(disk.refusal()),
+            disk::spareBytes,
+            view,
+            new ReplicaLinks(
+                channels,
+                view::addresses,
+                () -> view.get().epoch(),
+                greeting,
+                config.timeouts(),
+                runtime.ticker(),
+                runtime.timers()),
+            clocks,
+            runtime,
+            tracing,
+            EventualThreads.start(),
+            seams.substitutes());
+    changes = new MemberChanges(view, metadata, peers);
+    placement =
+        new PlacementKeeper(
+            view,
+            shards,
+            new PlacedGroups(id, strong.raft(), metadata, shards::leave, threads.membership()),
+            new GroupMoves(id, strong.raft(), view, metadata, runtime.ticker(), threads.moving()),
+            new SliceMoves(view, decisions, epochs, workerLag, runtime.ticker()),
+            eventual.transfers(
+                decisions,
+                epochs,
+                PeerTimeout.of(config.timeouts().requestDeadlineMax()),
+                workerLag,
+                seams.substitutes()),
+            new Replacements(
+                config.cluster().replaceAfter(),
+                strong.raft(),
+                view,
+                peers,
+                changes,
+                runtime.ticker()),
+            new LeaderBalance(id, view, shards::logs, peers, runtime.ticker(), threads.moving()));
+    requests = new RecentRequests(metrics::requests, seams.ticker());
+    status =
+        new NodeStatus(
+            self,
+            view,
+            shards,
+            strong.commands(),
+            strong.restore(),
+            eventual.status(),
+            strong.raft(),
+            strong.states().metadataLineage(),
+            shard -> ShardContents.diskBytes(rows.get(), new ShardKeys(shard)),
+            disk,
+            requests,
+            rates,
+            metrics.staleness(),
+            strong.check()::differences,
+            upgrade,
+            readiness,
+            seams.ticker());
+    checkpoints =
+        new StoreCheckpoints(
+            directory.checkpoints(),
+            rows,
+            () -> eventualRows,
+            shards::log,
+            view,
+            disk::hasPlenty,
+            runtime.ticker(),
+            runtime.random());
+    liveness = new LivenessCheck(seams.ticker());
+    access = new Access(view, seams.clock());
+    watch();
+  }
+
+  private void watch() {
+    metrics.watch(Metric.REQUEST_IN_FLIGHT, inFlight::bytes);
+    metrics.watch(Metric.REQUEST_LIMIT, inFlight::operationsMax);
+    metrics.count(Metric.REQUEST_COALESCED, reads::coalesced);
+    metrics.watch(Metric.REQUEST_HOTTEST_KEY, rates::highestKeyRate);
+    metrics.count(Metric.REQUEST_OVER_RATE, rates::refused);
+    metrics.watch(Metric.DISK_FREE, disk::usableBytes);
+    metrics.watch(Metric.DISK_TOTAL, disk::totalBytes);
+    metrics.watch(Metric.DISK_REFUSING, () -> disk.writesAllowed() ? 0 : 1);
+    strong.watch(metrics);
+    eventual.watch(metrics);
+    metrics.watch(Metric.RAFT_LEADERLESS, status::leaderlessGroups);
+    metrics.watch(Metric.RAFT_FAILED, status::failedGroups);
+    metrics.watch(Metric.CLUSTER_EPOCH, () -> view.get().epoch());
+    metrics.watch(Metric.MOVES_LEFT, () -> view.get().movesLeft());
+    metrics.count(Metric.ACCESS_REFUSED, access::refusals);
+    metrics.count(Metric.COPIED, status::copiedBytes);
+  }
+}

@@ -1,0 +1,54 @@
+package io.capstan.server.replication.ratis.host;
+
+import io.capstan.server.replication.LogSize;
+import io.capstan.server.replication.RaftSettings;
+import io.capstan.server.replication.ratis.DurableRows;
+import io.capstan.server.replication.ratis.RaftGroup;
+import java.io.IOException;
+import java.util.Collection;
+import java.util.List;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/** The policy for how much of each Raft log is retained, and the purges that enforce it. */
+final class LogRetention {
+  private static final Logger LOG = LoggerFactory.getLogger(LogRetention.class);
+
+  private final RaftSettings.Log settings;
+
+  LogRetention(RaftSettings.Log settings) {
+    this.settings = settings;
+  }
+
+  /**
+   * Returns how much log to retain for a lagging voter. More than the size of the rows is not
+   * worthwhile, because the voter can fetch a snapshot.
+   */
+  LogSize kept(long rowBytes) {
+    return settings.kept().withBytesAtMost(Math.max(rowBytes, settings.replayed().bytes()));
+  }
+
+  /** Implements {@link RaftHost#purgeLogs}. The caller holds the host's lock. */
+  void purge(Collection<RaftGroup> groups, PurgeLimits limits) {
+    List<RaftGroup> running = groups.stream().filter(RaftGroup::running).toList();
+    LogSize inMemory =
+        running.stream().map(group -> group.rows().inMemory()).reduce(LogSize.NONE, LogSize::plus);
+    if (!inMemory.exceeds(settings.replayed())) {
+      return;
+    }
+    List<DurableRows.Flush> flushes = running.stream().map(group -> group.rows().flush()).toList();
+    limits.flushRows();
+    long rowBytes = limits.rowBytes();
+    flushes.forEach(DurableRows.Flush::done);
+    for (RaftGroup group : running) {
+      long held = limits.held(group.lineage());
+      try {
+        if (held >= 0) {
+          group.purgeLog(kept(rowBytes), held);
+        }
+      } catch (IOException e) {
+        LOG.warn("Cannot purge the log of group {}", group.lineage(), e);
+      }
+    }
+  }
+}

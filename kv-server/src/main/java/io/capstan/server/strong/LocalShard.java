@@ -1,0 +1,27 @@
+package io.capstan.server.strong;
+
+import io.capstan.server.coordinator.ShardReplica;
+import io.capstan.server.replication.log.StrongShard;
+import io.capstan.server.replication.ratis.GroupStatus;
+import io.capstan.server.replication.rows.DigestMarks;
+import io.capstan.server.replication.rows.ShardApplier;
+import java.util.Set;
+import java.util.concurrent.atomic.AtomicBoolean;
+
+/**
+ * An open replica of a STRONG shard and its state machine.
+ *
+ * @param dropping the keyspaces whose drop command is in flight
+ * @param ticking whether a tick is in flight
+ */
+record LocalShard(
+    ShardReplica replica,
+    StrongShard log,
+    ShardApplier applier,
+    DigestMarks marks,
+    Set<Integer> dropping,
+    AtomicBoolean ticking) {
+  GroupStatus status() {
+    return log.status();
+  }
+}

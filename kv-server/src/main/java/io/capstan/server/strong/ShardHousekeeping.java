@@ -1,0 +1,106 @@
+package io.capstan.server.strong;
+
+import io.capstan.log.v1.Command;
+import io.capstan.log.v1.DropKeyspace;
+import io.capstan.server.membership.ClusterState;
+import io.capstan.server.replication.ReplicaRuntime;
+import io.capstan.server.replication.rows.ShardApplier;
+import java.time.Duration;
+import java.util.List;
+import java.util.Map;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * The log entries that a shard's leader writes without a client request: keyspace drops and ticks.
+ *
+ * <p>Thread safety: called by one thread at a time.
+ */
+public final class ShardHousekeeping {
+  private static final Logger LOG = LoggerFactory.getLogger(ShardHousekeeping.class);
+  private static final Duration WRITE_TIMEOUT = Duration.ofSeconds(10);
+
+  /** Maximum number of keyspace drops in flight for one shard. */
+  private static final int DROPS_MAX = 16;
+
+  private final Map<Integer, LocalShard> shards;
+  private final ReplicaRuntime runtime;
+
+  public ShardHousekeeping(LocalShards shards, ReplicaRuntime runtime) {
+    this.shards = shards.byId();
+    this.runtime = runtime;
+  }
+
+  /**
+   * Writes any missing keyspace drops to the log of every shard that this node leads (protocols.md
+   * R8). Called periodically by one thread; skipped or failed drops are retried on a later call.
+   */
+  public void replicateDrops(ClusterState state) {
+    shards.forEach(
+        (id, local) -> {
+          if (local.log().group().leads()) {
+            replicateDrops(id, local, state.metadata().getDroppedList());
+          }
+        });
+  }
+
+  private void replicateDrops(int shard, LocalShard local, List<Integer> incarnations) {
+    ShardApplier applier = local.applier();
+    for (int incarnation : incarnations) {
+      if (local.dropping().size() >= DROPS_MAX) {
+        return;
+      }
+      if (!applier.hasDropped(incarnation) && local.dropping().add(incarnation)) {
+        drop(shard, local, incarnation);
+      }
+    }
+  }
+
+  private void drop(int shard, LocalShard local, int incarnation) {
+    Command drop =
+        Command.newBuilder()
+            .setKeyspaceIncarnation(incarnation)
+            .setDropKeyspace(DropKeyspace.getDefaultInstance())
+            .build();
+    var unused =
+        local
+            .log()
+            .write(drop, deadline())
+            .whenComplete(
+                (written, failure) -> {
+                  local.dropping().remove(incarnation);
+                  if (failure != null) {
+                    LOG.info(
+                        "Shard {} has not dropped keyspace {} yet; will retry",
+                        shard,
+                        incarnation,
+                        failure);
+                  }
+                });
+  }
+
+  /**
+   * Writes a tick to each shard that this node leads if a row may have expired and no other entry
+   * has advanced shard time (protocols.md R9). Called periodically by one thread. Each shard has at
+   * most one tick in flight.
+   */
+  public void tick() {
+    long now = runtime.shardClock().millis();
+    shards.forEach(
+        (id, local) -> {
+          if (local.applier().expiryDue(now)
+              && local.log().group().leads()
+              && local.ticking().compareAndSet(false, true)) {
+            var unused =
+                local
+                    .log()
+                    .tick(deadline())
+                    .whenComplete((position, failure) -> local.ticking().set(false));
+          }
+        });
+  }
+
+  private long deadline() {
+    return runtime.ticker().nanos() + WRITE_TIMEOUT.toNanos();
+  }
+}
