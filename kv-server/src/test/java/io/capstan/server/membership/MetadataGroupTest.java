@@ -134,7 +134,8 @@ class MetadataGroupTest {
     impatient.open(new Replica("n1", CompletableFuture.completedFuture(DONE)));
     CapstanException refusal = Await.failure(impatient.propose(COMMAND));
     assertEquals(Failure.OUTCOME_UNKNOWN, refusal.failure());
-    assertTrue(refusal.error().getMessage().contains("the change was made"), refusal::toString);
+    assertTrue(
+        refusal.error().getMessage().contains("the change was committed"), refusal::toString);
   }
 
   @Test

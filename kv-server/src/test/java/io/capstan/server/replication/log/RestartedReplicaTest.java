@@ -48,7 +48,7 @@ class RestartedReplicaTest {
     for (Level level : List.of(Level.LEVEL_EVENTUAL, Level.LEVEL_SESSION)) {
       CapstanException refusal = Await.failure(read(alone, level));
       assertEquals(Failure.NOT_CAUGHT_UP, refusal.failure(), level::toString);
-      assertTrue(refusal.toString().contains("before it was stopped"), refusal::toString);
+      assertTrue(refusal.toString().contains("before it restarted"), refusal::toString);
     }
     assertEquals(1, cluster.entries("n1").size(), "the log was not replayed yet");
 
