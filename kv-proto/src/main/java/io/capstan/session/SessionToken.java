@@ -238,7 +238,7 @@ public final class SessionToken {
           Failure.TOKEN_FOREIGN,
           other.clusterFingerprint == clusterFingerprint
               ? "the session token belongs to another cluster with the same name; start a new"
-                    + " session"
+                  + " session"
               : "the session token belongs to another cluster; start a new session");
     }
   }

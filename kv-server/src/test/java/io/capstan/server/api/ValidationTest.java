@@ -217,8 +217,12 @@ class ValidationTest {
 
   @Test
   void aRequestHoldsAnOperation() {
-    refuses(Failure.INVALID_ARGUMENT, "no operation, or one unknown to this node", Operation.newBuilder());
-    refuses(Failure.INVALID_ARGUMENT, "unknown kind of write", batch(BatchWrite.Write.newBuilder()));
+    refuses(
+        Failure.INVALID_ARGUMENT,
+        "no operation, or one unknown to this node",
+        Operation.newBuilder());
+    refuses(
+        Failure.INVALID_ARGUMENT, "unknown kind of write", batch(BatchWrite.Write.newBuilder()));
   }
 
   @Test

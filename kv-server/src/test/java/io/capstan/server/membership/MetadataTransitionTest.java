@@ -246,7 +246,9 @@ class MetadataTransitionTest {
   @Test
   void aCommandOfNoKnownKindIsRefusedAndChangesNothing() {
     assertRefused(
-        MetadataCommand.getDefaultInstance(), Failure.OPERATION_UNSUPPORTED, "does not support the command's kind");
+        MetadataCommand.getDefaultInstance(),
+        Failure.OPERATION_UNSUPPORTED,
+        "does not support the command's kind");
   }
 
   @Test

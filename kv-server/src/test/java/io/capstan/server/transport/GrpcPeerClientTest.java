@@ -182,7 +182,8 @@ class GrpcPeerClientTest {
           log.list.stream()
               .map(event -> event.getLevel() + " " + event.getFormattedMessage())
               .map(
-                  line -> line.replace("The node at ", "").replaceAll(" reachable: .*", " reachable"))
+                  line ->
+                      line.replace("The node at ", "").replaceAll(" reachable: .*", " reachable"))
               .toList());
     } finally {
       logger.detachAppender(log);
