@@ -28,7 +28,6 @@ record Measurement(
     return Json.write(fields);
   }
 
-  /** Returns a line for the progress output. */
   String describe() {
     return String.format(
         Locale.ROOT,

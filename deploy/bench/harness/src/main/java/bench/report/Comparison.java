@@ -6,9 +6,9 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.stream.DoubleStream;
 
-/** One case in two series: Capstan and a peer, or a candidate commit and its baseline. */
+/** One benchmark case measured on Capstan and a peer, or on a candidate commit and its baseline. */
 record Comparison(Summary subject, Summary reference) {
-  /** For each label of Capstan, the labels of the peers that give the same guarantee. */
+  /** For each Capstan configuration, the labels of the stores that give the same guarantee. */
   private static final Map<String, List<String>> PEERS =
       Map.of(
           "strong", List.of("rheakv", "ignite", "etcd"),

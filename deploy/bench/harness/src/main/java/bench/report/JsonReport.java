@@ -6,7 +6,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.stream.Stream;
 
-/** The report for programs: one JSON object for each summary, then one for each comparison. */
+/** The machine-readable report: one JSON object per summary, then one per comparison. */
 final class JsonReport {
   private JsonReport() {}
 

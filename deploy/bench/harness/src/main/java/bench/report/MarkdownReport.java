@@ -11,7 +11,10 @@ import java.util.Locale;
 import java.util.Optional;
 import java.util.function.Function;
 
-/** The report for people: a table of ratios for each series of Capstan, then all medians. */
+/**
+ * The benchmark report in Markdown. For each Capstan configuration, a table compares throughput
+ * with other stores or with the baseline commit. A final table lists the medians of all cases.
+ */
 final class MarkdownReport {
   /** Other processes may use this many cores before the report warns about them. */
   private static final double NOISE_CORES = 0.25;

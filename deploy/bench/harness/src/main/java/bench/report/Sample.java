@@ -17,7 +17,7 @@ record Sample(Map<String, String> fields) {
   }
 
   /**
-   * The subject of a measurement.
+   * The store configuration, and optionally the build, that was measured.
    *
    * @param side {@code baseline} or {@code candidate} when commits are compared, otherwise empty
    * @param build the commit when commits are compared, otherwise empty

@@ -5,7 +5,6 @@ import java.util.stream.DoubleStream;
 
 /** The median and the range of a set of values. */
 record Spread(double median, double min, double max) {
-  /** Returns the spread of the values, or empty if there are none. */
   static Optional<Spread> of(DoubleStream values) {
     double[] sorted = values.sorted().toArray();
     int count = sorted.length;

@@ -7,11 +7,7 @@ import io.capstan.jepsen.workload.Guarantee;
 final class GuaranteeWord {
   private GuaranteeWord() {}
 
-  /**
-   * Returns the guarantee with the given name.
-   *
-   * @throws CommandFailed if there is no such guarantee
-   */
+  /** Returns the named guarantee, or throws {@link CommandFailed} if there is none. */
   static Guarantee of(String word) {
     try {
       return Guarantee.of(word);

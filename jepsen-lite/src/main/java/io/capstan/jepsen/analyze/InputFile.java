@@ -14,7 +14,6 @@ import java.nio.file.Path;
 final class InputFile {
   private InputFile() {}
 
-  /** A parser of text input. */
   @FunctionalInterface
   interface Reading<T> {
     T read(BufferedReader in) throws IOException;

@@ -27,7 +27,6 @@ final class JepsenCommand implements Callable<Integer> {
     this.spec = CommandSpec.create();
   }
 
-  /** Creates the command with its subcommands. */
   static CommandLine create(Terminal terminal) {
     return new CommandLine(new JepsenCommand())
         .addSubcommand(new RunCommand(terminal))

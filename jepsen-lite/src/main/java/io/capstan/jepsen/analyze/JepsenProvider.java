@@ -3,7 +3,7 @@ package io.capstan.jepsen.analyze;
 import io.capstan.client.shell.KvCommand;
 import io.capstan.client.shell.Terminal;
 
-/** The provider of the {@code kv jepsen} command. Thread safety: stateless. */
+/** The provider of the {@code kv jepsen} command. */
 public final class JepsenProvider implements KvCommand {
   @Override
   public String name() {

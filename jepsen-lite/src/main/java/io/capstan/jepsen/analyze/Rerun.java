@@ -9,9 +9,7 @@ import java.util.Optional;
 import java.util.function.Predicate;
 import java.util.stream.Collectors;
 
-/**
- * A predicate that reruns a plan with different faults and tests whether a given violation recurs.
- */
+/** A predicate that reruns a plan with other faults and tests whether a violation recurs. */
 final class Rerun implements Predicate<List<Plan.Step>> {
   private final Terminal terminal;
   private final StoreFlags store;

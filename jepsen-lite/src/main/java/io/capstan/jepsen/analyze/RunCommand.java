@@ -19,10 +19,7 @@ import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Option;
 
-/**
- * The {@code kv jepsen run} command, which starts a store, runs a workload under faults and checks
- * the history.
- */
+/** The {@code kv jepsen run} command, which runs a workload under faults and checks the history. */
 @Command(
     name = "run",
     description = "Starts a store, runs a workload under faults, and checks the client history.",
@@ -162,10 +159,7 @@ final class RunCommand implements Callable<Integer> {
         Schedule.of(faults(), length, Randoms.seeded(chosen)));
   }
 
-  /**
-   * Returns the default node count. etcd needs no JIT compiler, so a full cluster fits on any
-   * machine.
-   */
+  /** etcd spends no CPU on JIT compilation, so a full cluster of it fits on any machine. */
   private int defaultNodes() {
     return isEtcd() ? Sizing.NODES_MAX : sizing.nodes(faults());
   }
@@ -174,9 +168,7 @@ final class RunCommand implements Callable<Integer> {
     return isEtcd() ? Sizing.PROCESSES_MAX : sizing.processes(laneCount(), nodeCount);
   }
 
-  /**
-   * Returns the number of lanes. An unknown workload counts as one; the harness rejects it later.
-   */
+  /** Counts the lanes. An unknown workload has one here; the harness rejects it later. */
   private int laneCount() {
     if (!lanes.isEmpty()) {
       return lanes.size();

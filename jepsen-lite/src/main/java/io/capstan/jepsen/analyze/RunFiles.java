@@ -26,11 +26,7 @@ final class RunFiles {
 
   private RunFiles() {}
 
-  /**
-   * Returns the run directory at the given path.
-   *
-   * @throws CommandFailed if the path is not a directory
-   */
+  /** Returns the run directory at the path, or throws {@link CommandFailed} if there is none. */
   static RunDirectory directory(Path path) {
     if (!Files.isDirectory(path)) {
       String problem = Files.exists(path) ? " is not a directory" : " does not exist";
@@ -39,12 +35,7 @@ final class RunFiles {
     return new RunDirectory(path);
   }
 
-  /**
-   * Returns the latest run with the given seed.
-   *
-   * @param out the directory in which runs are stored
-   * @throws CommandFailed if there is no such run
-   */
+  /** Returns the latest run under {@code out} with this seed, or throws {@link CommandFailed}. */
   static RunDirectory newest(Path out, long seed) {
     try {
       return RunDirectory.newest(out, seed)
@@ -58,11 +49,7 @@ final class RunFiles {
     }
   }
 
-  /**
-   * Reads a run.
-   *
-   * @throws CommandFailed if a file is missing or malformed
-   */
+  /** Reads a run, or throws {@link CommandFailed} if a file is missing or malformed. */
   static StoredRun read(RunDirectory directory) {
     Plan plan = plan(directory.plan());
     if (!Files.exists(directory.facts())) {
@@ -84,11 +71,7 @@ final class RunFiles {
     return history;
   }
 
-  /**
-   * Reads a plan and validates its workload and fault names.
-   *
-   * @throws CommandFailed if the file is not a valid plan
-   */
+  /** Reads a plan. Throws {@link CommandFailed} if it is malformed or has an unknown name. */
   static Plan plan(Path file) {
     Plan plan = InputFile.read(file, PLAN_HINT, PlanFile::read);
     try {

@@ -69,7 +69,6 @@ final class StoreFlags {
       return replay(directory);
     }
 
-    /** Returns the command line that replays the run in the given directory. */
     static String replay(RunDirectory directory) {
       return "kv jepsen replay " + directory.plan();
     }

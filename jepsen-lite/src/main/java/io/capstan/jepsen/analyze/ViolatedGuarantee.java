@@ -48,7 +48,6 @@ record ViolatedGuarantee(Lane lane, Guarantee guarantee) {
     return isBroken(judge.workload().judge(part, judge.bounds()), guarantee);
   }
 
-  /** Returns the number of operations that the run has on this lane. */
   int operations(StoredRun run) {
     History history = Judge.history(run.recorded(), lane).history();
     return history.operations().size();

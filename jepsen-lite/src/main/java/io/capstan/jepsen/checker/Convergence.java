@@ -7,7 +7,7 @@ import java.util.TreeMap;
 import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
 
-/** The checker that all nodes return the same values once the system is quiescent. */
+/** Checks that all nodes return the same values once the system is quiescent. */
 public final class Convergence {
   private Convergence() {}
 

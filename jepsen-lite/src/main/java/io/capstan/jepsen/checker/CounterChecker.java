@@ -39,7 +39,6 @@ public record CounterChecker(int operations, long acknowledged, long unknown) {
     return counters;
   }
 
-  /** Returns the checker for one key. */
   public static CounterChecker of(List<Operation> operations, String key) {
     return byKey(operations).getOrDefault(key, NOTHING);
   }
@@ -49,9 +48,7 @@ public record CounterChecker(int operations, long acknowledged, long unknown) {
         operations + other.operations, acknowledged + other.acknowledged, unknown + other.unknown);
   }
 
-  /**
-   * Returns true if the final value is below the lower bound, meaning that increments were lost.
-   */
+  /** Returns true if the final value is below the lower bound, so increments were lost. */
   public boolean misses(long value) {
     return value < acknowledged;
   }
@@ -67,7 +64,6 @@ public record CounterChecker(int operations, long acknowledged, long unknown) {
         .formatted(value, acknowledged, unknown);
   }
 
-  /** Checks the counter's final value. */
   public Verdict check(long value) {
     if (operations == 0) {
       return new Verdict(Verdict.Kind.UNKNOWN, "nothing was counted; " + reason(value));

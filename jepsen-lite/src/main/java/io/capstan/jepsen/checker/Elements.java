@@ -9,7 +9,7 @@ import org.jspecify.annotations.Nullable;
 public final class Elements {
   private Elements() {}
 
-  /** Returns true if the value is a sequence. */
+  /** Returns true if the value parses as a sequence. */
   public static boolean areIn(String value) {
     try {
       var unused = of(value);

@@ -10,10 +10,7 @@ import java.util.function.Predicate;
 import java.util.random.RandomGenerator;
 import org.jspecify.annotations.Nullable;
 
-/**
- * Random mutations that usually make a single-key history invalid. Deterministic for a given random
- * generator.
- */
+/** Mutations that usually invalidate a single-key history. Deterministic for a given seed. */
 public final class HistoryMutations {
   private HistoryMutations() {}
 
@@ -24,10 +21,7 @@ public final class HistoryMutations {
         : withoutAWrite(history, random);
   }
 
-  /**
-   * Swaps the results of two acknowledged reads. Returns the history unchanged if no two results
-   * differ.
-   */
+  /** Swaps the differing results of two acknowledged reads, if there are such reads. */
   public static History withTwoReadsSwapped(History history, RandomGenerator random) {
     List<Event> events = new ArrayList<>(history.events());
     List<Operation> reads = operations(history, invoke -> invoke.operation().equals("read"));
@@ -52,10 +46,7 @@ public final class HistoryMutations {
     events.set(read.finish(), read.invoke().end(Event.Type.OK, read.end().nanos(), value));
   }
 
-  /**
-   * Removes one acknowledged write, which a read may have observed. Returns the history unchanged
-   * if there is none.
-   */
+  /** Removes one acknowledged write, if there is any. A read may have observed it. */
   public static History withoutAWrite(History history, RandomGenerator random) {
     List<Operation> writes = operations(history, invoke -> !invoke.operation().equals("read"));
     if (writes.isEmpty()) {

@@ -54,7 +54,6 @@ public record SetChecker(Set<String> acknowledged, Set<String> unknown) {
     return new SetChecker(acknowledged, unknown);
   }
 
-  /** Returns a separate checker for each key. */
   public static Map<String, SetChecker> byKey(List<Operation> operations) {
     Map<String, SetChecker> byKey = new TreeMap<>();
     operations.stream()

@@ -31,20 +31,16 @@ public final class SimulatedStore {
 
   /** The simulated system, which generates requests and executes them. */
   public interface Store {
-    /** Returns a client's next request. */
     Request request(RandomGenerator random, int number, int client);
 
-    /** Executes a request and returns its outcome. */
     Outcome act(Event invoke);
 
     /** Signals that the request has completed from the client's point of view. */
     default void ends(Event invoke) {}
   }
 
-  /** A client request. */
   public record Request(String verb, String key, @Nullable String value, String node) {}
 
-  /** The response to a request. */
   public record Outcome(Event.Type type, @Nullable String value) {}
 
   private record Client(int number, int process) {}
@@ -65,13 +61,12 @@ public final class SimulatedStore {
     this.store = store;
   }
 
-  /** Generates a history on one key. */
+  /** Generates a history on one key, with up to {@code atOnce} concurrent clients. */
   public static History history(
       RandomGenerator random, Behaviour behaviour, String initial, int operations, int atOnce) {
     return history(random, behaviour, initial, operations, atOnce, 1);
   }
 
-  /** Generates a history on several keys. */
   public static History history(
       RandomGenerator random,
       Behaviour behaviour,
@@ -84,10 +79,7 @@ public final class SimulatedStore {
         .history();
   }
 
-  /**
-   * Runs up to {@code atOnce} concurrent clients until a total of {@code operations} requests have
-   * completed.
-   */
+  /** Runs up to {@code atOnce} concurrent clients until {@code operations} requests have ended. */
   public SimulatedStore run(int operations, int atOnce) {
     while (begun < operations || !running.isEmpty()) {
       boolean full = running.size() == atOnce || begun == operations;
@@ -109,7 +101,6 @@ public final class SimulatedStore {
     end(0);
   }
 
-  /** Returns the history so far. */
   public History history() {
     return History.recorded(events);
   }
@@ -189,10 +180,7 @@ public final class SimulatedStore {
     }
   }
 
-  /**
-   * Returns a mix of reads and writes of {@code values} distinct values, or of unique values if it
-   * is 0.
-   */
+  /** Returns a read/write mix over {@code values} distinct values; 0 makes every value unique. */
   public static Behaviour register(int values) {
     return new Mix(
         (random, number) ->

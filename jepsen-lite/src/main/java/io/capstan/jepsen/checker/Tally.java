@@ -1,9 +1,6 @@
 package io.capstan.jepsen.checker;
 
-/**
- * A count of checked items and violations, which keeps the first violation as an example. Not
- * thread-safe.
- */
+/** Counts checked items and violations, and keeps the first as an example. Not thread-safe. */
 public final class Tally {
   private final String what;
   private int looked;
@@ -15,11 +12,7 @@ public final class Tally {
     this.what = what;
   }
 
-  /**
-   * Records one checked item.
-   *
-   * @param example the description to report if this is the first violation
-   */
+  /** Records one checked item. {@code example} is reported if the item is the first violation. */
   public void look(boolean isWrong, String example) {
     looked++;
     if (isWrong && wrong++ == 0) {
@@ -27,9 +20,7 @@ public final class Tally {
     }
   }
 
-  /**
-   * Returns INVALID if there was a violation, UNKNOWN if nothing was checked, and VALID otherwise.
-   */
+  /** Returns INVALID if there was a violation, UNKNOWN if nothing was checked, or else VALID. */
   public Verdict verdict() {
     if (looked == 0) {
       return new Verdict(Verdict.Kind.UNKNOWN, "no " + what + " to judge");

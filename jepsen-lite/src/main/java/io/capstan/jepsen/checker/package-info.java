@@ -1,7 +1,4 @@
-/**
- * Consistency checkers for histories. They have no side effects, and return UNKNOWN when they
- * cannot decide.
- */
+/** Side-effect-free consistency checkers, which return UNKNOWN when they cannot decide. */
 @NullMarked
 package io.capstan.jepsen.checker;
 

@@ -28,9 +28,7 @@ public record Event(
     String receipt) {
   /** The event types, as in Jepsen. */
   public enum Type {
-    /** The operation was invoked. */
     INVOKE,
-    /** The operation succeeded. */
     OK,
     /** The operation definitely failed and had no effect. */
     FAIL,
@@ -49,7 +47,6 @@ public record Event(
     }
   }
 
-  /** Creates an event without a receipt. */
   public Event(
       Type type,
       int process,

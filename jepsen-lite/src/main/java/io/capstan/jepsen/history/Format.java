@@ -8,10 +8,7 @@ public enum Format {
   CAPSTAN("capstan"),
   /** The EDN of Jepsen and Knossos: maps, either concatenated or in one vector. */
   EDN("edn"),
-  /**
-   * The JSON equivalent of the EDN format, including jepsen-in-java's lines with upper-case
-   * keywords.
-   */
+  /** The JSON equivalent of EDN, including jepsen-in-java's lines with upper-case keywords. */
   JSON("json"),
   /** Jepsen's log or text history, with columns for process, type, function and value. */
   LOG("log");
@@ -29,11 +26,7 @@ public enum Format {
     return word;
   }
 
-  /**
-   * Detects the format from the beginning of a file.
-   *
-   * @return the format, or EDN if the text is empty or inconclusive
-   */
+  /** Detects the format from the beginning of a file. Returns EDN if that is inconclusive. */
   public static Format of(String beginning) {
     String text = beginning.stripLeading();
     boolean structured = !text.isEmpty() && "{[(;#".indexOf(text.charAt(0)) >= 0;

@@ -23,9 +23,7 @@ public record History(List<Event> events, List<Position> positions, long clockSl
     positions = List.copyOf(positions);
   }
 
-  /**
-   * Returns a history of in-memory events, using each event's one-based index as its line number.
-   */
+  /** Returns a history of in-memory events, whose line numbers are their one-based indexes. */
   public static History recorded(List<Event> events) {
     List<Position> positions = new ArrayList<>(events.size());
     for (int i = 0; i < events.size(); i++) {

@@ -8,7 +8,7 @@ import java.io.BufferedReader;
 import java.io.IOException;
 import java.io.Reader;
 
-/** A reader for histories in any {@link Format}. Stateless. */
+/** A reader for histories in any {@link Format}. */
 public final class HistoryReader {
   private static final int BEGINNING_CHARS = 4096;
 

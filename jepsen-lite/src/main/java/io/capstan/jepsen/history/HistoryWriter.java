@@ -6,10 +6,9 @@ import java.io.IOException;
 import java.io.Writer;
 
 /**
- * A writer of events as JSON lines. Each line is one object with the fields of {@link Event}. The
- * type is in lower case, and a null {@code value} or an empty {@code receipt} is omitted.
- *
- * <p>Thread safety: safe for concurrent use. Lines are written in call order.
+ * A writer of events as JSON lines, in call order. Each line is one object with the fields of
+ * {@link Event}. The type is in lower case, and a null {@code value} or an empty {@code receipt} is
+ * omitted. Thread-safe.
  */
 public final class HistoryWriter implements AutoCloseable {
   private static final JsonFactory JSON = new JsonFactory();
@@ -48,9 +47,7 @@ public final class HistoryWriter implements AutoCloseable {
     out.write('\n');
   }
 
-  /**
-   * Flushes written events to the operating system, so that they survive a crash of this process.
-   */
+  /** Flushes events to the operating system, so that they survive a crash of this process. */
   public synchronized void flush() throws IOException {
     out.flush();
   }

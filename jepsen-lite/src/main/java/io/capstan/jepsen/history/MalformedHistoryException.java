@@ -11,7 +11,6 @@ public final class MalformedHistoryException extends IllegalArgumentException {
     this.problem = problem;
   }
 
-  /** Returns the position of the error. */
   public Position position() {
     return position;
   }

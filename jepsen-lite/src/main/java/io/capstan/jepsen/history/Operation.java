@@ -38,14 +38,7 @@ public record Operation(Event invoke, Event end, int start, int finish) {
     return end.type() == Event.Type.INFO;
   }
 
-  /**
-   * Pairs invocations with their completions.
-   *
-   * @param history the events in real-time order
-   * @return the operations in invocation order
-   * @throws MalformedHistoryException if a completion has no invocation, a process has two requests
-   *     in flight, or time goes backward; its line number is the event's one-based index
-   */
+  /** Pairs in-memory events; see {@link History#recorded} and {@link History#operations}. */
   public static List<Operation> of(List<Event> history) {
     return History.recorded(history).operations();
   }

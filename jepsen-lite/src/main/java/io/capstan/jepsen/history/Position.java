@@ -1,11 +1,6 @@
 package io.capstan.jepsen.history;
 
-/**
- * A position in a text file.
- *
- * @param line the one-based line number
- * @param column the one-based column, in characters
- */
+/** A one-based position in a text file. Columns count characters. */
 public record Position(long line, long column) {
   @Override
   public String toString() {

@@ -8,11 +8,9 @@ import java.util.Map;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The recorder of a history during a run.
- *
- * <p>Thread safety: safe for concurrent use. Events are ordered and timestamped as they are
- * recorded, so an invocation must be recorded before the request is sent, and a completion after
- * its outcome is known.
+ * The recorder of a run's history. Events are ordered and timestamped as they are recorded, so an
+ * invocation must be recorded before the request is sent, and a completion after its outcome is
+ * known. Thread-safe.
  */
 public final class Recorder {
   private final Ticker ticker;
@@ -27,15 +25,11 @@ public final class Recorder {
     this.origin = ticker.nanos();
   }
 
-  /** Records the invocation of a request that is about to be sent. */
   public Event invoke(int process, String operation, String key, @Nullable String value) {
     return invoke(process, "", "", operation, key, value);
   }
 
-  /**
-   * Records the invocation of a request that is about to be sent by a client located at the given
-   * node.
-   */
+  /** Records the invocation of a request by a client that is colocated with {@code node}. */
   public Event invoke(
       int process,
       String node,
@@ -49,10 +43,7 @@ public final class Recorder {
     }
   }
 
-  /**
-   * Records the completion of a request. May be called again if an indeterminate outcome is
-   * resolved.
-   */
+  /** Records a completion. May be called again if an indeterminate outcome is resolved. */
   public Event end(Event invoke, Event.Type type, @Nullable String value) {
     synchronized (events) {
       return add(invoke.end(type, nanos(), value));
@@ -72,21 +63,18 @@ public final class Recorder {
     }
   }
 
-  /** Returns the events recorded so far. */
   public List<Event> events() {
     synchronized (events) {
       return List.copyOf(events);
     }
   }
 
-  /** Returns the events recorded so far, starting at the given index. */
   public List<Event> eventsFrom(int place) {
     synchronized (events) {
       return List.copyOf(events.subList(place, events.size()));
     }
   }
 
-  /** Returns the number of recorded events of a type. */
   public int count(Event.Type type) {
     synchronized (events) {
       return counts.getOrDefault(type, 0);

@@ -1,7 +1,4 @@
-/**
- * Histories of client operations, and their file formats. The only I/O is on streams supplied by
- * the caller.
- */
+/** Histories of client operations and their file formats. Does I/O only on the caller's streams. */
 @NullMarked
 package io.capstan.jepsen.history;
 

@@ -55,9 +55,7 @@ public final class ApplicationHistory {
 
   private final Recorder recorder = new Recorder(Ticker.system());
 
-  /**
-   * Ids of the clients whose operation is in flight or has an unknown outcome. Guarded by itself.
-   */
+  /** Ids of the clients whose operation is in flight or indeterminate. Guarded by itself. */
   private final BitSet busy = new BitSet();
 
   private ApplicationHistory(String model, String rule) {
@@ -122,10 +120,7 @@ public final class ApplicationHistory {
     return new Attempt(recorder.invoke(nextClient(), operation, key, text));
   }
 
-  /**
-   * Converts a value to text. Collections are encoded as sequences only for {@code cas} and for
-   * reads of sets.
-   */
+  /** Converts a value to text. Only {@code cas} and set reads encode collections as sequences. */
   private @Nullable String text(String operation, @Nullable Object value) {
     boolean sequence = operation.equals("cas") || (isOfSets && READS.contains(operation));
     return sequence && value instanceof Collection<?> values
@@ -210,10 +205,7 @@ public final class ApplicationHistory {
     }
   }
 
-  /**
-   * Returns true if the event is a completion that could contradict the model. A write without a
-   * result cannot.
-   */
+  /** Returns true for a completion that could contradict the model, unlike a plain write. */
   private static boolean tells(Event event) {
     return event.type() == Event.Type.OK
         && (event.value() != null

@@ -14,10 +14,8 @@ import org.junit.jupiter.api.extension.ParameterResolver;
 import org.junit.platform.commons.support.AnnotationSupport;
 
 /**
- * The JUnit extension that implements {@link CapstanCluster}. Nested classes use the cluster of
- * their enclosing class.
- *
- * <p>Thread safety: stateless; clusters are kept in JUnit's store.
+ * The JUnit extension that implements {@link CapstanCluster}. Clusters are kept in JUnit's store,
+ * and nested classes use the cluster of their enclosing class.
  */
 final class ClusterExtension
     implements BeforeAllCallback,

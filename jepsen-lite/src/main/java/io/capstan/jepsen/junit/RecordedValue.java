@@ -5,7 +5,7 @@ import java.util.Collection;
 import java.util.Optional;
 import org.jspecify.annotations.Nullable;
 
-/** The conversion of application values to the text stored in events. Stateless. */
+/** The conversion of application values to the text stored in events. */
 final class RecordedValue {
   private RecordedValue() {}
 

@@ -3,15 +3,11 @@ package io.capstan.jepsen.junit;
 import java.util.LinkedHashMap;
 import java.util.Map;
 
-/** A parser for the settings of a {@link CapstanCluster} annotation. Stateless. */
+/** A parser for the settings of a {@link CapstanCluster} annotation. */
 final class Settings {
   private Settings() {}
 
-  /**
-   * Parses {@code key=value} strings into a map.
-   *
-   * @throws IllegalArgumentException if a string is malformed
-   */
+  /** Parses {@code key=value} strings. Throws {@link IllegalArgumentException} for others. */
   static Map<String, String> of(String... texts) {
     Map<String, String> settings = new LinkedHashMap<>();
     for (String text : texts) {

@@ -6,12 +6,7 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.stream.Stream;
 
-/**
- * The cluster of one test or test class. Its directory is deleted at the end, except that the logs
- * are kept if a test failed.
- *
- * <p>Thread safety: not thread-safe.
- */
+/** The cluster of one test or test class. Not thread-safe. */
 final class TestCluster {
   private final FaultyCluster cluster;
   private final Path directory;
@@ -22,11 +17,7 @@ final class TestCluster {
     this.directory = directory;
   }
 
-  /**
-   * Starts a cluster and blocks until it is serving.
-   *
-   * @param test the prefix of the directory name
-   */
+  /** Starts a cluster in a directory named after the test, and blocks until it is serving. */
   static TestCluster start(String test, CapstanCluster wanted) throws IOException {
     Path all = Files.createDirectories(output().resolve("capstan-clusters"));
     Path directory = Files.createTempDirectory(all, test + "-");

@@ -25,10 +25,7 @@ import java.util.TreeSet;
 record ViolationFormatter(History history, Spec<?> model, String rule, Bounds bounds) {
   private static final int TRIES_MAX = 2_000;
 
-  /**
-   * If the counterexample has more operations than this, only those at which the search got stuck
-   * are shown.
-   */
+  /** Of a larger counterexample, only the operations at which the search got stuck are shown. */
   private static final int SHOWN_MAX = 12;
 
   /** Returns an INVALID verdict with the counterexample as its reason. */

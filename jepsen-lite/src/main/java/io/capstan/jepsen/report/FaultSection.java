@@ -63,10 +63,7 @@ final class FaultSection {
         fault.evidence());
   }
 
-  /**
-   * Formats the time from {@code from} to {@code until}, which may be negative. Returns {@code
-   * never} if {@code until} is empty.
-   */
+  /** Formats the possibly negative time between two instants, or returns {@code never}. */
   static String after(long from, OptionalLong until, String never) {
     if (until.isEmpty()) {
       return never;

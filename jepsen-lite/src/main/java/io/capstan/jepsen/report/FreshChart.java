@@ -3,9 +3,7 @@ package io.capstan.jepsen.report;
 import io.capstan.client.html.Markup;
 import java.time.Duration;
 
-/**
- * A chart of the fraction of fresh reads by time since the last acknowledged write to their key.
- */
+/** A chart of the fraction of fresh reads by time since their key's last acknowledged write. */
 final class FreshChart {
   private static final int TOP = 14;
   private static final int BOTTOM = 160;

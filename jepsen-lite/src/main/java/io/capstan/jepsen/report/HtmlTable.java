@@ -3,11 +3,7 @@ package io.capstan.jepsen.report;
 import io.capstan.client.html.Markup;
 import java.util.List;
 
-/**
- * A writer for one HTML table.
- *
- * <p>Thread safety: not thread-safe.
- */
+/** A writer for one HTML table. Not thread-safe. */
 final class HtmlTable implements AutoCloseable {
   private final Markup html;
 
@@ -29,7 +25,6 @@ final class HtmlTable implements AutoCloseable {
     row(() -> cell(cells));
   }
 
-  /** Writes a row whose cells are written by the callback. */
   void row(Runnable cells) {
     html.open("tr");
     cells.run();
@@ -46,7 +41,6 @@ final class HtmlTable implements AutoCloseable {
     }
   }
 
-  /** Writes a row header cell. */
   void head(String text) {
     html.element("th", text, "scope", "row");
   }

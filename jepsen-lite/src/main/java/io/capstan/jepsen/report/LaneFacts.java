@@ -55,7 +55,6 @@ record LaneFacts(
         conflicting);
   }
 
-  /** Returns the error codes of the failed requests. */
   FailureCodes failures() {
     return FailureCodes.of(result.operations());
   }

@@ -8,9 +8,7 @@ import io.capstan.jepsen.workload.Lane;
 import java.util.List;
 import java.util.TreeMap;
 
-/**
- * The section for one lane: verdicts with reasons, conflicts, and charts of operations over time.
- */
+/** The section for one lane: verdicts with reasons, conflicts, and charts over time. */
 final class LaneSection {
   private final Markup html;
   private final Plot plot;

@@ -18,10 +18,7 @@ final class Numbers {
     return String.format(Locale.ROOT, "%,d", number);
   }
 
-  /**
-   * Formats a percentage, rounded down so that 100% means all. Returns {@link #NONE} if {@code all}
-   * is zero.
-   */
+  /** Formats a percentage, rounded down so that 100% means all, or {@link #NONE} for 0 of 0. */
   static String percent(long part, long all) {
     if (all == 0) {
       return NONE;

@@ -27,11 +27,7 @@ final class Page {
     this.lanes = LaneFacts.of(result);
   }
 
-  /**
-   * Renders a result.
-   *
-   * @param replay the command line that replays the run
-   */
+  /** Renders a result. {@code replay} is the command line that replays the run. */
   static String of(RunResult result, String replay) {
     Page page = new Page(result, replay);
     page.write();

@@ -3,11 +3,7 @@ package io.capstan.jepsen.report;
 import io.capstan.client.html.Markup;
 import java.util.List;
 
-/**
- * The common parts of a chart over the time of a run: frame, time axis and fault shading.
- *
- * <p>Thread safety: not thread-safe.
- */
+/** The frame, time axis and fault shading shared by all charts over time. Not thread-safe. */
 final class Plot {
   static final int WIDTH = 900;
   static final int LEFT = 76;

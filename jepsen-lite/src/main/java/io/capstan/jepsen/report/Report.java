@@ -6,7 +6,7 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.nio.file.StandardOpenOption;
 
-/** The writer of a run's report files. Thread safety: stateless. */
+/** The writer of a run's report files. */
 public final class Report {
   /** The file name of the HTML report. */
   public static final String PAGE = "report.html";

@@ -55,10 +55,7 @@ record Slots(double seconds, List<Slot> slots) {
     return new Slots(seconds, groups.stream().map(Slots::slot).toList());
   }
 
-  /**
-   * Returns the interval length: one second, unless that would give very few or very many
-   * intervals.
-   */
+  /** Returns the interval length: one second, unless that gives too few or too many intervals. */
   private static double length(double runSeconds) {
     for (double length : LENGTHS) {
       boolean enough = runSeconds / length <= (length < 1 ? FEW : MOST);

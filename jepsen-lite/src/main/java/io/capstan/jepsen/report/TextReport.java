@@ -16,7 +16,7 @@ import java.util.Locale;
 import java.util.TreeMap;
 import org.jspecify.annotations.Nullable;
 
-/** The result of a run as text for a terminal. Thread safety: stateless. */
+/** The result of a run as text for a terminal. */
 public final class TextReport {
   private final RunResult result;
   private final PrintStream out;
@@ -32,11 +32,7 @@ public final class TextReport {
     this.lanes = LaneFacts.of(result);
   }
 
-  /**
-   * Prints the summary, whose last line begins with the verdict.
-   *
-   * @param colours whether to print verdicts in color
-   */
+  /** Prints the summary, whose last line begins with the verdict. */
   public static void print(RunResult result, PrintStream out, boolean colours) {
     new TextReport(result, out, colours).print();
   }

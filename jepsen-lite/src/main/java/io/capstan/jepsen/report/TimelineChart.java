@@ -5,9 +5,7 @@ import io.capstan.jepsen.history.Event;
 import io.capstan.jepsen.history.Operation;
 import java.util.List;
 
-/**
- * A chart of when each operation of a lane was in flight, grouped by node and marked by outcome.
- */
+/** A chart of when each operation of a lane was in flight, by node and outcome. */
 final class TimelineChart {
   /** The maximum number of conflicting operations that get their own tooltip. */
   private static final int TITLES_MAX = 200;
@@ -49,9 +47,7 @@ final class TimelineChart {
     plot.html().close();
   }
 
-  /**
-   * Returns the resolution in nanoseconds. Closer operations with the same outcome share a mark.
-   */
+  /** Returns the resolution, below which operations with the same outcome share a mark. */
   long markNanos() {
     return plot.unitNanos();
   }

@@ -9,15 +9,11 @@ import java.io.PrintStream;
 import java.util.List;
 import java.util.stream.Collectors;
 
-/** A table of selected operations of a run, for a terminal. Thread safety: stateless. */
+/** A table of selected operations of a run, for a terminal. */
 public final class WitnessText {
   private WitnessText() {}
 
-  /**
-   * Prints each operation's times, process, node, key, request, response and concurrent faults.
-   *
-   * @param run the run that supplies the clock and the faults
-   */
+  /** Prints each operation with its times on the run's clock and its concurrent faults. */
   public static void print(List<Operation> operations, RunResult run, PrintStream out) {
     RunClock clock = RunClock.of(run);
     Table table = new Table("FROM", "TO", "PROCESS", "NODE", "KEY", "REQUEST", "RESULT", "FAULT");

@@ -16,15 +16,10 @@ import java.util.TreeMap;
 /**
  * The check that a lane's history is conclusive: enough requests succeeded, each fault took effect
  * and healed, each leader fault caused a leader change, the replicas converged, and every final
- * read succeeded. Immutable.
+ * read succeeded.
  */
 record ConclusivenessCheck(Plan plan, Sufficiency enough) {
-  /**
-   * Checks one lane.
-   *
-   * @param operations all operations of the lane
-   * @return VALID, or UNKNOWN with a list of the unmet conditions
-   */
+  /** Checks all operations of a lane. Returns VALID, or UNKNOWN with the unmet conditions. */
   Verdict judge(Lane lane, List<Operation> operations, Run.Recorded recorded) {
     List<String> missing = new ArrayList<>();
     List<Sufficiency.Bite> bites = new ArrayList<>();

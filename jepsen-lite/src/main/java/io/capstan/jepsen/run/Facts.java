@@ -34,7 +34,6 @@ public record Facts(
     outcomes = List.copyOf(outcomes);
   }
 
-  /** Creates the facts of a newly recorded run. */
   public static Facts of(
       String version, Instant begun, Sufficiency enough, List<Lane> lanes, Run.Recorded recorded) {
     return new Facts(
@@ -48,7 +47,6 @@ public record Facts(
         recorded.settled());
   }
 
-  /** Combines these facts with the history's events into a recorded run. */
   public Run.Recorded recorded(List<Event> events) {
     return new Run.Recorded(events, outcomes, quietNanos, settled, nodes);
   }

@@ -9,26 +9,16 @@ import java.nio.file.Path;
 import java.util.Optional;
 import java.util.stream.StreamSupport;
 
-/**
- * A locator for the jar with the server's fault injection code. A built checkout contains the jar;
- * a release does not.
- */
+/** Locates the server's fault injection jar, which a built checkout has and a release lacks. */
 public final class FaultsJar {
   private static final String PATTERN = "kv-server-faults-*.jar";
 
-  /**
-   * The path from a checkout's distribution jars to the directory in which the faults jar is built.
-   */
+  /** The directory in which the faults jar is built, relative to the distribution's jars. */
   private static final Path BUILT = Path.of("../../../../testing/kv-server-faults/target");
 
   private FaultsJar() {}
 
-  /**
-   * Searches next to the first class path entry, then in the checkout that contains that entry.
-   *
-   * @param classPath the class path of this process
-   * @return the jar, or empty if it is not found
-   */
+  /** Searches next to the first class path entry, then in the checkout that contains it. */
   public static Optional<Path> find(String classPath) {
     Path first = Path.of(classPath.split(File.pathSeparator, 2)[0]).toAbsolutePath();
     Path lib = first.resolveSibling("");

@@ -15,9 +15,7 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * A background writer that flushes recorded events to a file several times per second, so that a
- * killed run still leaves its history.
- *
- * <p>Thread safety: {@link #close} must be called from one thread.
+ * killed run still leaves its history. Only one thread may call {@link #close}.
  */
 public final class HistoryStream implements AutoCloseable {
   private static final Duration PAUSE = Duration.ofMillis(250);

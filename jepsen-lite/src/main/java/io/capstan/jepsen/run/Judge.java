@@ -32,7 +32,6 @@ public record Judge(
     lanes = List.copyOf(lanes);
   }
 
-  /** Checks every lane. */
   public List<LaneResult> judge(Run.Recorded recorded) {
     Bounds together = bounds.together();
     return lanes.stream().map(lane -> judge(recorded, lane, together)).toList();

@@ -18,12 +18,10 @@ import java.util.concurrent.atomic.LongAdder;
 
 /**
  * The load generator of one lane. Each client is a thread that sends one request at a time, and the
- * clients together stay within the plan's rate.
+ * clients together stay within the plan's rate. After an indeterminate outcome, a client continues
+ * as a new logical process with a new session.
  *
- * <p>After a request with an unknown outcome, the logical process is retired, and the client
- * continues as a new process with a new session.
- *
- * <p>Thread safety: {@link #start} and {@link #stop} must be called from one thread.
+ * <p>{@link #start} and {@link #stop} must be called from one thread.
  */
 final class Load {
   private final Target target;

@@ -9,9 +9,7 @@ import java.util.random.RandomGenerator;
 
 /**
  * A rate limiter for one client, with randomized intervals that average to the plan's rate. Missed
- * slots do not accumulate.
- *
- * <p>Thread safety: not thread-safe.
+ * slots do not accumulate. Not thread-safe.
  */
 final class Pace {
   private static final long LOOK_NANOS = TimeUnit.MILLISECONDS.toNanos(100);
@@ -28,11 +26,7 @@ final class Pace {
     this.nextNanos = ticker.nanos() + random.nextLong(meanNanos + 1);
   }
 
-  /**
-   * Blocks until the next request is due.
-   *
-   * @return false if {@code ended} became true first
-   */
+  /** Blocks until the next request is due. Returns false if {@code ended} became true first. */
   boolean await(BooleanSupplier ended) {
     while (!ended.getAsBoolean()) {
       long left = nextNanos - ticker.nanos();

@@ -37,11 +37,7 @@ public record Plan(
     steps = List.copyOf(steps);
   }
 
-  /**
-   * Validates the planned number of requests.
-   *
-   * @throws IllegalArgumentException if it exceeds {@link #REQUESTS_MAX}
-   */
+  /** Throws {@link IllegalArgumentException} if the plan exceeds {@link #REQUESTS_MAX}. */
   void requireWithinBound(int lanesUsed) {
     double requests = length.toMillis() / 1e3 * ratePerLane * lanesUsed;
     if (requests > REQUESTS_MAX) {
@@ -52,7 +48,6 @@ public record Plan(
     }
   }
 
-  /** Returns a copy with a different fault schedule. */
   public Plan with(List<Step> others) {
     return new Plan(
         target, backend, workload, lanes, nodes, processes, ratePerLane, length, seed, others);

@@ -7,8 +7,8 @@ import java.util.List;
 import java.util.Optional;
 
 /**
- * A planner that fits a plan's length to a request rate, so that every lane can serve the requests
- * that a verdict needs. Immutable.
+ * Fits a plan's length to a request rate, so that every lane can serve the requests that a verdict
+ * needs.
  *
  * @param lanes the number of lanes that the run uses
  * @param enough the minimum activity required on each lane
@@ -20,21 +20,21 @@ public record Planner(Plan plan, int lanes, Sufficiency enough) {
   /** The factor by which planned requests exceed the minimum, because some fail. */
   private static final double MARGIN = 1.2;
 
-  /** The share of its rate that a lane is expected to serve during a fault. */
+  /** The fraction of its rate that a lane is expected to serve during a fault. */
   private static final double SHARE_UNDER_FAULT = 0.5;
 
-  /** Faults are stretched by at most this factor. Further requests are sent after the last one. */
+  /** The maximum factor by which faults are stretched. Any further load follows the last fault. */
   private static final double STRETCH_MAX = 5;
 
-  /** The factor by which a run can make up for short faults, by prolonging the last one. */
+  /** The shortfall in fault time, as a factor, that prolonging the last fault can make up for. */
   private static final double LAST_FAULT_SLACK = 1.5;
 
   /** The maximum number of repetitions of the last fault. */
   private static final int REPEATS_MAX = 3;
 
   /**
-   * Returns the plan at its own rate: unchanged if twice its length gives enough evidence, and
-   * otherwise stretched. Returns empty if no run within {@link #limit} gives enough.
+   * Returns the plan at its own rate: unchanged if twice its length serves enough requests, and
+   * otherwise stretched. Returns empty if no run within {@link #limit} serves enough.
    */
   public Optional<Plan> atPlannedRate() {
     int rate = plan.ratePerLane();
@@ -45,8 +45,8 @@ public record Planner(Plan plan, int lanes, Sufficiency enough) {
   }
 
   /**
-   * Returns the plan at the given rate per lane, stretched as far as the evidence needs. Returns
-   * empty if no run within {@link #limit} gives enough.
+   * Returns the plan at the given rate per lane, stretched until it serves enough requests, or
+   * empty if that would exceed {@link #limit}.
    */
   Optional<Plan> at(int rate) {
     if (rate < 1) {
@@ -85,8 +85,8 @@ public record Planner(Plan plan, int lanes, Sufficiency enough) {
   }
 
   /**
-   * Returns the running plan with its last fault once more, if a lane lacks requests under faults
-   * and the remaining repetitions can supply them. Otherwise returns the running plan unchanged.
+   * Appends a repetition of the last fault to the running plan, if a lane has served too few
+   * requests under faults and the remaining repetitions can make up the difference.
    *
    * @param now the time since the first request
    * @param served the fewest requests that a lane has served under faults
@@ -109,7 +109,7 @@ public record Planner(Plan plan, int lanes, Sufficiency enough) {
     return running.with(steps).stretched(running.ratePerLane(), length, 1);
   }
 
-  /** Returns the factor by which the faults must last longer to give enough evidence. */
+  /** Returns the factor by which faults must be stretched to overlap with enough requests. */
   private double faultStretch(int rate) {
     double faulty = plan.steps().stream().mapToDouble(step -> seconds(step.length())).sum();
     return faulty == 0 ? 0 : enough.underFaultMin() / (SHARE_UNDER_FAULT * rate * faulty);

@@ -5,10 +5,7 @@ import io.capstan.jepsen.nemesis.docker.DockerException;
 import io.capstan.jepsen.nemesis.netns.NamespacesUnavailableException;
 import java.util.function.Supplier;
 
-/**
- * Thrown before anything is started if a plan cannot be executed on this machine. The message
- * states what is invalid or missing.
- */
+/** Thrown, before anything is started, if a plan is invalid or cannot run on this machine. */
 public final class RefusedPlanException extends RuntimeException {
   private static final long serialVersionUID = 1;
 

@@ -22,8 +22,7 @@ import java.util.function.Consumer;
 /**
  * One execution of a plan. Clients send requests while faults are injected. After the last fault
  * has healed, the run waits for the replicas to converge and performs final reads on every node.
- *
- * <p>Thread safety: not thread-safe.
+ * Not thread-safe.
  */
 public final class Run {
   /** The time after which replicas that still differ are reported as not converged. */
@@ -173,10 +172,7 @@ public final class Run {
     return outcomes;
   }
 
-  /**
-   * Starts the clients, gradually on a slow machine, which would not recover from the overload of
-   * starting them all at once.
-   */
+  /** Starts the clients, gradually on a slow machine, which would not recover from a burst. */
   private void start(List<Load> loads) {
     for (int client = 0; client < plan.processes(); client++) {
       loads.forEach(Load::start);

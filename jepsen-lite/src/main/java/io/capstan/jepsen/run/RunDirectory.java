@@ -17,21 +17,14 @@ import java.util.Locale;
 import java.util.Optional;
 import java.util.stream.Stream;
 
-/**
- * The output directory of one run, not shared with any other run.
- *
- * @param root an existing directory
- */
+/** The existing output directory of one run, not shared with any other run. */
 public record RunDirectory(Path root) {
   private static final String LATEST = "latest";
   private static final int TRIES_MAX = 1000;
   private static final DateTimeFormatter TIME =
       DateTimeFormatter.ofPattern("yyyyMMdd-HHmmss", Locale.ROOT).withZone(ZoneOffset.UTC);
 
-  /**
-   * Orders the names of runs from the same second by numeric suffix: by length, then
-   * lexicographically.
-   */
+  /** Orders the names of runs from the same second by their numeric suffix. */
   private static final Comparator<String> BY_NUMBER =
       Comparator.comparing(String::length).thenComparing(Comparator.naturalOrder());
 
@@ -60,11 +53,7 @@ public record RunDirectory(Path root) {
     throw new IOException("cannot find an unused directory name based on " + parent.resolve(name));
   }
 
-  /**
-   * Returns the most recently started run with the given seed.
-   *
-   * @param parent the directory that contains all runs; need not exist
-   */
+  /** Returns the latest run with the given seed under {@code parent}, which need not exist. */
   public static Optional<RunDirectory> newest(Path parent, long seed) throws IOException {
     if (!Files.isDirectory(parent)) {
       return Optional.empty();
@@ -97,27 +86,23 @@ public record RunDirectory(Path root) {
         temporary, latest, StandardCopyOption.ATOMIC_MOVE, StandardCopyOption.REPLACE_EXISTING);
   }
 
-  /** Returns the path of the plan. */
   public Path plan() {
     return root.resolve("plan.json");
   }
 
-  /** Returns the path of the plan with the targets that its faults actually had. */
+  /** Returns the path of the executed plan, which names the nodes and links each fault hit. */
   public Path done() {
     return root.resolve("done.json");
   }
 
-  /** Returns the path of the history. */
   public Path history() {
     return root.resolve("history.jsonl");
   }
 
-  /** Returns the path of the {@link Facts}. */
   public Path facts() {
     return root.resolve("facts.json");
   }
 
-  /** Returns true if the directory contains a completed run. */
   public boolean isComplete() {
     return Files.exists(plan()) && Files.exists(facts()) && Files.exists(history());
   }

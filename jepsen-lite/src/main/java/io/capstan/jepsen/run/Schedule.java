@@ -6,7 +6,7 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.random.RandomGenerator;
 
-/** A generator of fault schedules. Stateless. */
+/** A generator of fault schedules. */
 public final class Schedule {
   private static final Duration BEFORE = Duration.ofSeconds(4);
   private static final Duration FAULT_MIN = Duration.ofSeconds(7);

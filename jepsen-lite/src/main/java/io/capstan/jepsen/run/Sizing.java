@@ -5,9 +5,7 @@ import java.util.List;
 
 /**
  * The default cluster size and client count of a run, chosen so that the nodes and the clients can
- * share the machine. Immutable.
- *
- * @param cpus the number of CPUs of the machine
+ * share a machine with the given number of CPUs.
  */
 public record Sizing(int cpus) {
   /** The number of nodes on a machine with enough CPUs. */
@@ -18,7 +16,7 @@ public record Sizing(int cpus) {
 
   private static final int NODES_MIN = 3;
 
-  /** Every node is a JVM that compiles the same code again and replicates every row. */
+  /** Nodes are expensive: each is a JVM that JIT-compiles the same code and stores every row. */
   private static final int CPUS_FOR_ALL_NODES = 4;
 
   /**

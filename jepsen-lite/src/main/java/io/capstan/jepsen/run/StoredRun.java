@@ -7,12 +7,10 @@ import java.util.List;
 
 /** A completed run, with all data needed to compute its verdicts. */
 public record StoredRun(Plan plan, Facts facts, Run.Recorded recorded) {
-  /** Returns the checker for this run, configured from the stored plan and facts. */
   public Judge judge(Bounds bounds) {
     return new Judge(plan, Workloads.named(plan.workload()), facts.lanes(), facts.enough(), bounds);
   }
 
-  /** Checks the run and returns the result. */
   public RunResult result(Bounds bounds) {
     List<RunResult.LaneResult> lanes = judge(bounds).judge(recorded);
     return new RunResult(

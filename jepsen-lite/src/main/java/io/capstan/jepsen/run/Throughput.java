@@ -4,18 +4,15 @@ import java.util.List;
 import java.util.stream.Stream;
 
 /**
- * The throughput measured so far during a warm-up, and the decisions based on it. Immutable.
+ * The throughput measured so far during a warm-up, and the decisions based on it.
  *
  * @param samples the number of requests served in each second, summed over all lanes
  */
 record Throughput(Planner planner, List<Long> samples) {
-  /** The share of the planned rate at which the store is warm. */
+  /** The fraction of the planned rate at which the store counts as warm. */
   private static final double WARM = 0.7;
 
-  /**
-   * The share of the measured rate to request from a slow store. It can be high, because the store
-   * keeps getting faster.
-   */
+  /** The fraction of a slow store's measured rate to request; high because it keeps warming up. */
   private static final double UTILIZATION = 0.9;
 
   private static final int SECONDS_MIN = 20;

@@ -6,9 +6,8 @@ import java.util.function.BooleanSupplier;
 
 /**
  * A check that each lane has served enough requests while faults were in effect. On a slow machine,
- * the last fault must be extended until it passes, or the run would be inconclusive.
- *
- * <p>Thread safety: not thread-safe.
+ * the last fault must be extended until the check passes, or the run would be inconclusive. Not
+ * thread-safe.
  */
 final class UnderFault implements BooleanSupplier {
   private final List<Load> loads;

@@ -19,11 +19,9 @@ import java.util.concurrent.atomic.LongAdder;
 import java.util.function.Consumer;
 
 /**
- * The unrecorded load before a run, on keys that no lane reads. It lets the nodes compile their hot
- * code, and measures the rate that the store sustains on this machine. {@link Throughput} decides
- * when a client is added and when the warm-up ends.
- *
- * <p>Thread safety: for one thread.
+ * The unrecorded load before a run, on keys that no lane reads. It lets the nodes JIT-compile their
+ * hot code, and measures the rate that the store sustains on this machine. {@link Throughput}
+ * decides when a client is added and when the warm-up ends. Not thread-safe.
  */
 final class WarmUp {
   private final Target target;

@@ -30,7 +30,6 @@ final class Client {
     this.random = random;
   }
 
-  /** Returns the key for the next request. */
   String key() {
     while (open.size() < shape.keysAtOnce()) {
       open.add("k" + number / Shape.CLIENTS_PER_KEY + "-" + keys++);
@@ -55,9 +54,7 @@ final class Client {
     return value;
   }
 
-  /**
-   * Returns the value that this client last tried to write to the key, or null if there is none.
-   */
+  /** Returns the value that this client last tried to write to the key, or null if none. */
   @Nullable String written(String key) {
     return written.get(key);
   }

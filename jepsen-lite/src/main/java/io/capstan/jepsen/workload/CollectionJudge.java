@@ -14,10 +14,7 @@ import java.util.Map;
 import java.util.Set;
 import java.util.TreeSet;
 
-/**
- * The checks for grow-only sets and lists of unique elements. Nothing is overwritten, so no version
- * order is needed.
- */
+/** The checks for grow-only sets and lists of unique elements, which need no version order. */
 final class CollectionJudge {
   private static final String EMPTY = "[]";
 

@@ -28,7 +28,6 @@ record Composed(Parts parts, Shape shape) implements Workload {
       OperationGenerator.Words last,
       Judge judge) {}
 
-  /** The checker of a lane's history. */
   @FunctionalInterface
   interface Judge {
     Judgement judge(LaneHistory history, Bounds bounds);

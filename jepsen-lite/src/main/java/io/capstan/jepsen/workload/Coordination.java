@@ -171,10 +171,7 @@ public final class Coordination implements Workload {
       plan("unlock", key);
     }
 
-    /**
-     * Plans the next lease request. Each lease has its own key. Half of the leases are revoked, and
-     * the rest are left to expire.
-     */
+    /** Plans a lease request. Each lease has its own key. Half are revoked, and the rest expire. */
     private void planLease() {
       if (leases.size() < LEASES_AT_ONCE) {
         String value = locker.value();
@@ -228,9 +225,7 @@ public final class Coordination implements Workload {
     return new Judgement(verdicts, watches.findings(), watches.staleness());
   }
 
-  /**
-   * Returns the events of one kind. Watch operations are renamed to the equivalent list operations.
-   */
+  /** Returns the events of one kind, with watch operations renamed to their list equivalents. */
   private static History part(History whole, Kind kind) {
     List<Event> events = new ArrayList<>();
     List<Position> positions = new ArrayList<>();

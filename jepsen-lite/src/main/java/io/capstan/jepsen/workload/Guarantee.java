@@ -5,14 +5,9 @@ import java.util.Locale;
 
 /** A consistency guarantee that a store may promise. Each gets a separate verdict. */
 public enum Guarantee {
-  /**
-   * The operations on each key have a total order consistent with real time (Herlihy and Wing
-   * 1990).
-   */
+  /** Each key's operations have a total order that respects real time (Herlihy and Wing 1990). */
   LINEARIZABLE("linearizable"),
-  /**
-   * All operations have a total order consistent with each process's program order (Lamport 1979).
-   */
+  /** All operations have a total order that respects each process's own order (Lamport 1979). */
   SEQUENTIAL("sequential"),
   READ_YOUR_WRITES("read your writes"),
   MONOTONIC_READS("monotonic reads"),
@@ -32,10 +27,7 @@ public enum Guarantee {
   NO_RESURRECTION("no resurrection"),
   /** No read returns a value that was never written. */
   NO_INVENTION("no invention"),
-  /**
-   * Only one lock holder at a time can write to the protected resource, even if several believe
-   * that they hold the lock.
-   */
+  /** Only one lock holder at a time can write to the resource, even if several claim the lock. */
   MUTUAL_EXCLUSION("mutual exclusion"),
   /** A lease lasts for its TTL after the last renewal, and then expires. */
   LEASE_TIME("lease time");
@@ -46,7 +38,6 @@ public enum Guarantee {
     this.label = label;
   }
 
-  /** Returns the display name. */
   public String label() {
     return label;
   }

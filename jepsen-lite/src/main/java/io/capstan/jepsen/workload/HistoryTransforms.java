@@ -20,19 +20,14 @@ final class HistoryTransforms {
         (invoke, end) -> end.value() == null ? end.end(Event.Type.OK, end.nanos(), empty) : end);
   }
 
-  /**
-   * Discards the results of reads that do not match the predicate, by marking them indeterminate.
-   */
+  /** Marks the reads that do not match the predicate as indeterminate, dropping their results. */
   static History ofOnly(Predicate<Event> reads, History history) {
     return ofReads(
         history,
         (invoke, end) -> reads.test(invoke) ? end : end.end(Event.Type.INFO, end.nanos(), null));
   }
 
-  /**
-   * Discards unparsable result values. A read becomes indeterminate; any other operation stays OK
-   * without a value.
-   */
+  /** Drops unparsable results. A read becomes indeterminate; any other operation stays OK. */
   static History ofReadable(Predicate<String> readable, History history) {
     return ofAnswers(
         history,
@@ -53,11 +48,7 @@ final class HistoryTransforms {
     return ofAnswers(history, (invoke, end) -> isRead(invoke) ? change.apply(invoke, end) : end);
   }
 
-  /**
-   * Transforms every OK event.
-   *
-   * @param change maps an invocation and its OK event to the replacement event
-   */
+  /** Replaces every OK event with {@code change.apply(invocation, event)}. */
   private static History ofAnswers(History history, BinaryOperator<Event> change) {
     Map<Integer, Event> latest = new HashMap<>();
     List<Event> told = new ArrayList<>(history.events().size());

@@ -151,12 +151,10 @@ public record Lane(
     return !merges;
   }
 
-  /** Returns true if the lane supports counters. */
   boolean counts() {
     return conditional || merges;
   }
 
-  /** Returns a copy with different promised guarantees. */
   public Lane promising(Set<Guarantee> others) {
     return new Lane(
         name,
@@ -172,7 +170,6 @@ public record Lane(
         coordinates);
   }
 
-  /** Returns a copy that does not promise the given guarantee. */
   public Lane without(Guarantee guarantee) {
     return promising(promised.stream().filter(one -> one != guarantee).collect(Collectors.toSet()));
   }

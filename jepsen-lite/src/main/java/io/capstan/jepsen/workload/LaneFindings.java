@@ -26,15 +26,10 @@ final class LaneFindings {
   /** The search step limit per key on a lane that does not promise linearizability. */
   private static final long UNPROMISED_STEPS = 100_000;
 
-  /**
-   * The search step limit on a lane that promises sequential consistency but not linearizability.
-   */
+  /** The search step limit on a lane that promises sequential consistency, not linearizability. */
   private static final long SEQUENTIAL_STEPS = 2_000;
 
-  /**
-   * The step limit for sequential consistency on other lanes, which is low because the search is
-   * expensive.
-   */
+  /** The step limit for sequential consistency on other lanes; low because the search is slow. */
   private static final long UNPROMISED_SEQUENTIAL_STEPS = 20;
 
   private static final Verdict NO_KEYS = new Verdict(Verdict.Kind.UNKNOWN, "no keys to judge");
@@ -100,7 +95,6 @@ final class LaneFindings {
     return lane.lane().promised().contains(guarantee);
   }
 
-  /** Checks that each key is linearizable. */
   void linearizable(History history, Spec<?> spec) {
     Bounds allowed = promises(Guarantee.LINEARIZABLE) ? bounds : bounds.atMost(UNPROMISED_STEPS);
     keys = Linearizability.check(history, spec, allowed);
@@ -125,7 +119,6 @@ final class LaneFindings {
             .formatted(bad.size(), keys.size(), bad.get(0).key(), worst.reason()));
   }
 
-  /** Checks the session guarantees. */
   void sessions(List<Operation> operations) {
     SessionGuarantees found = SessionGuarantees.of(operations, lane.lane().sessionsPerKey());
     put(Guarantee.READ_YOUR_WRITES, found.readYourWrites());
@@ -141,10 +134,7 @@ final class LaneFindings {
     return found;
   }
 
-  /**
-   * Checks the lane's staleness bound, if it has one. On lanes without a replicated log, only
-   * acknowledged writes count.
-   */
+  /** Checks any staleness bound. Without a replicated log, only acknowledged writes count. */
   void bound(History history, Staleness ages) {
     Staleness judged = lane.lane().conditional() ? ages : Staleness.ofAcknowledged(history);
     lane.lane()
@@ -160,10 +150,7 @@ final class LaneFindings {
             max -> put(Guarantee.BOUNDED_STALENESS, SetChecker.withinBound(operations, max)));
   }
 
-  /**
-   * Compares the maximum staleness with a bound. The measurement is a lower bound, so a violation
-   * is certain.
-   */
+  /** Checks a staleness bound. The measurement is a lower bound, so a violation is certain. */
   private static Verdict within(Staleness staleness, Duration max) {
     Optional<Staleness.Read> oldest =
         staleness.reads().stream().max(Comparator.comparing(Staleness.Read::stale));

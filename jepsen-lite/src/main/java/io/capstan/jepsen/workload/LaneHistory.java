@@ -20,17 +20,12 @@ public record LaneHistory(Lane lane, History history, int quietFrom) {
         .toList();
   }
 
-  /** Returns true if a final read reflects the state of its target node. */
   boolean reflectsTargetNode(Operation read) {
     Event asked = read.invoke();
     return lane.reflectsNode(asked.node(), asked.value(), read.end().node());
   }
 
-  /**
-   * Returns the lane history for a subset of the events.
-   *
-   * @param part the events, with their positions from the full history
-   */
+  /** Narrows this history to a subset of its events, which must have kept their positions. */
   public LaneHistory part(History part) {
     if (quietFrom >= history.events().size()) {
       return new LaneHistory(lane, part, part.events().size());

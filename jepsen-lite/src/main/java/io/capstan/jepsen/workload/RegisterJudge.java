@@ -18,7 +18,6 @@ final class RegisterJudge {
     return judge(lane, bounds, TextSpec.casRegister(null), false);
   }
 
-  /** Checks reads, writes and deletes. */
   static Judgement deletes(LaneHistory lane, Bounds bounds) {
     return judge(lane, bounds, TextSpec.casRegister(null), true);
   }

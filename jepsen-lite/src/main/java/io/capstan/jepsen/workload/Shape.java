@@ -26,7 +26,6 @@ public record Shape(int keysAtOnce, int operationsPerKey, double readShare) {
     }
   }
 
-  /** Returns the number of requests per client and key. */
   int operationsPerClient() {
     return operationsPerKey / CLIENTS_PER_KEY;
   }

@@ -4,10 +4,7 @@ import io.capstan.jepsen.checker.linear.Bounds;
 import java.util.List;
 import java.util.random.RandomGenerator;
 
-/**
- * A request generator paired with the checks for the resulting history. Implementations are
- * stateless.
- */
+/** A stateless request generator paired with the checks for the resulting history. */
 public interface Workload {
   /** Returns the name used on the command line, such as {@code register}. */
   String name();
@@ -15,19 +12,17 @@ public interface Workload {
   /** Returns a one-line description for {@code --help}. */
   String description();
 
-  /**
-   * Returns true if the workload can run on the lane. For example, some need conditional writes.
-   */
+  /** Returns true if the lane supports the workload's operations, such as conditional writes. */
   boolean suits(Lane lane);
 
   /**
-   * Returns the request stream of one client, which is deterministic for given arguments. When a
-   * client's process is retired, the stream continues under a new process.
+   * Returns one client's requests, which are deterministic for given arguments. The stream outlives
+   * logical processes: after an indeterminate outcome, the client continues it under a new process
+   * number.
    *
-   * @param client a zero-based number that is unique within the lane; each group of five shares
-   *     keys
-   * @param nodes the nodes at which the client can be located; it may stay at one or move between
-   *     them
+   * @param client a zero-based number, unique within the lane; clients 0 to 4 share their keys, as
+   *     do 5 to 9, and so on
+   * @param nodes the nodes that the client may be colocated with, permanently or in turn
    * @param random a generator used only by this client
    */
   Requests requests(int client, List<String> nodes, RandomGenerator random);
@@ -35,7 +30,6 @@ public interface Workload {
   /** Returns the final reads, which are sent to every node after writes have stopped. */
   List<Request> lastReads(List<Request> asked, List<String> nodes);
 
-  /** Checks the history of a lane. */
   Judgement judge(LaneHistory history, Bounds bounds);
 
   /** An infinite stream of requests for one client. Not thread-safe. */

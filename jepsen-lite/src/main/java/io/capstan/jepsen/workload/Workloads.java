@@ -113,7 +113,6 @@ public final class Workloads {
     return named(name, SHAPES.getOrDefault(name, Shape.USUAL));
   }
 
-  /** Returns the named workload with the given shape. */
   public static Workload named(String name, Shape shape) {
     for (Parts parts : ALL) {
       if (parts.name().equals(name)) {

@@ -19,10 +19,7 @@ import java.util.stream.Collectors;
  * @param stayEnded no lease is observed after it was revoked or observed to have ended
  */
 public record LeaseChecker(Verdict keepTheirTime, Verdict stayEnded) {
-  /**
-   * The tolerance for stores that count in milliseconds, on a clock that may run slightly faster
-   * than the history's.
-   */
+  /** The tolerance for a store's clock, which may count milliseconds and run slightly fast. */
   private static final Duration SLACK = Duration.ofMillis(20);
 
   /**

@@ -20,9 +20,7 @@ import org.jspecify.annotations.Nullable;
  * The checker for locks. A process believes that it holds a lock from the response to its {@code
  * lock} until it invokes {@code unlock}. If its lease expires in between, two processes believe so
  * at once. That is safe only if the protected resource can identify the later holder by its fencing
- * token (Burrows, <em>The Chubby lock service</em>, 2006, section 2.4).
- *
- * <p>Thread safety: immutable.
+ * token (Burrows, <em>The Chubby lock service</em>, 2006, section 2.4). Immutable.
  */
 public final class LockChecker {
   private final Map<String, List<Operation>> answersByKey = new TreeMap<>();
@@ -97,10 +95,7 @@ public final class LockChecker {
     return Long.parseLong(String.valueOf(answer.end().value()));
   }
 
-  /**
-   * Checks that no two processes believe at once that they hold a lock. Programs without fencing
-   * tokens rely on this.
-   */
+  /** Checks that no two processes believe they hold a lock at once, which unfenced use needs. */
   public Verdict neverOverlap() {
     return overlaps(Hold::untilNanos);
   }

@@ -20,10 +20,7 @@ public record Bounds(
   private static final long STEPS = 1_000_000_000L;
   private static final int WORDS = 1 << 26;
 
-  /**
-   * The heap bytes budgeted per word: the table, its copy during growth, the states, and headroom
-   * for everything else.
-   */
+  /** Heap bytes budgeted per word: the table, its copy during growth, the states and headroom. */
   private static final int HEAP_BYTES_PER_WORD = 40;
 
   public Bounds {
@@ -34,7 +31,6 @@ public record Bounds(
     }
   }
 
-  /** Creates limits without a shared deadline. */
   public Bounds(long stepsMax, int memoryWordsMax, Ticker ticker, Duration time) {
     this(stepsMax, memoryWordsMax, ticker, time, OptionalLong.empty());
   }
@@ -60,10 +56,7 @@ public record Bounds(
     return endNanos.isPresent() && endNanos.getAsLong() - own < 0 ? endNanos.getAsLong() : own;
   }
 
-  /**
-   * Returns the default limits with the given time limit, scaled down to fit a heap of the given
-   * size.
-   */
+  /** Returns the default limits with another time limit, scaled down to fit the given heap. */
   public static Bounds within(long heapBytes, Duration time, Ticker ticker) {
     long words = Math.max(1, Math.min(WORDS, heapBytes / HEAP_BYTES_PER_WORD));
     return new Bounds(STEPS, (int) words, ticker, time);

@@ -5,10 +5,7 @@ import io.capstan.jepsen.checker.model.Spec;
 import java.util.ArrayList;
 import java.util.List;
 
-/**
- * A slow but obviously correct linearizability checker that tries every order of the calls on one
- * key.
- */
+/** A slow but obviously correct linearizability checker that tries every order of the calls. */
 final class BruteForce {
   private BruteForce() {}
 

@@ -28,10 +28,7 @@ final class Budget {
     return true;
   }
 
-  /**
-   * Returns true if a table of this size is within the memory limit, and otherwise marks the budget
-   * as exhausted.
-   */
+  /** Returns true if a table of this size fits the memory limit; otherwise exhausts the budget. */
   boolean words(long words) {
     return words <= bounds.memoryWordsMax()
         || exhaust("more than " + bounds.memoryWordsMax() + " words of memory");

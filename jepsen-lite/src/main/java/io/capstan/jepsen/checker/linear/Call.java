@@ -3,18 +3,15 @@ package io.capstan.jepsen.checker.linear;
 import io.capstan.jepsen.history.Operation;
 
 /**
- * An operation's step on one key.
- *
- * @param <T> the model's step type
+ * An operation paired with its effect on one key, expressed as a step of the model. A linearization
+ * must include every acknowledged ("required") call, and may omit indeterminate ("optional") ones.
  */
 record Call<T>(Operation operation, T step) {
   int start() {
     return operation.start();
   }
 
-  /**
-   * Returns the completion index, or {@link Operation#NEVER} for an optional (indeterminate) call.
-   */
+  /** Returns the event index of the completion, or {@link Operation#NEVER} if optional. */
   int finish() {
     return operation.finish();
   }

@@ -3,10 +3,7 @@ package io.capstan.jepsen.checker.linear;
 import java.util.Arrays;
 import java.util.List;
 
-/**
- * The backtracking stack of a search. Each level holds a state and the calls still to be tried from
- * it. Not thread-safe.
- */
+/** A search's backtracking stack, with a state and its untried calls per level. Not thread-safe. */
 final class Choices {
   private final int[] finishOf;
 
@@ -45,10 +42,7 @@ final class Choices {
     stamp++;
   }
 
-  /**
-   * Adds a candidate to the current level. Among calls with the same step, only the one that ends
-   * first is kept.
-   */
+  /** Adds a candidate to this level. Of calls with the same step, keeps the first to complete. */
   void offer(int call, int step) {
     if (offeredAt[step] == stamp) {
       boolean sooner = finishOf[call] < finishOf[calls[place[step]]];
@@ -63,7 +57,7 @@ final class Choices {
     calls[size++] = call;
   }
 
-  /** Sorts the current level's candidates so that those that end first are tried first. */
+  /** Sorts the current level's candidates by completion, earliest first. */
   void sort() {
     for (int i = from[depth - 1] + 1; i < size; i++) {
       int call = calls[i];

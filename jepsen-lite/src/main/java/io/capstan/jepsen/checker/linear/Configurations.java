@@ -5,13 +5,11 @@ import java.util.Arrays;
 /**
  * The memoization table of a search. A configuration consists of the linearized required calls, the
  * resulting state and the optional calls used. It subsumes another that has the same required calls
- * and state and uses a superset of its optional calls.
+ * and state and uses a superset of its optional calls. Not thread-safe.
  *
  * <p>Entries are packed into one array of words, each laid out as follows: the state and the next
  * entry in the bucket; the length and offset of the required-call bitset; the hash; that bitset
  * without leading all-ones and trailing all-zeros words; the optional-call bitset.
- *
- * <p>Thread safety: not thread-safe.
  */
 final class Configurations {
   private static final int HEADER_WORDS = 3;
@@ -24,11 +22,7 @@ final class Configurations {
   private int size;
   private int entries;
 
-  /**
-   * Creates an empty table.
-   *
-   * @param usedWords the length in words of the optional-call bitset
-   */
+  /** Creates a table whose optional-call bitsets are {@code usedWords} words long. */
   Configurations(Budget budget, int usedWords) {
     this.budget = budget;
     this.usedWords = usedWords;

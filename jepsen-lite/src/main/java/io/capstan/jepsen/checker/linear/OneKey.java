@@ -71,9 +71,7 @@ record OneKey<T>(String key, List<Call<T>> calls, Spec<T> spec, Bounds bounds, l
     return found(whole, verdict, Optional.of(witness));
   }
 
-  /**
-   * Returns the calls as of an event index. Calls that complete later are treated as indeterminate.
-   */
+  /** Returns the calls as of an event index, treating those still in flight as indeterminate. */
   private List<Call<T>> until(int place) {
     List<Call<T>> known = new ArrayList<>();
     for (Call<T> call : calls) {

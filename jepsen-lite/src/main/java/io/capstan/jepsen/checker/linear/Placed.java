@@ -44,10 +44,7 @@ final class Placed {
     hash ^= hashOf[call];
   }
 
-  /**
-   * Records the current configuration. Returns false if a visited one subsumes it or memory is
-   * exhausted.
-   */
+  /** Records the configuration. Returns false if a visited one subsumes it or memory runs out. */
   boolean isNew(int state) {
     return met.add(hash, state, required, optional);
   }

@@ -104,10 +104,7 @@ final class Search<S, T> {
     }
   }
 
-  /**
-   * Linearizes all eligible read-only calls, and returns the timeline node of the earliest
-   * remaining completion.
-   */
+  /** Linearizes all eligible read-only calls. Returns the node of the earliest completion left. */
   private int takeObservers(int state) {
     int node = timeline.first();
     while (requiredLeft > 0 && timeline.begins(node)) {

@@ -40,11 +40,7 @@ public final class SequentialConsistency {
     return check(history, spec, Linearizability.check(history, spec, bounds), bounds);
   }
 
-  /**
-   * Checks a history whose keys have already been checked for linearizability.
-   *
-   * @param findings the linearizability results of all keys
-   */
+  /** Checks a history, reusing the linearizability results of all its keys. */
   public static <T> Verdict check(
       History history, Spec<T> spec, List<KeyFinding> findings, Bounds bounds) {
     Map<String, List<Call<T>>> calls = Linearizability.callsByKey(history, spec);
@@ -102,10 +98,7 @@ public final class SequentialConsistency {
           });
     }
 
-    /**
-     * Returns each process's moves in program order. Each indeterminate operation forms a separate
-     * sequence.
-     */
+    /** Returns each process's moves in order, plus one list per indeterminate operation. */
     Collection<List<Move>> lines(History history, Spec<T> spec) {
       Map<Integer, List<Move>> lines = new TreeMap<>();
       for (Operation operation : history.operations()) {
@@ -135,10 +128,7 @@ public final class SequentialConsistency {
     }
   }
 
-  /**
-   * A search node: the progress of each process and the state of each key. Its arrays are never
-   * modified.
-   */
+  /** A search node: each process's progress and each key's state. The arrays never change. */
   private static final class Place {
     private final int[] next;
     private final int[] states;

@@ -43,10 +43,7 @@ final class Timeline {
     }
   }
 
-  /**
-   * Returns rows of (event index, call, 1 for a completion or 0 for an invocation), sorted by event
-   * index.
-   */
+  /** Returns sorted rows of (event index, call, 0 for an invocation or 1 for a completion). */
   private static int[][] events(List<? extends Call<?>> calls) {
     ArrayList<int[]> events = new ArrayList<>();
     for (int i = 0; i < calls.size(); i++) {
@@ -73,7 +70,6 @@ final class Timeline {
     return callOf[node] >= 0;
   }
 
-  /** Returns the call that a node belongs to. */
   int call(int node) {
     return callOf[node] >= 0 ? callOf[node] : ~callOf[node];
   }

@@ -7,10 +7,7 @@ import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 
-/**
- * A model whose states and steps are interned as integers, so that the search compares no objects.
- * Not thread-safe.
- */
+/** A model with states and steps interned as ints, to avoid comparing objects. Not thread-safe. */
 final class Transitions<S, T> {
   static final int REFUSED = -1;
   static final int OTHER = -3;
@@ -38,10 +35,7 @@ final class Transitions<S, T> {
     intern(model.initial());
   }
 
-  /**
-   * Interns a step and returns its number. All steps must be interned before the first call to
-   * {@link #next}.
-   */
+  /** Interns a step. All steps must be interned before the first call to {@link #next}. */
   int number(T step) {
     return numberOfStep.computeIfAbsent(
         step,

@@ -54,10 +54,7 @@ public record ListReads(Verdict consistentPrefix, Verdict noDuplicates) {
     return new Read(operation, Elements.of(operation.end().value()));
   }
 
-  /**
-   * Checks the prefix property. By transitivity, each read needs comparing only with the next
-   * longer one.
-   */
+  /** Compares each read with the next longer one only, because the prefix order is transitive. */
   private static void comparePrefixes(List<Read> reads, Tally prefixes) {
     List<Read> byLength = new ArrayList<>(reads);
     byLength.sort(Comparator.comparingInt(read -> read.elements().size()));

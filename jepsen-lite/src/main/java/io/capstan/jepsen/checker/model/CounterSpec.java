@@ -11,14 +11,12 @@ import org.jspecify.annotations.Nullable;
  * delta. An {@code increment} may also return the resulting sum.
  */
 record CounterSpec() implements Spec<CounterSpec.Step> {
-  /** A step on a counter. */
   sealed interface Step {}
 
   record Add(long delta, @Nullable Long sum) implements Step {}
 
   record Read(long value) implements Step {}
 
-  /** The sequential model of a counter. */
   record Counter() implements Model<Long, Step> {
     @Override
     public Long initial() {

@@ -19,9 +19,6 @@ public interface Model<S, T> {
    */
   @Nullable S step(S state, T step);
 
-  /**
-   * Returns true if the step is read-only, that is, it never changes a state in which it is
-   * allowed.
-   */
+  /** Returns true if the step is read-only: it never changes a state in which it is allowed. */
   boolean observes(T step);
 }

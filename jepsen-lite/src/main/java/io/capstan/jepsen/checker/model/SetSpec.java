@@ -10,7 +10,6 @@ import org.jspecify.annotations.Nullable;
 
 /** The spec of grow-only sets, with {@code add} for one element and {@code read} for all. */
 record SetSpec() implements Spec<SetSpec.Step> {
-  /** A step on a set. */
   sealed interface Step {}
 
   record Add(String element) implements Step {}
@@ -21,7 +20,6 @@ record SetSpec() implements Spec<SetSpec.Step> {
     }
   }
 
-  /** The unoptimized model of a set. */
   record Naive() implements Model<Set<String>, Step> {
     @Override
     public Set<String> initial() {

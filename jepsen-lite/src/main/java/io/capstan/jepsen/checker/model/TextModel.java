@@ -9,12 +9,8 @@ import io.capstan.jepsen.checker.model.TextStep.Write;
 import java.util.Objects;
 import org.jspecify.annotations.Nullable;
 
-/**
- * The model of a nullable string, used for registers, mutexes, keys and lists of terminated
- * elements.
- */
+/** The model of a nullable string, used for registers, mutexes, keys and lists. */
 final class TextModel implements Model<TextModel.State, TextStep> {
-  /** The state of the model. */
   sealed interface State {}
 
   record Holds(@Nullable String value) implements State {
@@ -24,10 +20,7 @@ final class TextModel implements Model<TextModel.State, TextStep> {
     }
   }
 
-  /**
-   * The single state that stands for all values that are never read or compared before they are
-   * overwritten.
-   */
+  /** The one state for all values that are overwritten without ever being read or compared. */
   enum Unwatched implements State {
     UNWATCHED
   }

@@ -11,7 +11,6 @@ public sealed interface TextStep {
 
   record Write(@Nullable String value) implements TextStep {}
 
-  /** A compare-and-set with its observed outcome. */
   record CompareAndSet(@Nullable String from, @Nullable String to, Outcome outcome)
       implements TextStep {}
 

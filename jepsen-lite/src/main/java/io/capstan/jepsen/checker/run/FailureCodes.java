@@ -47,10 +47,7 @@ public record FailureCodes(Map<String, Integer> counts) {
     return matcher.matches() ? matcher.group(1) : OTHER;
   }
 
-  /**
-   * Returns a summary such as {@code 1203 DISK_FULL, 12 OUTCOME_UNKNOWN}, or an empty string if
-   * nothing failed.
-   */
+  /** Returns, for example, {@code 1203 DISK_FULL, 12 OUTCOME_UNKNOWN}; empty if nothing failed. */
   @Override
   public String toString() {
     return counts.entrySet().stream()

@@ -65,12 +65,7 @@ public record ServiceStats(int ok, int fail, int info, List<Duration> latencies)
     return (double) ok / (ok + fail + info);
   }
 
-  /**
-   * Returns a latency quantile of the acknowledged requests.
-   *
-   * @param part the quantile, from 0 to 1
-   * @return the latency, or zero if no request was acknowledged
-   */
+  /** Returns a latency quantile (0 to 1) of the acknowledged requests, or zero if none. */
   public Duration latency(double part) {
     int rank = (int) Math.ceil(part * ok) - 1;
     return ok == 0 ? Duration.ZERO : latencies.get(Math.max(0, rank));

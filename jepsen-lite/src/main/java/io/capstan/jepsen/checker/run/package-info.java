@@ -1,7 +1,4 @@
-/**
- * Statistics for a whole run: availability, latency, and whether it had enough activity for a
- * meaningful verdict. Performs no I/O.
- */
+/** A run's availability, latency, and whether it had enough activity for a verdict. No I/O. */
 @NullMarked
 package io.capstan.jepsen.checker.run;
 

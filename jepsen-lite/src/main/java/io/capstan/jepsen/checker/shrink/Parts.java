@@ -28,9 +28,7 @@ final class Parts {
     }
   }
 
-  /**
-   * Returns the sub-history of the given operations. Events keep their original source positions.
-   */
+  /** Returns the sub-history of the given operations. Events keep their source positions. */
   History of(BitSet operations) {
     List<Event> events = new ArrayList<>();
     List<Position> positions = new ArrayList<>();

@@ -25,10 +25,7 @@ final class Sources {
   private static final Set<String> ADDITIONS =
       Set.of("add", "append", "increment", "inc", "incr", "decrement", "dec");
 
-  /**
-   * A dependency target: one value or element of a key, or all changes to the key if {@code all} is
-   * set.
-   */
+  /** A dependency target: one value or element of a key, or, if {@code all}, its every change. */
   private record Trace(String key, String value, boolean all) {}
 
   private final List<Operation> operations;

@@ -1,7 +1,4 @@
-/**
- * Minimization of a failing history to the operations needed to show the violation. Performs no
- * I/O.
- */
+/** Minimization of a failing history to the operations that show the violation. No I/O. */
 @NullMarked
 package io.capstan.jepsen.checker.shrink;
 

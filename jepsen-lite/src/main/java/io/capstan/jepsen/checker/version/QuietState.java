@@ -60,15 +60,11 @@ public record QuietState(
         invention.verdict());
   }
 
-  /** Returns the worst of the four verdicts. */
   public Verdict worst() {
     return Verdict.worst(List.of(convergence, noLostWrites, noResurrection, noInvention));
   }
 
-  /**
-   * Returns the start index of each key's latest acknowledged write, or of its latest acknowledged
-   * delete if {@code deletes} is set.
-   */
+  /** Returns each key's latest acknowledged write (delete, if {@code deletes}) by start index. */
   private static Map<String, Integer> newest(List<Access> accesses, boolean deletes) {
     Map<String, Integer> starts = new HashMap<>();
     for (Access access : accesses) {

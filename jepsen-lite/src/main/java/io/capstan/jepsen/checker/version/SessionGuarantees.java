@@ -46,10 +46,7 @@ public record SessionGuarantees(
   private static final class Floors {
     private final Map<String, Integer> starts = new HashMap<>();
 
-    /**
-     * The number of elements of each list that are already merged. Keyed by identity because the
-     * lists grow.
-     */
+    /** How many elements of each list are merged. Keyed by identity because the lists grow. */
     private final IdentityHashMap<List<Floor>, Integer> raisedTo = new IdentityHashMap<>();
 
     void raise(String key, int start) {
@@ -84,9 +81,7 @@ public record SessionGuarantees(
 
   private record Floor(String key, int start) {}
 
-  /**
-   * A session's writes and reads in order, restricted to one key if keys are checked separately.
-   */
+  /** A session's writes and reads in order, on one key if keys are checked separately. */
   private static final class Deeds {
     private final List<Floor> written = new ArrayList<>();
     private final List<Floor> read = new ArrayList<>();

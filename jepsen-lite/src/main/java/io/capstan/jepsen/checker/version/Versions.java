@@ -7,10 +7,7 @@ import java.util.List;
 import java.util.Map;
 import org.jspecify.annotations.Nullable;
 
-/**
- * An index of each key's writes and of the writes that each read may have observed. All keys are
- * assumed to start absent.
- */
+/** An index of each key's writes and of those that each read may have seen. Keys start absent. */
 final class Versions {
   /** The event index of the initial state. */
   static final int BEFORE_ALL = -1;
@@ -23,10 +20,7 @@ final class Versions {
    *     {@link Operation#NEVER}
    */
   record Seen(int since, int by) {
-    /**
-     * Returns true if every candidate is certainly older than a write that started at the given
-     * index.
-     */
+    /** Returns true if every candidate is certainly older than a write with this start index. */
     boolean olderThan(int writeStart) {
       return by < writeStart;
     }
@@ -82,10 +76,7 @@ final class Versions {
     return seen.get(read.start());
   }
 
-  /**
-   * Returns the event index by which a write was certainly visible to all readers, or {@link
-   * Operation#NEVER}.
-   */
+  /** Returns the event index by which all readers must see a write, or {@link Operation#NEVER}. */
   int visibleBy(Access write) {
     return visibleBy.getOrDefault(write.start(), Operation.NEVER);
   }

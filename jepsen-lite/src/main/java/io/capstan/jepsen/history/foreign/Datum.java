@@ -5,10 +5,7 @@ import java.util.Map;
 import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
 
-/**
- * An EDN or JSON value. Tags and the distinctions between sequence types are dropped, because
- * histories do not need them.
- */
+/** An EDN or JSON value, without tags or distinct sequence types, which histories do not need. */
 public sealed interface Datum {
 
   /** A number, keyword (without its colon), symbol, boolean or nil, as written. */
@@ -17,7 +14,6 @@ public sealed interface Datum {
     public static final Atom NIL = new Atom("nil");
   }
 
-  /** A string. */
   record Text(String value) implements Datum {}
 
   /** A vector, list, set or array. */
@@ -34,10 +30,7 @@ public sealed interface Datum {
     }
   }
 
-  /**
-   * Returns this datum as an event value: null for nil, a string without quotes, and EDN for
-   * anything else.
-   */
+  /** Returns the event value: null for nil, a string without quotes, and EDN for anything else. */
   default @Nullable String plain() {
     if (this instanceof Text text) {
       return text.value();
@@ -45,9 +38,7 @@ public sealed interface Datum {
     return equals(Atom.NIL) ? null : edn();
   }
 
-  /**
-   * Returns this datum as EDN. Equal values have equal text, apart from the order of set elements.
-   */
+  /** Returns this datum as EDN. Equal values have equal text, except for the order in sets. */
   default String edn() {
     if (this instanceof Atom atom) {
       return atom.name();

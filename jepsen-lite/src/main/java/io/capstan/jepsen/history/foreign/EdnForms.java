@@ -6,16 +6,12 @@ import java.io.IOException;
 import java.io.Reader;
 import org.jspecify.annotations.Nullable;
 
-/**
- * A reader of EDN maps that are concatenated or enclosed in one vector or list. Not thread-safe.
- */
+/** A reader of EDN maps, concatenated or enclosed in one vector or list. Not thread-safe. */
 public final class EdnForms implements Forms {
   private final EdnText text;
   private final EdnReader reader;
 
-  /**
-   * The closing delimiter of the enclosing sequence, or 0 if there is none or it was already read.
-   */
+  /** The closing delimiter of the enclosing sequence, or 0 if there is none left to read. */
   private int close;
 
   private Position opened = new Position(1, 1);

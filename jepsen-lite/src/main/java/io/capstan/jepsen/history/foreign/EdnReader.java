@@ -12,9 +12,7 @@ import java.util.Map;
 
 /**
  * A streaming parser for EDN (github.com/edn-format/edn). Tags are dropped, so a record is read as
- * a plain map.
- *
- * <p>Thread safety: not thread-safe.
+ * a plain map. Not thread-safe.
  */
 public final class EdnReader {
   /** The maximum nesting depth, which prevents a stack overflow. */

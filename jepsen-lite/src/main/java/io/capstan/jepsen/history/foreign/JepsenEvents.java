@@ -23,10 +23,7 @@ import java.util.Set;
  * milliseconds if the type is in upper case, as jepsen-in-java writes it.
  */
 public final class JepsenEvents {
-  /**
-   * The tolerated timestamp disorder. Jepsen timestamps an event before appending it to the
-   * history.
-   */
+  /** The tolerated disorder of timestamps, which Jepsen takes before it appends an event. */
   private static final long CLOCK_SLACK_NANOS = 1_000_000_000L;
 
   /** The power of ten that converts milliseconds to nanoseconds. */

@@ -23,10 +23,7 @@ public final class LogForms implements Forms {
 
   private static final Pattern NEMESIS = Pattern.compile("(^|jepsen\\.util(\\s+-)?\\s+):\\w.*");
 
-  /**
-   * A complete line from any logger. Anything else is an error, so that a truncated line is not
-   * silently skipped.
-   */
+  /** A complete line of any logger. Other lines are errors, so that truncation is detected. */
   private static final Pattern OTHER =
       Pattern.compile("^.*(TRACE|DEBUG|INFO|WARN|ERROR)\\b.* - .*");
 
