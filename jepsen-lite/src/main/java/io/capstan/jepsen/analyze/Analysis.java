@@ -38,8 +38,8 @@ record Analysis(History history, Format format, String model, List<KeyFinding> k
     print(out, keys.stream().filter(key -> !key.verdict().isValid()).toList());
   }
 
-  private void print(PrintStream out, List<KeyFinding> some) {
-    for (KeyFinding key : some) {
+  private void print(PrintStream out, List<KeyFinding> findings) {
+    for (KeyFinding key : findings) {
       out.printf(
           "%s%s: %s (%s)%n",
           key.key().isEmpty() ? "" : "key " + key.key() + ": ",

@@ -96,7 +96,7 @@ final class AnalyzeCommand implements Callable<Integer> {
 
   @Override
   public Integer call() {
-    if (isOfRun()) {
+    if (isStoredRun()) {
       return run(RunFiles.directory(Files.isDirectory(file) ? file : file.resolveSibling("")));
     }
     AnalysisResult found =
@@ -109,7 +109,7 @@ final class AnalyzeCommand implements Callable<Integer> {
     return Exits.of(found.verdict().kind());
   }
 
-  private boolean isOfRun() {
+  private boolean isStoredRun() {
     boolean foreign = model != null || format != null || initial != null;
     if (Files.isDirectory(file)) {
       if (foreign) {
@@ -119,8 +119,8 @@ final class AnalyzeCommand implements Callable<Integer> {
       }
       return true;
     }
-    RunDirectory beside = new RunDirectory(file.resolveSibling(""));
-    return !foreign && file.endsWith(beside.history().getFileName()) && beside.isComplete();
+    RunDirectory parent = new RunDirectory(file.resolveSibling(""));
+    return !foreign && file.endsWith(parent.history().getFileName()) && parent.isComplete();
   }
 
   private int run(RunDirectory directory) {
@@ -134,28 +134,29 @@ final class AnalyzeCommand implements Callable<Integer> {
   }
 
   private AnalysisResult analyze(BufferedReader in) throws IOException {
-    Format known = format == null ? HistoryReader.guess(in) : format;
-    History history = HistoryReader.read(in, known);
-    Map<String, History> lanes = known == Format.CAPSTAN ? LaneAnalyses.lanes(history) : Map.of();
+    Format inputFormat = format == null ? HistoryReader.guess(in) : format;
+    History history = HistoryReader.read(in, inputFormat);
+    Map<String, History> lanes =
+        inputFormat == Format.CAPSTAN ? LaneAnalyses.lanes(history) : Map.of();
     Bounds bounds = bounds().together();
     if (lanes.size() < 2) {
-      return analyze(history, known, bounds);
+      return analyze(history, inputFormat, bounds);
     }
     var unused = history.operations();
     Map<String, Analysis> found = new LinkedHashMap<>();
-    lanes.forEach((lane, part) -> found.put(lane, analyze(part, known, bounds)));
+    lanes.forEach((lane, part) -> found.put(lane, analyze(part, inputFormat, bounds)));
     return new LaneAnalyses(found);
   }
 
-  private Analysis analyze(History history, Format known, Bounds bounds) {
+  private Analysis analyze(History history, Format inputFormat, Bounds bounds) {
     String name = model == null ? Specs.guess(history) : model;
     if (!Specs.NAMES.contains(name)) {
       throw CommandFailed.usage(
           "unknown model \"" + name + "\"", "choose one of " + String.join(", ", Specs.NAMES));
     }
-    String first = initial == null ? Specs.usualInitial(name, known) : initial;
-    var spec = Specs.named(name, "nil".equals(first) ? null : first);
-    return new Analysis(history, known, name, Linearizability.check(history, spec, bounds));
+    String initialValue = initial == null ? Specs.usualInitial(name, inputFormat) : initial;
+    var spec = Specs.named(name, "nil".equals(initialValue) ? null : initialValue);
+    return new Analysis(history, inputFormat, name, Linearizability.check(history, spec, bounds));
   }
 
   private Bounds bounds() {

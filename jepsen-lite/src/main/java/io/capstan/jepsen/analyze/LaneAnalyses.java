@@ -16,19 +16,19 @@ import java.util.Map;
 record LaneAnalyses(Map<String, Analysis> lanes) implements AnalysisResult {
   /** Splits a history by lane, in order of each lane's first event. */
   static Map<String, History> lanes(History history) {
-    Map<String, List<Integer>> places = new LinkedHashMap<>();
+    Map<String, List<Integer>> indexes = new LinkedHashMap<>();
     for (int i = 0; i < history.events().size(); i++) {
       String lane = history.events().get(i).level();
-      places.computeIfAbsent(lane, added -> new ArrayList<>()).add(i);
+      indexes.computeIfAbsent(lane, added -> new ArrayList<>()).add(i);
     }
     Map<String, History> lanes = new LinkedHashMap<>();
-    places.forEach((lane, own) -> lanes.put(lane, part(history, own)));
+    indexes.forEach((lane, own) -> lanes.put(lane, part(history, own)));
     return lanes;
   }
 
-  private static History part(History history, List<Integer> places) {
-    List<Event> events = places.stream().map(history.events()::get).toList();
-    List<Position> positions = places.stream().map(history.positions()::get).toList();
+  private static History part(History history, List<Integer> indexes) {
+    List<Event> events = indexes.stream().map(history.events()::get).toList();
+    List<Position> positions = indexes.stream().map(history.positions()::get).toList();
     return new History(events, positions, history.clockSlackNanos());
   }
 

@@ -14,10 +14,10 @@ final class Rerun implements Predicate<List<Plan.Step>> {
   private final Terminal terminal;
   private final StoreFlags store;
   private final Plan plan;
-  private final ViolatedGuarantee broken;
-  private final Sufficiency enough;
+  private final ViolatedGuarantee violation;
+  private final Sufficiency sufficiency;
   private final int runs;
-  private int made;
+  private int runCount;
 
   /**
    * Creates the predicate.
@@ -29,33 +29,33 @@ final class Rerun implements Predicate<List<Plan.Step>> {
       Terminal terminal,
       StoreFlags store,
       Plan plan,
-      ViolatedGuarantee broken,
-      Sufficiency enough,
+      ViolatedGuarantee violation,
+      Sufficiency sufficiency,
       int runs) {
     this.terminal = terminal;
     this.store = store;
     this.plan = plan;
-    this.broken = broken;
-    this.enough = enough;
+    this.violation = violation;
+    this.sufficiency = sufficiency;
     this.runs = runs;
   }
 
   @Override
   public boolean test(List<Plan.Step> steps) {
-    made++;
-    terminal.say("run %d of at most %d: %s".formatted(made, runs, words(steps)));
+    runCount++;
+    terminal.say("run %d of at most %d: %s".formatted(runCount, runs, words(steps)));
     RunResult result =
         store
             .execute(
                 terminal,
                 plan.with(steps),
-                Optional.of(broken.lane().promised()),
-                enough,
+                Optional.of(violation.lane().promised()),
+                sufficiency,
                 /* needsVerdict= */ false)
             .result();
-    boolean again = broken.isBrokenIn(result);
-    terminal.say(again ? "reproduced: " + broken : "not reproduced: " + broken);
-    return again;
+    boolean reproduced = violation.isBrokenIn(result);
+    terminal.say(reproduced ? "reproduced: " + violation : "not reproduced: " + violation);
+    return reproduced;
   }
 
   /** Returns a human-readable description of a fault schedule. */

@@ -114,11 +114,11 @@ final class RunCommand implements Callable<Integer> {
 
   @Override
   public Integer call() {
-    return flags.run(terminal, longEnough(plan()), /* needsVerdict= */ true);
+    return flags.run(terminal, extendIfTooShort(plan()), /* needsVerdict= */ true);
   }
 
   /** Extends a plan that is too short for a verdict, or rejects it if that is not possible. */
-  private Plan longEnough(Plan plan) {
+  private Plan extendIfTooShort(Plan plan) {
     Plan fitted =
         new Planner(plan, laneCount(), flags.enough())
             .atPlannedRate()
@@ -200,8 +200,8 @@ final class RunCommand implements Callable<Integer> {
   }
 
   private String chosenBackend() {
-    String usual = isEtcd() ? "netns" : "proxy";
-    return backend == null ? usual : backend;
+    String defaultBackend = isEtcd() ? "netns" : "proxy";
+    return backend == null ? defaultBackend : backend;
   }
 
   private static void requireWithin(String option, int value, int min, int max) {

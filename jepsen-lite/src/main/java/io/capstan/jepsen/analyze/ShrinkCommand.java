@@ -92,11 +92,11 @@ final class ShrinkCommand implements Callable<Integer> {
     Bounds bounds =
         Bounds.within(Runtime.getRuntime().maxMemory(), Harness.JUDGING_MAX, Ticker.system());
     RunResult result = run.result(bounds);
-    ViolatedGuarantee broken = chosen(result);
+    ViolatedGuarantee violation = selectViolation(result);
     try {
-      shrinkHistory(broken, run, result, bounds, files);
+      shrinkHistory(violation, run, result, bounds, files);
       if (runs > 0) {
-        shrinkSchedule(broken, run, files);
+        shrinkSchedule(violation, run, files);
       }
     } catch (IOException e) {
       throw CommandFailed.usage(
@@ -113,7 +113,7 @@ final class ShrinkCommand implements Callable<Integer> {
     }
   }
 
-  private ViolatedGuarantee chosen(RunResult result) {
+  private ViolatedGuarantee selectViolation(RunResult result) {
     List<ViolatedGuarantee> all = ViolatedGuarantee.of(result);
     if (all.isEmpty()) {
       throw CommandFailed.usage(
@@ -137,13 +137,17 @@ final class ShrinkCommand implements Callable<Integer> {
   }
 
   private void shrinkHistory(
-      ViolatedGuarantee broken, StoredRun run, RunResult result, Bounds bounds, RunDirectory files)
+      ViolatedGuarantee violation,
+      StoredRun run,
+      RunResult result,
+      Bounds bounds,
+      RunDirectory files)
       throws IOException {
-    int all = broken.operations(run);
-    terminal.say("shrinking %d operations; %s".formatted(all, broken));
-    Shrink.Witness witness = broken.witness(run, bounds, TRIES_MAX);
+    int all = violation.operations(run);
+    terminal.say("shrinking %d operations; %s".formatted(all, violation));
+    Shrink.Witness witness = violation.witness(run, bounds, TRIES_MAX);
     Path file = files.writeWitness(witness.history().events());
-    terminal.out().println(broken + " is INVALID because of these operations:");
+    terminal.out().println(violation + " is INVALID because of these operations:");
     WitnessText.print(witness.history().operations(), result, terminal.out());
     terminal
         .out()
@@ -158,10 +162,10 @@ final class ShrinkCommand implements Callable<Integer> {
     terminal.out().println("Witness: " + file);
   }
 
-  private void shrinkSchedule(ViolatedGuarantee broken, StoredRun run, RunDirectory files)
+  private void shrinkSchedule(ViolatedGuarantee violation, StoredRun run, RunDirectory files)
       throws IOException {
     Plan plan = run.plan().with(RunFiles.stepsToRepeat(run, files));
-    Rerun rerun = new Rerun(terminal, store, plan, broken, run.facts().enough(), runs);
+    Rerun rerun = new Rerun(terminal, store, plan, violation, run.facts().enough(), runs);
     ScheduleShrink.Shrunk shrunk = ScheduleShrink.of(plan.steps(), rerun, runs);
     String tried =
         shrunk.ended()

@@ -20,14 +20,14 @@ import java.util.List;
 record ViolatedGuarantee(Lane lane, Guarantee guarantee) {
   /** Returns all violations of a run, in lane order and with the strongest guarantee first. */
   static List<ViolatedGuarantee> of(RunResult result) {
-    List<ViolatedGuarantee> broken = new ArrayList<>();
+    List<ViolatedGuarantee> violations = new ArrayList<>();
     for (LaneResult one : result.lanes()) {
       Arrays.stream(Guarantee.values())
           .filter(one.lane().promised()::contains)
           .filter(guarantee -> isBroken(one.judgement(), guarantee))
-          .forEach(guarantee -> broken.add(new ViolatedGuarantee(one.lane(), guarantee)));
+          .forEach(guarantee -> violations.add(new ViolatedGuarantee(one.lane(), guarantee)));
     }
-    return broken;
+    return violations;
   }
 
   /** Returns true if the given run violates the same guarantee on the same lane. */
@@ -40,8 +40,8 @@ record ViolatedGuarantee(Lane lane, Guarantee guarantee) {
   /** Shrinks the run's history to a subset that still violates the guarantee. */
   Shrink.Witness witness(StoredRun run, Bounds bounds, int triesMax) {
     Judge judge = run.judge(bounds);
-    LaneHistory whole = Judge.history(run.recorded(), lane);
-    return Shrink.of(whole.history(), part -> isBrokenBy(whole.part(part), judge), triesMax);
+    LaneHistory full = Judge.history(run.recorded(), lane);
+    return Shrink.of(full.history(), part -> isBrokenBy(full.part(part), judge), triesMax);
   }
 
   private boolean isBrokenBy(LaneHistory part, Judge judge) {

@@ -37,12 +37,12 @@ public final class HistoryMutations {
       return history;
     }
     Operation second = others.get(random.nextInt(others.size()));
-    tell(events, first, second.end().value());
-    tell(events, second, first.end().value());
+    setResult(events, first, second.end().value());
+    setResult(events, second, first.end().value());
     return History.recorded(events);
   }
 
-  private static void tell(List<Event> events, Operation read, @Nullable String value) {
+  private static void setResult(List<Event> events, Operation read, @Nullable String value) {
     events.set(read.finish(), read.invoke().end(Event.Type.OK, read.end().nanos(), value));
   }
 

@@ -107,7 +107,7 @@ public record SetChecker(Set<String> acknowledged, Set<String> unknown) {
   /** Checks the final contents of the collection. */
   public Verdict check(Set<String> found) {
     Set<String> lost = lost(found);
-    Set<String> alien = unexpected(found);
+    Set<String> unexpected = unexpected(found);
     String reason =
         "%d acknowledged, %d unknown, %d found, %d lost%s, %d never added%s"
             .formatted(
@@ -115,10 +115,10 @@ public record SetChecker(Set<String> acknowledged, Set<String> unknown) {
                 unknown.size(),
                 found.size(),
                 lost.size(),
-                some(lost),
-                alien.size(),
-                some(alien));
-    if (!lost.isEmpty() || !alien.isEmpty()) {
+                examples(lost),
+                unexpected.size(),
+                examples(unexpected));
+    if (!lost.isEmpty() || !unexpected.isEmpty()) {
       return new Verdict(Verdict.Kind.INVALID, reason);
     }
     return new Verdict(acknowledged.isEmpty() ? Verdict.Kind.UNKNOWN : Verdict.Kind.VALID, reason);
@@ -130,7 +130,7 @@ public record SetChecker(Set<String> acknowledged, Set<String> unknown) {
     return left;
   }
 
-  private static String some(Set<String> values) {
+  private static String examples(Set<String> values) {
     return values.isEmpty()
         ? ""
         : values.stream().limit(SHOWN_MAX).collect(Collectors.joining(", ", " (", ")"));

@@ -54,7 +54,7 @@ public final class SimulatedStore {
   private final Deque<Client> idle = new ArrayDeque<>();
   private int clients;
   private int processes;
-  private int begun;
+  private int invoked;
 
   public SimulatedStore(RandomGenerator random, Store store) {
     this.random = random;
@@ -81,11 +81,11 @@ public final class SimulatedStore {
 
   /** Runs up to {@code atOnce} concurrent clients until {@code operations} requests have ended. */
   public SimulatedStore run(int operations, int atOnce) {
-    while (begun < operations || !running.isEmpty()) {
-      boolean full = running.size() == atOnce || begun == operations;
+    while (invoked < operations || !running.isEmpty()) {
+      boolean full = running.size() == atOnce || invoked == operations;
       if (running.isEmpty() || (!full && random.nextInt(3) == 0)) {
         Client client = idle.isEmpty() ? new Client(clients++, processes++) : idle.pop();
-        begin(client, store.request(random, begun++, client.number()));
+        begin(client, store.request(random, invoked++, client.number()));
       } else {
         advance(random.nextInt(running.size()));
       }
@@ -173,10 +173,10 @@ public final class SimulatedStore {
     @Override
     public Outcome act(Event invoke) {
       String value = values.getOrDefault(invoke.key(), initial);
-      String told = invoke.operation().equals("read") ? value : invoke.value();
+      String result = invoke.operation().equals("read") ? value : invoke.value();
       values.put(
           invoke.key(), behaviour.after(value, invoke.operation(), String.valueOf(invoke.value())));
-      return new Outcome(Event.Type.OK, "nil".equals(told) ? null : told);
+      return new Outcome(Event.Type.OK, "nil".equals(result) ? null : result);
     }
   }
 

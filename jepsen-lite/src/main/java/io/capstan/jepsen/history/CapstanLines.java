@@ -85,7 +85,7 @@ final class CapstanLines {
       } catch (MalformedHistoryException e) {
         throw e;
       } catch (IllegalArgumentException e) {
-        throw refusal(e.getMessage());
+        throw malformed(e.getMessage());
       }
     }
 
@@ -96,18 +96,18 @@ final class CapstanLines {
           return type;
         }
       }
-      throw refusal("type \"" + word + "\" is not one of invoke, ok, fail, info");
+      throw malformed("type \"" + word + "\" is not one of invoke, ok, fail, info");
     }
 
     private String field(String name) {
       String text = fields.get(name);
       if (text == null) {
-        throw refusal("\"" + name + "\" is missing");
+        throw malformed("\"" + name + "\" is missing");
       }
       return text;
     }
 
-    private MalformedHistoryException refusal(@Nullable String problem) {
+    private MalformedHistoryException malformed(@Nullable String problem) {
       return new MalformedHistoryException(new Position(number, 1), String.valueOf(problem));
     }
   }

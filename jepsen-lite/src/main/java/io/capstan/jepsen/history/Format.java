@@ -27,8 +27,8 @@ public enum Format {
   }
 
   /** Detects the format from the beginning of a file. Returns EDN if that is inconclusive. */
-  public static Format of(String beginning) {
-    String text = beginning.stripLeading();
+  public static Format of(String prefix) {
+    String text = prefix.stripLeading();
     boolean structured = !text.isEmpty() && "{[(;#".indexOf(text.charAt(0)) >= 0;
     if (!structured && (text.contains("jepsen.util") || COLUMNS.matcher(text).find())) {
       return LOG;

@@ -60,37 +60,38 @@ public record History(List<Event> events, List<Position> positions, long clockSl
     private final Set<Integer> open = new HashSet<>();
     private long newest = Long.MIN_VALUE;
 
-    void add(int place, Event event) {
-      requireForward(place, event.nanos());
+    void add(int eventIndex, Event event) {
+      requireMonotonic(eventIndex, event.nanos());
       if (event.type() == Event.Type.INVOKE) {
-        begin(place, event);
+        begin(eventIndex, event);
       } else {
-        end(place, event);
+        end(eventIndex, event);
       }
     }
 
-    private void begin(int place, Event event) {
+    private void begin(int eventIndex, Event event) {
       if (!open.add(event.process())) {
-        throw refusal(place, "process " + event.process() + " already has a request in flight");
+        throw refusal(
+            eventIndex, "process " + event.process() + " already has a request in flight");
       }
       latest.put(event.process(), operations.size());
-      operations.add(Operation.open(event, place));
+      operations.add(Operation.open(event, eventIndex));
     }
 
-    private void end(int place, Event event) {
+    private void end(int eventIndex, Event event) {
       Integer index = latest.get(event.process());
       open.remove(event.process());
       if (index == null || operations.get(index).finish() != Operation.NEVER) {
         throw refusal(
-            place, "process " + event.process() + " has a completion without an invocation");
+            eventIndex, "process " + event.process() + " has a completion without an invocation");
       }
-      operations.set(index, operations.get(index).ended(event, place));
+      operations.set(index, operations.get(index).ended(event, eventIndex));
     }
 
-    private void requireForward(int place, long nanos) {
+    private void requireMonotonic(int eventIndex, long nanos) {
       if (newest != Long.MIN_VALUE && newest - nanos > clockSlackNanos) {
         throw refusal(
-            place, "the clock goes back by %d ns, to %d".formatted(newest - nanos, nanos));
+            eventIndex, "the clock goes back by %d ns, to %d".formatted(newest - nanos, nanos));
       }
       newest = Math.max(newest, nanos);
     }

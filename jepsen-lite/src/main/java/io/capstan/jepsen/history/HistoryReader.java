@@ -10,7 +10,7 @@ import java.io.Reader;
 
 /** A reader for histories in any {@link Format}. */
 public final class HistoryReader {
-  private static final int BEGINNING_CHARS = 4096;
+  private static final int PREFIX_CHARS = 4096;
 
   private HistoryReader() {}
 
@@ -20,7 +20,7 @@ public final class HistoryReader {
    * @throws MalformedHistoryException at the first malformed event
    */
   public static History read(Reader in) throws IOException {
-    BufferedReader text = new BufferedReader(in, BEGINNING_CHARS);
+    BufferedReader text = new BufferedReader(in, PREFIX_CHARS);
     return read(text, guess(text));
   }
 
@@ -40,12 +40,12 @@ public final class HistoryReader {
 
   /** Detects the format without consuming any input. */
   public static Format guess(BufferedReader text) throws IOException {
-    return Format.of(beginning(text));
+    return Format.of(peekPrefix(text));
   }
 
-  private static String beginning(BufferedReader text) throws IOException {
-    char[] chars = new char[BEGINNING_CHARS];
-    text.mark(BEGINNING_CHARS);
+  private static String peekPrefix(BufferedReader text) throws IOException {
+    char[] chars = new char[PREFIX_CHARS];
+    text.mark(PREFIX_CHARS);
     int length = 0;
     for (int read = 0; read >= 0 && length < chars.length; length += Math.max(read, 0)) {
       read = text.read(chars, length, chars.length - length);

@@ -25,8 +25,8 @@ public record Operation(Event invoke, Event end, int start, int finish) {
     return open(invoke, start);
   }
 
-  Operation ended(Event end, int place) {
-    return new Operation(invoke, end, start, end.type() == Event.Type.INFO ? NEVER : place);
+  Operation ended(Event end, int eventIndex) {
+    return new Operation(invoke, end, start, end.type() == Event.Type.INFO ? NEVER : eventIndex);
   }
 
   public boolean acknowledged() {

@@ -69,9 +69,9 @@ public final class Recorder {
     }
   }
 
-  public List<Event> eventsFrom(int place) {
+  public List<Event> eventsFrom(int index) {
     synchronized (events) {
-      return List.copyOf(events.subList(place, events.size()));
+      return List.copyOf(events.subList(index, events.size()));
     }
   }
 

@@ -48,10 +48,10 @@ public final class ApplicationHistory {
 
   private final Spec<?> model;
   private final String rule;
-  private final boolean isOfSets;
+  private final boolean isSetModel;
 
   /** The value recorded for a read that returns null. */
-  private final @Nullable String nothing;
+  private final @Nullable String emptyValue;
 
   private final Recorder recorder = new Recorder(Ticker.system());
 
@@ -61,8 +61,8 @@ public final class ApplicationHistory {
   private ApplicationHistory(String model, String rule) {
     this.model = Specs.named(model, null);
     this.rule = rule;
-    this.isOfSets = model.equals("set");
-    this.nothing =
+    this.isSetModel = model.equals("set");
+    this.emptyValue =
         switch (model) {
           case "set" -> RecordedValue.sequence(List.of());
           case "counter" -> "0";
@@ -122,7 +122,7 @@ public final class ApplicationHistory {
 
   /** Converts a value to text. Only {@code cas} and set reads encode collections as sequences. */
   private @Nullable String text(String operation, @Nullable Object value) {
-    boolean sequence = operation.equals("cas") || (isOfSets && READS.contains(operation));
+    boolean sequence = operation.equals("cas") || (isSetModel && READS.contains(operation));
     return sequence && value instanceof Collection<?> values
         ? RecordedValue.sequence(values)
         : RecordedValue.text(value);
@@ -144,11 +144,11 @@ public final class ApplicationHistory {
 
   /** An invoked operation whose outcome can be recorded once. */
   public final class Attempt {
-    private final Event asked;
+    private final Event invocation;
     private boolean ended;
 
-    private Attempt(Event asked) {
-      this.asked = asked;
+    private Attempt(Event invocation) {
+      this.invocation = invocation;
     }
 
     /**
@@ -158,7 +158,7 @@ public final class ApplicationHistory {
      *     outcome is already recorded
      */
     public void ok() {
-      if (READS.contains(asked.operation())) {
+      if (READS.contains(invocation.operation())) {
         throw new IllegalStateException("a read must have a result: use ok(answer)");
       }
       end(Event.Type.OK, null);
@@ -172,9 +172,10 @@ public final class ApplicationHistory {
      * @throws IllegalStateException if an outcome is already recorded
      */
     public <T extends @Nullable Object> T ok(T answer) {
-      String told = text(asked.operation(), answer);
-      String text = told == null && READS.contains(asked.operation()) ? nothing : told;
-      check(asked, asked.end(Event.Type.OK, asked.nanos(), text));
+      String resultText = text(invocation.operation(), answer);
+      String text =
+          resultText == null && READS.contains(invocation.operation()) ? emptyValue : resultText;
+      check(invocation, invocation.end(Event.Type.OK, invocation.nanos(), text));
       end(Event.Type.OK, text);
       return answer;
     }
@@ -193,20 +194,20 @@ public final class ApplicationHistory {
 
     private void end(Event.Type type, @Nullable String answer) {
       if (ended) {
-        throw new IllegalStateException("the attempt has already ended: " + asked);
+        throw new IllegalStateException("the attempt has already ended: " + invocation);
       }
       ended = true;
-      var unused = recorder.end(asked, type, answer);
+      var unused = recorder.end(invocation, type, answer);
       if (type != Event.Type.INFO) {
         synchronized (busy) {
-          busy.clear(asked.process());
+          busy.clear(invocation.process());
         }
       }
     }
   }
 
   /** Returns true for a completion that could contradict the model, unlike a plain write. */
-  private static boolean tells(Event event) {
+  private static boolean observesState(Event event) {
     return event.type() == Event.Type.OK
         && (event.value() != null
             || READS.contains(event.operation())
@@ -221,7 +222,7 @@ public final class ApplicationHistory {
    */
   public Verdict check() {
     List<Event> events = recorder.events();
-    if (events.stream().noneMatch(ApplicationHistory::tells)) {
+    if (events.stream().noneMatch(ApplicationHistory::observesState)) {
       return new Verdict(
           Verdict.Kind.UNKNOWN, "no operation observed any state, so there is nothing to check");
     }

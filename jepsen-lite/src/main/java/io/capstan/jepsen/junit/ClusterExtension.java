@@ -23,12 +23,12 @@ final class ClusterExtension
         AfterEachCallback,
         AfterAllCallback,
         ParameterResolver {
-  private static final ExtensionContext.Namespace OURS =
+  private static final ExtensionContext.Namespace NAMESPACE =
       ExtensionContext.Namespace.create(ClusterExtension.class);
 
   @Override
   public void beforeAll(ExtensionContext context) throws IOException {
-    if (!wanted(context).freshForEachTest() && find(context) == null) {
+    if (!annotation(context).freshForEachTest() && find(context) == null) {
       start(context);
     }
   }
@@ -45,11 +45,13 @@ final class ClusterExtension
 
   private static void start(ExtensionContext context) throws IOException {
     String test = context.getRequiredTestClass().getSimpleName();
-    context.getStore(OURS).put(TestCluster.class, TestCluster.start(test, wanted(context)));
+    context
+        .getStore(NAMESPACE)
+        .put(TestCluster.class, TestCluster.start(test, annotation(context)));
   }
 
   /** Returns the annotation of the test class or of its nearest annotated enclosing class. */
-  private static CapstanCluster wanted(ExtensionContext context) {
+  private static CapstanCluster annotation(ExtensionContext context) {
     return Stream.<Class<?>>iterate(
             context.getRequiredTestClass(), one -> one != null, Class::getEnclosingClass)
         .flatMap(one -> AnnotationSupport.findAnnotation(one, CapstanCluster.class).stream())
@@ -59,7 +61,7 @@ final class ClusterExtension
 
   /** Returns the cluster of this context or of a parent context, or null if there is none. */
   private static @Nullable TestCluster find(ExtensionContext context) {
-    return context.getStore(OURS).get(TestCluster.class, TestCluster.class);
+    return context.getStore(NAMESPACE).get(TestCluster.class, TestCluster.class);
   }
 
   @Override
@@ -78,7 +80,7 @@ final class ClusterExtension
       context.getExecutionException().ifPresent(present::keepLogs);
     }
     // remove() leaves a parent context's cluster in place.
-    TestCluster own = context.getStore(OURS).remove(TestCluster.class, TestCluster.class);
+    TestCluster own = context.getStore(NAMESPACE).remove(TestCluster.class, TestCluster.class);
     if (own != null) {
       own.end();
     }

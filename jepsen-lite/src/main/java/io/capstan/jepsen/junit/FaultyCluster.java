@@ -110,11 +110,11 @@ public final class FaultyCluster implements AutoCloseable {
         name,
         () -> client.admin().createKeyspace(name, mode, KeyspaceOptions.getDefaultInstance()));
     for (ServerProcess node : cluster.nodes()) {
-      await(node.id() + " knows the keyspace " + name, () -> knows(node, name));
+      await(node.id() + " knows the keyspace " + name, () -> hasKeyspace(node, name));
     }
   }
 
-  private boolean knows(ServerProcess node, String keyspace) {
+  private boolean hasKeyspace(ServerProcess node, String keyspace) {
     ManagedChannel channel = cluster.channels().open(node.address());
     try {
       return AdminGrpc.newBlockingStub(channel)
@@ -122,7 +122,7 @@ public final class FaultyCluster implements AutoCloseable {
           .getCluster(GetClusterRequest.getDefaultInstance())
           .getKeyspacesList()
           .stream()
-          .anyMatch(known -> known.getName().equals(keyspace));
+          .anyMatch(candidate -> candidate.getName().equals(keyspace));
     } catch (StatusRuntimeException e) {
       return false;
     } finally {
@@ -195,7 +195,7 @@ public final class FaultyCluster implements AutoCloseable {
    * each other.
    */
   public void cutOff(String... nodes) {
-    Set<String> side = Arrays.stream(nodes).map(this::known).collect(Collectors.toSet());
+    Set<String> side = Arrays.stream(nodes).map(this::requireNode).collect(Collectors.toSet());
     Set<String> others = new HashSet<>(nodes());
     others.removeAll(side);
     Set<Link> links = new HashSet<>();
@@ -203,7 +203,7 @@ public final class FaultyCluster implements AutoCloseable {
     network.disturb(links, new Disturbance.Cut());
   }
 
-  private String known(String node) {
+  private String requireNode(String node) {
     return cluster.node(node).id();
   }
 

@@ -18,11 +18,12 @@ final class TestCluster {
   }
 
   /** Starts a cluster in a directory named after the test, and blocks until it is serving. */
-  static TestCluster start(String test, CapstanCluster wanted) throws IOException {
+  static TestCluster start(String test, CapstanCluster annotation) throws IOException {
     Path all = Files.createDirectories(output().resolve("capstan-clusters"));
     Path directory = Files.createTempDirectory(all, test + "-");
     return new TestCluster(
-        FaultyCluster.start(directory, wanted.nodes(), Settings.of(wanted.settings())), directory);
+        FaultyCluster.start(directory, annotation.nodes(), Settings.of(annotation.settings())),
+        directory);
   }
 
   /** Returns the build output directory, or the temporary directory if there is none. */

@@ -31,10 +31,10 @@ record ViolationFormatter(History history, Spec<?> model, String rule, Bounds bo
   /** Returns an INVALID verdict with the counterexample as its reason. */
   Verdict explain(KeyFinding invalid) {
     KeyFinding.Witness witness = invalid.witness().orElseThrow();
-    History beginning = beginning(invalid.key(), witness.failingEvents());
+    History prefix = prefix(invalid.key(), witness.failingEvents());
     List<Operation> smallest =
-        isInvalid(beginning)
-            ? Shrink.of(beginning, this::isInvalid, TRIES_MAX).history().operations()
+        isInvalid(prefix)
+            ? Shrink.of(prefix, this::isInvalid, TRIES_MAX).history().operations()
             : witness.conflict();
     List<Operation> shown = smallest.size() <= SHOWN_MAX ? smallest : witness.conflict();
     return new Verdict(
@@ -55,42 +55,42 @@ record ViolationFormatter(History history, Spec<?> model, String rule, Bounds bo
    * Returns a key's operations within the first {@code events} events, excluding failed ones.
    * Operations that complete later remain open.
    */
-  private History beginning(String key, int events) {
-    TreeSet<Integer> places = new TreeSet<>();
+  private History prefix(String key, int events) {
+    TreeSet<Integer> indexes = new TreeSet<>();
     for (Operation operation : history.operations()) {
       if (operation.invoke().key().equals(key) && operation.end().type() != Event.Type.FAIL) {
-        places.add(operation.start());
-        places.add(operation.finish());
+        indexes.add(operation.start());
+        indexes.add(operation.finish());
       }
     }
     List<Event> kept = new ArrayList<>();
     List<Position> positions = new ArrayList<>();
-    for (int place : places.headSet(events)) {
-      kept.add(history.events().get(place));
-      positions.add(history.positions().get(place));
+    for (int index : indexes.headSet(events)) {
+      kept.add(history.events().get(index));
+      positions.add(history.positions().get(index));
     }
     return new History(kept, positions, history.clockSlackNanos());
   }
 
   private static String line(Operation operation) {
     Event invoke = operation.invoke();
-    String asked = invoke.value() == null ? "" : " " + invoke.value();
+    String argument = invoke.value() == null ? "" : " " + invoke.value();
     String end = operation.unknown() ? "?" : millis(operation.end());
     return "  from %s to %s ms, client %d: %s%s -> %s"
         .formatted(
-            millis(invoke), end, invoke.process(), invoke.operation(), asked, told(operation));
+            millis(invoke), end, invoke.process(), invoke.operation(), argument, result(operation));
   }
 
   private static String millis(Event event) {
     return String.format(Locale.ROOT, "%.1f", event.nanos() / 1e6);
   }
 
-  private static String told(Operation operation) {
+  private static String result(Operation operation) {
     if (operation.unknown()) {
       return "unknown";
     }
     String answer = operation.end().value();
-    boolean asksOnly = operation.invoke().operation().equals("read");
-    return answer != null ? answer : asksOnly ? "nothing" : "ok";
+    boolean isRead = operation.invoke().operation().equals("read");
+    return answer != null ? answer : isRead ? "nothing" : "ok";
   }
 }

@@ -49,9 +49,9 @@ final class ConflictChart {
   }
 
   private void row(Operation operation, double top) {
-    String asked = shortened(Marks.asked(operation));
+    String request = shortened(Marks.asked(operation));
     String who = "process " + operation.invoke().process();
-    html.label("text.label", 10, top + 17, who + ": " + asked);
+    html.label("text.label", 10, top + 17, who + ": " + request);
     double start = x(operation.invoke().nanos());
     double end = operation.unknown() ? Plot.RIGHT : x(operation.end().nanos());
     html.open(

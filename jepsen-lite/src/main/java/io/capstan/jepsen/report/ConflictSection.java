@@ -26,8 +26,8 @@ final class ConflictSection {
   }
 
   void write() {
-    List<KeyFinding> broken = lane.broken();
-    if (broken.isEmpty()) {
+    List<KeyFinding> violations = lane.broken();
+    if (violations.isEmpty()) {
       return;
     }
     html.open("div.conflicts");
@@ -35,25 +35,25 @@ final class ConflictSection {
     html.element("h3", promised ? "Failing operations" : "Conflicting operations");
     html.element(
         "p",
-        Numbers.count(broken.size())
+        Numbers.count(violations.size())
             + " of "
             + Numbers.count(lane.result().judgement().findings().size())
             + " keys are not linearizable. No order of the operations below explains the responses"
             + " that the clients received."
             + (promised ? "" : " Linearizability is not promised here."));
-    for (int i = 0; i < broken.size(); i++) {
-      key(broken.get(i), i);
+    for (int i = 0; i < violations.size(); i++) {
+      key(violations.get(i), i);
     }
     html.close().line();
   }
 
-  private void key(KeyFinding finding, int place) {
+  private void key(KeyFinding finding, int index) {
     KeyFinding.Witness witness = finding.witness().orElseThrow();
     List<Operation> conflict =
         witness.conflict().stream()
             .sorted(Comparator.comparingLong((Operation one) -> one.invoke().nanos()))
             .toList();
-    html.open("details", place == 0 ? new String[] {"open", "open"} : new String[0]);
+    html.open("details", index == 0 ? new String[] {"open", "open"} : new String[0]);
     html.open("summary").element("b", "key " + PlainText.brief(finding.key()));
     html.text(": " + PlainText.brief(finding.verdict().reason())).close();
     html.element(
@@ -63,7 +63,7 @@ final class ConflictSection {
                 Numbers.count(witness.failingEvents()),
                 witness.shortest() ? "" : " or earlier",
                 Numbers.count(witness.conflict().size())));
-    if (place < DETAILED_MAX) {
+    if (index < DETAILED_MAX) {
       detail(conflict);
     } else {
       html.open("ul");
@@ -101,8 +101,8 @@ final class ConflictSection {
         PlainText.brief(end.receipt()));
   }
 
-  private static String node(String beside, String servedBy) {
-    boolean same = servedBy.isEmpty() || servedBy.equals(beside);
-    return same ? beside : beside + ", served by " + servedBy;
+  private static String node(String clientNode, String servedBy) {
+    boolean same = servedBy.isEmpty() || servedBy.equals(clientNode);
+    return same ? clientNode : clientNode + ", served by " + servedBy;
   }
 }

@@ -63,10 +63,10 @@ final class FaultSection {
         fault.evidence());
   }
 
-  /** Formats the possibly negative time between two instants, or returns {@code never}. */
-  static String after(long from, OptionalLong until, String never) {
+  /** Formats the possibly negative time between two instants, or returns {@code fallback}. */
+  static String after(long from, OptionalLong until, String fallback) {
     if (until.isEmpty()) {
-      return never;
+      return fallback;
     }
     long nanos = until.getAsLong() - from;
     return nanos < 0 ? Numbers.nanos(-nanos) + " before" : Numbers.nanos(nanos);
@@ -98,8 +98,8 @@ final class FaultSection {
   }
 
   private void link(HtmlTable table, LinkTimes link) {
-    boolean known = link.injection() >= 0 && link.injection() < result.injections().size();
-    Injection fault = known ? result.injections().get(link.injection()) : null;
+    boolean hasFault = link.injection() >= 0 && link.injection() < result.injections().size();
+    Injection fault = hasFault ? result.injections().get(link.injection()) : null;
     table.row(
         PlainText.brief(link.link().from() + " → " + link.link().to()),
         (link.injection() + 1) + (fault == null ? "" : " " + PlainText.brief(fault.fault())),
@@ -109,7 +109,7 @@ final class FaultSection {
         fault == null ? Numbers.NONE : after(fault.endedNanos(), link.healedNanos(), Numbers.NONE));
   }
 
-  private String at(OptionalLong nanos, String never) {
-    return nanos.isPresent() ? Numbers.seconds(clock.seconds(nanos.getAsLong())) : never;
+  private String at(OptionalLong nanos, String fallback) {
+    return nanos.isPresent() ? Numbers.seconds(clock.seconds(nanos.getAsLong())) : fallback;
   }
 }

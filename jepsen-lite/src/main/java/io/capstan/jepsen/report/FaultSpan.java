@@ -64,9 +64,9 @@ record FaultSpan(String label, double injected, double bit, double until, Set<St
 
   /** Returns the tooltip text. */
   String title() {
-    String begun = "fault " + label + ": injected at " + Numbers.seconds(injected);
+    String prefix = "fault " + label + ": injected at " + Numbers.seconds(injected);
     return didBite()
-        ? begun + ", took effect at " + Numbers.seconds(bit) + ", until " + Numbers.seconds(until)
-        : begun + ", no effect observed";
+        ? prefix + ", took effect at " + Numbers.seconds(bit) + ", until " + Numbers.seconds(until)
+        : prefix + ", no effect observed";
   }
 }

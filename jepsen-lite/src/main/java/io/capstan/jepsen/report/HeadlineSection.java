@@ -33,7 +33,7 @@ final class HeadlineSection {
     html.text(" " + verdict.kind().name()).close();
     html.element("p.lead", lead(verdict.kind()));
     html.element("p.reason", verdict.reason());
-    faulted(verdict.kind());
+    writeReasons(verdict.kind());
     html.close().line();
     html.open("section", "aria-label", "Basis of the verdict").open("ul.tiles");
     tiles();
@@ -55,7 +55,7 @@ final class HeadlineSection {
   }
 
   /** Lists for each lane why the verdict is not VALID. */
-  private void faulted(Verdict.Kind kind) {
+  private void writeReasons(Verdict.Kind kind) {
     if (kind == Verdict.Kind.VALID) {
       return;
     }
@@ -63,19 +63,19 @@ final class HeadlineSection {
     for (LaneFacts lane : lanes) {
       Verdict sufficiency = lane.result().sufficiency();
       if (sufficiency.kind() == kind) {
-        faulted(lane, "insufficient evidence: " + sufficiency.reason());
+        writeReasons(lane, "insufficient evidence: " + sufficiency.reason());
       }
       for (Guarantee guarantee : Guarantee.values()) {
         Verdict verdict = lane.result().judgement().verdicts().get(guarantee);
         if (verdict != null && verdict.kind() == kind && lane.promises(guarantee)) {
-          faulted(lane, guarantee.label() + ": " + verdict.reason());
+          writeReasons(lane, guarantee.label() + ": " + verdict.reason());
         }
       }
     }
     html.close();
   }
 
-  private void faulted(LaneFacts lane, String why) {
+  private void writeReasons(LaneFacts lane, String why) {
     html.open("li").text("lane ").element("a", lane.name(), "href", "#" + lane.anchor());
     html.text(", " + why).close();
   }
@@ -89,8 +89,8 @@ final class HeadlineSection {
     tile(Numbers.count(fail), "failed");
     tile(Numbers.count(info), "unknown");
     List<Injection> faults = result.injections();
-    long bit = faults.stream().filter(one -> one.bitNanos().isPresent()).count();
-    tile(bit + " of " + faults.size(), "faults took effect");
+    long effective = faults.stream().filter(one -> one.bitNanos().isPresent()).count();
+    tile(effective + " of " + faults.size(), "faults took effect");
     tile(Numbers.count(leaderChanges(faults)), "leader changes under faults");
   }
 

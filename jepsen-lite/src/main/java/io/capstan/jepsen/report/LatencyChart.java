@@ -17,7 +17,7 @@ final class LatencyChart {
   /** The minimum number of samples for a meaningful median. */
   private static final int MEDIAN_MIN = 5;
 
-  private static final Duration LEAST = Duration.ofNanos(10_000);
+  private static final Duration LATENCY_MIN = Duration.ofNanos(10_000);
 
   private final Plot plot;
   private final LaneFacts lane;
@@ -61,7 +61,7 @@ final class LatencyChart {
 
   /** Returns the base-10 logarithm of a latency in milliseconds. */
   private static double power(Duration latency) {
-    Duration drawn = latency.compareTo(LEAST) < 0 ? LEAST : latency;
+    Duration drawn = latency.compareTo(LATENCY_MIN) < 0 ? LATENCY_MIN : latency;
     return Math.log10(Numbers.millis(drawn));
   }
 

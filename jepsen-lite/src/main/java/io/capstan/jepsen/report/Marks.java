@@ -40,9 +40,11 @@ final class Marks {
     Event invoke = operation.invoke();
     String value = invoke.value();
     String request = invoke.operation() + (value == null ? "" : " " + value);
-    String told = operation.end().value();
-    boolean tells = operation.acknowledged() && (value == null || !Objects.equals(told, value));
-    return PlainText.brief(tells ? request + " → " + (told == null ? "nil" : told) : request);
+    String result = operation.end().value();
+    boolean showsResult =
+        operation.acknowledged() && (value == null || !Objects.equals(result, value));
+    return PlainText.brief(
+        showsResult ? request + " → " + (result == null ? "nil" : result) : request);
   }
 
   /** Formats an operation as a single line. */

@@ -10,14 +10,14 @@ final class RateChart {
   private final Plot plot;
   private final LaneFacts lane;
   private final Slots slots;
-  private final double most;
+  private final double rateMax;
 
   RateChart(Plot plot, LaneFacts lane, Slots slots) {
     this.plot = plot;
     this.lane = lane;
     this.slots = slots;
     int all = slots.slots().stream().mapToInt(Slots.Slot::all).max().orElse(0);
-    this.most = roundUp(Math.max(1, all) / slots.seconds());
+    this.rateMax = roundUp(Math.max(1, all) / slots.seconds());
   }
 
   /** Returns the tooltip text with the outcome counts of a slot. */
@@ -42,7 +42,7 @@ final class RateChart {
     plot.shades(TOP, BOTTOM);
     plot.timeAxis(TOP, BOTTOM);
     for (int i = 0; i <= 2; i++) {
-      plot.level(y(most * i / 2), Numbers.plain(most * i / 2) + "/s");
+      plot.level(y(rateMax * i / 2), Numbers.plain(rateMax * i / 2) + "/s");
     }
     for (int i = 0; i < slots.slots().size(); i++) {
       if (slots.slots().get(i).all() > 0) {
@@ -81,7 +81,7 @@ final class RateChart {
   }
 
   private double y(double rate) {
-    return BOTTOM - rate / most * (BOTTOM - TOP);
+    return BOTTOM - rate / rateMax * (BOTTOM - TOP);
   }
 
   /** Rounds up to 1, 2 or 5 times a power of ten. */

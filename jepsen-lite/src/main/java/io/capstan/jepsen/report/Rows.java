@@ -8,12 +8,12 @@ import java.util.Map;
 
 /**
  * The operations of the clients at one node, packed into timeline rows so that they do not overlap.
- * With more than {@link #MOST} concurrent operations, the excess overlaps in the last row.
+ * With more than {@link #ROWS_MAX} concurrent operations, the excess overlaps in the last row.
  *
  * @param node the node id, or an empty string if unknown
  */
 record Rows(String node, List<List<Operation>> rows) {
-  private static final int MOST = 10;
+  private static final int ROWS_MAX = 10;
 
   Rows {
     rows = List.copyOf(rows);
@@ -32,7 +32,7 @@ record Rows(String node, List<List<Operation>> rows) {
       byNode.computeIfAbsent(operation.invoke().node(), added -> new ArrayList<>()).add(operation);
     }
     List<Rows> rows = new ArrayList<>();
-    byNode.forEach((node, asked) -> rows.add(new Rows(node, packed(asked))));
+    byNode.forEach((node, atNode) -> rows.add(new Rows(node, packed(atNode))));
     return rows.stream().filter(one -> !one.rows().isEmpty()).toList();
   }
 
@@ -43,10 +43,10 @@ record Rows(String node, List<List<Operation>> rows) {
       while (free < rows.size() && !isFree(rows.get(free), operation)) {
         free++;
       }
-      if (free == rows.size() && free < MOST) {
+      if (free == rows.size() && free < ROWS_MAX) {
         rows.add(new ArrayList<>());
       }
-      rows.get(Math.min(free, MOST - 1)).add(operation);
+      rows.get(Math.min(free, ROWS_MAX - 1)).add(operation);
     }
     return rows;
   }

@@ -14,9 +14,9 @@ import java.util.List;
  * @param slots the intervals in order, from the start of the run
  */
 record Slots(double seconds, List<Slot> slots) {
-  private static final int MOST = 120;
+  private static final int SLOTS_MAX = 120;
   private static final double[] LENGTHS = {0.1, 0.25, 0.5, 1, 2, 5, 10, 30, 60, 300, 1800};
-  private static final int FEW = 30;
+  private static final int SUBSECOND_SLOTS_MAX = 30;
 
   /**
    * The outcome counts of one interval.
@@ -58,12 +58,12 @@ record Slots(double seconds, List<Slot> slots) {
   /** Returns the interval length: one second, unless that gives too few or too many intervals. */
   private static double length(double runSeconds) {
     for (double length : LENGTHS) {
-      boolean enough = runSeconds / length <= (length < 1 ? FEW : MOST);
-      if (enough) {
+      boolean fits = runSeconds / length <= (length < 1 ? SUBSECOND_SLOTS_MAX : SLOTS_MAX);
+      if (fits) {
         return length;
       }
     }
-    return runSeconds / MOST;
+    return runSeconds / SLOTS_MAX;
   }
 
   private static Slot slot(List<Operation> operations) {

@@ -140,14 +140,14 @@ final class TimelineChart {
       if (lane.inConflict(operation)) {
         double from = plot.x(operation.invoke().nanos());
         double width = Math.max(4, plot.x(operation.end().nanos()) - from);
-        String[] place = {
+        String[] attributes = {
           "x", Markup.at(from), "y", Markup.at(y - 4), "width", Markup.at(width), "height", "8"
         };
         if (titled++ < TITLES_MAX) {
-          plot.html().open("rect.conflict", place);
+          plot.html().open("rect.conflict", attributes);
           plot.html().element("title", Marks.line(operation, plot.clock())).close();
         } else {
-          plot.html().empty("rect.conflict", place);
+          plot.html().empty("rect.conflict", attributes);
         }
       }
     }

@@ -29,21 +29,21 @@ public final class WitnessText {
           invoke.node().isEmpty() ? Numbers.NONE : PlainText.brief(invoke.node()),
           PlainText.brief(invoke.key()),
           PlainText.brief(invoke.operation() + (value == null ? "" : " " + value)),
-          PlainText.brief(told(operation)),
+          PlainText.brief(result(operation)),
           faults(operation, run.injections()));
     }
     table.print(out);
   }
 
-  private static String told(Operation operation) {
+  private static String result(Operation operation) {
     String word = Marks.word(operation.end().type());
     if (!operation.acknowledged()) {
       String error = operation.end().receipt();
       return error.isEmpty() ? word : word + ": " + error;
     }
     String value = operation.end().value();
-    boolean asksOnly = operation.invoke().operation().startsWith("read");
-    return value == null && !asksOnly ? word : word + " " + (value == null ? "nil" : value);
+    boolean isRead = operation.invoke().operation().startsWith("read");
+    return value == null && !isRead ? word : word + " " + (value == null ? "nil" : value);
   }
 
   private static String faults(Operation operation, List<Injection> injections) {

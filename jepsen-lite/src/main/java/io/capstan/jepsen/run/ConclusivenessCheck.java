@@ -24,7 +24,7 @@ record ConclusivenessCheck(Plan plan, Sufficiency enough) {
     List<String> missing = new ArrayList<>();
     List<Sufficiency.Bite> bites = new ArrayList<>();
     for (Nemesis.Outcome outcome : recorded.outcomes()) {
-      look(outcome.injection(), missing, bites);
+      checkFault(outcome.injection(), missing, bites);
     }
     if (!recorded.settled()) {
       missing.add("the replicas were not observed to converge");
@@ -43,7 +43,7 @@ record ConclusivenessCheck(Plan plan, Sufficiency enough) {
         : new Verdict(Verdict.Kind.UNKNOWN, String.join("; ", missing));
   }
 
-  private static void look(
+  private static void checkFault(
       Injection injection, List<String> missing, List<Sufficiency.Bite> bites) {
     String fault = injection.fault() + " (" + injection.what() + ")";
     if (injection.bitNanos().isPresent()) {
@@ -69,11 +69,11 @@ record ConclusivenessCheck(Plan plan, Sufficiency enough) {
     Map<String, Boolean> answered = new TreeMap<>();
     for (Operation operation : operations) {
       if (operation.invoke().nanos() >= quietNanos) {
-        Event asked = operation.invoke();
-        boolean told =
+        Event invoke = operation.invoke();
+        boolean succeeded =
             operation.acknowledged()
-                && lane.reflectsNode(asked.node(), asked.value(), operation.end().node());
-        answered.merge(asked.node() + " " + asked.key(), told, Boolean::logicalOr);
+                && lane.reflectsNode(invoke.node(), invoke.value(), operation.end().node());
+        answered.merge(invoke.node() + " " + invoke.key(), succeeded, Boolean::logicalOr);
       }
     }
     return answered.values().stream().filter(read -> !read).count();

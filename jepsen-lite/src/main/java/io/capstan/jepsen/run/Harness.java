@@ -108,13 +108,13 @@ public record Harness(
     directory.writePlan(directory.plan(), plan);
     Nemesis nemesis = new Nemesis(faults, target, recorder::nanos, progress);
     Run run = new Run(plan, target, workload, lanes, nemesis, enough, recorder, progress);
-    Run.Recorded recorded = carryOut(run, directory, recorder);
-    Plan fitting = run.effectivePlan();
-    directory.writePlan(directory.plan(), fitting);
+    Run.Recorded recorded = execute(run, directory, recorder);
+    Plan effectivePlan = run.effectivePlan();
+    directory.writePlan(directory.plan(), effectivePlan);
     StoredRun stored =
-        new StoredRun(fitting, Facts.of(version, begun, enough, lanes, recorded), recorded);
+        new StoredRun(effectivePlan, Facts.of(version, begun, enough, lanes, recorded), recorded);
     directory.writeFacts(stored.facts());
-    directory.writePlan(directory.done(), done(fitting, recorded));
+    directory.writePlan(directory.done(), withActualTargets(effectivePlan, recorded));
     progress.accept("checking " + recorded.events().size() + " events");
     return stored.result(Bounds.within(heapBytes, JUDGING_MAX, Ticker.system()));
   }
@@ -129,7 +129,7 @@ public record Harness(
 
   private List<Lane> lanes(Plan plan, Target target, Workload workload) {
     List<Lane> lanes = new ArrayList<>();
-    boolean oneForgets =
+    boolean losesData =
         plan.steps().stream().anyMatch(step -> Faults.isDataLossFault(step.fault()));
     List<String> names = target.lanes().stream().map(Lane::name).toList();
     for (String name : plan.lanes()) {
@@ -138,7 +138,7 @@ public record Harness(
             "%s has no lane \"%s\"; it has %s".formatted(target.name(), name, names));
       }
     }
-    boolean wrongClocks =
+    boolean skewsClocks =
         plan.steps().stream()
             .anyMatch(
                 step -> Faults.isClockFault(step.fault()) || Faults.isLongPauseFault(step.fault()));
@@ -149,8 +149,8 @@ public record Harness(
               ? target.isUsual(lane) || !suitsUsual
               : plan.lanes().contains(lane.name());
       if (chosen && workload.suits(lane)) {
-        Lane kept = oneForgets ? target.withReplicaDataLoss(lane) : lane;
-        kept = wrongClocks ? kept.without(Guarantee.LEASE_TIME) : kept;
+        Lane kept = losesData ? target.withReplicaDataLoss(lane) : lane;
+        kept = skewsClocks ? kept.without(Guarantee.LEASE_TIME) : kept;
         lanes.add(promised.map(lane::promising).orElse(kept));
       } else if (chosen && !plan.lanes().isEmpty()) {
         throw new IllegalArgumentException(
@@ -160,7 +160,7 @@ public record Harness(
     return lanes;
   }
 
-  private Run.Recorded carryOut(Run run, RunDirectory directory, Recorder recorder)
+  private Run.Recorded execute(Run run, RunDirectory directory, Recorder recorder)
       throws IOException {
     try (HistoryStream unused = HistoryStream.open(directory.history(), recorder)) {
       return run.execute(needsVerdict);
@@ -168,7 +168,7 @@ public record Harness(
   }
 
   /** Returns a copy of the plan with the nodes and links that its faults actually targeted. */
-  private static Plan done(Plan plan, Run.Recorded recorded) {
+  private static Plan withActualTargets(Plan plan, Run.Recorded recorded) {
     List<Plan.Step> steps = new ArrayList<>();
     for (int i = 0; i < plan.steps().size(); i++) {
       Plan.Step step = plan.steps().get(i);

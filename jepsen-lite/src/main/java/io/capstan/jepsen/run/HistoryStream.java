@@ -18,14 +18,14 @@ import org.jspecify.annotations.Nullable;
  * killed run still leaves its history. Only one thread may call {@link #close}.
  */
 public final class HistoryStream implements AutoCloseable {
-  private static final Duration PAUSE = Duration.ofMillis(250);
+  private static final Duration FLUSH_INTERVAL = Duration.ofMillis(250);
 
   private final Recorder recorder;
   private final HistoryWriter out;
   private final Thread thread;
-  private volatile boolean ended;
+  private volatile boolean closed;
   private int written;
-  private @Nullable IOException broken;
+  private @Nullable IOException failure;
 
   private HistoryStream(Recorder recorder, HistoryWriter out) {
     this.recorder = recorder;
@@ -49,16 +49,16 @@ public final class HistoryStream implements AutoCloseable {
 
   private void run() {
     try {
-      while (!ended) {
-        Await.sleep(PAUSE);
-        store();
+      while (!closed) {
+        Await.sleep(FLUSH_INTERVAL);
+        flushNewEvents();
       }
     } catch (IOException e) {
-      broken = e;
+      failure = e;
     }
   }
 
-  private void store() throws IOException {
+  private void flushNewEvents() throws IOException {
     List<Event> more = recorder.eventsFrom(written);
     for (Event event : more) {
       out.write(event);
@@ -74,7 +74,7 @@ public final class HistoryStream implements AutoCloseable {
    */
   @Override
   public void close() throws IOException {
-    ended = true;
+    closed = true;
     try {
       thread.join();
     } catch (InterruptedException e) {
@@ -82,10 +82,10 @@ public final class HistoryStream implements AutoCloseable {
       throw new IOException("interrupted while writing the history", e);
     }
     try (out) {
-      if (broken != null) {
-        throw broken;
+      if (failure != null) {
+        throw failure;
       }
-      store();
+      flushNewEvents();
     }
   }
 }

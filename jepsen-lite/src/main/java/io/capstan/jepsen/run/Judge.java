@@ -33,8 +33,8 @@ public record Judge(
   }
 
   public List<LaneResult> judge(Run.Recorded recorded) {
-    Bounds together = bounds.together();
-    return lanes.stream().map(lane -> judge(recorded, lane, together)).toList();
+    Bounds sharedBounds = bounds.together();
+    return lanes.stream().map(lane -> judge(recorded, lane, sharedBounds)).toList();
   }
 
   /** Returns the worst verdict of all lanes. */
@@ -49,15 +49,16 @@ public record Judge(
             .toList());
   }
 
-  private LaneResult judge(Run.Recorded recorded, Lane lane, Bounds together) {
+  private LaneResult judge(Run.Recorded recorded, Lane lane, Bounds sharedBounds) {
     LaneHistory history = history(recorded, lane);
     List<Operation> operations = history.history().operations();
-    Judgement judgement = workload.judge(history, together);
+    Judgement judgement = workload.judge(history, sharedBounds);
     List<Injection> injections =
         recorded.outcomes().stream().map(Nemesis.Outcome::injection).toList();
     Verdict sufficiency = new ConclusivenessCheck(plan, enough).judge(lane, operations, recorded);
     Map<String, ServiceStats> service =
-        ServiceStats.byGroup(before(operations, recorded), one -> period(one, injections));
+        ServiceStats.byGroup(
+            withoutFinalReads(operations, recorded), one -> period(one, injections));
     return new LaneResult(
         lane, verdict(lane, judgement, sufficiency), sufficiency, judgement, operations, service);
   }
@@ -81,16 +82,17 @@ public record Judge(
   }
 
   private static int quietFrom(History history, Run.Recorded recorded) {
-    int place = 0;
-    while (place < history.events().size()
-        && history.events().get(place).nanos() < recorded.quietNanos()) {
-      place++;
+    int index = 0;
+    while (index < history.events().size()
+        && history.events().get(index).nanos() < recorded.quietNanos()) {
+      index++;
     }
-    return place;
+    return index;
   }
 
   /** Returns the operations without the final reads, which are not part of the load. */
-  private static List<Operation> before(List<Operation> operations, Run.Recorded recorded) {
+  private static List<Operation> withoutFinalReads(
+      List<Operation> operations, Run.Recorded recorded) {
     return operations.stream().filter(one -> one.invoke().nanos() < recorded.quietNanos()).toList();
   }
 

@@ -34,7 +34,7 @@ final class Load {
   /** The source of process numbers, which are unique across lanes. */
   private final AtomicInteger processes;
 
-  private final Queue<Request> asked = new ConcurrentLinkedQueue<>();
+  private final Queue<Request> submitted = new ConcurrentLinkedQueue<>();
   private final LongAdder served = new LongAdder();
   private final LoadDriver driver;
 
@@ -67,7 +67,7 @@ final class Load {
 
   /** Returns all requests submitted so far. */
   List<Request> asked() {
-    return List.copyOf(asked);
+    return List.copyOf(submitted);
   }
 
   /** Starts one more client. */
@@ -90,18 +90,18 @@ final class Load {
     Workload.Requests requests = workload.requests(client, nodes, Randoms.seeded(seed));
     Pace pace = new Pace(recorder::nanos, plan, Randoms.seeded(~seed));
     while (driver.isRunning()) {
-      live(requests, pace);
+      runProcess(requests, pace);
     }
   }
 
   /** Runs one logical process until it is retired or the load stops. */
-  private void live(Workload.Requests requests, Pace pace) {
+  private void runProcess(Workload.Requests requests, Pace pace) {
     int process = processes.getAndIncrement();
     try (StoreClient client = target.client(lane)) {
       boolean alive = true;
       while (alive && pace.await(() -> !driver.isRunning())) {
         Request request = requests.next();
-        asked.add(request);
+        submitted.add(request);
         alive = ask(client, process, request).type() != Event.Type.INFO;
       }
     }

@@ -12,7 +12,7 @@ import java.util.random.RandomGenerator;
  * slots do not accumulate. Not thread-safe.
  */
 final class Pace {
-  private static final long LOOK_NANOS = TimeUnit.MILLISECONDS.toNanos(100);
+  private static final long POLL_NANOS = TimeUnit.MILLISECONDS.toNanos(100);
 
   private final Ticker ticker;
   private final long meanNanos;
@@ -34,7 +34,7 @@ final class Pace {
         nextNanos = Math.max(nextNanos, ticker.nanos() - meanNanos) + gap();
         return true;
       }
-      Await.sleep(Duration.ofNanos(Math.min(left, LOOK_NANOS)));
+      Await.sleep(Duration.ofNanos(Math.min(left, POLL_NANOS)));
     }
     return false;
   }

@@ -39,7 +39,7 @@ public final class Run {
   private final Workload workload;
   private final List<Lane> lanes;
   private final Nemesis nemesis;
-  private final Sufficiency enough;
+  private final Sufficiency sufficiency;
   private final Recorder recorder;
   private final Consumer<String> progress;
   private final AtomicInteger processes = new AtomicInteger();
@@ -72,7 +72,7 @@ public final class Run {
    *
    * @param target the store, not yet started; the caller closes it
    * @param lanes the store's lanes, with the guarantees to check
-   * @param enough the minimum activity required on each lane
+   * @param sufficiency the minimum activity required on each lane
    * @param recorder the history recorder, which must share its clock with the nemesis
    * @param progress receives progress messages, one line at a time
    */
@@ -82,7 +82,7 @@ public final class Run {
       Workload workload,
       List<Lane> lanes,
       Nemesis nemesis,
-      Sufficiency enough,
+      Sufficiency sufficiency,
       Recorder recorder,
       Consumer<String> progress) {
     this.plan = plan;
@@ -91,7 +91,7 @@ public final class Run {
     this.workload = workload;
     this.lanes = List.copyOf(lanes);
     this.nemesis = nemesis;
-    this.enough = enough;
+    this.sufficiency = sufficiency;
     this.recorder = recorder;
     this.progress = progress;
   }
@@ -108,17 +108,17 @@ public final class Run {
     progress.accept("starting " + plan.nodes() + " nodes");
     target.start();
     nemesis.awaitCanaries();
-    Planner planner = new Planner(plan, lanes.size(), enough);
+    Planner planner = new Planner(plan, lanes.size(), sufficiency);
     effectivePlan =
         new WarmUp(target, workload, planner, recorder::nanos, progress)
             .run(lanes, ids(), needsVerdict);
     List<Load> loads = lanes.stream().map(this::load).toList();
     List<Nemesis.Outcome> outcomes;
-    try (Ticks ticks = new Ticks().start()) {
+    try (ProgressReporter reporter = new ProgressReporter().start()) {
       try {
         start(loads);
         long end = recorder.nanos() + planner.limit(effectivePlan.ratePerLane()).toNanos();
-        outcomes = doFaults(new UnderFault(loads, enough.underFaultMin()), planner);
+        outcomes = injectFaults(new UnderFault(loads, sufficiency.underFaultMin()), planner);
         awaitEnough(loads, planner, end);
       } finally {
         loads.forEach(Load::stop);
@@ -144,7 +144,7 @@ public final class Run {
     return target.nodes().stream().map(Node::id).toList();
   }
 
-  private List<Nemesis.Outcome> doFaults(UnderFault served, Planner planner) {
+  private List<Nemesis.Outcome> injectFaults(UnderFault served, Planner planner) {
     List<Nemesis.Outcome> outcomes = new ArrayList<>();
     long start = recorder.nanos();
     while (outcomes.size() < effectivePlan.steps().size()) {
@@ -193,10 +193,11 @@ public final class Run {
       return;
     }
     progress.accept(
-        "continuing until each lane has served %d requests".formatted(enough.acknowledgedMin()));
+        "continuing until each lane has served %d requests"
+            .formatted(sufficiency.acknowledgedMin()));
     Duration round = plan.length();
-    boolean inReach = true;
-    while (inReach && !hasEnough(loads)) {
+    boolean canCatchUp = true;
+    while (canCatchUp && !hasEnough(loads)) {
       long[] before = loads.stream().mapToLong(Load::served).toArray();
       long until = recorder.nanos() + round.toNanos();
       while (recorder.nanos() < until && !hasEnough(loads)) {
@@ -205,13 +206,13 @@ public final class Run {
       Duration left = Duration.ofNanos(endNanos - recorder.nanos());
       for (int i = 0; i < before.length; i++) {
         long served = loads.get(i).served();
-        inReach &= planner.canCatchUp(served, served - before[i], round, left);
+        canCatchUp &= planner.canCatchUp(served, served - before[i], round, left);
       }
     }
   }
 
   private boolean hasEnough(List<Load> loads) {
-    return loads.stream().allMatch(load -> load.served() >= enough.acknowledgedMin());
+    return loads.stream().allMatch(load -> load.served() >= sufficiency.acknowledgedMin());
   }
 
   private void awaitUntil(long nanos) {
@@ -227,7 +228,7 @@ public final class Run {
               .until(() -> "replicas are equal", SETTLE_MAX, target::isSettled);
       progress.accept("replicas converged after " + took.toMillis() + " ms");
       return true;
-    } catch (IllegalStateException never) {
+    } catch (IllegalStateException timeout) {
       progress.accept("replicas did not converge within " + SETTLE_MAX.toSeconds() + " s");
       return false;
     }
@@ -237,10 +238,10 @@ public final class Run {
     List<Request> reads = workload.lastReads(load.asked(), ids());
     for (String node : ids()) {
       try (StoreClient client = target.client(load.lane())) {
-        boolean answers = true;
+        boolean responsive = true;
         for (Request read : reads) {
           if (read.node().equals(node)) {
-            answers = readLast(load, client, read, answers ? LAST_READ_TRIES : 1);
+            responsive = readLast(load, client, read, responsive ? LAST_READ_TRIES : 1);
           }
         }
       }
@@ -267,11 +268,11 @@ public final class Run {
   }
 
   /** A background thread that reports progress once per second. */
-  private final class Ticks implements AutoCloseable {
+  private final class ProgressReporter implements AutoCloseable {
     private final long start = recorder.nanos();
     private volatile boolean ended;
 
-    Ticks start() {
+    ProgressReporter start() {
       var unused = Threads.start("jepsen-progress", this::run);
       return this;
     }

@@ -64,7 +64,7 @@ public record RunDirectory(Path root) {
           .map(RunDirectory::new)
           .filter(run -> Files.exists(run.plan()))
           .max(
-              Comparator.comparing(RunDirectory::second)
+              Comparator.comparing(RunDirectory::startSecond)
                   .thenComparing(RunDirectory::name, BY_NUMBER));
     }
   }
@@ -73,7 +73,7 @@ public record RunDirectory(Path root) {
     return root.getFileName().toString();
   }
 
-  private String second() {
+  private String startSecond() {
     return name().replaceFirst("-\\D.*", "");
   }
 

@@ -8,18 +8,18 @@ import java.util.random.RandomGenerator;
 
 /** A generator of fault schedules. */
 public final class Schedule {
-  private static final Duration BEFORE = Duration.ofSeconds(4);
+  private static final Duration LEAD_IN = Duration.ofSeconds(4);
   private static final Duration FAULT_MIN = Duration.ofSeconds(7);
   private static final Duration FAULT_MAX = Duration.ofSeconds(9);
-  private static final Duration BETWEEN = Duration.ofSeconds(5);
-  private static final Duration BEHIND = Duration.ofSeconds(3);
+  private static final Duration GAP = Duration.ofSeconds(5);
+  private static final Duration LEAD_OUT = Duration.ofSeconds(3);
 
   private Schedule() {}
 
   /** Returns the number of faults that always fit in the given duration, at least one. */
   public static int room(Duration length) {
-    long each = FAULT_MAX.plus(BETWEEN).toMillis();
-    long first = BEFORE.plus(FAULT_MAX).plus(BEHIND).toMillis();
+    long each = FAULT_MAX.plus(GAP).toMillis();
+    long first = LEAD_IN.plus(FAULT_MAX).plus(LEAD_OUT).toMillis();
     return (int) Math.max(1, 1 + Math.floorDiv(length.toMillis() - first, each));
   }
 
@@ -32,15 +32,15 @@ public final class Schedule {
    */
   public static List<Step> of(List<String> faults, Duration length, RandomGenerator random) {
     List<Step> steps = new ArrayList<>();
-    Duration at = BEFORE;
+    Duration at = LEAD_IN;
     while (!faults.isEmpty()) {
       Duration lasts =
           Duration.ofMillis(random.nextLong(FAULT_MIN.toMillis(), FAULT_MAX.toMillis() + 1));
-      if (at.plus(lasts).plus(BEHIND).compareTo(length) > 0) {
+      if (at.plus(lasts).plus(LEAD_OUT).compareTo(length) > 0) {
         break;
       }
       steps.add(new Step(faults.get(steps.size() % faults.size()), at, lasts, List.of()));
-      at = at.plus(lasts).plus(BETWEEN);
+      at = at.plus(lasts).plus(GAP);
     }
     if (steps.isEmpty() && !faults.isEmpty()) {
       Duration third = length.dividedBy(3);

@@ -36,7 +36,7 @@ public final class ScheduleShrink {
   private final Predicate<List<Step>> fails;
   private final int runsMax;
   private final Set<List<Step>> tried = new HashSet<>();
-  private boolean refused;
+  private boolean limitReached;
 
   private ScheduleShrink(Predicate<List<Step>> fails, int runsMax) {
     this.fails = fails;
@@ -53,61 +53,62 @@ public final class ScheduleShrink {
    */
   public static Shrunk of(List<Step> steps, Predicate<List<Step>> fails, int runsMax) {
     ScheduleShrink shrink = new ScheduleShrink(fails, runsMax);
-    List<Step> left = shrink.shorter(shrink.fewer(List.copyOf(steps)));
-    return new Shrunk(left, shrink.tried.size(), !shrink.refused);
+    List<Step> remaining = shrink.shortenFaults(shrink.removeFaults(List.copyOf(steps)));
+    return new Shrunk(remaining, shrink.tried.size(), !shrink.limitReached);
   }
 
-  private List<Step> fewer(List<Step> steps) {
+  private List<Step> removeFaults(List<Step> steps) {
     if (!steps.isEmpty() && fails(List.of())) {
       return List.of();
     }
-    List<Step> left = steps;
+    List<Step> remaining = steps;
     int parts = 2;
-    while (left.size() >= parts) {
-      List<Step> smaller = smaller(left, parts);
-      if (smaller.size() < left.size()) {
-        left = smaller;
-        parts = Math.max(2, Math.min(parts - 1, left.size()));
-      } else if (parts == left.size()) {
-        return left;
+    while (remaining.size() >= parts) {
+      List<Step> smaller = smaller(remaining, parts);
+      if (smaller.size() < remaining.size()) {
+        remaining = smaller;
+        parts = Math.max(2, Math.min(parts - 1, remaining.size()));
+      } else if (parts == remaining.size()) {
+        return remaining;
       } else {
-        parts = Math.min(2 * parts, left.size());
+        parts = Math.min(2 * parts, remaining.size());
       }
     }
-    return left;
+    return remaining;
   }
 
   /**
    * Splits the schedule into {@code parts} subsets and returns the first subset or complement that
    * fails. Returns the input if none does.
    */
-  private List<Step> smaller(List<Step> left, int parts) {
+  private List<Step> smaller(List<Step> remaining, int parts) {
     List<List<Step>> candidates = new ArrayList<>();
-    List<List<Step>> rests = new ArrayList<>();
+    List<List<Step>> complements = new ArrayList<>();
     for (int part = 0; part < parts; part++) {
-      List<Step> one = left.subList(part * left.size() / parts, (part + 1) * left.size() / parts);
-      List<Step> rest = new ArrayList<>(left);
+      List<Step> one =
+          remaining.subList(part * remaining.size() / parts, (part + 1) * remaining.size() / parts);
+      List<Step> rest = new ArrayList<>(remaining);
       rest.removeAll(one);
       candidates.add(one);
-      rests.add(rest);
+      complements.add(rest);
     }
-    candidates.addAll(rests);
-    return candidates.stream().filter(this::fails).findFirst().map(List::copyOf).orElse(left);
+    candidates.addAll(complements);
+    return candidates.stream().filter(this::fails).findFirst().map(List::copyOf).orElse(remaining);
   }
 
-  private List<Step> shorter(List<Step> steps) {
-    List<Step> left = new ArrayList<>(steps);
-    for (int i = 0; i < left.size(); i++) {
-      for (boolean goOn = true; goOn; ) {
-        Step step = left.get(i);
+  private List<Step> shortenFaults(List<Step> steps) {
+    List<Step> remaining = new ArrayList<>(steps);
+    for (int i = 0; i < remaining.size(); i++) {
+      for (boolean stillFails = true; stillFails; ) {
+        Step step = remaining.get(i);
         Duration half = step.length().dividedBy(2);
-        List<Step> candidate = new ArrayList<>(left);
+        List<Step> candidate = new ArrayList<>(remaining);
         candidate.set(i, new Step(step.fault(), step.at(), half, step.on()));
-        goOn = half.compareTo(SHORTEST) >= 0 && fails(candidate);
-        left = goOn ? candidate : left;
+        stillFails = half.compareTo(SHORTEST) >= 0 && fails(candidate);
+        remaining = stillFails ? candidate : remaining;
       }
     }
-    return left;
+    return remaining;
   }
 
   private boolean fails(List<Step> steps) {
@@ -115,7 +116,7 @@ public final class ScheduleShrink {
     if (tried.contains(candidate)) {
       return false;
     } else if (tried.size() == runsMax) {
-      refused = true;
+      limitReached = true;
       return false;
     }
     tried.add(candidate);

@@ -60,11 +60,11 @@ public record Stores(ServerJvm jvm, Map<String, String> settings, Duration timeo
     return preparing(
         () -> {
           requirePossible(plan);
-          return found(plan, serverFaults, faultsJar, timeout);
+          return create(plan, serverFaults, faultsJar, timeout);
         });
   }
 
-  private static Stores found(
+  private static Stores create(
       Plan plan, List<String> serverFaults, Optional<Path> faultsJar, Duration timeout) {
     List<String> faults = faults(plan, serverFaults);
     ServerJvm jvm = ServerJvm.ofThisProcess();
@@ -134,10 +134,10 @@ public record Stores(ServerJvm jvm, Map<String, String> settings, Duration timeo
     }
   }
 
-  private static void requireAmong(List<String> known, String what, String name) {
-    if (!known.contains(name)) {
+  private static void requireAmong(List<String> allowed, String what, String name) {
+    if (!allowed.contains(name)) {
       throw new IllegalArgumentException(
-          "unknown %s \"%s\"; expected one of %s".formatted(what, name, known));
+          "unknown %s \"%s\"; expected one of %s".formatted(what, name, allowed));
     }
   }
 

@@ -11,7 +11,7 @@ import java.util.function.BooleanSupplier;
  */
 final class UnderFault implements BooleanSupplier {
   private final List<Load> loads;
-  private final int enough;
+  private final int servedMin;
 
   /** The requests that each lane served during earlier faults. */
   private final long[] earlier;
@@ -19,11 +19,11 @@ final class UnderFault implements BooleanSupplier {
   /** Each lane's served count when the current fault was first observed to take effect. */
   private final long[] before;
 
-  private boolean bites;
+  private boolean faultActive;
 
-  UnderFault(List<Load> loads, int enough) {
+  UnderFault(List<Load> loads, int servedMin) {
     this.loads = List.copyOf(loads);
-    this.enough = enough;
+    this.servedMin = servedMin;
     this.earlier = new long[loads.size()];
     this.before = new long[loads.size()];
   }
@@ -34,23 +34,23 @@ final class UnderFault implements BooleanSupplier {
     boolean all = true;
     for (int i = 0; i < earlier.length; i++) {
       long served = loads.get(i).served();
-      before[i] = bites ? before[i] : served;
-      all &= earlier[i] + served - before[i] >= enough;
+      before[i] = faultActive ? before[i] : served;
+      all &= earlier[i] + served - before[i] >= servedMin;
     }
-    bites = true;
+    faultActive = true;
     return all;
   }
 
   /** Returns the fewest requests that any lane served during the faults that have ended. */
   long least() {
-    return Arrays.stream(earlier).min().orElse(enough);
+    return Arrays.stream(earlier).min().orElse(servedMin);
   }
 
   /** Records the end of the current fault. */
   void ended() {
-    for (int i = 0; bites && i < earlier.length; i++) {
+    for (int i = 0; faultActive && i < earlier.length; i++) {
       earlier[i] += loads.get(i).served() - before[i];
     }
-    bites = false;
+    faultActive = false;
   }
 }

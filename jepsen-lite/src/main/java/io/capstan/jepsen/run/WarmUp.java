@@ -84,7 +84,7 @@ final class WarmUp {
     while (!measured.isOver() && !driver.hasFailed()) {
       if (measured.hasRoom(clients)) {
         int client = clients++;
-        lanes.forEach(lane -> driver.start(() -> ask(lane, client, nodes)));
+        lanes.forEach(lane -> driver.start(() -> runClient(lane, client, nodes)));
       }
       long now = servedInASecond();
       progress.accept("warming up: %d requests per second".formatted(now));
@@ -95,19 +95,19 @@ final class WarmUp {
 
   private long servedInASecond() {
     long before = served.sum();
-    long begun = ticker.nanos();
+    long startNanos = ticker.nanos();
     Await.sleep(Duration.ofSeconds(1));
-    return (served.sum() - before) * TimeUnit.SECONDS.toNanos(1) / (ticker.nanos() - begun);
+    return (served.sum() - before) * TimeUnit.SECONDS.toNanos(1) / (ticker.nanos() - startNanos);
   }
 
-  private void ask(Lane lane, int client, List<String> nodes) {
+  private void runClient(Lane lane, int client, List<String> nodes) {
     Workload.Requests requests = workload.requests(client, nodes, Randoms.seeded(client));
     try (StoreClient store = target.client(lane)) {
       while (driver.isRunning()) {
         Request next = requests.next();
-        Request elsewhere =
+        Request warmUpRequest =
             new Request(next.operation(), "warm-up:" + next.key(), next.value(), next.node());
-        if (store.call(elsewhere.within(lane)).type() == Event.Type.OK) {
+        if (store.call(warmUpRequest.within(lane)).type() == Event.Type.OK) {
           served.increment();
         }
       }

@@ -18,8 +18,8 @@ final class Client {
   private final int number;
   private final Shape shape;
   private final RandomGenerator random;
-  private final List<String> open = new ArrayList<>();
-  private final Map<String, Integer> asked = new HashMap<>();
+  private final List<String> activeKeys = new ArrayList<>();
+  private final Map<String, Integer> requestCounts = new HashMap<>();
   private final Map<String, String> written = new HashMap<>();
   private int keys;
   private long values;
@@ -31,13 +31,13 @@ final class Client {
   }
 
   String key() {
-    while (open.size() < shape.keysAtOnce()) {
-      open.add("k" + number / Shape.CLIENTS_PER_KEY + "-" + keys++);
+    while (activeKeys.size() < shape.keysAtOnce()) {
+      activeKeys.add("k" + number / Shape.CLIENTS_PER_KEY + "-" + keys++);
     }
-    int place = random.nextInt(open.size());
-    String key = open.get(place);
-    if (asked.merge(key, 1, Integer::sum) == shape.operationsPerClient()) {
-      open.remove(place);
+    int index = random.nextInt(activeKeys.size());
+    String key = activeKeys.get(index);
+    if (requestCounts.merge(key, 1, Integer::sum) == shape.operationsPerClient()) {
+      activeKeys.remove(index);
     }
     return key;
   }
@@ -68,7 +68,7 @@ final class Client {
     return random.nextInt(times) == 0;
   }
 
-  <T> T anyOf(List<T> some) {
-    return some.get(random.nextInt(some.size()));
+  <T> T anyOf(List<T> candidates) {
+    return candidates.get(random.nextInt(candidates.size()));
   }
 }

@@ -25,11 +25,12 @@ final class CollectionJudge {
     History readable = findings.withoutUnparsable(lane.history(), Elements::areIn);
     History history = HistoryTransforms.emptyAs(EMPTY, readable);
     List<Operation> operations = history.operations();
-    List<Operation> last = lane.lastReads(operations);
+    List<Operation> finalReads = lane.lastReads(operations);
     findings.orders(history, Specs.named("set", null));
     findings.put(
-        Guarantee.CONVERGENCE, Convergence.of(last, value -> new TreeSet<>(Elements.of(value))));
-    elements(operations, last, findings);
+        Guarantee.CONVERGENCE,
+        Convergence.of(finalReads, value -> new TreeSet<>(Elements.of(value))));
+    checkElements(operations, finalReads, findings);
     return findings.judgement();
   }
 
@@ -38,36 +39,36 @@ final class CollectionJudge {
     History readable = findings.withoutUnparsable(lane.history(), Elements::areIn);
     History history = HistoryTransforms.emptyAs(EMPTY, readable);
     List<Operation> operations = history.operations();
-    List<Operation> last = lane.lastReads(operations);
+    List<Operation> finalReads = lane.lastReads(operations);
     findings.orders(history, Specs.named("list-append", null));
     ListReads reads = ListReads.of(operations);
     findings.put(Guarantee.CONSISTENT_PREFIX, reads.consistentPrefix());
     findings.put(Guarantee.NO_DUPLICATES, reads.noDuplicates());
-    findings.put(Guarantee.CONVERGENCE, Convergence.of(last, Elements::of));
-    elements(operations, last, findings);
+    findings.put(Guarantee.CONVERGENCE, Convergence.of(finalReads, Elements::of));
+    checkElements(operations, finalReads, findings);
     return findings.judgement();
   }
 
-  private static void elements(
-      List<Operation> operations, List<Operation> last, LaneFindings findings) {
+  private static void checkElements(
+      List<Operation> operations, List<Operation> finalReads, LaneFindings findings) {
     Map<String, SetChecker> added = SetChecker.byKey(operations);
     SetChecker nothing = new SetChecker(Set.of(), Set.of());
     Tally lost = new Tally("last reads of keys with acknowledged elements");
-    for (Operation read : last) {
+    for (Operation read : finalReads) {
       SetChecker checker = added.getOrDefault(read.invoke().key(), nothing);
       if (!checker.acknowledged().isEmpty()) {
         Set<String> missing = checker.lost(Set.copyOf(Elements.of(read.end().value())));
         lost.look(!missing.isEmpty(), read + " lacks " + missing);
       }
     }
-    Tally alien = new Tally("reads");
+    Tally invented = new Tally("reads");
     for (Operation read : Convergence.reads(operations, 0)) {
       SetChecker checker = added.getOrDefault(read.invoke().key(), nothing);
-      Set<String> strange = checker.unexpected(Set.copyOf(Elements.of(read.end().value())));
-      alien.look(!strange.isEmpty(), read + " shows " + strange);
+      Set<String> unexpected = checker.unexpected(Set.copyOf(Elements.of(read.end().value())));
+      invented.look(!unexpected.isEmpty(), read + " shows " + unexpected);
     }
     findings.elementsInBound(operations);
     findings.put(Guarantee.NO_LOST_WRITES, lost.verdict());
-    findings.put(Guarantee.NO_INVENTION, alien.verdict());
+    findings.put(Guarantee.NO_INVENTION, invented.verdict());
   }
 }

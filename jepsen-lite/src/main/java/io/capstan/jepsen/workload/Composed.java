@@ -10,7 +10,7 @@ import java.util.random.RandomGenerator;
 /** A workload assembled from a request generator, a checker and a key distribution. */
 record Composed(Parts parts, Shape shape) implements Workload {
   /** The average number of requests after which a roaming client picks a node again. */
-  private static final int STAY = 3;
+  private static final int REQUESTS_PER_HOP = 3;
 
   /**
    * The components of a workload.
@@ -50,17 +50,18 @@ record Composed(Parts parts, Shape shape) implements Workload {
 
   @Override
   public Requests requests(int client, List<String> nodes, RandomGenerator random) {
-    return new Drawn(parts, new Client(client, shape, random), nodes, client % nodes.size());
+    return new ClientRequests(
+        parts, new Client(client, shape, random), nodes, client % nodes.size());
   }
 
   /** The request stream of one client. Not thread-safe. */
-  private static final class Drawn implements Requests {
+  private static final class ClientRequests implements Requests {
     private final Parts parts;
     private final Client client;
     private final List<String> nodes;
     private String node;
 
-    Drawn(Parts parts, Client client, List<String> nodes, int first) {
+    ClientRequests(Parts parts, Client client, List<String> nodes, int first) {
       this.parts = parts;
       this.client = client;
       this.nodes = List.copyOf(nodes);
@@ -69,7 +70,7 @@ record Composed(Parts parts, Shape shape) implements Workload {
 
     @Override
     public Request next() {
-      if (parts.hops() && client.onceIn(STAY)) {
+      if (parts.hops() && client.onceIn(REQUESTS_PER_HOP)) {
         node = client.anyOf(nodes);
       }
       String key = client.key();
@@ -79,15 +80,15 @@ record Composed(Parts parts, Shape shape) implements Workload {
   }
 
   @Override
-  public List<Request> lastReads(List<Request> asked, List<String> nodes) {
-    return ofEachKey(asked, nodes, key -> parts.last());
+  public List<Request> lastReads(List<Request> sent, List<String> nodes) {
+    return ofEachKey(sent, nodes, key -> parts.last());
   }
 
   /** Returns one read per node for each key that was used. */
   static List<Request> ofEachKey(
-      List<Request> asked, List<String> nodes, Function<String, OperationGenerator.Words> read) {
+      List<Request> sent, List<String> nodes, Function<String, OperationGenerator.Words> read) {
     List<Request> reads = new ArrayList<>();
-    for (String key : asked.stream().map(Request::key).distinct().sorted().toList()) {
+    for (String key : sent.stream().map(Request::key).distinct().sorted().toList()) {
       OperationGenerator.Words last = read.apply(key);
       for (String node : nodes) {
         reads.add(new Request(last.operation(), key, last.value(), node));

@@ -123,18 +123,18 @@ public final class Coordination implements Workload {
 
   @Override
   public Requests requests(int client, List<String> nodes, RandomGenerator random) {
-    return new Drawn(client, nodes.get(client % nodes.size()), random);
+    return new ClientRequests(client, nodes.get(client % nodes.size()), random);
   }
 
   /** The request stream of one client. Not thread-safe. */
-  private final class Drawn implements Requests {
+  private final class ClientRequests implements Requests {
     private final String node;
     private final Client watcher;
     private final Client locker;
     private final Queue<Request> planned = new ArrayDeque<>();
     private final Map<String, Integer> leases = new TreeMap<>();
 
-    Drawn(int number, String node, RandomGenerator random) {
+    ClientRequests(int number, String node, RandomGenerator random) {
       this.node = node;
       this.watcher = new Client(number, shape, random);
       this.locker = new Client(number, shape, random);
@@ -197,8 +197,8 @@ public final class Coordination implements Workload {
   }
 
   @Override
-  public List<Request> lastReads(List<Request> asked, List<String> nodes) {
-    return Composed.ofEachKey(asked, nodes, key -> OperationGenerator.read(Kind.of(key).read));
+  public List<Request> lastReads(List<Request> sent, List<String> nodes) {
+    return Composed.ofEachKey(sent, nodes, key -> OperationGenerator.read(Kind.of(key).read));
   }
 
   @Override
@@ -226,20 +226,20 @@ public final class Coordination implements Workload {
   }
 
   /** Returns the events of one kind, with watch operations renamed to their list equivalents. */
-  private static History part(History whole, Kind kind) {
+  private static History part(History history, Kind kind) {
     List<Event> events = new ArrayList<>();
     List<Position> positions = new ArrayList<>();
-    for (int i = 0; i < whole.events().size(); i++) {
-      Event event = whole.events().get(i);
+    for (int i = 0; i < history.events().size(); i++) {
+      Event event = history.events().get(i);
       if (Kind.of(event.key()) == kind) {
-        events.add(kind == Kind.WATCH ? ofList(event) : event);
-        positions.add(whole.positions().get(i));
+        events.add(kind == Kind.WATCH ? asListEvent(event) : event);
+        positions.add(history.positions().get(i));
       }
     }
-    return new History(events, positions, whole.clockSlackNanos());
+    return new History(events, positions, history.clockSlackNanos());
   }
 
-  private static Event ofList(Event event) {
+  private static Event asListEvent(Event event) {
     return new Event(
         event.type(),
         event.process(),

@@ -20,9 +20,9 @@ final class CounterJudge {
     History history = HistoryTransforms.emptyAs("0", readable);
     findings.orders(history, Specs.named("counter", null));
     List<Operation> operations = history.operations();
-    List<Operation> last = lane.lastReads(operations);
-    findings.put(Guarantee.CONVERGENCE, Convergence.of(last, value -> value));
-    totals(operations, last, findings);
+    List<Operation> finalReads = lane.lastReads(operations);
+    findings.put(Guarantee.CONVERGENCE, Convergence.of(finalReads, value -> value));
+    checkTotals(operations, finalReads, findings);
     return findings.judgement();
   }
 
@@ -35,12 +35,12 @@ final class CounterJudge {
     }
   }
 
-  private static void totals(
-      List<Operation> operations, List<Operation> last, LaneFindings findings) {
+  private static void checkTotals(
+      List<Operation> operations, List<Operation> finalReads, LaneFindings findings) {
     Map<String, CounterChecker> counters = CounterChecker.byKey(operations);
     Tally lost = new Tally("last reads of counters");
     Tally duplicates = new Tally("last reads of counters");
-    for (Operation read : last) {
+    for (Operation read : finalReads) {
       CounterChecker counter = counters.get(read.invoke().key());
       if (counter != null) {
         long value = Long.parseLong(String.valueOf(read.end().value()));

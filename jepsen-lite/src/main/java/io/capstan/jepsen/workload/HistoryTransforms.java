@@ -15,21 +15,21 @@ final class HistoryTransforms {
 
   /** Replaces null read results with the given empty value. */
   static History emptyAs(String empty, History history) {
-    return ofReads(
+    return mapReads(
         history,
         (invoke, end) -> end.value() == null ? end.end(Event.Type.OK, end.nanos(), empty) : end);
   }
 
   /** Marks the reads that do not match the predicate as indeterminate, dropping their results. */
   static History ofOnly(Predicate<Event> reads, History history) {
-    return ofReads(
+    return mapReads(
         history,
         (invoke, end) -> reads.test(invoke) ? end : end.end(Event.Type.INFO, end.nanos(), null));
   }
 
   /** Drops unparsable results. A read becomes indeterminate; any other operation stays OK. */
   static History ofReadable(Predicate<String> readable, History history) {
-    return ofAnswers(
+    return mapResponses(
         history,
         (invoke, end) -> {
           if (end.value() == null || readable.test(end.value())) {
@@ -44,22 +44,22 @@ final class HistoryTransforms {
     return invoke.operation().equals("read");
   }
 
-  private static History ofReads(History history, BinaryOperator<Event> change) {
-    return ofAnswers(history, (invoke, end) -> isRead(invoke) ? change.apply(invoke, end) : end);
+  private static History mapReads(History history, BinaryOperator<Event> change) {
+    return mapResponses(history, (invoke, end) -> isRead(invoke) ? change.apply(invoke, end) : end);
   }
 
   /** Replaces every OK event with {@code change.apply(invocation, event)}. */
-  private static History ofAnswers(History history, BinaryOperator<Event> change) {
+  private static History mapResponses(History history, BinaryOperator<Event> change) {
     Map<Integer, Event> latest = new HashMap<>();
-    List<Event> told = new ArrayList<>(history.events().size());
+    List<Event> events = new ArrayList<>(history.events().size());
     for (Event event : history.events()) {
       Event invoke = latest.get(event.process());
       if (event.type() == Event.Type.INVOKE) {
         latest.put(event.process(), event);
       }
-      boolean answer = event.type() == Event.Type.OK && invoke != null;
-      told.add(answer ? change.apply(invoke, event) : event);
+      boolean isResponse = event.type() == Event.Type.OK && invoke != null;
+      events.add(isResponse ? change.apply(invoke, event) : event);
     }
-    return new History(told, history.positions(), history.clockSlackNanos());
+    return new History(events, history.positions(), history.clockSlackNanos());
   }
 }

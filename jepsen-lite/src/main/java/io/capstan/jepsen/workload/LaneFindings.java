@@ -61,15 +61,15 @@ final class LaneFindings {
    * @return the history without the unparsable values
    */
   History withoutUnparsable(History history, Predicate<String> readable) {
-    Tally answers = new Tally("responses with a value");
+    Tally responses = new Tally("responses with a value");
     for (Operation operation : history.operations()) {
       String value = operation.acknowledged() ? operation.end().value() : null;
       if (value != null) {
-        answers.look(!readable.test(value), operation + " cannot be parsed");
+        responses.look(!readable.test(value), operation + " cannot be parsed");
       }
     }
-    if (answers.verdict().kind() == Verdict.Kind.INVALID) {
-      put(Guarantee.NO_INVENTION, answers.verdict());
+    if (responses.verdict().kind() == Verdict.Kind.INVALID) {
+      put(Guarantee.NO_INVENTION, responses.verdict());
     }
     return HistoryTransforms.ofReadable(readable, history);
   }
@@ -86,8 +86,8 @@ final class LaneFindings {
     } else if (Linearizability.overall(keys).isValid()) {
       return new Verdict(Verdict.Kind.VALID, "every key is linearizable");
     }
-    boolean alone = promises(Guarantee.SEQUENTIAL) && !promises(Guarantee.LINEARIZABLE);
-    long steps = alone ? SEQUENTIAL_STEPS : UNPROMISED_SEQUENTIAL_STEPS;
+    boolean sequentialOnly = promises(Guarantee.SEQUENTIAL) && !promises(Guarantee.LINEARIZABLE);
+    long steps = sequentialOnly ? SEQUENTIAL_STEPS : UNPROMISED_SEQUENTIAL_STEPS;
     return SequentialConsistency.check(history, spec, keys, bounds.atMost(steps));
   }
 

@@ -21,8 +21,8 @@ public record LaneHistory(Lane lane, History history, int quietFrom) {
   }
 
   boolean reflectsTargetNode(Operation read) {
-    Event asked = read.invoke();
-    return lane.reflectsNode(asked.node(), asked.value(), read.end().node());
+    Event invoke = read.invoke();
+    return lane.reflectsNode(invoke.node(), invoke.value(), read.end().node());
   }
 
   /** Narrows this history to a subset of its events, which must have kept their positions. */

@@ -28,7 +28,7 @@ public interface Workload {
   Requests requests(int client, List<String> nodes, RandomGenerator random);
 
   /** Returns the final reads, which are sent to every node after writes have stopped. */
-  List<Request> lastReads(List<Request> asked, List<String> nodes);
+  List<Request> lastReads(List<Request> sent, List<String> nodes);
 
   Judgement judge(LaneHistory history, Bounds bounds);
 

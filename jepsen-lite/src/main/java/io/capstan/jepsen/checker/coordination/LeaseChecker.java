@@ -26,7 +26,7 @@ public record LeaseChecker(Verdict keepTheirTime, Verdict stayEnded) {
    * The maximum survival time of an unrenewed lease. Only seconds in which the store responded
    * count, because a leader change may extend leases.
    */
-  private static final int SECONDS_LEFT_ALONE_MAX = 10;
+  private static final int UNRENEWED_SECONDS_MAX = 10;
 
   /**
    * Checks the leases of a history.
@@ -63,7 +63,7 @@ public record LeaseChecker(Verdict keepTheirTime, Verdict stayEnded) {
 
   private static void checkTime(
       List<Operation> lease, Duration time, NavigableSet<Long> served, Tally tally) {
-    long sure = Long.MIN_VALUE;
+    long guaranteedUntil = Long.MIN_VALUE;
     long revoked = Long.MAX_VALUE;
     long touched = Long.MIN_VALUE;
     for (Operation operation : lease) {
@@ -71,38 +71,42 @@ public record LeaseChecker(Verdict keepTheirTime, Verdict stayEnded) {
         revoked = Math.min(revoked, operation.invoke().nanos());
       } else if (!is("read-leased", operation)) {
         touched = Math.max(touched, operation.end().nanos());
-        sure = showsIt(operation) ? Math.max(sure, sureUntil(operation, time)) : sure;
+        guaranteedUntil =
+            showsLease(operation)
+                ? Math.max(guaranteedUntil, sureUntil(operation, time))
+                : guaranteedUntil;
       }
     }
-    for (Operation answer : lease) {
-      if (answer.acknowledged() && !is("revoke", answer)) {
-        boolean early = !showsIt(answer) && answer.end().nanos() < Math.min(sure, revoked);
-        long asked = second(answer.invoke().nanos());
+    for (Operation response : lease) {
+      if (response.acknowledged() && !is("revoke", response)) {
+        boolean early =
+            !showsLease(response) && response.end().nanos() < Math.min(guaranteedUntil, revoked);
+        long invokedSecond = second(response.invoke().nanos());
         boolean late =
-            showsIt(answer)
-                && asked > second(touched)
-                && served.subSet(second(touched), false, asked, false).size()
-                    >= SECONDS_LEFT_ALONE_MAX;
+            showsLease(response)
+                && invokedSecond > second(touched)
+                && served.subSet(second(touched), false, invokedSecond, false).size()
+                    >= UNRENEWED_SECONDS_MAX;
         tally.look(
             early || late,
-            answer + (early ? ": the lease ended too early" : ": the lease did not expire"));
+            response + (early ? ": the lease ended too early" : ": the lease did not expire"));
       }
     }
   }
 
   private static void checkEnd(List<Operation> lease, Tally tally) {
     lease.stream()
-        .filter(answer -> answer.acknowledged() && !showsIt(answer))
+        .filter(response -> response.acknowledged() && !showsLease(response))
         .min(Comparator.comparingInt(Operation::finish))
         .ifPresent(
             gone ->
                 lease.stream()
                     .filter(later -> later.acknowledged() && later.start() > gone.finish())
-                    .forEach(later -> tally.look(showsIt(later), later + " after " + gone)));
+                    .forEach(later -> tally.look(showsLease(later), later + " after " + gone)));
   }
 
   /** Returns true if the response shows that the lease or its row exists. */
-  private static boolean showsIt(Operation operation) {
+  private static boolean showsLease(Operation operation) {
     if (!operation.acknowledged() || is("revoke", operation)) {
       return false;
     }

@@ -23,7 +23,7 @@ import org.jspecify.annotations.Nullable;
  * token (Burrows, <em>The Chubby lock service</em>, 2006, section 2.4). Immutable.
  */
 public final class LockChecker {
-  private final Map<String, List<Operation>> answersByKey = new TreeMap<>();
+  private final Map<String, List<Operation>> responsesByKey = new TreeMap<>();
   private final Map<String, List<Hold>> holdsByKey = new TreeMap<>();
 
   private record Hold(Operation lock, long untilNanos) {}
@@ -38,7 +38,7 @@ public final class LockChecker {
       String verb = operation.invoke().operation();
       int process = operation.invoke().process();
       if (operation.acknowledged() && operation.end().value() != null) {
-        answersByKey
+        responsesByKey
             .computeIfAbsent(operation.invoke().key(), key -> new ArrayList<>())
             .add(operation);
       }
@@ -68,31 +68,31 @@ public final class LockChecker {
    */
   public Verdict tokensRise() {
     Tally tokens = new Tally("fencing tokens");
-    answersByKey.values().forEach(answers -> tokensRise(answers, tokens));
+    responsesByKey.values().forEach(responses -> tokensRise(responses, tokens));
     return tokens.verdict();
   }
 
-  private static void tokensRise(List<Operation> answers, Tally tokens) {
+  private static void tokensRise(List<Operation> responses, Tally tokens) {
     Queue<Operation> byFinish =
-        answers.stream()
+        responses.stream()
             .sorted(Comparator.comparingInt(Operation::finish))
             .collect(Collectors.toCollection(ArrayDeque::new));
     Map<Long, Operation> holders = new HashMap<>();
     Operation highest = null;
-    for (Operation answer : answers) {
-      while (byFinish.element().finish() < answer.start()) {
+    for (Operation response : responses) {
+      while (byFinish.element().finish() < response.start()) {
         Operation before = byFinish.remove();
         highest = highest == null || token(before) > token(highest) ? before : highest;
       }
-      boolean locks = answer.invoke().operation().equals("lock");
-      Operation same = locks ? holders.put(token(answer), answer) : null;
-      boolean low = highest != null && token(answer) < token(highest) + (locks ? 1 : 0);
-      tokens.look(same != null || low, answer + " after " + (same == null ? highest : same));
+      boolean locks = response.invoke().operation().equals("lock");
+      Operation same = locks ? holders.put(token(response), response) : null;
+      boolean low = highest != null && token(response) < token(highest) + (locks ? 1 : 0);
+      tokens.look(same != null || low, response + " after " + (same == null ? highest : same));
     }
   }
 
-  private static long token(Operation answer) {
-    return Long.parseLong(String.valueOf(answer.end().value()));
+  private static long token(Operation response) {
+    return Long.parseLong(String.valueOf(response.end().value()));
   }
 
   /** Checks that no two processes believe they hold a lock at once, which unfenced use needs. */

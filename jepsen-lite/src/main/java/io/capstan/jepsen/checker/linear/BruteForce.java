@@ -17,14 +17,14 @@ final class BruteForce {
     return canComplete(calls, model, model.initial());
   }
 
-  private static <S, T> boolean canComplete(List<Call<T>> left, Model<S, T> model, S state) {
-    if (left.stream().noneMatch(Call::required)) {
+  private static <S, T> boolean canComplete(List<Call<T>> remaining, Model<S, T> model, S state) {
+    if (remaining.stream().noneMatch(Call::required)) {
       return true;
     }
-    for (Call<T> next : left) {
-      boolean tooEarly = left.stream().anyMatch(other -> other.finish() < next.start());
+    for (Call<T> next : remaining) {
+      boolean tooEarly = remaining.stream().anyMatch(other -> other.finish() < next.start());
       S after = tooEarly ? null : model.step(state, next.step());
-      List<Call<T>> others = new ArrayList<>(left);
+      List<Call<T>> others = new ArrayList<>(remaining);
       others.remove(next);
       if (after != null && canComplete(others, model, after)) {
         return true;

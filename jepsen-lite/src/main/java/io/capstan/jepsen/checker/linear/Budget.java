@@ -3,7 +3,7 @@ package io.capstan.jepsen.checker.linear;
 /** The remaining resources for the analysis of one key. Not thread-safe. */
 final class Budget {
   /** The number of steps between clock reads. */
-  private static final int STEPS_PER_LOOK = 1024;
+  private static final int STEPS_PER_CLOCK_READ = 1024;
 
   private final Bounds bounds;
   private final long endNanos;
@@ -21,7 +21,7 @@ final class Budget {
     if (steps > bounds.stepsMax()) {
       return exhaust("more than " + bounds.stepsMax() + " steps");
     }
-    if (steps % STEPS_PER_LOOK == 1 && bounds.ticker().nanos() - endNanos >= 0) {
+    if (steps % STEPS_PER_CLOCK_READ == 1 && bounds.ticker().nanos() - endNanos >= 0) {
       String all = bounds.endNanos().isPresent() ? "all checks" : "all keys";
       return exhaust("more than " + bounds.time().toMillis() + " ms for " + all);
     }

@@ -20,7 +20,7 @@ final class Choices {
 
   // Indexed by step: the stamp of the level that last offered it, and its index in calls.
   private final long[] offeredAt;
-  private final int[] place;
+  private final int[] indexOfStep;
   private long stamp;
 
   Choices(List<? extends Call<?>> calls, int steps) {
@@ -30,7 +30,7 @@ final class Choices {
     from = new int[calls.size() + 1];
     cursor = new int[calls.size() + 1];
     offeredAt = new long[steps];
-    place = new int[steps];
+    indexOfStep = new int[steps];
   }
 
   void open(int state, int taken) {
@@ -45,15 +45,15 @@ final class Choices {
   /** Adds a candidate to this level. Of calls with the same step, keeps the first to complete. */
   void offer(int call, int step) {
     if (offeredAt[step] == stamp) {
-      boolean sooner = finishOf[call] < finishOf[calls[place[step]]];
-      calls[place[step]] = sooner ? call : calls[place[step]];
+      boolean sooner = finishOf[call] < finishOf[calls[indexOfStep[step]]];
+      calls[indexOfStep[step]] = sooner ? call : calls[indexOfStep[step]];
       return;
     }
     if (size == calls.length) {
       calls = Arrays.copyOf(calls, size * 2);
     }
     offeredAt[step] = stamp;
-    place[step] = size;
+    indexOfStep[step] = size;
     calls[size++] = call;
   }
 

@@ -46,7 +46,7 @@ final class Configurations {
     }
     long mixed = mix(hash + state);
     for (int at = buckets[bucket(mixed)]; at != NONE; at = (int) words[at]) {
-      if (words[at + 2] == mixed && asGood(at, state, placed, first, end, used)) {
+      if (words[at + 2] == mixed && subsumes(at, state, placed, first, end, used)) {
         return false;
       }
     }
@@ -61,7 +61,7 @@ final class Configurations {
     return z ^ (z >>> 31);
   }
 
-  private boolean asGood(int at, int state, long[] placed, int first, int end, long[] used) {
+  private boolean subsumes(int at, int state, long[] placed, int first, int end, long[] used) {
     if ((int) (words[at] >>> 32) != state || words[at + 1] != pair(end - first, first)) {
       return false;
     }

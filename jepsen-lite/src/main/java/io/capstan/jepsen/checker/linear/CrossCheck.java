@@ -57,15 +57,17 @@ public record CrossCheck(String key, Map<String, Verdict.Kind> verdicts) {
 
   /** Returns true if all algorithms that reached a verdict agree. */
   public boolean agrees() {
-    return known().count() <= 1;
+    return conclusiveKinds().count() <= 1;
   }
 
   /** Returns the common verdict, or UNKNOWN if no algorithm reached one or they disagree. */
   public Verdict.Kind agreed() {
-    return agrees() ? known().findFirst().orElse(Verdict.Kind.UNKNOWN) : Verdict.Kind.UNKNOWN;
+    return agrees()
+        ? conclusiveKinds().findFirst().orElse(Verdict.Kind.UNKNOWN)
+        : Verdict.Kind.UNKNOWN;
   }
 
-  private Stream<Verdict.Kind> known() {
+  private Stream<Verdict.Kind> conclusiveKinds() {
     return verdicts.values().stream().filter(kind -> kind != Verdict.Kind.UNKNOWN).distinct();
   }
 }

@@ -24,23 +24,24 @@ record OneKey<T>(String key, List<Call<T>> calls, Spec<T> spec, Bounds bounds, l
           finding.kind() == Verdict.Kind.UNKNOWN
               ? finding.reason()
               : calls.size() + " operations are linearizable";
-      return found(judged, new Verdict(finding.kind(), reason), Optional.empty());
+      return toKeyFinding(judged, new Verdict(finding.kind(), reason), Optional.empty());
     }
     return shortest(judged);
   }
 
-  private KeyFinding found(Judged judged, Verdict verdict, Optional<KeyFinding.Witness> witness) {
+  private KeyFinding toKeyFinding(
+      Judged judged, Verdict verdict, Optional<KeyFinding.Witness> witness) {
     return new KeyFinding(key, verdict, calls.size(), judged.method(), judged.steps(), witness);
   }
 
-  private Judged judge(List<Call<T>> some) {
+  private Judged judge(List<Call<T>> subset) {
     Optional<Finding> zones =
-        spec instanceof TextSpec text ? Zones.judge(some, text.initial()) : Optional.empty();
+        spec instanceof TextSpec text ? Zones.judge(subset, text.initial()) : Optional.empty();
     if (zones.isPresent()) {
       return new Judged(zones.get(), "zones", 0);
     }
     Budget budget = new Budget(bounds, endNanos);
-    Finding finding = Search.run(some, spec, budget);
+    Finding finding = Search.run(subset, spec, budget);
     return new Judged(finding, "search", budget.steps());
   }
 
@@ -48,15 +49,15 @@ record OneKey<T>(String key, List<Call<T>> calls, Spec<T> spec, Bounds bounds, l
    * Finds the shortest failing prefix by binary search, which works because linearizability is
    * prefix-closed. The first probe is where the search got stuck.
    */
-  private KeyFinding shortest(Judged whole) {
+  private KeyFinding shortest(Judged full) {
     List<Integer> ends = calls.stream().filter(Call::required).map(Call::finish).sorted().toList();
     int high = ends.size() - 1;
-    int low = (int) ends.stream().filter(end -> end < whole.finding().reached()).count();
-    Finding failing = whole.finding();
+    int low = (int) ends.stream().filter(end -> end < full.finding().reached()).count();
+    Finding failing = full.finding();
     int guess = low;
     boolean certain = true;
     while (low < high) {
-      Finding finding = judge(until(ends.get(guess))).finding();
+      Finding finding = judge(callsUntil(ends.get(guess))).finding();
       certain &= finding.kind() != Verdict.Kind.UNKNOWN;
       if (finding.kind() == Verdict.Kind.INVALID) {
         failing = finding;
@@ -68,23 +69,23 @@ record OneKey<T>(String key, List<Call<T>> calls, Spec<T> spec, Bounds bounds, l
     }
     var witness = new KeyFinding.Witness(ends.get(high) + 1, certain, failing.conflict());
     Verdict verdict = new Verdict(Verdict.Kind.INVALID, failing.reason());
-    return found(whole, verdict, Optional.of(witness));
+    return toKeyFinding(full, verdict, Optional.of(witness));
   }
 
   /** Returns the calls as of an event index, treating those still in flight as indeterminate. */
-  private List<Call<T>> until(int place) {
-    List<Call<T>> known = new ArrayList<>();
+  private List<Call<T>> callsUntil(int eventIndex) {
+    List<Call<T>> prefix = new ArrayList<>();
     for (Call<T> call : calls) {
-      if (call.finish() <= place) {
-        known.add(call);
-      } else if (call.start() < place) {
+      if (call.finish() <= eventIndex) {
+        prefix.add(call);
+      } else if (call.start() < eventIndex) {
         Operation open = call.operation().stillOpen();
         T step = spec.steps(open).get(key);
         if (step != null) {
-          known.add(new Call<>(open, step));
+          prefix.add(new Call<>(open, step));
         }
       }
     }
-    return known;
+    return prefix;
   }
 }

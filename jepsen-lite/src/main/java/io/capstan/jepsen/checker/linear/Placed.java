@@ -4,7 +4,7 @@ import java.util.List;
 
 /** The bitsets of the calls that a search has linearized so far. Not thread-safe. */
 final class Placed {
-  private final Configurations met;
+  private final Configurations visited;
 
   /** One bit per required call. */
   private final long[] required;
@@ -30,7 +30,7 @@ final class Placed {
     }
     required = new long[(requiredCount + 63) / 64];
     optional = new long[(optionalCount + 63) / 64];
-    met = new Configurations(budget, optional.length);
+    visited = new Configurations(budget, optional.length);
   }
 
   /** Toggles whether a call is linearized. */
@@ -46,6 +46,6 @@ final class Placed {
 
   /** Records the configuration. Returns false if a visited one subsumes it or memory runs out. */
   boolean isNew(int state) {
-    return met.add(hash, state, required, optional);
+    return visited.add(hash, state, required, optional);
   }
 }

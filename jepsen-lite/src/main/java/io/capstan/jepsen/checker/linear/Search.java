@@ -97,7 +97,7 @@ final class Search<S, T> {
     if (requiredLeft == 0) {
       return;
     }
-    noteBlocked(timeline.call(node), state);
+    recordBlocked(timeline.call(node), state);
     choices.open(state, takenBefore);
     if (placed.isNew(state)) {
       collect(state);
@@ -153,7 +153,7 @@ final class Search<S, T> {
     return !choices.isEmpty();
   }
 
-  private void noteBlocked(int call, int state) {
+  private void recordBlocked(int call, int state) {
     if (calls.get(call).finish() > furthest) {
       furthest = calls.get(call).finish();
       blockedCall = call;

@@ -129,20 +129,20 @@ public final class SequentialConsistency {
   }
 
   /** A search node: each process's progress and each key's state. The arrays never change. */
-  private static final class Place {
+  private static final class Node {
     private final int[] next;
     private final int[] states;
 
-    Place(int[] next, int[] states) {
+    Node(int[] next, int[] states) {
       this.next = next;
       this.states = states;
     }
 
     @Override
     public boolean equals(@Nullable Object other) {
-      return other instanceof Place place
-          && Arrays.equals(next, place.next)
-          && Arrays.equals(states, place.states);
+      return other instanceof Node node
+          && Arrays.equals(next, node.next)
+          && Arrays.equals(states, node.states);
     }
 
     @Override
@@ -155,8 +155,8 @@ public final class SequentialConsistency {
     private final List<? extends Transitions<?, ?>> transitions;
     private final List<List<Move>> lines;
     private final Budget budget;
-    private final Deque<Place> toVisit = new ArrayDeque<>();
-    private final Set<Place> visited = new HashSet<>();
+    private final Deque<Node> toVisit = new ArrayDeque<>();
+    private final Set<Node> visited = new HashSet<>();
 
     Walk(List<? extends Transitions<?, ?>> transitions, List<List<Move>> lines, Budget budget) {
       this.transitions = transitions;
@@ -168,24 +168,24 @@ public final class SequentialConsistency {
       long words = ((long) lines.size() + transitions.size()) / 2 + 8;
       toVisit.push(observed(new int[lines.size()], new int[transitions.size()]));
       while (!toVisit.isEmpty()) {
-        Place place = toVisit.pop();
-        if (isEnd(place)) {
+        Node node = toVisit.pop();
+        if (isEnd(node)) {
           return new Verdict(Verdict.Kind.VALID, "all operations have a valid sequential order");
         }
         if (!budget.step() || !budget.words(words * (visited.size() + toVisit.size()))) {
           return new Verdict(Verdict.Kind.UNKNOWN, "gave up: " + budget.exhausted());
         }
-        if (visited.add(place)) {
-          goOn(place);
+        if (visited.add(node)) {
+          pushSuccessors(node);
         }
       }
       return new Verdict(
           Verdict.Kind.INVALID, "no order of all operations respects the order of every process");
     }
 
-    private boolean isEnd(Place place) {
+    private boolean isEnd(Node node) {
       for (int line = 0; line < lines.size(); line++) {
-        int next = place.next[line];
+        int next = node.next[line];
         if (next < lines.get(line).size() && lines.get(line).get(next).required()) {
           return false;
         }
@@ -194,31 +194,31 @@ public final class SequentialConsistency {
     }
 
     /** Pushes the successors of a node so that the move that completed first is visited first. */
-    private void goOn(Place place) {
+    private void pushSuccessors(Node node) {
       List<Integer> order = new ArrayList<>();
       for (int line = 0; line < lines.size(); line++) {
-        if (place.next[line] < lines.get(line).size()) {
+        if (node.next[line] < lines.get(line).size()) {
           order.add(line);
         }
       }
-      order.sort((a, b) -> Integer.compare(head(place, b).finish(), head(place, a).finish()));
+      order.sort((a, b) -> Integer.compare(head(node, b).finish(), head(node, a).finish()));
       for (int line : order) {
-        int[] states = after(head(place, line), place.states);
-        boolean useless = !head(place, line).required() && Arrays.equals(states, place.states);
+        int[] states = after(head(node, line), node.states);
+        boolean useless = !head(node, line).required() && Arrays.equals(states, node.states);
         if (states.length > 0 && !useless) {
-          int[] next = place.next.clone();
+          int[] next = node.next.clone();
           next[line]++;
           toVisit.push(observed(next, states));
         }
       }
     }
 
-    private Move head(Place place, int line) {
-      return lines.get(line).get(place.next[line]);
+    private Move head(Node node, int line) {
+      return lines.get(line).get(node.next[line]);
     }
 
     /** Advances past all eligible read-only moves, modifying {@code next} in place. */
-    private Place observed(int[] next, int[] states) {
+    private Node observed(int[] next, int[] states) {
       for (int line = 0; line < lines.size(); line++) {
         List<Move> moves = lines.get(line);
         while (next[line] < moves.size()
@@ -227,7 +227,7 @@ public final class SequentialConsistency {
           next[line]++;
         }
       }
-      return new Place(next, states);
+      return new Node(next, states);
     }
 
     /** Returns the states after a move, or an empty array if the model of any key rejects it. */

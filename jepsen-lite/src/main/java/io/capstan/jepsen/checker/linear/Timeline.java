@@ -13,7 +13,7 @@ final class Timeline {
   private static final int NONE = -1;
 
   private final int[] callOf;
-  private final int[] beginning;
+  private final int[] invocation;
   private final int[] end;
   private final int[] next;
   private final int[] previous;
@@ -25,14 +25,14 @@ final class Timeline {
     int[][] events = events(calls);
     head = events.length;
     callOf = new int[events.length];
-    beginning = new int[count];
+    invocation = new int[count];
     end = new int[count];
     next = new int[head + 1];
     previous = new int[head + 1];
     for (int node = 0; node < events.length; node++) {
       boolean begins = events[node][2] == 0;
       callOf[node] = begins ? events[node][1] : ~events[node][1];
-      (begins ? beginning : end)[events[node][1]] = node;
+      (begins ? invocation : end)[events[node][1]] = node;
     }
     for (int call = 0; call < count; call++) {
       end[call] = calls.get(call).required() ? end[call] : NONE;
@@ -75,7 +75,7 @@ final class Timeline {
   }
 
   void takeOut(int call) {
-    unlink(beginning[call]);
+    unlink(invocation[call]);
     if (end[call] != NONE) {
       unlink(end[call]);
     }
@@ -86,7 +86,7 @@ final class Timeline {
     if (end[call] != NONE) {
       link(end[call]);
     }
-    link(beginning[call]);
+    link(invocation[call]);
   }
 
   private void unlink(int node) {

@@ -109,9 +109,9 @@ final class Transitions<S, T> {
   }
 
   private int intern(S state) {
-    Integer known = numberOfState.putIfAbsent(state, states.size());
-    if (known != null) {
-      return known;
+    Integer existing = numberOfState.putIfAbsent(state, states.size());
+    if (existing != null) {
+      return existing;
     }
     states.add(state);
     return states.size() - 1;

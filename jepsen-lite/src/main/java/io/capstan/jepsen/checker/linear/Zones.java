@@ -111,15 +111,15 @@ final class Zones {
         return invalid("held at the same time", forward.get(i - 1), forward.get(i));
       }
     }
-    int place = 0;
+    int index = 0;
     for (Cluster backward : sorted(false)) {
-      while (place < forward.size() && forward.get(place).high() < backward.low()) {
-        place++;
+      while (index < forward.size() && forward.get(index).high() < backward.low()) {
+        index++;
       }
-      if (place < forward.size()
-          && forward.get(place).low() < backward.low()
-          && backward.high() < forward.get(place).high()) {
-        return invalid("held within the interval of another", forward.get(place), backward);
+      if (index < forward.size()
+          && forward.get(index).low() < backward.low()
+          && backward.high() < forward.get(index).high()) {
+        return invalid("held within the interval of another", forward.get(index), backward);
       }
     }
     return Finding.valid();

@@ -61,9 +61,9 @@ public record ListReads(Verdict consistentPrefix, Verdict noDuplicates) {
     for (int i = 0; i < byLength.size(); i++) {
       Read shorter = byLength.get(i);
       Read longer = byLength.get(Math.min(i + 1, byLength.size() - 1));
-      List<String> beginning = longer.elements().subList(0, shorter.elements().size());
+      List<String> prefix = longer.elements().subList(0, shorter.elements().size());
       prefixes.look(
-          !beginning.equals(shorter.elements()),
+          !prefix.equals(shorter.elements()),
           shorter.operation() + " is not a prefix of " + longer.operation());
     }
   }
@@ -71,17 +71,17 @@ public record ListReads(Verdict consistentPrefix, Verdict noDuplicates) {
   private static void countElements(
       List<Read> reads, Map<String, Integer> appends, Tally duplicates) {
     for (Read read : reads) {
-      Map<String, Integer> shown = new HashMap<>();
-      Set<String> tooOften = new HashSet<>();
+      Map<String, Integer> counts = new HashMap<>();
+      Set<String> duplicated = new HashSet<>();
       for (String element : read.elements()) {
-        int count = shown.merge(element, 1, Integer::sum);
+        int count = counts.merge(element, 1, Integer::sum);
         if (count > appends.getOrDefault(element, 0)) {
-          tooOften.add(element);
+          duplicated.add(element);
         }
       }
       duplicates.look(
-          !tooOften.isEmpty(),
-          read.operation() + " shows " + tooOften + " more often than it was appended");
+          !duplicated.isEmpty(),
+          read.operation() + " shows " + duplicated + " more often than it was appended");
     }
   }
 }

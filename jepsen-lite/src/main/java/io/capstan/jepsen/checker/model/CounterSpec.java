@@ -43,15 +43,16 @@ record CounterSpec() implements Spec<CounterSpec.Step> {
   @Override
   public Map<String, Step> steps(Operation operation) {
     Event invoke = operation.invoke();
-    boolean told = operation.acknowledged() && operation.end().value() != null;
+    boolean hasResult = operation.acknowledged() && operation.end().value() != null;
     return switch (invoke.operation()) {
       case "add" -> Map.of(invoke.key(), new Add(delta(invoke), null));
       case "decrement", "dec" -> Map.of(invoke.key(), new Add(-delta(invoke), null));
       case "increment", "inc", "incr" ->
           Map.of(
-              invoke.key(), new Add(delta(invoke), told ? Values.number(operation.end()) : null));
+              invoke.key(),
+              new Add(delta(invoke), hasResult ? Values.number(operation.end()) : null));
       case "read", "get", "r" ->
-          told ? Map.of(invoke.key(), new Read(Values.number(operation.end()))) : Map.of();
+          hasResult ? Map.of(invoke.key(), new Read(Values.number(operation.end()))) : Map.of();
       default -> throw Values.unknownOperation("counter", invoke.operation());
     };
   }

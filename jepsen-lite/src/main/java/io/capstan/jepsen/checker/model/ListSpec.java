@@ -33,17 +33,17 @@ record ListSpec() implements Spec<TextStep> {
       case "read", "r", "get" -> {
         if (operation.acknowledged()) {
           String value = event.value();
-          Datum told = value == null ? Datum.Atom.NIL : EdnReader.parse(value);
-          add(byKey, operation.invoke().key(), read(list(told)));
+          Datum result = value == null ? Datum.Atom.NIL : EdnReader.parse(value);
+          add(byKey, operation.invoke().key(), read(list(result)));
         }
       }
       default -> throw Values.unknownOperation("list-append", operation.invoke().operation());
     }
     return byKey.entrySet().stream()
-        .collect(Collectors.toMap(Map.Entry::getKey, key -> together(key.getValue())));
+        .collect(Collectors.toMap(Map.Entry::getKey, key -> combine(key.getValue())));
   }
 
-  private static TextStep together(List<TextStep> steps) {
+  private static TextStep combine(List<TextStep> steps) {
     return steps.size() == 1 ? steps.get(0) : new All(steps);
   }
 

@@ -40,8 +40,8 @@ public record TextSpec(String name, Set<String> verbs, @Nullable String initial)
     return new TextSpec("kv", KV, initial);
   }
 
-  private static Set<String> with(Set<String> some, String... more) {
-    return Stream.concat(some.stream(), Stream.of(more)).collect(Collectors.toUnmodifiableSet());
+  private static Set<String> with(Set<String> base, String... more) {
+    return Stream.concat(base.stream(), Stream.of(more)).collect(Collectors.toUnmodifiableSet());
   }
 
   @Override
@@ -67,8 +67,8 @@ public record TextSpec(String name, Set<String> verbs, @Nullable String initial)
 
   private Optional<TextStep> read(Operation operation) {
     String value = operation.end().value();
-    boolean tells = operation.acknowledged() && (value != null || initial == null);
-    return tells ? Optional.of(new Read(value)) : Optional.empty();
+    boolean observes = operation.acknowledged() && (value != null || initial == null);
+    return observes ? Optional.of(new Read(value)) : Optional.empty();
   }
 
   private static TextStep compareAndSet(Operation operation) {

@@ -11,18 +11,18 @@ import java.util.Map;
 
 /** A factory for sub-histories that contain selected operations with all their events. */
 final class Parts {
-  private final History whole;
+  private final History history;
 
   /** The index of the operation that each event belongs to. */
   private final List<Integer> operationOf = new ArrayList<>();
 
-  Parts(History whole) {
-    this.whole = whole;
+  Parts(History history) {
+    this.history = history;
     Map<Integer, Integer> latest = new HashMap<>();
-    int begun = 0;
-    for (Event event : whole.events()) {
+    int invoked = 0;
+    for (Event event : history.events()) {
       if (event.type() == Event.Type.INVOKE) {
-        latest.put(event.process(), begun++);
+        latest.put(event.process(), invoked++);
       }
       operationOf.add(latest.get(event.process()));
     }
@@ -34,10 +34,10 @@ final class Parts {
     List<Position> positions = new ArrayList<>();
     for (int i = 0; i < operationOf.size(); i++) {
       if (operations.get(operationOf.get(i))) {
-        events.add(whole.events().get(i));
-        positions.add(whole.positions().get(i));
+        events.add(history.events().get(i));
+        positions.add(history.positions().get(i));
       }
     }
-    return new History(events, positions, whole.clockSlackNanos());
+    return new History(events, positions, history.clockSlackNanos());
   }
 }

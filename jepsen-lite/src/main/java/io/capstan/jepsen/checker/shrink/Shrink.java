@@ -33,9 +33,9 @@ public final class Shrink {
   private final int triesMax;
   private int tries;
 
-  private Shrink(History whole, Predicate<History> fails, int triesMax) {
-    List<Operation> all = whole.operations();
-    this.parts = new Parts(whole);
+  private Shrink(History original, Predicate<History> fails, int triesMax) {
+    List<Operation> all = original.operations();
+    this.parts = new Parts(original);
     this.sources = new Sources(all);
     this.operations = all.size();
     this.fails = fails;
@@ -50,57 +50,57 @@ public final class Shrink {
    * @param triesMax the maximum number of histories to check
    * @throws IllegalArgumentException if the full history does not fail
    */
-  public static Witness of(History whole, Predicate<History> fails, int triesMax) {
-    Shrink shrink = new Shrink(whole, fails, triesMax);
+  public static Witness of(History original, Predicate<History> fails, int triesMax) {
+    Shrink shrink = new Shrink(original, fails, triesMax);
     BitSet all = new BitSet();
     all.set(0, shrink.operations);
     if (!shrink.fails(all)) {
       throw new IllegalArgumentException("the whole history does not fail, so no part of it does");
     }
-    BitSet left = shrink.oneByOne(shrink.byParts(all));
+    BitSet remaining = shrink.oneByOne(shrink.byParts(all));
     return new Witness(
-        shrink.parts.of(left), left.cardinality(), shrink.tries, shrink.tries < triesMax);
+        shrink.parts.of(remaining), remaining.cardinality(), shrink.tries, shrink.tries < triesMax);
   }
 
   private BitSet byParts(BitSet all) {
-    BitSet left = all;
+    BitSet remaining = all;
     int number = 2;
-    while (left.cardinality() >= number && tries < triesMax) {
-      BitSet smaller = smaller(left, number);
-      if (smaller.cardinality() < left.cardinality()) {
-        left = smaller;
-        number = Math.max(2, Math.min(number - 1, left.cardinality()));
-      } else if (number == left.cardinality()) {
-        return left;
+    while (remaining.cardinality() >= number && tries < triesMax) {
+      BitSet smaller = smaller(remaining, number);
+      if (smaller.cardinality() < remaining.cardinality()) {
+        remaining = smaller;
+        number = Math.max(2, Math.min(number - 1, remaining.cardinality()));
+      } else if (number == remaining.cardinality()) {
+        return remaining;
       } else {
-        number = Math.min(2 * number, left.cardinality());
+        number = Math.min(2 * number, remaining.cardinality());
       }
     }
-    return left;
+    return remaining;
   }
 
   /**
    * Splits the operations into {@code number} chunks and returns a chunk or complement that still
-   * fails, or {@code left} if there is none.
+   * fails, or {@code remaining} if there is none.
    */
-  private BitSet smaller(BitSet left, int number) {
-    int[] numbers = left.stream().toArray();
+  private BitSet smaller(BitSet remaining, int number) {
+    int[] numbers = remaining.stream().toArray();
     List<BitSet> candidates = new ArrayList<>();
     for (int part = 0; part < number; part++) {
       candidates.add(range(numbers, part, number));
     }
     for (int part = 0; part < number && number > 2; part++) {
-      BitSet rest = (BitSet) left.clone();
+      BitSet rest = (BitSet) remaining.clone();
       rest.andNot(candidates.get(part));
       candidates.add(rest);
     }
     for (BitSet candidate : candidates) {
       BitSet closed = sources.with(candidate);
-      if (closed.cardinality() < left.cardinality() && fails(closed)) {
+      if (closed.cardinality() < remaining.cardinality() && fails(closed)) {
         return closed;
       }
     }
-    return left;
+    return remaining;
   }
 
   private static BitSet range(int[] numbers, int part, int of) {
@@ -112,28 +112,30 @@ public final class Shrink {
     return range;
   }
 
-  private BitSet oneByOne(BitSet some) {
-    BitSet left = some;
-    for (boolean goOn = true; goOn; ) {
-      goOn = false;
-      for (int number : left.stream().toArray()) {
-        BitSet without = (BitSet) left.clone();
+  private BitSet oneByOne(BitSet subset) {
+    BitSet remaining = subset;
+    for (boolean removedAny = true; removedAny; ) {
+      removedAny = false;
+      for (int number : remaining.stream().toArray()) {
+        BitSet without = (BitSet) remaining.clone();
         without.clear(number);
         without = sources.with(without);
-        if (!without.get(number) && without.cardinality() < left.cardinality() && fails(without)) {
-          left = without;
-          goOn = true;
+        if (!without.get(number)
+            && without.cardinality() < remaining.cardinality()
+            && fails(without)) {
+          remaining = without;
+          removedAny = true;
         }
       }
     }
-    return left;
+    return remaining;
   }
 
-  private boolean fails(BitSet some) {
+  private boolean fails(BitSet subset) {
     if (tries == triesMax) {
       return false;
     }
     tries++;
-    return fails.test(parts.of(some));
+    return fails.test(parts.of(subset));
   }
 }

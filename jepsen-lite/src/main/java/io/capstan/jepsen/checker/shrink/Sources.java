@@ -26,11 +26,11 @@ final class Sources {
       Set.of("add", "append", "increment", "inc", "incr", "decrement", "dec");
 
   /** A dependency target: one value or element of a key, or, if {@code all}, its every change. */
-  private record Trace(String key, String value, boolean all) {}
+  private record Effect(String key, String value, boolean all) {}
 
   private final List<Operation> operations;
   private final Set<String> summedKeys;
-  private final Map<Trace, List<Integer>> makers = new HashMap<>();
+  private final Map<Effect, List<Integer>> producers = new HashMap<>();
 
   Sources(List<Operation> operations) {
     this.operations = operations;
@@ -41,25 +41,25 @@ final class Sources {
             .map(Event::key)
             .collect(Collectors.toSet());
     for (int i = 0; i < operations.size(); i++) {
-      for (Trace trace : left(operations.get(i))) {
-        makers.computeIfAbsent(trace, added -> new ArrayList<>()).add(i);
+      for (Effect effect : effects(operations.get(i))) {
+        producers.computeIfAbsent(effect, added -> new ArrayList<>()).add(i);
       }
     }
   }
 
   /** Returns the given operations and their transitive dependencies, by index. */
-  BitSet with(BitSet some) {
+  BitSet with(BitSet selected) {
     BitSet all = new BitSet();
     Deque<Integer> open = new ArrayDeque<>();
-    some.stream().forEach(open::push);
-    Set<Trace> followed = new HashSet<>();
+    selected.stream().forEach(open::push);
+    Set<Effect> followed = new HashSet<>();
     while (!open.isEmpty()) {
       int number = open.pop();
       if (!all.get(number)) {
         all.set(number);
-        for (Trace trace : seen(operations.get(number))) {
-          if (followed.add(trace)) {
-            makers.getOrDefault(trace, List.of()).forEach(open::push);
+        for (Effect effect : dependencies(operations.get(number))) {
+          if (followed.add(effect)) {
+            producers.getOrDefault(effect, List.of()).forEach(open::push);
           }
         }
       }
@@ -68,7 +68,7 @@ final class Sources {
   }
 
   /** Returns the effects of an operation that other operations can observe. */
-  private static List<Trace> left(Operation operation) {
+  private static List<Effect> effects(Operation operation) {
     Event invoke = operation.invoke();
     String verb = invoke.operation();
     String value = String.valueOf(invoke.value());
@@ -84,7 +84,7 @@ final class Sources {
   }
 
   /** Returns the effects that an operation's result depends on. */
-  private List<Trace> seen(Operation operation) {
+  private List<Effect> dependencies(Operation operation) {
     Event invoke = operation.invoke();
     String verb = invoke.operation();
     if (READS.contains(verb)) {
@@ -98,7 +98,7 @@ final class Sources {
     return List.of(all(invoke));
   }
 
-  private List<Trace> read(Event end) {
+  private List<Effect> read(Event end) {
     String value = end.value();
     if (value != null && value.startsWith("[")) {
       return Elements.of(value).stream().map(element -> one(end, element)).toList();
@@ -122,11 +122,11 @@ final class Sources {
     return pair;
   }
 
-  private static Trace one(Event event, String value) {
-    return new Trace(event.key(), value, false);
+  private static Effect one(Event event, String value) {
+    return new Effect(event.key(), value, false);
   }
 
-  private static Trace all(Event event) {
-    return new Trace(event.key(), "", true);
+  private static Effect all(Event event) {
+    return new Effect(event.key(), "", true);
   }
 }

@@ -44,17 +44,18 @@ public record QuietState(
         throw new IllegalArgumentException("a write started during the final reads: " + access);
       }
     }
-    List<Access> last =
+    List<Access> finalReads =
         accesses.stream()
             .filter(access -> !access.write() && access.start() >= quietFrom)
             .filter(access -> counts.test(access.operation()))
             .toList();
     return new QuietState(
-        Convergence.of(last.stream().map(Access::operation).toList(), value -> value),
-        older(versions, last, newest(accesses, false), "keys with a last read and writes"),
-        older(
+        Convergence.of(finalReads.stream().map(Access::operation).toList(), value -> value),
+        checkNotOlder(
+            versions, finalReads, newest(accesses, false), "keys with a last read and writes"),
+        checkNotOlder(
             versions,
-            last.stream().filter(read -> read.value() != null).toList(),
+            finalReads.stream().filter(read -> read.value() != null).toList(),
             newest(accesses, true),
             "keys with a value and deletes"),
         invention.verdict());
@@ -77,10 +78,10 @@ public record QuietState(
     return starts;
   }
 
-  private static Verdict older(
-      Versions versions, List<Access> last, Map<String, Integer> newest, String what) {
-    Tally tally = new Tally(what);
-    for (Access read : last) {
+  private static Verdict checkNotOlder(
+      Versions versions, List<Access> finalReads, Map<String, Integer> newest, String itemName) {
+    Tally tally = new Tally(itemName);
+    for (Access read : finalReads) {
       Integer start = newest.get(read.key());
       Seen seen = versions.seen(read);
       if (start != null && seen != null) {

@@ -82,7 +82,7 @@ public record SessionGuarantees(
   private record Floor(String key, int start) {}
 
   /** A session's writes and reads in order, on one key if keys are checked separately. */
-  private static final class Deeds {
+  private static final class SessionLog {
     private final List<Floor> written = new ArrayList<>();
     private final List<Floor> read = new ArrayList<>();
   }
@@ -93,7 +93,7 @@ public record SessionGuarantees(
    * @param written the number of preceding writes
    * @param read the number of preceding reads
    */
-  private record Before(Deeds deeds, int written, int read) {}
+  private record Before(SessionLog deeds, int written, int read) {}
 
   private static final class Judge {
     private final Versions versions;
@@ -110,10 +110,10 @@ public record SessionGuarantees(
     }
 
     void gather() {
-      Map<String, Deeds> all = new HashMap<>();
+      Map<String, SessionLog> all = new HashMap<>();
       for (Access access : versions.accesses()) {
-        String whose = access.process() + (perKey ? " " + access.key() : "");
-        Deeds deeds = all.computeIfAbsent(whose, added -> new Deeds());
+        String sessionKey = access.process() + (perKey ? " " + access.key() : "");
+        SessionLog deeds = all.computeIfAbsent(sessionKey, added -> new SessionLog());
         Seen seen = access.write() ? null : versions.seen(access);
         if (access.write()) {
           beforeWrite.put(
@@ -137,7 +137,7 @@ public record SessionGuarantees(
           session.read.look(monotonicReads, access, seen);
           session.writtenBeforeSeen.look(monotonicWrites, access, seen);
           session.readBeforeSeen.look(writesFollowReads, access, seen);
-          note(session, access, seen);
+          recordRead(session, access, seen);
         }
       }
     }
@@ -147,7 +147,7 @@ public record SessionGuarantees(
       return write.operation().acknowledged() ? write.start() : Versions.BEFORE_ALL;
     }
 
-    private void note(Session session, Access read, Seen seen) {
+    private void recordRead(Session session, Access read, Seen seen) {
       session.read.raise(read.key(), seen.since());
       Access source = versions.source(read);
       Before before = source == null ? null : beforeWrite.get(source.start());

@@ -53,9 +53,9 @@ public record Staleness(List<Read> reads) {
     return of(history, false);
   }
 
-  private static Staleness of(History history, boolean readsShow) {
+  private static Staleness of(History history, boolean visibleOnceRead) {
     List<Access> accesses = Access.of(history.operations());
-    Versions versions = new Versions(accesses, readsShow);
+    Versions versions = new Versions(accesses, visibleOnceRead);
     Map<String, List<Access>> writesByKey = new HashMap<>();
     accesses.stream()
         .filter(Access::write)
@@ -99,13 +99,13 @@ public record Staleness(List<Read> reads) {
   /**
    * Returns a quantile of the staleness.
    *
-   * @param part the quantile, from 0 to 1; 1 gives the delta of delta-atomicity
+   * @param fraction the quantile, from 0 to 1; 1 gives the delta of delta-atomicity
    * @return the staleness, or zero if there are no reads
    */
-  public Duration quantile(double part) {
+  public Duration quantile(double fraction) {
     List<Duration> sorted = new ArrayList<>(reads.stream().map(Read::stale).toList());
     Collections.sort(sorted);
-    int rank = (int) Math.ceil(part * sorted.size()) - 1;
+    int rank = (int) Math.ceil(fraction * sorted.size()) - 1;
     return sorted.isEmpty() ? Duration.ZERO : sorted.get(Math.max(0, rank));
   }
 

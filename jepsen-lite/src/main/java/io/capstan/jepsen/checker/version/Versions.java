@@ -44,10 +44,10 @@ final class Versions {
   /**
    * Indexes the accesses.
    *
-   * @param readsShow whether a write counts as visible to all once a read has returned it, rather
-   *     than only once it is acknowledged
+   * @param visibleOnceRead whether a write counts as visible to all once a read has returned it,
+   *     rather than only once it is acknowledged
    */
-  Versions(List<Access> accesses, boolean readsShow) {
+  Versions(List<Access> accesses, boolean visibleOnceRead) {
     this.accesses = List.copyOf(accesses);
     for (Access access : accesses) {
       if (access.write()) {
@@ -58,10 +58,10 @@ final class Versions {
       }
     }
     List<Access> reads = accesses.stream().filter(access -> !access.write()).toList();
-    if (readsShow) {
-      reads.forEach(this::noteVisible);
+    if (visibleOnceRead) {
+      reads.forEach(this::recordVisibility);
     }
-    reads.forEach(this::noteSeen);
+    reads.forEach(this::recordCandidates);
   }
 
   List<Access> accesses() {
@@ -93,14 +93,14 @@ final class Versions {
         .toList();
   }
 
-  private void noteVisible(Access read) {
+  private void recordVisibility(Access read) {
     Access source = source(read);
     if (source != null) {
       visibleBy.merge(source.start(), read.finish(), Math::min);
     }
   }
 
-  private void noteSeen(Access read) {
+  private void recordCandidates(Access read) {
     List<Access> candidates = candidates(read);
     if (read.value() == null) {
       int by = candidates.stream().mapToInt(this::visibleBy).max().orElse(BEFORE_ALL);

@@ -15,7 +15,7 @@ public final class EdnForms implements Forms {
   private int close;
 
   private Position opened = new Position(1, 1);
-  private boolean begun;
+  private boolean started;
 
   public EdnForms(Reader in) {
     text = new EdnText(new BufferedReader(in));
@@ -24,8 +24,8 @@ public final class EdnForms implements Forms {
 
   @Override
   public @Nullable Form next() throws IOException {
-    if (!begun) {
-      begun = true;
+    if (!started) {
+      started = true;
       open();
     }
     int c = reader.skipDiscarded();

@@ -20,7 +20,7 @@ public final class JsonForms implements Forms {
   private static final JsonFactory JSON = new JsonFactory();
 
   private final JsonParser json;
-  private boolean begun;
+  private boolean started;
 
   public JsonForms(Reader in) throws IOException {
     json = JSON.createParser(in);
@@ -30,10 +30,10 @@ public final class JsonForms implements Forms {
   public @Nullable Form next() throws IOException {
     try {
       JsonToken token = json.nextToken();
-      if (!begun && token == JsonToken.START_ARRAY) {
+      if (!started && token == JsonToken.START_ARRAY) {
         token = json.nextToken();
       }
-      begun = true;
+      started = true;
       if (token == JsonToken.END_ARRAY) {
         token = json.nextToken();
       }
