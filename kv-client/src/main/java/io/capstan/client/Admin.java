@@ -47,16 +47,14 @@ import java.util.function.Function;
 import java.util.function.Predicate;
 
 /**
- * Administrative operations on a cluster. Stages fail with {@link CapstanException}.
+ * Administrative operations on a cluster. Stages fail with {@link CapstanException}. Thread-safe.
  *
  * <p>A change is retried on one node after another until the deadline, but only while it has
  * definitely not been applied. If it may have been applied, the stage fails with OUTCOME_UNKNOWN;
  * check {@link CapstanClient#cluster} to find out.
- *
- * <p>Thread safety: safe for concurrent use.
  */
 public final class Admin {
-  /** The default time limit for each step of a digest, during which nodes read all their rows. */
+  /** The default time limit for each step of a digest, in which nodes read all their rows. */
   public static final Duration DIGEST_DEADLINE = Duration.ofMinutes(1);
 
   /** Maximum number of view refreshes while waiting for a new keyspace to appear. */
@@ -64,10 +62,7 @@ public final class Admin {
 
   private static final Duration LEAST = Duration.ofMillis(100);
 
-  /**
-   * Time limit for checkpoint calls. The node must flush its in-memory data and may be busy with
-   * another checkpoint.
-   */
+  /** Long, because the node must flush its memory and may be busy with another checkpoint. */
   private static final Duration CHECKPOINT_DEADLINE = Duration.ofMinutes(1);
 
   private final AdminCalls calls;
@@ -78,11 +73,6 @@ public final class Admin {
   private final Duration deadline;
   private final Ticker ticker;
 
-  /**
-   * Creates an instance.
-   *
-   * @param later runs a task after a short delay
-   */
   Admin(
       AdminCalls calls,
       BackupCalls backupCalls,
@@ -235,7 +225,7 @@ public final class Admin {
                 address, ResetShardTimeRequest.newBuilder().addAllShards(shards).build(), limit));
   }
 
-  /** An idempotent request that a node applies to those of the given shards that it leads. */
+  /** An idempotent request that a node applies to each given shard that it leads. */
   private interface ShardCall {
     CompletableFuture<AdjustedShards> send(
         String address, Collection<Integer> shards, Duration limit);
@@ -463,10 +453,7 @@ public final class Admin {
         .anyMatch(keyspace -> keyspace.getIncarnation() >= made.getIncarnation());
   }
 
-  /**
-   * Tries all nodes in rounds until the deadline, because every node rejects changes while the
-   * metadata group is electing a leader.
-   */
+  /** Retries in rounds, because all nodes reject changes during a metadata group election. */
   private <T> CompletableFuture<T> inRounds(
       List<String> addresses, Function<String, CompletableFuture<T>> call, long deadlineNanos) {
     return tryEach(addresses, 0, call)

@@ -22,7 +22,7 @@ import java.util.concurrent.CompletionStage;
 import java.util.function.Function;
 
 /**
- * Non-blocking operations on one keyspace, with keys and values as bytes.
+ * Non-blocking operations on one keyspace, with keys and values as bytes. Immutable.
  *
  * <p>Every stage completes by the deadline, and fails with a {@link CapstanException}. A definite
  * failure means that the request had no effect and never will. Otherwise, {@link UnknownWrite#of}
@@ -32,8 +32,6 @@ import java.util.function.Function;
  * <p>Stages complete on the network thread that received the response. Callbacks attached without
  * an executor must not block: they stall all responses on that connection, and waiting in one for
  * another call of the same client deadlocks.
- *
- * <p>Thread safety: immutable.
  */
 public final class AsyncKeyspace {
   private final Requests requests;
@@ -74,10 +72,7 @@ public final class AsyncKeyspace {
         requests, watchCalls, name, options, Duration.ofNanos(deadlineNanos), session);
   }
 
-  /**
-   * Returns a view whose requests belong to {@code session} instead of the client's default
-   * session.
-   */
+  /** Returns a view whose requests belong to {@code session} instead of the default session. */
   public AsyncKeyspace in(Session session) {
     return new AsyncKeyspace(
         requests,
@@ -115,10 +110,7 @@ public final class AsyncKeyspace {
         outcome -> Results.put(outcome.getPut()));
   }
 
-  /**
-   * Deletes a row. The result says whether the row existed and whether a later write superseded the
-   * delete.
-   */
+  /** Deletes a row. The result says whether it existed and whether the delete was superseded. */
   public CompletionStage<Answer<WriteResult.Delete>> delete(byte[] key) {
     return keyed(key, k -> Operations.delete(k), outcome -> Results.deleted(outcome.getDelete()));
   }
@@ -229,9 +221,7 @@ public final class AsyncKeyspace {
     return getAndSet(key, Optional.of(ByteString.copyFrom(value)), ttl);
   }
 
-  /**
-   * Atomically deletes a row and returns its value, with the same size limit as {@link #getAndSet}.
-   */
+  /** Atomically deletes a row and returns its value, with the size limit of {@link #getAndSet}. */
   public CompletionStage<Answer<WriteResult.GetAndSet>> getAndDelete(byte[] key) {
     return getAndSet(key, Optional.empty(), Duration.ZERO);
   }
@@ -290,9 +280,7 @@ public final class AsyncKeyspace {
     return new Scanner(reads(), range, Target.slices(List.of(Token.sliceOf(key))));
   }
 
-  /**
-   * Returns the keyspace's metadata as this client knows it, or empty if there is no such keyspace.
-   */
+  /** Returns the keyspace's cached metadata, or empty if there is no such keyspace. */
   public CompletionStage<Optional<io.capstan.v1.Keyspace>> described() {
     return requests.viewWith(name, deadlineNanos).thenApply(view -> view.keyspace(name));
   }
@@ -307,9 +295,7 @@ public final class AsyncKeyspace {
     return new RangeDeletion(this, range);
   }
 
-  /**
-   * Returns the history of the shard that contains {@code key}. Requires a keyspace with history.
-   */
+  /** Returns the history of the shard that holds {@code key}. Requires a keyspace with history. */
   public CompletionStage<ShardHistory> historyOf(byte[] key) {
     ByteString bytes = ByteString.copyFrom(key);
     return view().thenApply(view -> history(view, bytes));
@@ -372,10 +358,7 @@ public final class AsyncKeyspace {
     return header.toBuilder().setKeyspaceIncarnation(incarnation).build();
   }
 
-  /**
-   * Sends an operation to one incarnation of the keyspace, so that it cannot reach a recreated
-   * keyspace of the same name.
-   */
+  /** Sends an operation to one incarnation, so that it cannot reach a recreated keyspace. */
   CompletionStage<Outcome> submitTo(
       int incarnation, Operation operation, Function<ClusterView, Target> target) {
     return requests

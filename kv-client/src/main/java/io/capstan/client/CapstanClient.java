@@ -23,7 +23,7 @@ import java.util.regex.Pattern;
 import java.util.stream.Stream;
 
 /**
- * The low-level client for one cluster, and the entry point of this package.
+ * The low-level client for one cluster, and the entry point of this package. Thread-safe.
  *
  * <pre>{@code
  * try (CapstanClient client = CapstanClient.builder().seeds("127.0.0.1:7400").build()) {
@@ -35,8 +35,6 @@ import java.util.stream.Stream;
  * <p>A client keeps one connection to each node that it uses, one session token, and one session
  * per shard that it writes to. Share one client between threads rather than creating many. Stages
  * complete on the network thread, so their callbacks must not block.
- *
- * <p>Thread safety: safe for concurrent use.
  */
 public final class CapstanClient implements AutoCloseable {
   /** The default limit on calls in flight. */
@@ -155,10 +153,7 @@ public final class CapstanClient implements AutoCloseable {
     return admin;
   }
 
-  /**
-   * Fails all calls in flight and closes all connections. Calls that were never sent fail
-   * definitely.
-   */
+  /** Fails all calls in flight and closes all connections. Unsent calls fail definitely. */
   @Override
   public void close() {
     watchCalls.close();

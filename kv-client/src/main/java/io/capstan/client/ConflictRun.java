@@ -25,9 +25,7 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * A paginated merge of the conflict journals of all nodes, which are read in parallel. A node that
- * fails once is not queried again.
- *
- * <p>Thread safety: not thread-safe. Each round of pages is processed before the next is requested.
+ * fails is not queried again. Not thread-safe: one round of pages is processed at a time.
  */
 final class ConflictRun {
   private static final Comparator<ByteString> ORDER =
@@ -41,16 +39,10 @@ final class ConflictRun {
   private final SortedMap<ByteString, Conflict> found = new TreeMap<>(ORDER);
   private final Map<String, CapstanException> silent = new TreeMap<>();
 
-  /** One node's response or failure. */
   private record Page(
       Node node, Optional<ListConflictsResponse> answer, Optional<CapstanException> failure) {}
 
-  /**
-   * Creates a run.
-   *
-   * @param deadline the time limit for each page
-   * @param limit the maximum number of conflicts, or 0 for no limit
-   */
+  /** Creates a run with a per-page {@code deadline}. A {@code limit} of 0 means no limit. */
   ConflictRun(AdminCalls calls, List<Node> nodes, Duration deadline, long limit) {
     this.calls = calls;
     this.asked = new ArrayList<>(nodes);
@@ -119,10 +111,7 @@ final class ConflictRun {
         .orElse(null);
   }
 
-  /**
-   * Merges two nodes' records of the same lost write, which may have lost to a different write on
-   * each.
-   */
+  /** Merges two nodes' records of one lost write, which may name different winning writes. */
   private static Conflict merge(Conflict one, Conflict other) {
     Conflict first = ORDER.compare(one.getLostTo(), other.getLostTo()) <= 0 ? one : other;
     return present(first, later(one.getPresent(), other.getPresent()));

@@ -23,9 +23,7 @@ import java.util.concurrent.CompletionStage;
 /**
  * The conflict journal of an EVENTUAL keyspace: the writes that were overwritten by a writer that
  * had not seen them. If the keyspace enables the journal, each node records the conflicts of its
- * own replicas. Stages fail with {@link CapstanException}.
- *
- * <p>Thread safety: immutable.
+ * own replicas. Stages fail with {@link CapstanException}. Immutable.
  */
 public final class Conflicts {
   private final AdminCalls calls;

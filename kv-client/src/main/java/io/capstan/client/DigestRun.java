@@ -65,10 +65,7 @@ final class DigestRun {
         });
   }
 
-  /**
-   * Marks every shard. Fails if a shard has no leader, because its replicas would never see the
-   * mark.
-   */
+  /** Marks every shard. Fails if one has no leader, since its replicas would never see the mark. */
   private CompletableFuture<Boolean> markAll(long nonce) {
     List<CompletableFuture<List<Integer>>> marks =
         view.nodes().stream().map(node -> calls.mark(node.getAddress(), nonce, deadline)).toList();

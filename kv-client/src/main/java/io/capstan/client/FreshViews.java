@@ -13,21 +13,12 @@ import java.util.concurrent.TimeUnit;
 import java.util.concurrent.TimeoutException;
 import java.util.concurrent.atomic.AtomicReference;
 
-/**
- * Fetches the current cluster view, retrying until a node responds or the time limit is reached.
- *
- * <p>Thread safety: safe for concurrent use.
- */
+/** Fetches the current cluster view, retrying until a node responds. Thread-safe. */
 final class FreshViews {
   private final ClusterViews views;
   private final Executor later;
   private final Ticker ticker;
 
-  /**
-   * Creates an instance.
-   *
-   * @param later runs a task after a short delay
-   */
   FreshViews(ClusterViews views, Executor later, Ticker ticker) {
     this.views = views;
     this.later = later;

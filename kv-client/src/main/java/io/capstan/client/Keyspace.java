@@ -14,8 +14,8 @@ import java.util.Optional;
  * io.capstan.error.CapstanException} with which its stage would fail. Do not call these methods
  * from a callback of an asynchronous stage.
  *
- * <p>Thread safety: immutable. An interrupt ends the wait but does not cancel the request: the
- * thread's interrupt status remains set, and a write fails with OUTCOME_UNKNOWN.
+ * <p>Immutable. An interrupt ends the wait but does not cancel the request: the thread's interrupt
+ * status remains set, and a write fails with OUTCOME_UNKNOWN.
  */
 public final class Keyspace {
   private final AsyncKeyspace async;
@@ -37,10 +37,7 @@ public final class Keyspace {
     return new Keyspace(async.with(options));
   }
 
-  /**
-   * Returns a view whose requests belong to {@code session} instead of the client's default
-   * session.
-   */
+  /** Returns a view whose requests belong to {@code session} instead of the default session. */
   public Keyspace in(Session session) {
     return new Keyspace(async.in(session));
   }
@@ -68,10 +65,7 @@ public final class Keyspace {
     return Waiting.onWrite(() -> async.put(key, value, ttl));
   }
 
-  /**
-   * Deletes a row. The result says whether the row existed and whether a later write superseded the
-   * delete.
-   */
+  /** Deletes a row. The result says whether it existed and whether the delete was superseded. */
   public Answer<WriteResult.Delete> delete(byte[] key) {
     return Waiting.onWrite(() -> async.delete(key));
   }
@@ -141,9 +135,7 @@ public final class Keyspace {
     return Waiting.onWrite(() -> async.getAndSet(key, value, ttl));
   }
 
-  /**
-   * Atomically deletes a row and returns its value, with the same size limit as {@link #getAndSet}.
-   */
+  /** Atomically deletes a row and returns its value, with the size limit of {@link #getAndSet}. */
   public Answer<WriteResult.GetAndSet> getAndDelete(byte[] key) {
     return Waiting.onWrite(() -> async.getAndDelete(key));
   }
@@ -174,9 +166,7 @@ public final class Keyspace {
     return deletion.deleted();
   }
 
-  /**
-   * Returns an iterator over the rows of a range, in the range's order. Pages are fetched lazily.
-   */
+  /** Returns an iterator over the rows of a range, in its order. Pages are fetched lazily. */
   public Iterator<Row> scan(ScanRange range) {
     return new Rows(async.scan(range));
   }

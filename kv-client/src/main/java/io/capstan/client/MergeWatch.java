@@ -32,13 +32,10 @@ import java.util.concurrent.atomic.AtomicReference;
  * delivered. No change is permanently missed as long as each slice has a replica whose feed was
  * read without a gap.
  *
- * <p>Thread safety: the state is accessed only while building a page, and pages are built one at a
- * time. The set of unresponsive nodes is the exception and is concurrent.
+ * <p>Pages are built one at a time. Only the concurrent set of failed nodes is used outside that.
  */
 final class MergeWatch {
-  /**
-   * Memory limit for the last delivered version of each key, including a fixed overhead per entry.
-   */
+  /** Memory limit for the last delivered version of each key, including per-entry overhead. */
   private static final int REMEMBERED_BYTES_MAX = 4 << 20;
 
   private static final int OVERHEAD_BYTES = 150;
@@ -68,9 +65,7 @@ final class MergeWatch {
         .build();
   }
 
-  /**
-   * Returns the current end of every replica's feed. Fails if no replica of some slice responds.
-   */
+  /** Returns the current end of every replica's feed. Fails if all replicas of a slice fail. */
   static CompletionStage<WatchPosition> now(
       AsyncKeyspace keyspace, ClusterView view, KeyRange keys, WatchPosition.Builder position) {
     ReadMergesRequest request = request(keyspace, keys, position.getKeyspaceIncarnation());
@@ -159,10 +154,7 @@ final class MergeWatch {
                             }));
   }
 
-  /**
-   * Refreshes the view if the page has a newer epoch. A client that only watches has no other way
-   * to learn that slices moved.
-   */
+  /** Refreshes the view on a newer epoch, the only way a watch-only client learns of moves. */
   private CompletionStage<ClusterView> viewOf(ReadMergesResponse page, ClusterView known) {
     return page.getEpoch() > known.epoch()
         ? keyspace.watchCalls().freshView(keyspace.deadline())
@@ -207,10 +199,7 @@ final class MergeWatch {
     return new Page(-1, news, reached.build());
   }
 
-  /**
-   * Returns true if some replica's feed has a gap and no responsive replica has a complete feed to
-   * cover it.
-   */
+  /** Returns true if a replica's feed has a gap that no responsive replica's feed covers. */
   private boolean mayHaveMissed(List<String> replicas) {
     return !replicas.stream().allMatch(reached::containsNodes)
         && replicas.stream().filter(reached::containsNodes).allMatch(checkedSilent::contains);

@@ -14,9 +14,7 @@ import java.util.concurrent.CompletionStage;
 /**
  * A point-in-time checkpoint of the files of one of a node's stores. The node releases it
  * automatically after a minute without reads. Stages fail with a {@link
- * io.capstan.error.CapstanException}.
- *
- * <p>Thread safety: safe for concurrent use.
+ * io.capstan.error.CapstanException}. Thread-safe.
  */
 public final class NodeCheckpoint {
   private final BackupCalls calls;
@@ -41,10 +39,7 @@ public final class NodeCheckpoint {
     return begun.getShardsList();
   }
 
-  /**
-   * Reads as many bytes from {@code offset} as fit in one response. The result is empty at the end
-   * of the file.
-   */
+  /** Reads one response's worth of bytes from {@code offset}, or none at the end of the file. */
   public CompletionStage<ByteString> read(String file, long offset) {
     ReadCheckpointRequest request =
         ReadCheckpointRequest.newBuilder()

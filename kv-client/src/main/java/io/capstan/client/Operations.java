@@ -153,10 +153,7 @@ final class Operations {
     return Put.newBuilder().setKey(key).setValue(value).setTtlMillis(ttlMillis(ttl)).build();
   }
 
-  /**
-   * Converts a TTL to milliseconds. A nonzero TTL under 1 ms is rounded away from zero, because
-   * zero means no expiration.
-   */
+  /** Converts a TTL to milliseconds, never rounding it to 0, which means no expiration. */
   private static long ttlMillis(Duration ttl) {
     long millis = TimeUnit.MILLISECONDS.convert(ttl);
     long known = millis == 0 ? Integer.signum(ttl.compareTo(Duration.ZERO)) : millis;

@@ -5,9 +5,7 @@ import java.nio.charset.CharacterCodingException;
 import java.nio.charset.StandardCharsets;
 import java.util.HexFormat;
 
-/**
- * Formats byte arrays for {@code toString}: printable UTF-8 as text, anything else as hexadecimal.
- */
+/** Formats bytes for {@code toString}: printable UTF-8 as text, anything else as hexadecimal. */
 final class Printed {
   private static final int BYTES_MAX = 64;
 

@@ -84,7 +84,6 @@ final class Results {
         expiry(row.getExpiresAtMillis()));
   }
 
-  /** Converts the outcome of any kind of write. */
   static WriteResult written(Outcome outcome) {
     return switch (outcome.getKindCase()) {
       case PUT -> put(outcome.getPut());

@@ -31,7 +31,7 @@ public record ScanPosition(int range, ByteString key) {
   private static final byte FORMAT = 1;
   private static final int BYTES_MIN = 1 + Integer.BYTES + Integer.BYTES;
 
-  /** Returns the position immediately after {@code lastKey} in the scan order of {@code range}. */
+  /** Returns the position just after {@code lastKey} in the scan order of {@code range}. */
   static ScanPosition behind(ScanRange range, byte[] lastKey) {
     if (range.reverse()) {
       return new ScanPosition(fingerprint(range), ByteString.copyFrom(lastKey));
@@ -41,10 +41,7 @@ public record ScanPosition(int range, ByteString key) {
     return new ScanPosition(fingerprint(range), ByteString.copyFrom(next));
   }
 
-  /**
-   * Returns whether this position comes from a scan with the same direction, prefix and final
-   * bound.
-   */
+  /** Returns whether this position's scan had the same direction, prefix and final bound. */
   boolean isOf(ScanRange other) {
     return range == fingerprint(other);
   }

@@ -100,9 +100,7 @@ public record ScanRange(
     return new ScanRange(prefix, start, end, limit, keysOnly, pageRows, reverse);
   }
 
-  /**
-   * Returns a copy that scans in descending order if {@code reverse} is true, otherwise ascending.
-   */
+  /** Returns a copy that scans in descending order if {@code reverse}, otherwise ascending. */
   public ScanRange reverse(boolean reverse) {
     return new ScanRange(prefix, start, end, limit, keysOnly, pageRows, reverse);
   }

@@ -38,7 +38,6 @@ public final class Scanner {
     this.order = range.reverse() ? forward.reversed() : forward;
   }
 
-  /** Creates a scan of a single target. */
   Scanner(ShardedReads reads, ScanRange range, Target target) {
     this(reads, range);
     begin(List.of(target));
@@ -54,7 +53,7 @@ public final class Scanner {
     return nextPage();
   }
 
-  /** Returns the next page. After the last page, returns an empty page that is also marked last. */
+  /** Returns the next page. After the last page, returns an empty page that is marked last. */
   public CompletionStage<ScanPage> nextPage() {
     if (started) {
       return fill();
@@ -110,8 +109,7 @@ public final class Scanner {
       position = Optional.of(ScanPosition.behind(range, rows.get(rows.size() - 1).key()));
     }
     boolean last = left() == 0 || isAtTheEnd();
-    // A shard's page can be cut short by its size limit or by tombstones. Keep fetching rather than
-    // return an empty page.
+    // A size limit or tombstones can cut a shard's page short. Never return an empty page early.
     return rows.isEmpty() && !last
         ? fill()
         : CompletableFuture.completedFuture(
@@ -126,10 +124,7 @@ public final class Scanner {
     return started && cursors.stream().allMatch(Cursor::isDone);
   }
 
-  /**
-   * Returns whether every unfinished shard has a buffered row. Otherwise the next key may not have
-   * been fetched yet.
-   */
+  /** Returns whether each unfinished shard has a buffered row, so that the next key is known. */
   private boolean everyShardHasSpoken() {
     return cursors.stream().noneMatch(cursor -> cursor.rows.isEmpty() && !cursor.exhausted);
   }

@@ -12,15 +12,13 @@ import java.util.Optional;
  * A record of what one user has read and written, kept as floors (minimum versions) for SESSION
  * reads. Each client has a default session, and {@link Keyspace#in} selects another, such as one
  * per user of a web service. A session can be passed as text to another process, whose reads are
- * then at least as recent.
+ * then at least as recent. Thread-safe.
  *
  * <pre>{@code
  * Session user = cookie.isEmpty() ? client.newSession() : Session.parse(cookie);
  * orders.in(user).put(key, value);
  * cookie = user.text();
  * }</pre>
- *
- * <p>Thread safety: safe for concurrent use.
  */
 public final class Session {
   private final HeldToken held;

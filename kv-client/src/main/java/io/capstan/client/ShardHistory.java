@@ -29,11 +29,9 @@ import java.util.function.Function;
 /**
  * Transactions, leases, past revisions and watches in one shard of a keyspace with history.
  * Revisions and leases are valid only in this shard and this incarnation of the keyspace: once the
- * keyspace is dropped, all requests fail, even if it is recreated.
+ * keyspace is dropped, all requests fail, even if it is recreated. Thread-safe.
  *
  * <p>Stages complete like those of {@link AsyncKeyspace}, and reads use that keyspace's level.
- *
- * <p>Thread safety: safe for concurrent use.
  */
 public final class ShardHistory {
   private final AsyncKeyspace keyspace;
@@ -146,7 +144,6 @@ public final class ShardHistory {
     return Watch.publisher(() -> source(first, page -> page), signals);
   }
 
-  /** Returns the source of a watch's pages, starting with {@code request}. */
   <T> Watch.Source<T> source(ReadChanges request, Function<ChangesResult, T> told) {
     ReadChanges waiting = request.toBuilder().setWaitMillis(Watch.WAIT_MILLIS).build();
     WatchCalls.Asked watch = asked(waiting).fromAnywhere();

@@ -24,11 +24,7 @@ import java.util.concurrent.CompletionStage;
 import java.util.stream.IntStream;
 import java.util.stream.Stream;
 
-/**
- * Scatter-gather reads: sends one request per shard and combines the responses.
- *
- * <p>Thread safety: immutable.
- */
+/** Scatter-gather reads: sends one request per shard and combines the responses. Immutable. */
 final class ShardedReads {
   private final Requests requests;
   private final OperationHeader header;
@@ -43,7 +39,6 @@ final class ShardedReads {
     this.deadlineNanos = deadlineNanos;
   }
 
-  /** Returns an instance whose requests carry the given trace context. */
   ShardedReads traced(String traceparent) {
     if (header.getTraceparent().equals(traceparent)) {
       return this;
@@ -130,7 +125,6 @@ final class ShardedReads {
         .thenApply(view -> view.targetsOf(header.getKeyspace()));
   }
 
-  /** Fetches the next page of a scan from one target. */
   CompletableFuture<Completion> scan(Target target, Scan.Builder scan, boolean reverse) {
     if (target.eventual()) {
       scan.addAllSlices(target.numbers());

@@ -11,15 +11,12 @@ import java.util.function.Supplier;
 final class Waiting {
   private Waiting() {}
 
-  /** Blocks for a read. No timeout is needed, because every stage completes by its own deadline. */
+  /** Blocks for a read. No timeout is needed, because every stage has its own deadline. */
   static <T> T onRead(Supplier<CompletionStage<T>> request) {
     return on(request, Failure.INTERRUPTED);
   }
 
-  /**
-   * Blocks for a write. An interrupt does not cancel the write, so it is reported as
-   * OUTCOME_UNKNOWN.
-   */
+  /** Blocks for a write. An interrupt does not cancel it, so the outcome is then unknown. */
   static <T> T onWrite(Supplier<CompletionStage<T>> request) {
     return on(request, Failure.OUTCOME_UNKNOWN);
   }

@@ -20,7 +20,7 @@ import org.jspecify.annotations.Nullable;
  * one ended. A source is read again only after its page was delivered and the subscriber requests
  * more, so a slow subscriber buffers at most one page per source.
  *
- * <p>Thread safety: safe for concurrent use. Steps run one at a time.
+ * <p>Thread-safe. Steps run one at a time.
  */
 final class Watch<T> implements Flow.Subscription {
   /** The long-poll timeout of a read. */
@@ -28,10 +28,7 @@ final class Watch<T> implements Flow.Subscription {
 
   private static final long PAUSE_MILLIS = 200;
 
-  /**
-   * Shared rather than per client, because a watch must keep running to notice that its client was
-   * closed.
-   */
+  /** Static, because a watch must keep running to notice that its client was closed. */
   private static final ScheduledExecutorService PAUSES = Threads.scheduler("capstan-watch-time");
 
   private final Flow.Subscriber<? super T> subscriber;
@@ -70,11 +67,7 @@ final class Watch<T> implements Flow.Subscription {
     this.signals = signals;
   }
 
-  /**
-   * Returns a publisher that gives each subscriber an independent watch.
-   *
-   * @param signals the executor that calls subscribers
-   */
+  /** Returns a publisher that gives each subscriber its own watch, run on {@code signals}. */
   static <T> Flow.Publisher<T> publisher(Supplier<Source<T>> first, Executor signals) {
     return subscriber -> {
       Watch<T> watch = new Watch<>(subscriber, signals);
@@ -196,10 +189,7 @@ final class Watch<T> implements Flow.Subscription {
                 });
   }
 
-  /**
-   * Returns a future that completes after a delay, on a thread that rejects blocking calls like
-   * other client threads.
-   */
+  /** Completes after a delay, on a client thread so that blocking calls are rejected. */
   static CompletableFuture<Boolean> pause(long millis) {
     CompletableFuture<Boolean> over = new CompletableFuture<>();
     var unused = PAUSES.schedule(() -> over.complete(true), millis, TimeUnit.MILLISECONDS);

@@ -28,16 +28,9 @@ import java.util.function.Function;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
-/**
- * Sends and coalesces the requests of all watches of one client.
- *
- * <p>Thread safety: safe for concurrent use.
- */
+/** Sends and coalesces the requests of all watches of one client. Thread-safe. */
 final class WatchCalls {
-  /**
-   * Maximum number of concurrent long polls: half of a node's default per-client limit, leaving the
-   * rest for other requests.
-   */
+  /** Half of a node's default per-client limit, leaving the rest for other requests. */
   static final int WAITING_MAX = 2_048;
 
   private static final long PAUSE_MILLIS = 500;
@@ -54,13 +47,9 @@ final class WatchCalls {
   // Guarded by this. Keyed by watch, then by start position.
   private final Map<Asked, NavigableMap<Position, Shared>> inFlight = new HashMap<>();
 
-  /**
-   * A request for changes.
-   *
-   * @param header identifies the keyspace and consistency level
-   */
+  /** A request for changes, with the header that names its keyspace and consistency level. */
   record Asked(OperationHeader header, ReadChanges request) {
-    /** Returns this request without its start position, which identifies the watch. */
+    /** Returns this request without its start position. The result identifies the watch. */
     Asked fromAnywhere() {
       return new Asked(header, request.toBuilder().clearFrom().build());
     }
@@ -128,10 +117,7 @@ final class WatchCalls {
     }
   }
 
-  /**
-   * Joins the request in flight whose page is likely to extend past {@code from}. Returns null if
-   * there is none.
-   */
+  /** Joins the request in flight whose page likely extends past {@code from}, or returns null. */
   private synchronized Map.@Nullable Entry<Position, Shared> joinNearest(
       Asked watch, Position from) {
     NavigableMap<Position, Shared> ofWatch = inFlight.get(watch);
@@ -189,10 +175,7 @@ final class WatchCalls {
         });
   }
 
-  /**
-   * Sends a long poll. If too many are already in flight, sends a plain read instead and pauses in
-   * the client when there are no changes.
-   */
+  /** Sends a long poll or, if too many are in flight, a plain read that pauses if it is empty. */
   private CompletionStage<ChangesResult> waitFor(
       ReadChanges request, Function<ReadChanges, CompletionStage<ChangesResult>> send) {
     if (waiting.incrementAndGet() <= WAITING_MAX) {

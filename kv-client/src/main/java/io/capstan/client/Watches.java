@@ -19,12 +19,11 @@ import java.util.stream.IntStream;
 
 /**
  * A factory for watches of a keyspace, which span all shards or nodes that hold the watched keys.
+ * Immutable.
  *
  * <p>In a keyspace with history, each change is delivered exactly once, in order within its shard.
  * In an EVENTUAL keyspace, changes are delivered as replicas merge them ({@link MergeWatch}). A
  * watch survives node failures, and fails with REVISION_COMPACTED if it may have missed a change.
- *
- * <p>Thread safety: immutable.
  */
 public final class Watches {
   private final AsyncKeyspace keyspace;

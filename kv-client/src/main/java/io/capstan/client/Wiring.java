@@ -124,10 +124,7 @@ final class Wiring implements AutoCloseable {
     requests.keepTimeOn(scheduler);
   }
 
-  /**
-   * Shuffles the seeds (Fisher-Yates), so that clients with the same seeds start at different
-   * nodes.
-   */
+  /** Shuffles the seeds (Fisher-Yates), so that clients start at different nodes. */
   private static List<String> shuffled(List<String> seeds, RandomGenerator random) {
     List<String> order = new ArrayList<>(seeds);
     for (int i = order.size() - 1; i > 0; i--) {

@@ -21,9 +21,7 @@ import java.util.concurrent.CompletionStage;
 
 /**
  * Looks up the outcome of writes whose responses were lost, in the shard's deduplication table or,
- * for an EVENTUAL keyspace, in the row itself.
- *
- * <p>Thread safety: safe for concurrent use.
+ * for an EVENTUAL keyspace, in the row itself. Thread-safe.
  */
 final class WriteOutcomes {
   private final Requests requests;

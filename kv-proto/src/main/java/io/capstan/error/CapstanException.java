@@ -6,13 +6,10 @@ import java.util.concurrent.ExecutionException;
 
 /**
  * The failure of a request that was not served or whose outcome is unknown. Both clients and
- * servers throw it.
+ * servers throw it, and may subclass it to add information. Immutable.
  *
  * <p>The exception carries the protocol's {@link Error} unchanged. Only {@link Failure#INTERNAL}
  * has a stack trace, because the other failures are expected and frequent on a busy server.
- *
- * <p>Subclasses may add information that only the client or the server has. Thread safety:
- * immutable.
  */
 public class CapstanException extends RuntimeException {
   private final Error error;

@@ -363,9 +363,7 @@ public enum Failure {
     this.meaning = meaning;
   }
 
-  /**
-   * Returns the failure for a code, or {@link #INTERNAL} if this release does not know the code.
-   */
+  /** Returns the failure for a code, or {@link #INTERNAL} if this release does not know it. */
   public static Failure of(ErrorCode code) {
     for (Failure failure : values()) {
       if (failure.proto == code) {
@@ -385,9 +383,7 @@ public enum Failure {
     return proto;
   }
 
-  /**
-   * Returns the gRPC status code, which is meant for generic tools. Clients use {@link #number}.
-   */
+  /** Returns the gRPC status code, meant for generic tools. Clients use {@link #number}. */
   public Status.Code grpcCode() {
     return grpcCode;
   }
@@ -436,9 +432,7 @@ public enum Failure {
     static final int UNAVAILABLE = 5;
   }
 
-  /**
-   * Returns true if the failure may be transient, so that an idempotent request may succeed later.
-   */
+  /** Returns true if the failure may be transient, so an idempotent request may succeed later. */
   public boolean mayPass() {
     return retryable() || this == DEADLINE_EXCEEDED || this == OUTCOME_UNKNOWN;
   }

@@ -51,7 +51,7 @@ public final class GrpcErrors {
     return CapstanException.of(withoutTrailer(status, thrown), describe(status));
   }
 
-  /** Returns a one-line description of the status and its immediate cause, without stack traces. */
+  /** Describes the status and its immediate cause in one line, without stack traces. */
   private static String describe(Status status) {
     // gRPC's description of an exceeded deadline only mentions gRPC internals.
     boolean late = status.getCode() == Status.Code.DEADLINE_EXCEEDED;

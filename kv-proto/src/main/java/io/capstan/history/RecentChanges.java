@@ -17,9 +17,7 @@ import org.jspecify.annotations.Nullable;
 /**
  * A cache of recently read pages of changes. A watch that lags slightly behind others catches up
  * from the cache with a single page. As a result, a client fetches each change once for all its
- * watches, and a node reads each change once for all its clients.
- *
- * <p>Thread safety: safe for concurrent use.
+ * watches, and a node reads each change once for all its clients. Thread-safe.
  *
  * @param <K> the cache key, which is equal for watches that receive the same changes
  */
@@ -29,10 +27,7 @@ public final class RecentChanges<K> {
   /** The approximate memory overhead of a page, excluding its changes. */
   private static final int PAGE_BYTES = 256;
 
-  /**
-   * The maximum number of joined pages per key. Watches advance in a few groups, and each group
-   * requests the same page repeatedly.
-   */
+  /** Per key. Watches advance in a few groups, each of which requests the same page repeatedly. */
   private static final int JOINED_MAX = 16;
 
   // Guarded by this. The pages by cache key, and all pages in eviction order (oldest first).
@@ -42,10 +37,7 @@ public final class RecentChanges<K> {
 
   private record Kept<K>(K watch, long revision, int bytes) {}
 
-  /**
-   * A concatenation of consecutive pages. If it is full, it remains valid when more pages are
-   * added.
-   */
+  /** A concatenation of consecutive pages. A full one stays valid when more pages are added. */
   private record Joined(ChangesResult page, boolean full) {}
 
   /** The pages of one cache key, indexed by their first revision. */
@@ -77,7 +69,6 @@ public final class RecentChanges<K> {
 
   public RecentChanges() {}
 
-  /** Returns true if any pages are cached for the key. */
   public synchronized boolean has(K watch) {
     return pages.containsKey(watch);
   }
@@ -114,9 +105,7 @@ public final class RecentChanges<K> {
     }
   }
 
-  /**
-   * Returns up to one page of cached changes starting at the position, or null if none are cached.
-   */
+  /** Returns up to one page of cached changes from the position, or null if there are none. */
   public synchronized @Nullable ChangesResult from(K watch, Position from) {
     Pages ofWatch = pages.get(watch);
     return ofWatch == null || from.getChange() != 0 ? null : ofWatch.from(from);

@@ -39,10 +39,7 @@ public final class Limits {
   /** The maximum length of a keyspace name, in characters. */
   public static final int KEYSPACE_NAME_MAX = 64;
 
-  /**
-   * The maximum distance between a request's sequence number and its session's first incomplete
-   * one.
-   */
+  /** The maximum distance of a sequence number from its session's first incomplete one. */
   public static final int SESSION_WINDOW = 1024;
 
   /**

@@ -29,10 +29,7 @@ public final class KeyRanges {
     return key.concat(ZERO);
   }
 
-  /**
-   * Returns the smallest key that is greater than all keys with the prefix, or an empty string if
-   * there is none.
-   */
+  /** Returns the smallest key above all keys with the prefix, or empty if there is none. */
   public static ByteString prefixEnd(ByteString prefix) {
     int last = prefix.size() - 1;
     while (last >= 0 && prefix.byteAt(last) == (byte) 0xFF) {

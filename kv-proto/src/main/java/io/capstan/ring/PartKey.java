@@ -104,10 +104,7 @@ public record PartKey(ByteString key, Kind kind, ByteString name, long id) {
     return Optional.empty();
   }
 
-  /**
-   * Returns the offset of the terminator of the escaped text at {@code from}, or -1 if there is
-   * none.
-   */
+  /** Returns the offset of the terminator of the escaped text at {@code from}, or -1. */
   private static int end(ByteString row, int from) {
     int at = from;
     while (at + 1 < row.size()) {

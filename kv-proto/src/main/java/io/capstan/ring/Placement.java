@@ -126,9 +126,7 @@ public final class Placement {
         walk.stream().filter(taken::contains).limit(taken.size()).map(Member::id).toList());
   }
 
-  /**
-   * Returns the first member in the walk that matches the first predicate that any member matches.
-   */
+  /** Returns the first member in the walk that matches the earliest satisfiable predicate. */
   private static Member firstByWish(List<Member> walk, List<Predicate<Member>> wishes) {
     return wishes.stream()
         .flatMap(wish -> walk.stream().filter(wish).limit(1))

@@ -79,10 +79,7 @@ public final class Rebalance {
       this.share = share;
     }
 
-    /**
-     * Returns the ratio of this node's load to its share, assuming {@code more} additional
-     * replicas.
-     */
+    /** Returns this node's load divided by its share, assuming {@code more} extra replicas. */
     double fullness(int more) {
       return (shards.size() + more) / share.replicas();
     }
@@ -164,10 +161,7 @@ public final class Rebalance {
     }
   }
 
-  /**
-   * Returns the slot of the most loaded replica that shares its zone with another replica of the
-   * shard.
-   */
+  /** Returns the slot of the most loaded replica that shares a zone with another of the shard. */
   private int fullestOfSharedZone(int shard) {
     String[] replicas = slots.get(shard);
     int fullest = -1;
@@ -190,10 +184,7 @@ public final class Rebalance {
     }
   }
 
-  /**
-   * Moves one replica to the node from the most loaded node that has a suitable one. Returns false
-   * if there is none.
-   */
+  /** Moves one replica from the most loaded node that has a suitable one, or returns false. */
   private boolean takeFromFullest(Holder to) {
     return holders.values().stream()
         .filter(from -> from.fullness(0) > to.fullness(1))
@@ -215,10 +206,7 @@ public final class Rebalance {
         .anyMatch(to -> move(from, to));
   }
 
-  /**
-   * Moves one replica without reducing its shard's number of zones. Returns false if none
-   * qualifies.
-   */
+  /** Moves one replica without reducing its shard's number of zones, or returns false. */
   private boolean move(Holder from, Holder to) {
     String zone = to.member.zone();
     Predicate<Integer> fits =

@@ -15,12 +15,10 @@ import java.util.Set;
 /**
  * A consistent hash ring on which each member has a number of positions (virtual nodes)
  * proportional to its weight (Karger et al., <em>Consistent Hashing and Random Trees</em>, 1997;
- * DeCandia et al., <em>Dynamo</em>, 2007, section 4.2).
+ * DeCandia et al., <em>Dynamo</em>, 2007, section 4.2). Immutable.
  *
  * <p>A position is the hash of the member's id, '#', the position's number, and the seed as eight
  * bytes. It depends on nothing else, so adding or removing a member does not move the others.
- *
- * <p>Thread safety: immutable.
  */
 public final class Ring {
   private static final int POSITIONS_PER_WEIGHT = 128;

@@ -16,7 +16,6 @@ record Share(long dividend, long divisor) {
   /** The load bound is this many quarters of the share. */
   private static final int BOUND_QUARTERS = 5;
 
-  /** Returns the share of each member. */
   static Map<Member, Share> of(Collection<Member> members, int shards, int replication) {
     List<Member> heaviestFirst = new ArrayList<>(members);
     heaviestFirst.sort(Comparator.comparing(Member::weight).reversed());

@@ -32,9 +32,7 @@ public final class Flushes {
 
   private Flushes() {}
 
-  /**
-   * Runs a series of operations and then the flushes that it requested, even if the series throws.
-   */
+  /** Runs a series of operations and then the flushes it requested, even if the series throws. */
   public static void after(Runnable series) {
     Flushes flushes = OF_THREAD.get();
     if (flushes.collecting) {
@@ -96,10 +94,7 @@ public final class Flushes {
     };
   }
 
-  /**
-   * Runs all pending flushes, including those that they request. A failed flush does not prevent
-   * the others from running.
-   */
+  /** Runs all pending flushes and any that they request, even if some of them fail. */
   private void runAll() {
     RuntimeException failure = null;
     while (!due.isEmpty()) {

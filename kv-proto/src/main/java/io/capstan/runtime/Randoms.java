@@ -8,18 +8,12 @@ import java.util.random.RandomGenerator;
 public final class Randoms {
   private Randoms() {}
 
-  /**
-   * Returns a secure generator, for jitter and for ids that must not collide between processes. The
-   * generator is thread-safe.
-   */
+  /** Returns a secure, thread-safe generator, for jitter and for ids unique across processes. */
   public static RandomGenerator system() {
     return new SecureRandom();
   }
 
-  /**
-   * Returns a generator that always produces the same sequence for the same seed. The generator is
-   * not thread-safe.
-   */
+  /** Returns a generator whose sequence depends only on the seed. It is not thread-safe. */
   public static RandomGenerator seeded(long seed) {
     return new SplittableRandom(seed);
   }

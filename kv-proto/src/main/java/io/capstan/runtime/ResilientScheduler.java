@@ -6,10 +6,8 @@ import java.util.concurrent.ThreadFactory;
 import java.util.concurrent.TimeUnit;
 
 /**
- * A single-threaded scheduler whose periodic tasks keep running after a failure. The JDK's
- * scheduler silently stops running a task that has thrown.
- *
- * <p>Thread safety: safe for concurrent use.
+ * A single-threaded scheduler that, unlike the JDK's, keeps running a periodic task that has
+ * thrown. Thread-safe.
  */
 final class ResilientScheduler extends ScheduledThreadPoolExecutor {
   ResilientScheduler(ThreadFactory threads) {
@@ -28,10 +26,7 @@ final class ResilientScheduler extends ScheduledThreadPoolExecutor {
     return super.scheduleAtFixedRate(new Lasting(task), initialDelay, period, unit);
   }
 
-  /**
-   * A task wrapper that never throws. Runs must not overlap, and each must see the writes of the
-   * previous one.
-   */
+  /** A wrapper that never throws. Each run must happen-before the next. */
   static final class Lasting implements Runnable {
     private final Runnable task;
     private boolean failing;

@@ -8,9 +8,7 @@ import java.util.random.RandomGenerator;
 
 /**
  * A generator of one writer's stamps (hybrid logical clock timestamps). Each stamp is later than
- * every stamp that this writer has issued or seen (protocols.md Q1).
- *
- * <p>Thread safety: safe for concurrent use.
+ * every stamp that this writer has issued or seen (protocols.md Q1). Thread-safe.
  */
 public final class Stamper {
   private final long writerHigh;

@@ -8,10 +8,7 @@ import java.util.function.BooleanSupplier;
 
 /**
  * A periodic task that is scheduled only while it has work, so that an idle process does not wake
- * up.
- *
- * <p>Thread safety: safe for concurrent use. Runs do not overlap, and each sees the writes of the
- * previous one.
+ * up. Thread-safe; each run happens-before the next.
  */
 public final class Sweeper {
   private final ScheduledExecutorService timers;
@@ -22,10 +19,7 @@ public final class Sweeper {
   // True while a sweep is running or scheduled.
   private final AtomicBoolean sweeping = new AtomicBoolean();
 
-  /**
-   * Creates a sweeper that is idle until {@link #soon} is called, and stops when {@code timers} is
-   * shut down.
-   */
+  /** Creates a sweeper that is idle until {@link #soon}, and stops with {@code timers}. */
   public Sweeper(
       ScheduledExecutorService timers, long pauseMillis, BooleanSupplier hasWork, Runnable sweep) {
     this.timers = timers;
@@ -45,15 +39,13 @@ public final class Sweeper {
     }
   }
 
-  /** Returns true if no sweep is running or scheduled. */
   public boolean isIdle() {
     return !sweeping.get();
   }
 
   private void run() {
     sweep.run();
-    // Clear the flag first, so that concurrently added work either schedules its own sweep or is
-    // seen below.
+    // Clear the flag first, so that new work either schedules its own sweep or is seen below.
     sweeping.set(false);
     if (hasWork.getAsBoolean()) {
       soon();

@@ -7,12 +7,7 @@ import java.util.concurrent.ScheduledThreadPoolExecutor;
 import java.util.concurrent.ThreadFactory;
 import java.util.concurrent.atomic.AtomicInteger;
 
-/**
- * The factory for all of Capstan's threads. They are named daemon threads, so none keeps a process
- * alive.
- *
- * <p>Thread safety: safe for concurrent use.
- */
+/** The factory for all of Capstan's threads: named daemons, which never keep a process alive. */
 public final class Threads {
   private Threads() {}
 
@@ -22,9 +17,7 @@ public final class Threads {
     return task -> daemon(prefix + "-" + next.getAndIncrement(), task);
   }
 
-  /**
-   * Returns a factory of daemon threads that must not block, such as event loops and timer threads.
-   */
+  /** Returns a factory of daemon threads that must not block, such as event loops and timers. */
   public static ThreadFactory unblocked(String prefix) {
     AtomicInteger next = new AtomicInteger();
     return task -> new Unblocked(task, prefix + "-" + next.getAndIncrement());

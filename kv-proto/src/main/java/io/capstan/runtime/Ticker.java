@@ -2,9 +2,7 @@ package io.capstan.runtime;
 
 /**
  * A monotonic clock for deadlines, backoff and elapsed time. Never mix its values with wall-clock
- * time, which {@link Clocks} provides.
- *
- * <p>Thread safety: safe for concurrent use.
+ * time, which {@link Clocks} provides. Thread-safe.
  */
 @FunctionalInterface
 public interface Ticker {

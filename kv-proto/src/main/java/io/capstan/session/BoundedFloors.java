@@ -10,7 +10,7 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * A bounded map from keys to floors (the highest versions seen). When full, it evicts the lowest
- * floors and remembers the highest evicted one as {@link #forgotten}.
+ * floors and remembers the highest evicted one as {@link #forgotten}. Immutable.
  *
  * <p>Invariant: every listed floor is above {@code forgotten}, which is an upper bound for all
  * unlisted keys. Floors can be raised and merged in any order, because the result lists exactly the
@@ -20,23 +20,16 @@ import org.jspecify.annotations.Nullable;
  *
  * <p>Never list a floor at or below {@code forgotten}, because the same key may have been evicted
  * with a higher floor.
- *
- * <p>Thread safety: immutable.
  */
 final class BoundedFloors<K extends Comparable<K>, F extends Comparable<F>> {
   private final int limit;
 
-  /**
-   * Sorted by key. This is a list because it is copied for every response that a client receives.
-   */
+  /** Sorted by key. A list, because it is copied for every response that a client receives. */
   private final List<Map.Entry<K, F>> floors;
 
   private final @Nullable F forgotten;
 
-  /**
-   * The highest listed or evicted floor, or null if there is none. Cached because every client
-   * write needs it.
-   */
+  /** The highest listed or evicted floor, or null. Cached because every client write needs it. */
   private final @Nullable F highest;
 
   private BoundedFloors(int limit, List<Map.Entry<K, F>> floors, @Nullable F forgotten) {
@@ -60,7 +53,6 @@ final class BoundedFloors<K extends Comparable<K>, F extends Comparable<F>> {
     return highest;
   }
 
-  /** Returns an empty map. */
   static <K extends Comparable<K>, F extends Comparable<F>> BoundedFloors<K, F> none(int limit) {
     return new BoundedFloors<K, F>(limit, List.of(), null);
   }
@@ -115,7 +107,7 @@ final class BoundedFloors<K extends Comparable<K>, F extends Comparable<F>> {
     return at < 0 ? null : floors.get(at).getValue();
   }
 
-  /** Returns the highest evicted floor, which is an upper bound for every unlisted key. */
+  /** Returns the highest evicted floor, an upper bound for every unlisted key. */
   Optional<F> forgotten() {
     return Optional.ofNullable(forgotten);
   }

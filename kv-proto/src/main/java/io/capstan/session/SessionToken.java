@@ -13,7 +13,7 @@ import org.jspecify.annotations.Nullable;
 /**
  * A record of what one session has seen of a cluster, as the floors (minimum versions) that a
  * SESSION read must reflect (Terry et al., <em>Session Guarantees for Weakly Consistent Replicated
- * Data</em>, 1994).
+ * Data</em>, 1994). Immutable.
  *
  * <p>For STRONG keyspaces, the token holds the highest log index seen in each of at most {@value
  * #GROUPS_MAX} Raft groups, which are identified by lineage. Beyond that limit the lowest indexes
@@ -33,22 +33,15 @@ import org.jspecify.annotations.Nullable;
  *
  * <p>A floor is never lost: it is either listed or replaced by a stricter requirement. A token has
  * at most {@value TokenCodec#BYTES_MAX} bytes. {@link TokenCodec} defines the format.
- *
- * <p>Thread safety: immutable.
  */
 public final class SessionToken {
-  /**
-   * The floor of a group whose exact index may have been dropped. Only a STRONG read satisfies it.
-   */
+  /** The floor of a group whose index may have been dropped. Only a STRONG read satisfies it. */
   public static final long READ_STRONG = Long.MAX_VALUE;
 
   /** The log index that marks a group entry as the cluster incarnation. */
   private static final long IS_INCARNATION = READ_STRONG - 1;
 
-  /**
-   * The pseudo-key for {@link #withTime}. It matches no real key, because keyspace incarnations
-   * start at 1.
-   */
+  /** The pseudo-key for {@link #withTime}. Real keyspace incarnations start at 1. */
   private static final KeyId TIME = new KeyId(0, 0);
 
   /** The maximum number of listed Raft groups. */
@@ -310,9 +303,7 @@ public final class SessionToken {
     return with(groups.merge(answer.groups), merged);
   }
 
-  /**
-   * Returns the pseudo-key for a keyspace's settled rows. For incarnation 0 this is {@link #TIME}.
-   */
+  /** Returns the pseudo-key for a keyspace's settled rows, or {@link #TIME} for incarnation 0. */
   private static KeyId settled(int keyspaceIncarnation) {
     return new KeyId(0, keyspaceIncarnation);
   }

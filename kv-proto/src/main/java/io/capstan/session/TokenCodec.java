@@ -51,9 +51,7 @@ final class TokenCodec {
   private static final int GROUPS_DROPPED = 1;
   private static final int KEYS_EVICTED = 2;
 
-  /**
-   * The format, the flags, the fingerprint, and two counts, of which the second may need two bytes.
-   */
+  /** The format, flags, fingerprint and two counts, the second of which may need two bytes. */
   private static final int HEADER_BYTES = 2 + Long.BYTES + 3;
 
   /** The maximum varint length of a non-negative long. */

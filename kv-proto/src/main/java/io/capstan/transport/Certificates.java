@@ -17,9 +17,7 @@ import javax.net.ssl.X509ExtendedTrustManager;
 
 /**
  * The reloadable certificates of a process, for inbound and outbound TLS. New connections use the
- * most recently loaded files.
- *
- * <p>Thread safety: safe for concurrent use.
+ * most recently loaded files. Thread-safe.
  */
 public final class Certificates {
   /** The common name in a node's certificate. Any other name identifies a user. */
@@ -99,15 +97,12 @@ public final class Certificates {
     return files.identity().map(present -> identity);
   }
 
-  /**
-   * Returns a trust manager that verifies the host names of servers and accepts the certificate of
-   * any user.
-   */
+  /** Returns a trust manager that verifies server host names and accepts any user certificate. */
   public X509ExtendedTrustManager hosts() {
     return hosts;
   }
 
-  /** Returns a trust manager that accepts only node certificates, without verifying host names. */
+  /** Returns a trust manager that accepts only node certificates and ignores host names. */
   public X509ExtendedTrustManager nodes() {
     return nodes;
   }

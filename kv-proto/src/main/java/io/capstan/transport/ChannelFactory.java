@@ -3,11 +3,7 @@ package io.capstan.transport;
 import io.grpc.ManagedChannel;
 import java.util.concurrent.Executor;
 
-/**
- * A factory of gRPC channels that owns their shared resources.
- *
- * <p>Thread safety: safe for concurrent use.
- */
+/** A factory of gRPC channels that owns their shared resources. Thread-safe. */
 public interface ChannelFactory extends AutoCloseable {
   /**
    * Creates a channel that connects on first use. The caller may shut it down or leave that to

@@ -17,15 +17,13 @@ import java.util.concurrent.Executor;
 import java.util.concurrent.TimeUnit;
 
 /**
- * A factory of channels that share a small group of Netty event loops.
+ * A factory of channels that share a small group of Netty event loops. Thread-safe.
  *
  * <p>Callbacks run on the event loops and must not block. gRPC's built-in retries are disabled,
  * because only the client knows which requests are safe to resend. A connection that receives
  * nothing for {@value #PING_SECONDS} s is pinged, even if it has no calls, and is closed after
  * another {@value #PING_TIMEOUT_SECONDS} s without a reply. A dead peer is detected by then, or
  * earlier through call timeouts.
- *
- * <p>Thread safety: safe for concurrent use.
  */
 public final class NettyChannels implements ChannelFactory {
 
@@ -49,7 +47,6 @@ public final class NettyChannels implements ChannelFactory {
     this(threads, credentials, List.of());
   }
 
-  /** Creates a factory that applies the interceptors to every call. */
   NettyChannels(int threads, ChannelCredentials credentials, List<ClientInterceptor> interceptors) {
     this.credentials = credentials;
     this.interceptors = interceptors;

@@ -37,9 +37,7 @@ final class PemFiles {
     }
   }
 
-  /**
-   * Returns the CA certificates that are currently valid, skipping expired and not yet valid ones.
-   */
+  /** Returns the CA certificates that are currently valid. */
   static X509Certificate[] authorities(Path file, String text) {
     X509Certificate[] valid =
         Stream.of(certificates(file, text))
@@ -61,12 +59,7 @@ final class PemFiles {
     }
   }
 
-  /**
-   * Checks that a certificate and a private key form a usable identity.
-   *
-   * @throws CertificateFileException if the certificate is not currently valid or does not match
-   *     the key
-   */
+  /** Throws {@link CertificateFileException} unless the certificate is valid and fits the key. */
   static void checkIdentity(TlsFiles.Identity files, X509Certificate certificate, PrivateKey key) {
     if (!isValid(certificate)) {
       throw new CertificateFileException(

@@ -4,11 +4,7 @@ import io.grpc.InsecureChannelCredentials;
 import io.grpc.ManagedChannel;
 import java.util.concurrent.Executor;
 
-/**
- * A factory of channels without TLS, for use only on trusted networks.
- *
- * <p>Thread safety: safe for concurrent use.
- */
+/** A factory of channels without TLS, for use only on trusted networks. Thread-safe. */
 public final class PlaintextChannels implements ChannelFactory {
   private final ChannelFactory channels;
 

@@ -22,8 +22,6 @@ import org.jspecify.annotations.Nullable;
  * URIs, such as container names with underscores. It uses the system resolver through {@code
  * InetAddress}. gRPC resolves a name again when a connection breaks, or after a delay if the lookup
  * failed.
- *
- * <p>Thread safety: immutable.
  */
 final class SystemNameResolverProvider extends NameResolverProvider {
   static final String SCHEME = "capstan-host";
@@ -34,12 +32,7 @@ final class SystemNameResolverProvider extends NameResolverProvider {
 
   private SystemNameResolverProvider() {}
 
-  /**
-   * Returns the gRPC target URI for an address.
-   *
-   * @param hostPort {@code host:port}; brackets are escaped, because a URI path must not contain
-   *     them
-   */
+  /** Returns the gRPC target for {@code host:port}, escaping brackets, which URI paths forbid. */
   static String target(String hostPort) {
     try {
       return new URI(isUriHost(hostPort) ? "dns" : SCHEME, "", "/" + hostPort, null).toString();
@@ -71,10 +64,7 @@ final class SystemNameResolverProvider extends NameResolverProvider {
     return true;
   }
 
-  /**
-   * Returns a priority below that of gRPC's DNS resolver, which remains the default for targets
-   * without a scheme.
-   */
+  /** Ranks below gRPC's DNS resolver, which stays the default for targets without a scheme. */
   @Override
   protected int priority() {
     return 0;
@@ -87,10 +77,7 @@ final class SystemNameResolverProvider extends NameResolverProvider {
         : null;
   }
 
-  /**
-   * The resolver for one host. Confined to gRPC's synchronization context, except for the blocking
-   * lookup.
-   */
+  /** Resolves one host. Confined to gRPC's synchronization context, except for the lookup. */
   private static final class Lookup extends NameResolver {
     private final String hostPort;
     private final Args args;

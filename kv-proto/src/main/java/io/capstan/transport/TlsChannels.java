@@ -12,9 +12,7 @@ import java.util.concurrent.TimeUnit;
 
 /**
  * A factory of TLS channels that authenticate this client to the nodes. The certificate files are
- * reloaded periodically, and new connections use the reloaded certificates.
- *
- * <p>Thread safety: safe for concurrent use.
+ * reloaded periodically, and new connections use the reloaded certificates. Thread-safe.
  */
 public final class TlsChannels implements ChannelFactory {
   private static final int REFRESH_SECONDS = 60;
@@ -54,8 +52,7 @@ public final class TlsChannels implements ChannelFactory {
     try {
       var unused = certificates.refresh();
     } catch (CertificateFileException e) {
-      // The files are replaced one at a time. Keep the previous certificates until all files are
-      // consistent.
+      // Files are replaced one at a time. Keep the old certificates until all are consistent.
     }
   }
 

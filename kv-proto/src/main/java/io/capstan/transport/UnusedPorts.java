@@ -9,13 +9,11 @@ import java.util.Set;
 import java.util.random.RandomGenerator;
 
 /**
- * An allocator of free ports for the nodes of tests and labs.
+ * An allocator of free ports for the nodes of tests and labs. Thread-safe.
  *
  * <p>A node must find its ports free when it restarts. The ports are therefore below the kernel's
  * ephemeral range, a port is reused only after many others, and each test JVM of a build has its
  * own range.
- *
- * <p>Thread safety: safe for concurrent use.
  */
 public final class UnusedPorts {
   /** The system property that holds the number of a test JVM, starting at 1. */
@@ -24,18 +22,12 @@ public final class UnusedPorts {
   private static final int JVMS = 4;
   private static final int PORTS = 3_500; // per JVM
 
-  /**
-   * Above 17,602, because a test opens stored data of release 1 that refers to ports up to that
-   * number.
-   */
+  /** Above 17,602, the highest port in the stored data of release 1 that a test opens. */
   private static final int FIRST = 18_000 + PORTS * (Integer.getInteger(FORK, 0) % JVMS);
 
   private static final int ATTEMPTS_MAX = 1_000;
 
-  /**
-   * The number of recent ports that are not reused. It exceeds what all nodes need at once, but
-   * leaves enough free ports.
-   */
+  /** The number of recent ports not reused: more than all nodes need at once, but not all. */
   private static final int NOT_AGAIN = 2_500;
 
   /** The recently allocated ports, oldest first. */
@@ -52,7 +44,6 @@ public final class UnusedPorts {
     return one(Randoms.system());
   }
 
-  /** Returns a free port that was not allocated recently, chosen with the given generator. */
   public static int one(RandomGenerator random) {
     for (int attempt = 0; attempt < ATTEMPTS_MAX; attempt++) {
       int port = random.nextInt(FIRST, FIRST + PORTS);
@@ -76,10 +67,7 @@ public final class UnusedPorts {
     }
   }
 
-  /**
-   * Returns true if the port is free on all addresses. Proxies also bind a node's ports, on their
-   * own loopback addresses.
-   */
+  /** Probes all addresses, because proxies bind a node's ports on their own loopback addresses. */
   private static boolean isFree(int port) {
     try (ServerSocket socket = new ServerSocket()) {
       socket.bind(new InetSocketAddress(port), 1);

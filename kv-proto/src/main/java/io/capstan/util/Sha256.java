@@ -14,7 +14,6 @@ public final class Sha256 {
 
   private Sha256() {}
 
-  /** Returns a new digest. */
   public static MessageDigest begin() {
     try {
       return MessageDigest.getInstance("SHA-256");
@@ -23,12 +22,10 @@ public final class Sha256 {
     }
   }
 
-  /** Returns the hash of the content in hexadecimal. */
   public static String hex(byte[] content) {
     return HexFormat.of().formatHex(begin().digest(content));
   }
 
-  /** Returns the hash of a file's content in hexadecimal. */
   public static String hex(Path file) throws IOException {
     MessageDigest hash = begin();
     byte[] buffer = new byte[BUFFER_BYTES];

@@ -4,10 +4,7 @@ import java.util.Collection;
 import java.util.Comparator;
 import java.util.Optional;
 
-/**
- * Spelling suggestions by edit distance (Levenshtein, counting a transposition of adjacent
- * characters as one edit). Stateless.
- */
+/** Spelling suggestions by Levenshtein distance, with an adjacent transposition as one edit. */
 public final class Spelling {
   private Spelling() {}
 
@@ -29,7 +26,6 @@ public final class Spelling {
     return Math.max(2, Math.max(a.length(), b.length()) / 3);
   }
 
-  /** Returns the number of insertions, deletions, substitutions and transpositions from a to b. */
   static int distance(String a, String b) {
     int[][] d = new int[a.length() + 1][b.length() + 1];
     for (int i = 0; i <= a.length(); i++) {

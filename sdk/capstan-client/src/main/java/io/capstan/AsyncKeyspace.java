@@ -24,7 +24,7 @@ import java.util.function.Function;
 import java.util.function.Supplier;
 
 /**
- * The non-blocking counterpart of {@link Keyspace}, which documents each operation.
+ * The non-blocking counterpart of {@link Keyspace}, which documents each operation. Immutable.
  *
  * <p>Every future completes by its request's deadline, exceptionally with a {@link
  * CapstanException} if the request failed. Futures complete on a client thread unless {@link
@@ -32,8 +32,6 @@ import java.util.function.Supplier;
  * and must not block.
  *
  * <p>Canceling a future does not cancel its request, so a write may still be applied.
- *
- * <p>Thread safety: immutable.
  *
  * @param <K> the type of keys
  * @param <V> the type of values
@@ -79,10 +77,7 @@ public final class AsyncKeyspace<K, V> {
     return with(caller.with(caller.keyspace().options().withQuorum(quorum.raw())));
   }
 
-  /**
-   * Returns a view whose requests belong to {@code session} instead of the client's default
-   * session.
-   */
+  /** Returns a view whose requests belong to {@code session} instead of the default session. */
   public AsyncKeyspace<K, V> in(Session session) {
     return with(caller.in(session));
   }
@@ -442,12 +437,7 @@ public final class AsyncKeyspace<K, V> {
                 with(sender).exchange(key, before -> before.map(row -> delete), Runnable::run)));
   }
 
-  /**
-   * Returns the previous value from a get-and-set response.
-   *
-   * @param ifTooLarge fallback that makes the same change if the previous value is too large for
-   *     the response
-   */
+  /** Returns a get-and-set's previous value, or runs the fallback if that value is too large. */
   private CompletionStage<Optional<V>> oldValue(
       K key, CompletionStage<Answer<WriteResult.GetAndSet>> answer, ReadModifyWrite ifTooLarge) {
     return answer
@@ -541,7 +531,7 @@ public final class AsyncKeyspace<K, V> {
                     : loader.apply(key).thenCompose(loaded -> store(key, loaded, ttl)));
   }
 
-  /** Puts a loaded value, ignoring failures that only cause the next caller to load it again. */
+  /** Puts a loaded value, ignoring failures that only make the next caller load it again. */
   private CompletionStage<V> store(K key, V loaded, Duration ttl) {
     return put(key, Objects.requireNonNull(loaded, "the loader returned null"), ttl)
         .handle(

@@ -17,7 +17,7 @@ import java.util.concurrent.CompletableFuture;
  * <p>All keys must be in the same shard. In a keyspace created with hash tags, keys that share a
  * tag are always in the same shard, for example {@code {user42}:cart} and {@code {user42}:orders}.
  *
- * <p>Thread safety: not thread-safe. Commit a batch only once.
+ * <p>Not thread-safe. Commit a batch only once.
  *
  * @param <K> the type of keys
  * @param <V> the type of values
@@ -195,9 +195,7 @@ public final class Batch<K, V> {
                         new Conditional<>(outcome.applied(), version(outcome), Optional.empty())));
   }
 
-  /**
-   * Returns the version shared by all writes of a batch. A conditional delete does not report it.
-   */
+  /** Returns the version shared by a batch's writes, which conditional deletes do not report. */
   static Optional<Version> version(BatchOutcome outcome) {
     return outcome.results().stream()
         .map(Batch::version)

@@ -6,9 +6,7 @@ import java.util.Base64;
 
 /**
  * A position in the change stream of a {@link Watch}. A later watch of the same keys can resume
- * from it, even in another process.
- *
- * <p>Thread safety: immutable.
+ * from it, even in another process. Immutable.
  */
 public final class Bookmark {
   private final WatchPosition position;

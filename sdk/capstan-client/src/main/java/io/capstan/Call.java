@@ -29,12 +29,7 @@ final class Call<T> extends CompletableFuture<T> {
     this.pending = pending;
   }
 
-  /**
-   * Checks that the current thread may block without deadlocking. Call this before sending
-   * anything.
-   *
-   * @throws IllegalStateException if called on a client thread
-   */
+  /** Throws on a client thread, where blocking would deadlock. Call this before sending. */
   static void checkMayBlock() {
     if (!Threads.mayBlock()) {
       throw new IllegalStateException(
@@ -44,10 +39,7 @@ final class Call<T> extends CompletableFuture<T> {
     }
   }
 
-  /**
-   * Returns a future that completes on the thread that produces the result, bypassing the callback
-   * executor.
-   */
+  /** Returns a future of the result that bypasses the callback executor. */
   CompletableFuture<T> result() {
     return result;
   }

@@ -39,9 +39,7 @@ record Caller(
         keyspace.with(keyspace.options().withReceipt(true)), callbacks, listener, consumer);
   }
 
-  /**
-   * Returns a caller without a listener, for the subrequests of a request that is already reported.
-   */
+  /** Returns a caller without a listener, for subrequests of a request that is already reported. */
   Caller withoutListener() {
     return new Caller(keyspace, Runnable::run, NO_LISTENER, receipts);
   }
@@ -57,10 +55,7 @@ record Caller(
     return call(verb, key, false, work);
   }
 
-  /**
-   * Starts a write. If its outcome is unknown, the exception carries a {@link PendingWrite} where
-   * possible.
-   */
+  /** Starts a write. An unknown outcome carries a {@link PendingWrite} where possible. */
   <T> Call<T> write(String verb, @Nullable Object key, Function<Caller, CompletionStage<T>> work) {
     return call(verb, key, true, work);
   }
@@ -95,7 +90,7 @@ record Caller(
         : with(keyspace.options().withTraceparent(traceparent.get()));
   }
 
-  /** Runs {@code work}, turning a synchronous exception, such as a codec's, into a failed stage. */
+  /** Runs {@code work}, turning a thrown exception, such as a codec's, into a failed stage. */
   private static <T> CompletionStage<T> begun(
       Function<Caller, CompletionStage<T>> work, Caller sender) {
     try {

@@ -16,9 +16,7 @@ import java.util.concurrent.Executor;
 
 /**
  * A client for one Capstan cluster. It keeps one connection to each node that it uses, so share one
- * instance across the application.
- *
- * <p>Thread safety: safe for concurrent use.
+ * instance across the application. Thread-safe.
  */
 public final class Capstan implements AutoCloseable {
   private final CapstanClient client;
@@ -237,9 +235,7 @@ public final class Capstan implements AutoCloseable {
       return this;
     }
 
-    /**
-     * Authenticates the user with a token instead of a client certificate. Requires {@link #tls}.
-     */
+    /** Authenticates with a token instead of a client certificate. Requires {@link #tls}. */
     public Builder token(String secret) {
       client.token(secret);
       return this;

@@ -18,11 +18,6 @@ public abstract sealed class CapstanException extends RuntimeException
   private final Failure failure;
   private final transient @Nullable PendingWrite write;
 
-  /**
-   * Creates an exception.
-   *
-   * @param write the write that may have been applied, or null if there is none
-   */
   CapstanException(
       Failure failure, @Nullable String message, Throwable cause, @Nullable PendingWrite write) {
     super(message, cause);

@@ -36,9 +36,7 @@ public interface Codec<T> {
     return of(Function.identity(), Function.identity());
   }
 
-  /**
-   * Returns a codec for numbers as decimal text, the format that {@link Keyspace#increment} uses.
-   */
+  /** Returns a codec for numbers as decimal text, the format of {@link Keyspace#increment}. */
   static Codec<Long> number() {
     return TextCodec.NUMBER;
   }

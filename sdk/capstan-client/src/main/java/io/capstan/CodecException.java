@@ -1,8 +1,6 @@
 package io.capstan;
 
-/**
- * Thrown if a codec cannot decode a stored key or value. It does not indicate a fault in the store.
- */
+/** Thrown if a codec cannot decode a stored key or value. This is not a fault in the store. */
 public final class CodecException extends RuntimeException {
   private static final long serialVersionUID = 1;
 

@@ -5,9 +5,7 @@ import java.util.Objects;
 
 /**
  * CRDT counters that accept additions on any side of a network partition. No addition is lost or
- * counted twice.
- *
- * <p>Thread safety: safe for concurrent use.
+ * counted twice. Thread-safe.
  *
  * @param <K> the type of keys
  */

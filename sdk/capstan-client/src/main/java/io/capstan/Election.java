@@ -10,9 +10,7 @@ import java.util.Optional;
 
 /**
  * A leader election among processes. Candidates become leader in the order they joined. Each
- * publishes a value, such as its address, that other processes can read while it leads.
- *
- * <p>Thread safety: immutable.
+ * publishes a value, such as its address, that other processes can read while it leads. Immutable.
  *
  * @param <V> the type of the values that candidates publish
  */

@@ -12,9 +12,7 @@ import org.jspecify.annotations.Nullable;
 final class Failures {
   private static final int KEY_CHARACTERS_MAX = 100;
 
-  /**
-   * Failures that are permanent for the rejected request, although a new request may succeed later.
-   */
+  /** Failures that are final for the rejected request, although a new one may succeed later. */
   private static final Set<Failure> TRANSIENT =
       EnumSet.of(
           Failure.DISK_FULL,
@@ -24,7 +22,6 @@ final class Failures {
 
   private Failures() {}
 
-  /** Translates a failure that has no pending write. */
   static CapstanException of(io.capstan.error.CapstanException failure, String request) {
     return of(failure, request, null);
   }
@@ -84,10 +81,7 @@ final class Failures {
         && failure.failure() == reason;
   }
 
-  /**
-   * Returns the exception to throw on the calling thread. This library's exceptions get that
-   * thread's stack trace.
-   */
+  /** Returns the exception to rethrow, with this thread's stack trace if it is this library's. */
   static RuntimeException here(Throwable cause) {
     if (cause instanceof CapstanException failure) {
       return failure.here();

@@ -7,15 +7,13 @@ import java.util.Optional;
 
 /**
  * A fair distributed lock with fencing tokens. It is not reentrant: a thread that acquires it twice
- * deadlocks.
+ * deadlocks. Immutable.
  *
  * <pre>{@code
  * try (Hold hold = keyspace.lock("billing", Duration.ofSeconds(10)).acquire()) {
  *   storage.write(invoice, hold.token());
  * }
  * }</pre>
- *
- * <p>Thread safety: immutable.
  */
 public final class FencedLock {
   private final Recipe recipe;

@@ -14,9 +14,7 @@ import java.util.function.Function;
 /**
  * The revisions, transactions and leases of a keyspace with history. Each belongs to a single
  * shard, which methods identify by one of its keys. If there are several shards, create the
- * keyspace with hash tags and give related keys the same {@code {tag}}.
- *
- * <p>Thread safety: immutable.
+ * keyspace with hash tags and give related keys the same {@code {tag}}. Immutable.
  *
  * @param <K> the type of keys
  * @param <V> the type of values

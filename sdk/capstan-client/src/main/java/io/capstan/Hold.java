@@ -12,12 +12,11 @@ import java.util.concurrent.TimeoutException;
 
 /**
  * Ownership of a lock, or leadership of an election, that lasts as long as its {@link Lease}.
+ * Thread-safe.
  *
  * <p>The lease can expire while this process is paused or partitioned, so another process may take
  * over before this one notices. Send {@link #token} with every write to the protected resource, and
  * make the resource reject tokens lower than the highest it has seen.
- *
- * <p>Thread safety: safe for concurrent use.
  */
 public final class Hold implements AutoCloseable {
   private final Lease lease;
@@ -83,10 +82,7 @@ public final class Hold implements AutoCloseable {
     return token;
   }
 
-  /**
-   * Returns false once the lease has ended or may have ended. Stop using the protected resource
-   * then.
-   */
+  /** Returns false once the lease may have ended. Stop using the protected resource then. */
   public boolean isHeld() {
     return lease.isAlive();
   }

@@ -40,8 +40,8 @@ import java.util.stream.StreamSupport;
  * <p>Conditional and atomic operations, such as {@link #putIfAbsent}, {@link #replace}, {@link
  * #update} and {@link #increment}, require a STRONG keyspace. An EVENTUAL keyspace rejects them.
  *
- * <p>Thread safety: immutable. A blocking call throws {@link IllegalStateException} on a client
- * thread, which is where callbacks of {@link #async} run by default.
+ * <p>Immutable. A blocking call throws {@link IllegalStateException} on a client thread, which is
+ * where callbacks of {@link #async} run by default.
  *
  * @param <K> the type of keys
  * @param <V> the type of values
@@ -53,10 +53,7 @@ public final class Keyspace<K, V> {
     this.async = async;
   }
 
-  /**
-   * Returns the asynchronous keyspace after checking that this thread may block, so that nothing is
-   * sent otherwise.
-   */
+  /** Returns the asynchronous keyspace, first checking that this thread may block. */
   private AsyncKeyspace<K, V> blocking() {
     Call.checkMayBlock();
     return async;
@@ -87,10 +84,7 @@ public final class Keyspace<K, V> {
     return new Keyspace<>(async.waitingFor(quorum));
   }
 
-  /**
-   * Returns a view whose requests belong to {@code session} instead of the client's default
-   * session.
-   */
+  /** Returns a view whose requests belong to {@code session} instead of the default session. */
   public Keyspace<K, V> in(Session session) {
     return new Keyspace<>(async.in(session));
   }

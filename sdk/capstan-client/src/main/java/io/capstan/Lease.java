@@ -11,13 +11,11 @@ import java.util.concurrent.TimeUnit;
 
 /**
  * A lease that this process renews automatically. Its rows are deleted when it is closed, or when
- * the cluster receives no renewal within the TTL.
+ * the cluster receives no renewal within the TTL. Thread-safe.
  *
  * <p>The client measures the TTL from the time a renewal was sent, so it considers the lease
  * expired no later than the cluster does, unless a node's clock jumps ahead. The lease can still
  * expire right after {@link #isAlive} returns true.
- *
- * <p>Thread safety: safe for concurrent use.
  */
 public final class Lease implements AutoCloseable {
   private static final Duration TTL_MIN = Duration.ofSeconds(1);
@@ -83,10 +81,7 @@ public final class Lease implements AutoCloseable {
     return id;
   }
 
-  /**
-   * Returns false once the lease has ended or may have ended. It never returns true again after
-   * that.
-   */
+  /** Returns false, permanently, once the lease has ended or may have ended. */
   public boolean isAlive() {
     if (ticker.nanos() - endNanos >= 0) {
       ended.complete(true);

@@ -19,7 +19,6 @@ final class ManyRows {
 
   private ManyRows() {}
 
-  /** An encoded row. */
   @SuppressWarnings("ArrayRecordComponent") // never compared
   record Bytes(byte[] key, byte[] value) {}
 

@@ -10,9 +10,7 @@ import java.util.Optional;
 /**
  * CRDT maps (observed-remove maps) whose fields can be written individually on any side of a
  * network partition. A put wins over a concurrent removal of the same field. Among concurrent puts,
- * the last writer wins.
- *
- * <p>Thread safety: immutable.
+ * the last writer wins. Immutable.
  *
  * @param <K> the type of keys
  * @param <F> the type of field names

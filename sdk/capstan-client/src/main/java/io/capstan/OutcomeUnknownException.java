@@ -18,7 +18,7 @@ public final class OutcomeUnknownException extends CapstanException {
 
   /**
    * Returns the write's request id, for logs, {@link Capstan#outcome} and {@code kv outcome}. The
-   * id also appears in the message. It is empty if a lookup could not reveal the outcome.
+   * id also appears in the message. Returns empty if the write's outcome cannot be looked up by ID.
    */
   public Optional<String> requestId() {
     return pendingWrite().flatMap(PendingWrite::requestId);

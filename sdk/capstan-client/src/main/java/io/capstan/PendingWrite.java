@@ -10,13 +10,11 @@ import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A handle for resolving a write whose outcome is unknown.
+ * A handle for resolving a write whose outcome is unknown. Thread-safe.
  *
  * <p>Settle the write promptly: a STRONG keyspace remembers it for an hour, and an EVENTUAL
  * keyspace accepts retries for 30 seconds. Until then the write uses memory in the cluster, unless
  * it is {@linkplain #forget forgotten}.
- *
- * <p>Thread safety: safe for concurrent use.
  */
 public final class PendingWrite {
   private final String request;

@@ -11,12 +11,10 @@ import java.util.function.Function;
 /**
  * A rate limiter shared by all processes. It is a token bucket stored as a single number, the time
  * at which the bucket is full again (the generic cell rate algorithm, ITU-T I.371). Requires a
- * STRONG keyspace, with or without history.
+ * STRONG keyspace, with or without history. Immutable.
  *
  * <p>It uses the callers' clocks. Clock skew grants extra permits once, as many as accrue during
  * the skew, and callers whose clocks are behind get fewer permits.
- *
- * <p>Thread safety: immutable.
  */
 public final class RateLimiter {
   private final AsyncKeyspace<?, ?> keyspace;

@@ -47,11 +47,10 @@ final class ReadModifyWrite {
   }
 
   /**
-   * Creates an exchange. The time limit starts now.
+   * Creates a read-modify-write whose time limit starts now and covers all attempts.
    *
    * @param change computes the new state from the current row, or returns empty to write nothing
    * @param functions the executor that runs {@code change}
-   * @param limit the time limit for all attempts together
    */
   ReadModifyWrite(
       Caller caller,
@@ -67,7 +66,7 @@ final class ReadModifyWrite {
     this.endNanos = ticker.nanos() + limit.toNanos();
   }
 
-  /** Runs the exchange and returns the previous row. */
+  /** Runs the read-modify-write and returns the previous row. */
   CompletionStage<Optional<Value>> run() {
     return keyspace()
         .get(key)
@@ -76,10 +75,7 @@ final class ReadModifyWrite {
         .thenComposeAsync(this::from, functions);
   }
 
-  /**
-   * Rewords the error with which an EVENTUAL keyspace rejects the STRONG read, because the caller
-   * did not choose that level.
-   */
+  /** Rewords an EVENTUAL keyspace's rejection of level STRONG, which the caller did not choose. */
   private static Throwable refusal(Throwable thrown) {
     return Failures.isFor(io.capstan.error.Failure.LEVEL_UNSUPPORTED, thrown)
         ? CapstanException.of(
@@ -100,8 +96,8 @@ final class ReadModifyWrite {
               if (outcome.applied()) {
                 return CompletableFuture.completedStage(before);
               }
-              // The row exists but was not returned, either because the node runs an earlier
-              // release or because the row is about to expire.
+              // The row exists but was not returned: it is expiring, or the node runs an earlier
+              // release.
               boolean untold = outcome.version().isPresent() && outcome.present().isEmpty();
               return untold ? run() : from(outcome.present());
             },

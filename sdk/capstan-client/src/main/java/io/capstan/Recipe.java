@@ -47,10 +47,7 @@ record Recipe(Caller caller, String name, String kind) {
     return Call.await(caller.read(verb, name, sender -> repeatable(shard().thenCompose(request))));
   }
 
-  /**
-   * Reports an unknown outcome as UNAVAILABLE, for a write that is harmless if applied unnoticed
-   * and so can simply be repeated.
-   */
+  /** Reports an unknown outcome as UNAVAILABLE, for a write that is harmless to repeat. */
   static <T> CompletionStage<T> repeatable(CompletionStage<T> write) {
     return Lease.forgetting(write)
         .exceptionallyCompose(
@@ -75,7 +72,7 @@ record Recipe(Caller caller, String name, String kind) {
                     : CompletableFuture.failedFuture(failure));
   }
 
-  /** Blocks for up to one second until one of this recipe's rows changes after {@code revision}. */
+  /** Blocks for up to a second until one of this recipe's rows changes after {@code revision}. */
   void awaitChange(long revision, long nanosMax) {
     ReadChanges.Builder request =
         ReadChanges.newBuilder()

@@ -22,7 +22,7 @@ public final class Scan<K, V> {
   private final Scanner scanner;
   private final Function<Row, Entry<K, V>> entry;
 
-  /** The page fetched but not yet returned. It is kept so that a decoding failure skips no rows. */
+  /** The page fetched but not yet returned, kept so that a decoding failure skips no rows. */
   private volatile @Nullable ScanPage fetched;
 
   private volatile boolean last;

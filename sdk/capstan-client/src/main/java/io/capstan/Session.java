@@ -5,7 +5,7 @@ import java.util.Objects;
 /**
  * A record of what one user has read and written. Reads at {@link Level#SESSION}, the default
  * level, never return older data. Each client has a default session. A web service can give each
- * user a separate session and pass it as text, in a cookie or to another process.
+ * user a separate session and pass it as text, in a cookie or to another process. Thread-safe.
  *
  * <pre>{@code
  * Session user = cookie == null ? client.newSession() : Session.parse(cookie);
@@ -15,8 +15,6 @@ import java.util.Objects;
  *
  * <p>Requests are rejected if their session comes from another cluster, or from before the cluster
  * was recreated. Start a new session in that case.
- *
- * <p>Thread safety: safe for concurrent use.
  */
 public final class Session {
   private final io.capstan.client.Session session;
@@ -41,8 +39,9 @@ public final class Session {
 
   /**
    * Returns the session's current state as URL-safe text: letters, digits, hyphens and underscores.
-   * The text is under 3,000 characters and fits in a cookie. It can reach 9,000 if writes wait for
-   * less than a majority of replicas (quorum ONE, or a sync interval).
+   * The text is normally under 3,000 characters and fits in a cookie. If writes wait for less than
+   * a majority of replicas (quorum ONE, or a sync interval), it can reach 9,000, which exceeds the
+   * cookie limit.
    */
   public String text() {
     return session.text();

@@ -7,9 +7,7 @@ import java.util.Set;
 
 /**
  * CRDT sets (observed-remove sets) that can be modified on any side of a network partition. An add
- * wins over a concurrent removal of the same element.
- *
- * <p>Thread safety: immutable.
+ * wins over a concurrent removal of the same element. Immutable.
  *
  * @param <K> the type of keys
  * @param <E> the type of elements
@@ -44,9 +42,7 @@ public final class Sets<K, E> {
                         })));
   }
 
-  /**
-   * Returns whether a set contains {@code element}. Elements are compared by their encoded bytes.
-   */
+  /** Returns whether a set contains {@code element}, comparing encoded bytes. */
   public boolean contains(K key, E element) {
     Call.checkMayBlock();
     return Call.await(

@@ -20,7 +20,7 @@ import org.jspecify.annotations.Nullable;
  * An atomic if-then-else transaction: a list of comparisons, the steps to run if all of them hold,
  * and, after {@link #otherwise}, the steps to run if any fails. All keys must be in the same shard.
  * Reads see the effects of earlier steps. A key that is put must not be written by another step of
- * the same branch.
+ * the same branch. Not thread-safe.
  *
  * <pre>{@code
  * Transaction.Result<String, String> result =
@@ -29,8 +29,6 @@ import org.jspecify.annotations.Nullable;
  *         .otherwise().get("owner")
  *         .commit();
  * }</pre>
- *
- * <p>Thread safety: not thread-safe.
  *
  * @param <K> the type of keys
  * @param <V> the type of values
@@ -87,10 +85,7 @@ public final class Transaction<K, V> {
     return when(key, Field.CREATED, Relation.EQUAL, 0);
   }
 
-  /**
-   * Adds the condition that the row exists with this value. Values are compared by their encoded
-   * bytes.
-   */
+  /** Adds the condition that the row exists with this value, comparing encoded bytes. */
   public Transaction<K, V> ifValue(K key, V value) {
     compare(key, Relation.EQUAL).setValue(ByteString.copyFrom(keyspace.value(value)));
     return this;

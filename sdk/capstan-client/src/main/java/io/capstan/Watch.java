@@ -27,8 +27,8 @@ import java.util.function.Supplier;
  * have missed a change, because the subscriber was too slow or the start position is no longer
  * retained.
  *
- * <p>Thread safety: immutable. Subscribers are called on client threads, where they must not block,
- * unless {@link Capstan.Builder#callbacks} sets an executor.
+ * <p>Immutable. Subscribers are called on client threads, where they must not block, unless {@link
+ * Capstan.Builder#callbacks} sets an executor.
  *
  * @param <K> the type of keys
  * @param <V> the type of values

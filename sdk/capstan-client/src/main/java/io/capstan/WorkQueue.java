@@ -16,13 +16,11 @@ import java.util.Optional;
 /**
  * A distributed queue with acknowledgments. A taken item is hidden from other consumers for a
  * visibility timeout, and returns to its original position unless it is marked done in time. Each
- * item is therefore delivered at least once and marked done at most once.
+ * item is therefore delivered at least once and marked done at most once. Immutable.
  *
  * <p>An item is stored in the row {@code {NAME}queue/NUMBER}. While it is taken, a leased row
  * exists under the same key plus {@code /taken}. The row {@code {NAME}queue} holds the item
  * counter.
- *
- * <p>Thread safety: immutable.
  *
  * @param <V> the type of items
  */

@@ -41,11 +41,7 @@ public record WriteOutcome(
         : of(State.UNKNOWN, ((io.capstan.client.WriteOutcome.Unknown) found).reason());
   }
 
-  /**
-   * Converts the response to a write.
-   *
-   * @param answer a result object of this library or of the low-level client
-   */
+  /** Converts a write's result object, from this library or from the low-level client. */
   static WriteOutcome answered(@Nullable Object answer) {
     if (answer instanceof WriteResult.CompareAndSet cas) {
       return conditional(cas.outcome().applied(), cas.outcome().version().map(Version::new));

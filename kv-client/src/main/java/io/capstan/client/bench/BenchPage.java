@@ -27,11 +27,7 @@ public final class BenchPage {
 
   private BenchPage() {}
 
-  /**
-   * Returns the page's HTML.
-   *
-   * @param notes plain-text paragraphs that describe the run and any warnings
-   */
+  /** Returns the page's HTML, with each plain-text note as a paragraph above the results. */
   public static String of(List<String> notes, Measurement run) {
     Markup html = new Markup("kv bench", CSS).element("h1", "kv bench").line();
     notes.forEach(note -> html.element("p", note).line());

@@ -57,10 +57,7 @@ record Chart(String title, IntFunction<String> labels, List<Line> lines) {
     html.close().line();
   }
 
-  /**
-   * Returns the grid spacing: 1, 2 or 5 times a power of ten, such that at most five steps reach
-   * {@code highest}.
-   */
+  /** Returns a grid step (1, 2 or 5 times 10^n) that reaches {@code highest} within five steps. */
   private static double step(double highest) {
     if (highest <= 0) {
       return 1;

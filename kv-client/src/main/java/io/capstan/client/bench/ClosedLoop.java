@@ -14,14 +14,10 @@ import org.jspecify.annotations.Nullable;
  * the previous one completes. A slow server therefore receives less load, so the latencies
  * understate those of an open system.
  *
- * <p>Thread safety: safe for concurrent use. An operation starts on the thread that completed the
- * slot's previous one.
+ * <p>Thread-safe. An operation starts on the thread that completed the slot's previous one.
  */
 public final class ClosedLoop extends Loop {
-  /**
-   * A slot pauses after this many immediate failures, so that it does not keep a client thread from
-   * processing responses.
-   */
+  /** A slot pauses after this many immediate failures, so as not to starve a client thread. */
   private static final int FAILURES_MAX = 8;
 
   private static final Executor LATER =
@@ -56,9 +52,7 @@ public final class ClosedLoop extends Loop {
     return busySlots.await(millis, TimeUnit.MILLISECONDS);
   }
 
-  /**
-   * Runs operations until one does not complete immediately. Iterates to avoid unbounded recursion.
-   */
+  /** Runs operations until one does not complete immediately. Iterates to bound the stack. */
   private void runSlot() {
     int failures = 0;
     while (isRunning()) {

@@ -11,9 +11,7 @@ public enum Distribution {
     }
   },
 
-  /**
-   * The YCSB Zipfian distribution: the n-th most popular key is chosen in proportion to 1 / n^0.99.
-   */
+  /** YCSB's Zipfian distribution: the n-th most popular key has weight 1 / n^0.99. */
   ZIPFIAN {
     @Override
     DoubleToIntFunction over(int keys) {
@@ -22,10 +20,7 @@ public enum Distribution {
     }
   };
 
-  /**
-   * A prime larger than any key count, which scatters popular keys without mapping two ranks to one
-   * key.
-   */
+  /** A prime above any key count, which scatters popular keys without collisions. */
   private static final long SCATTER = 2_654_435_761L;
 
   /** Returns a function that maps a uniform number in [0, 1) to a key index. */

@@ -3,11 +3,7 @@ package io.capstan.client.bench;
 import com.fasterxml.jackson.core.JsonGenerator;
 import java.io.IOException;
 
-/**
- * The statistics of one interval of a run, usually a second.
- *
- * @param operations the number of operations that succeeded in the interval
- */
+/** The statistics of one interval, usually a second. {@code operations} counts only successes. */
 public record Interval(
     double seconds,
     long operations,

@@ -9,7 +9,7 @@ import org.HdrHistogram.Histogram;
  * A latency histogram backed by HdrHistogram. Percentiles are never underestimated, and are
  * overestimated by less than 1/{@value #SUB_BUCKETS}.
  *
- * <p>Thread safety: safe for concurrent use. A concurrent reader may see only some of the updates.
+ * <p>Thread-safe. A concurrent reader may see only some of the updates.
  */
 public final class LatencyRecorder {
   static final int DIGITS = 2;

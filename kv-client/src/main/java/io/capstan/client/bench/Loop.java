@@ -9,9 +9,7 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * A load generator that starts operations and tallies their results. It stops at the first
- * permanent failure, which all other operations would also hit.
- *
- * <p>Thread safety: safe for concurrent use.
+ * permanent failure, which all other operations would also hit. Thread-safe.
  */
 public abstract sealed class Loop permits ClosedLoop, OpenLoop {
   final Ticker ticker;
@@ -25,9 +23,7 @@ public abstract sealed class Loop permits ClosedLoop, OpenLoop {
 
   public abstract void start();
 
-  /**
-   * Blocks until the loop has stopped and no operations are in flight. Returns false on timeout.
-   */
+  /** Blocks until the loop has stopped with no operations in flight. Returns false on timeout. */
   public abstract boolean awaitIdle(long millis) throws InterruptedException;
 
   /** Returns a new tally, which counts the operations that complete from now on. */

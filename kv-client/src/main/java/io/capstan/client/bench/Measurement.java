@@ -78,8 +78,7 @@ public record Measurement(
       throws InterruptedException {
     List<Interval> timeline = new ArrayList<>();
     long before = loop.ticker.nanos();
-    // awaitIdle acts as a one-second sleep, because the loop stops early only on a permanent
-    // failure.
+    // awaitIdle acts as a one-second sleep: the loop stops early only on a permanent failure.
     for (int second = 1; second <= seconds && !loop.awaitIdle(SECOND_MILLIS); second++) {
       long now = loop.ticker.nanos();
       Interval interval = tally.takeInterval(now - before);

@@ -15,7 +15,7 @@ import java.util.function.Supplier;
  * Latency is measured from when an operation was due, so a stall shows in every operation that it
  * delayed. This avoids coordinated omission (Tene, <em>How NOT to Measure Latency</em>, 2013).
  *
- * <p>Thread safety: safe for concurrent use. Operations start on the loop's own thread.
+ * <p>Thread-safe. Operations start on the loop's own thread.
  */
 public final class OpenLoop extends Loop {
   /** At high rates, operations that fall due within this interval start together. */

@@ -13,9 +13,7 @@ import org.HdrHistogram.Recorder;
 
 /**
  * The results of the operations in one period. Failures are counted by error code and excluded from
- * the latencies.
- *
- * <p>Thread safety: safe for concurrent use.
+ * the latencies. Thread-safe.
  */
 public final class Tally {
   private final LatencyRecorder latencies = new LatencyRecorder();

@@ -10,18 +10,13 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * A mix of puts and gets. Every random choice is a hash of the operation's number, so runs are
- * reproducible and threads do not contend on generator state.
- *
- * <p>Thread safety: safe for concurrent use.
+ * reproducible and threads do not contend on generator state. Thread-safe.
  */
 public final class Workload {
   private static final long GOLDEN_GAMMA = 0x9e3779b97f4a7c15L;
   private static final byte[] FIRST_KEY = "bench:0000000000".getBytes(StandardCharsets.US_ASCII);
 
-  /**
-   * Values start at one of this many offsets in a random text, so that rows are not unrealistically
-   * compressible.
-   */
+  /** Values start at this many offsets in a random text, so that rows do not compress too well. */
   private static final int VALUE_STARTS = 1 << 20;
 
   private final AsyncKeyspace rows;

@@ -2,9 +2,7 @@ package io.capstan.client.bench;
 
 /**
  * A generator of Zipf-distributed ranks (Gray et al., <em>Quickly Generating Billion-Record
- * Synthetic Databases</em>, SIGMOD 1994). The first two ranks are exact and the others approximate.
- *
- * <p>Thread safety: immutable.
+ * Synthetic Databases</em>, SIGMOD 1994). Only the first two ranks are exact. Immutable.
  */
 final class Zipfian {
   private static final double THETA = 0.99;

@@ -42,7 +42,6 @@ final class LineLoader {
     this.keyspace = keyspace;
   }
 
-  /** Returns the number of lines acknowledged so far. */
   int written() {
     return written.get();
   }

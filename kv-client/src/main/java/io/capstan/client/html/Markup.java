@@ -8,9 +8,7 @@ import java.util.Locale;
 /**
  * A builder of an HTML page with inline SVG that is also well-formed XML. All text and attribute
  * values are escaped. A tag may include CSS classes: {@code td.number} produces {@code <td
- * class="number">}.
- *
- * <p>Thread safety: not thread-safe.
+ * class="number">}. Not thread-safe.
  */
 public final class Markup {
   private static final String POLICY = "default-src 'none'; style-src 'unsafe-inline'";
@@ -34,11 +32,7 @@ public final class Markup {
     close().line().open("body");
   }
 
-  /**
-   * Opens an element.
-   *
-   * @param attributes alternating names and values
-   */
+  /** Opens an element. The attributes are alternating names and values. */
   public Markup open(String tag, String... attributes) {
     String[] words = tag.split("\\.", -1);
     begin(words, attributes);

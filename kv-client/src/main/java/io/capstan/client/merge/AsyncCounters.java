@@ -23,7 +23,7 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * CRDT counters that accept additions on any side of a network partition. No addition is lost or
- * counted twice.
+ * counted twice. Thread-safe.
  *
  * <p>Each instance writes its own running total to a separate row per counter, and a counter's
  * value is the sum of these rows (a PN-counter; Shapiro et al., 2011). Keep one instance for the
@@ -32,14 +32,9 @@ import org.jspecify.annotations.Nullable;
  *
  * <p>Requires a keyspace that keeps siblings. Stages fail like those of {@link AsyncKeyspace}. An
  * operation may send several requests, each with its own deadline.
- *
- * <p>Thread safety: safe for concurrent use.
  */
 public final class AsyncCounters {
-  /**
-   * Maximum number of cached running totals. An evicted counter gets a new row on its next
-   * addition.
-   */
+  /** Maximum number of cached totals. An evicted counter gets a new row on its next addition. */
   private static final int REMEMBERED_MAX = 10_000;
 
   private final AsyncKeyspace rows;
@@ -153,9 +148,7 @@ public final class AsyncCounters {
     return taken;
   }
 
-  /**
-   * Writes the new total. Failures go to the additions' futures, so the returned stage never fails.
-   */
+  /** Writes the new total. Failures go to the additions' futures, not the returned stage. */
   private CompletionStage<Void> write(Own counted, List<Addition> additions) {
     return rows.described()
         .thenCompose(
@@ -181,9 +174,7 @@ public final class AsyncCounters {
             });
   }
 
-  /**
-   * Starts a new row with a total of 0 on first use, or if the keyspace was dropped and recreated.
-   */
+  /** Starts a new row with a total of 0 on first use, or if the keyspace was recreated. */
   private static void beginAnewIn(int incarnation, Own counted) {
     if (counted.incarnation != incarnation || counted.row.length == 0) {
       long random = Randoms.system().nextLong();
@@ -202,10 +193,7 @@ public final class AsyncCounters {
     }
   }
 
-  /**
-   * Completes an addition. The failure omits the retry handle, because later writes overwrite the
-   * same row.
-   */
+  /** Completes an addition. A failure has no retry handle, as later writes overwrite the row. */
   private static void end(Addition addition, @Nullable Throwable failure) {
     if (failure == null) {
       addition.promise().complete(null);

@@ -16,12 +16,10 @@ import java.util.concurrent.CompletionStage;
  * CRDT maps whose fields can be written individually on any side of a network partition. A removal
  * affects only the puts that it observed, so a concurrent put survives (an observed-remove map;
  * Shapiro et al., <em>Conflict-free Replicated Data Types</em>, 2011). Among concurrent puts of a
- * field, the last writer wins.
+ * field, the last writer wins. Immutable.
  *
  * <p>Requires a keyspace that keeps siblings. Stages fail like those of {@link AsyncKeyspace}. An
  * operation may send several requests, each with its own deadline.
- *
- * <p>Thread safety: immutable.
  */
 public final class AsyncMaps {
   private final Parts parts;

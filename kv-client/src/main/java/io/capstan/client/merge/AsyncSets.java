@@ -10,12 +10,10 @@ import java.util.concurrent.CompletionStage;
 
 /**
  * CRDT sets that can be modified on any side of a network partition. An add wins over a concurrent
- * removal of the same element (an observed-remove set; Shapiro et al., 2011).
+ * removal of the same element (an observed-remove set; Shapiro et al., 2011). Immutable.
  *
  * <p>Requires a keyspace that keeps siblings. Stages fail like those of {@link AsyncKeyspace}. An
  * operation may send several requests, each with its own deadline.
- *
- * <p>Thread safety: immutable.
  */
 public final class AsyncSets {
   private static final byte[] NOTHING = {};

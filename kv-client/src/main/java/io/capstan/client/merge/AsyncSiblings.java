@@ -12,12 +12,10 @@ import java.util.concurrent.CompletionStage;
  * Multi-value registers, in which no write is lost. A write replaces only the values that its
  * writer has seen, and concurrent writes remain as siblings (DeCandia et al., <em>Dynamo</em>,
  * 2007, section 4.4). While a write is in progress, readers may see both its value and those it
- * replaces.
+ * replaces. Immutable.
  *
  * <p>Requires a keyspace that keeps siblings. Stages fail like those of {@link AsyncKeyspace}. An
  * operation may send several requests, each with its own deadline.
- *
- * <p>Thread safety: immutable.
  */
 public final class AsyncSiblings {
   private final Parts parts;

@@ -27,15 +27,12 @@ import java.util.stream.IntStream;
 /**
  * The storage of a CRDT value as several rows, called parts (protocols.md Q10). Each write adds a
  * new part and then deletes the parts that its writer has seen. Unseen parts are therefore never
- * deleted, and a crash between the two steps leaves both old and new parts.
- *
- * <p>Thread safety: immutable.
+ * deleted, and a crash between the two steps leaves both old and new parts. Immutable.
  */
 record Parts(AsyncKeyspace rows) {
   private static final int REMOVED_AT_ONCE = 64;
   private static final int TRIES = 3;
 
-  /** A part and the row that stores it. */
   record Part(PartKey key, Row row) {
     Value value() {
       return new Value(row.value(), row.version(), row.expiresAt());
@@ -120,7 +117,6 @@ record Parts(AsyncKeyspace rows) {
             : cause);
   }
 
-  /** Deletes the given parts. */
   CompletionStage<Void> remove(List<PartKey> seen) {
     return remove(seen, TRIES)
         // some may have been deleted
@@ -156,9 +152,7 @@ record Parts(AsyncKeyspace rows) {
                     .toList());
   }
 
-  /**
-   * Retries the deletes after a read, which advances this client's clock past the surviving parts.
-   */
+  /** Retries the deletes after a read, which advances this client's clock past the survivors. */
   private CompletionStage<Void> removeLater(List<PartKey> left, int tries) {
     if (left.isEmpty()) {
       return CompletableFuture.completedFuture(null);

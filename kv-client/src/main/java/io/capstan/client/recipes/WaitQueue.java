@@ -25,13 +25,11 @@ import org.jspecify.annotations.Nullable;
 /**
  * A FIFO queue of waiters for a lock or election (Hunt et al., <em>ZooKeeper</em>, 2010, section
  * 2.4). Each waiter has a leased row under a common prefix, and the oldest row is the holder. Each
- * waiter watches only its predecessor's row, so a release wakes a single waiter.
+ * waiter watches only its predecessor's row, so a release wakes a single waiter. Immutable.
  *
  * <p>A holder's lease can expire at any time without the holder noticing. The revision that created
  * its row is a fencing token, higher than that of every previous holder: a resource that rejects
  * lower tokens than it has seen is safe from earlier holders.
- *
- * <p>Thread safety: immutable.
  */
 public final class WaitQueue {
   private static final int WAIT_MILLIS = 1_000;
@@ -206,7 +204,7 @@ public final class WaitQueue {
               .whenComplete(
                   (page, failure) -> {
                     if (failure != null || page.getChangesCount() > 0 || turn.isDone()) {
-                      look(null); // fails too, unless the failure was transient
+                      look(null); // the next read fails too, unless the failure was transient
                     } else {
                       await(before, page.getNext());
                     }

@@ -7,13 +7,11 @@ import java.util.random.RandomGenerator;
 
 /**
  * Exponential backoff between rounds of attempts: {@value #MILLIS_MIN} ms, doubling each round up
- * to {@value #MILLIS_MAX} ms, with jitter over the upper half.
+ * to {@value #MILLIS_MAX} ms, with jitter over the upper half. Thread-safe.
  *
  * <p>All calls share a retry budget of {@value #BUDGET_START} rounds initially, plus one per
  * {@value #REQUESTS_PER_ROUND} requests. When the budget is exhausted, every round uses the maximum
  * delay, so a struggling cluster sees only about one round per second for each request.
- *
- * <p>Thread safety: safe for concurrent use.
  */
 final class Backoff {
   static final long MILLIS_MIN = 10;

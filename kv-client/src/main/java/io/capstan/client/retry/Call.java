@@ -39,16 +39,10 @@ final class Call implements Exchange.Listener, IdWaiter {
   private final Deadline deadline;
   private final CompletableFuture<Completion> future;
 
-  /**
-   * Whether this call is the hedge of a get. A hedge reports success to the caller, but never
-   * failure.
-   */
+  /** Whether this call is the hedge of a get, which reports success but never failure. */
   private final boolean hedge;
 
-  /**
-   * Whether this call counts toward the client's limit on calls in flight. Internal requests do
-   * not.
-   */
+  /** Whether this call counts toward the limit on calls in flight. Internal requests do not. */
   private final boolean counted;
 
   private final CallOwnership turn = new CallOwnership();
@@ -56,10 +50,7 @@ final class Call implements Exchange.Listener, IdWaiter {
   private int attempts;
   private int rounds;
 
-  /**
-   * When to hedge, or null if this call is not eligible or was already hedged. Also read by the
-   * sweep.
-   */
+  /** Null if this call cannot be hedged or already was. Also read by the sweep. */
   private volatile @Nullable PendingHedge alone;
 
   private long sentNanos;
@@ -68,7 +59,6 @@ final class Call implements Exchange.Listener, IdWaiter {
   /** Returns true if the current backoff should end early. */
   private volatile BooleanSupplier pauseIsOver = Call::never;
 
-  /** Creates a call for a new request. */
   Call(CallContext context, Request request) {
     this(
         context,
@@ -209,7 +199,7 @@ final class Call implements Exchange.Listener, IdWaiter {
   }
 
   private void step() {
-    pauseIsOver = Call::never; // only a backoff may end early, or a late id would be a second one
+    pauseIsOver = Call::never; // ending another wait early could grant the write a second id
     ClusterView view = context.views.current();
     if (future.isDone()) { // completed by the other call of a hedged get
       end();
@@ -275,10 +265,7 @@ final class Call implements Exchange.Listener, IdWaiter {
     write.identify(context.envelope.stamped(view, request, context.stamps, isLater));
   }
 
-  /**
-   * Runs the first phase of a register write, limited to one attempt's timeout so that it can be
-   * retried.
-   */
+  /** Runs a register write's first phase, within one attempt's timeout so it can be retried. */
   private void askForLatestStamp(ClusterView view) {
     var unused =
         uncounted(context, FirstPhase.of(request, deadline.attemptNanos()))
@@ -319,10 +306,7 @@ final class Call implements Exchange.Listener, IdWaiter {
     setBack(cause, cause.failure().retryable() || !cause.failure().definite());
   }
 
-  /**
-   * Handles a failed prerequisite of an attempt: backs off if the failure is transient, otherwise
-   * fails the call.
-   */
+  /** Handles a failed prerequisite of an attempt: backs off if transient, otherwise fails. */
   private void setBack(CapstanException cause, boolean passing) {
     reason.ended(cause, rounds);
     if (passing) {
@@ -470,9 +454,7 @@ final class Call implements Exchange.Listener, IdWaiter {
     tell(() -> future.complete(completion));
   }
 
-  /**
-   * Completes the future, first freeing this call's slot so that the caller can start another call.
-   */
+  /** Completes the future, first freeing this call's slot so that the caller can start another. */
   private void tell(BooleanSupplier completion) {
     if (!counted) {
       var unused = completion.getAsBoolean();

@@ -13,11 +13,7 @@ import io.capstan.runtime.Ticker;
 import io.capstan.v1.ResponseFrame;
 import java.util.concurrent.atomic.AtomicInteger;
 
-/**
- * The components shared by all calls of one client.
- *
- * <p>Thread safety: every component is safe for concurrent use.
- */
+/** The components shared by all calls of one client, each of which is thread-safe. */
 final class CallContext {
   final ClusterViews views;
   final Leaders leaders;
@@ -75,11 +71,7 @@ final class CallContext {
     }
   }
 
-  /**
-   * Registers a call with the sweep.
-   *
-   * @param counts whether the call counts toward the limit on calls in flight
-   */
+  /** Registers a call with the sweep and, if {@code counts}, with the limit on calls in flight. */
   void started(Call call, boolean counts) {
     live.add(call);
     if (counts) {

@@ -17,7 +17,7 @@ import org.jspecify.annotations.Nullable;
  *
  * <p>Watch requests are long polls, so they count only toward the configured maximum.
  *
- * <p>Thread safety: safe for concurrent use. Only one thread calls {@link #adjust}.
+ * <p>Thread-safe. Only one thread calls {@link #adjust}.
  */
 final class CallLimit {
   static final long PERIOD_NANOS = TimeUnit.MILLISECONDS.toNanos(100);
@@ -85,10 +85,7 @@ final class CallLimit {
     timedOut = true;
   }
 
-  /**
-   * Returns true if the limit is at its maximum and no call has timed out, so no adjustment is
-   * needed.
-   */
+  /** Returns true if the limit is at its maximum and no call has timed out. */
   boolean isAtRest() {
     return limit.calls() == callsMax && !timedOut;
   }

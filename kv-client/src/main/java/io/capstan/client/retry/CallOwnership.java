@@ -12,7 +12,7 @@ import org.jspecify.annotations.Nullable;
  * not touch the call afterward. The next owner is the thread that wins {@link #resume}, or the one
  * that ends the exchange and calls {@link #landed}.
  *
- * <p>Thread safety: safe for concurrent use. An owner's writes are visible to the next owner.
+ * <p>Thread-safe. An owner's writes are visible to the next owner.
  */
 final class CallOwnership {
   private final AtomicReference<Phase> phase = new AtomicReference<>(Phase.RUNNING);
@@ -20,11 +20,9 @@ final class CallOwnership {
   private volatile @Nullable Exchange exchange;
 
   private enum Phase {
-    /** A thread is running the call. */
     RUNNING,
     /** The call is waiting for a view, a request id or the end of a backoff. */
     PARKED,
-    /** An attempt is in flight. */
     IN_FLIGHT,
     ENDED
   }
@@ -37,7 +35,7 @@ final class CallOwnership {
 
   /** Releases ownership until the exchange ends. */
   void awaitResponse(Exchange out, long untilNanos) {
-    // Order matters: a thread that reads the exchange and then the time must not see an older time.
+    // Order matters: a thread that reads the exchange, then the time, must not see an older time.
     dueNanos = untilNanos;
     exchange = out;
     phase.set(Phase.IN_FLIGHT);
@@ -61,7 +59,6 @@ final class CallOwnership {
     return phase.get() == Phase.ENDED;
   }
 
-  /** Returns whether an attempt is in flight. */
   boolean isInFlight() {
     return phase.get() == Phase.IN_FLIGHT;
   }

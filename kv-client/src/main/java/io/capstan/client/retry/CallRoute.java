@@ -12,9 +12,7 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * The routing state of one call: its target and the nodes tried in the current round. It also
- * reports attempt results to the shared leader cache and node health.
- *
- * <p>Thread safety: not thread-safe; confined to its call.
+ * reports attempt results to the shared leader cache and node health. Confined to its call.
  */
 final class CallRoute {
   private final CallContext context;
@@ -143,11 +141,7 @@ final class CallRoute {
     }
   }
 
-  /**
-   * Records that the current node redirected the request.
-   *
-   * @param hint the id of the node that it suggests, or empty if it knows of none
-   */
+  /** Records that the current node redirected the request to {@code hint}, which may be empty. */
   void refusedWith(String hint) {
     strongShard().ifPresent(shard -> refute(shard, hint));
   }

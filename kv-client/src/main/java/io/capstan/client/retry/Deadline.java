@@ -3,16 +3,11 @@ package io.capstan.client.retry;
 import io.capstan.runtime.Ticker;
 import java.util.concurrent.TimeUnit;
 
-/**
- * The start time and deadline of a call, in ticker time.
- *
- * <p>Thread safety: immutable.
- */
+/** The start time and deadline of a call, in ticker time. */
 record Deadline(Ticker ticker, long startNanos, long endNanos) {
   private static final long ATTEMPT_SECONDS_MAX = 2;
   private static final long RESERVE_MILLIS_MAX = 100;
 
-  /** Returns a deadline {@code nanos} from now. */
   static Deadline in(long nanos, Ticker ticker) {
     long now = ticker.nanos();
     return new Deadline(ticker, now, now + nanos);

@@ -16,24 +16,14 @@ import java.util.Optional;
 import java.util.concurrent.TimeUnit;
 import org.jspecify.annotations.Nullable;
 
-/**
- * Builds the header of each attempt, and resolves a request's session and replica affinity.
- *
- * <p>Thread safety: immutable except for the session tokens, which are safe for concurrent use.
- */
+/** Builds attempt headers and resolves a request's session and replica affinity. Thread-safe. */
 final class Envelope {
   private final HeldToken own;
 
-  /**
-   * Creates an instance.
-   *
-   * @param own the token of the client's default session
-   */
   Envelope(HeldToken own) {
     this.own = own;
   }
 
-  /** Returns the token of the request's session. */
   HeldToken token(Request request) {
     return request.session().orElse(own);
   }
@@ -50,11 +40,7 @@ final class Envelope {
     return new Identity.Stamped(stamps.next(token), isLater, seen);
   }
 
-  /**
-   * Updates the request's session from a response.
-   *
-   * @param view the current view, or null if there is none
-   */
+  /** Updates the request's session from a response. */
   void answered(@Nullable ClusterView view, Request request, ResponseFrame.Item answer) {
     HeldToken token = token(request);
     token.merge(answer.getHeader());
@@ -146,10 +132,7 @@ final class Envelope {
     };
   }
 
-  /**
-   * Includes the unspecified level, because the node may know a different keyspace default than the
-   * cached view does.
-   */
+  /** Includes the unspecified level, because the cached keyspace default may be stale. */
   private static boolean mayBeServedAsSession(Level asked) {
     return asked == Level.LEVEL_SESSION || asked == Level.LEVEL_UNSPECIFIED;
   }

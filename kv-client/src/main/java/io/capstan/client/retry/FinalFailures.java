@@ -35,11 +35,7 @@ final class FinalFailures {
     };
   }
 
-  /**
-   * Returns the error for a call that reached its deadline.
-   *
-   * @param reason the underlying cause
-   */
+  /** Returns the error for a call that reached its deadline because of {@code reason}. */
   static CapstanException deadlineExceeded(
       CapstanException reason, long deadlineMillis, int attempts) {
     return CapstanException.of(
@@ -61,9 +57,7 @@ final class FinalFailures {
             + cause.getMessage());
   }
 
-  /**
-   * Maps the underlying cause to a definite error code, for a timed-out call that had no effect.
-   */
+  /** Maps the cause to a definite error code, for a timed-out call that had no effect. */
   private static Failure whenTimeIsUp(Failure reason) {
     if (!reason.definite()) {
       return Failure.UNAVAILABLE;

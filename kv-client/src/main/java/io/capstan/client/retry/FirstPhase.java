@@ -9,16 +9,12 @@ import io.capstan.v1.OperationHeader;
 
 /**
  * The first phase of a write to a linearizable register (protocols.md Q8), which reads the row's
- * latest stamp from a majority of replicas. The response advances the session token, so the write
- * gets a later stamp. Stateless.
+ * latest stamp from a majority. The response advances the session, so the write's stamp is later.
  */
 final class FirstPhase {
   private FirstPhase() {}
 
-  /**
-   * Returns whether the request is a put or delete of a register. Nodes reject other writes to
-   * registers.
-   */
+  /** Returns whether the request is a put or delete of a register, the only writes allowed. */
   static boolean isNeeded(ClusterView view, Request request) {
     Operation operation = request.operation();
     return (operation.hasPut() || operation.hasDelete())

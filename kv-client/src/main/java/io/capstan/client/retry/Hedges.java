@@ -13,7 +13,7 @@ import java.util.concurrent.atomic.AtomicInteger;
  * little load when all nodes are slow. Credit for up to {@value #HEDGES_MAX} hedges accumulates, to
  * cover the stall of a single node.
  *
- * <p>Thread safety: safe for concurrent use. A race loses at most one sample.
+ * <p>Thread-safe. A race loses at most one sample.
  */
 final class Hedges {
   static final int GETS_PER_HEDGE = 20;

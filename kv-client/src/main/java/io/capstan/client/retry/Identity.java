@@ -6,12 +6,9 @@ import io.capstan.v1.OperationHeader;
 
 /**
  * The identifier shared by all attempts of a write, which makes retries idempotent: a request id in
- * a STRONG keyspace, or a stamp in an EVENTUAL one.
- *
- * <p>Thread safety: safe for concurrent use.
+ * a STRONG keyspace, or a stamp in an EVENTUAL one. Thread-safe.
  */
 sealed interface Identity {
-  /** Adds this identity to a request header. */
   void writeTo(OperationHeader.Builder header);
 
   /** Releases this identity once the write has been resolved or will never be retried. */

@@ -12,14 +12,12 @@ import java.util.concurrent.atomic.AtomicInteger;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The timer for a client's incomplete calls.
+ * The timer for a client's incomplete calls. Thread-safe.
  *
  * <p>One periodic sweep replaces per-call timers, so deadlines and backoffs fire up to one sweep
  * interval late. The interval grows with the number of calls, from 10 to 100 ms; otherwise an
  * overloaded client would spend a fifth of a CPU on sweeps. Watch requests are long polls and
  * always use the longest interval. An idle client does not sweep.
- *
- * <p>Thread safety: safe for concurrent use.
  */
 final class LiveCalls {
   private static final long SWEEP_MILLIS = 10;
@@ -34,10 +32,7 @@ final class LiveCalls {
   private final CallLimit limit;
   private final AtomicInteger inFlight;
 
-  /**
-   * The sweep removes completed calls. A hash table would never shrink, and each sweep would
-   * traverse its full capacity.
-   */
+  /** Not a hash table, which never shrinks, so each sweep would traverse its full capacity. */
   private final Queue<Call> calls = new ConcurrentLinkedQueue<>();
 
   private final Set<Call> watchCalls = ConcurrentHashMap.newKeySet();
@@ -52,11 +47,6 @@ final class LiveCalls {
 
   private record Sweepers(Sweeper calls, Sweeper watchCalls) {}
 
-  /**
-   * Creates an instance.
-   *
-   * @param underWay the shared count of calls in flight
-   */
   LiveCalls(Ticker ticker, CallLimit limit, AtomicInteger underWay) {
     this.inFlight = underWay;
     this.ticker = ticker;

@@ -7,20 +7,14 @@ import org.jspecify.annotations.Nullable;
 /**
  * The cause to report if a call reaches its deadline. A replica's rejection in the current or
  * previous round takes precedence over less informative errors, such as an unreachable node.
- *
- * <p>Thread safety: not thread-safe; confined to its call.
+ * Confined to its call.
  */
 final class Reason {
   private @Nullable CapstanException known;
 
   private int saidInRound = -2;
 
-  /**
-   * Records a replica's rejection.
-   *
-   * @param next the resulting action; only rejections that are retried elsewhere or later take
-   *     precedence
-   */
+  /** Records a rejection, which takes precedence only if it is retried elsewhere or later. */
   void refused(CapstanException refusal, RetryRules.Next next, int round) {
     if (next == RetryRules.Next.ELSEWHERE || next == RetryRules.Next.LATER) {
       said(refusal, round);

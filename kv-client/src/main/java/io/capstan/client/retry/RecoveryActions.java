@@ -3,12 +3,7 @@ package io.capstan.client.retry;
 import io.capstan.error.CapstanException;
 import io.capstan.error.Failure;
 
-/**
- * The recovery actions of one call. After a rejection, it corrects the call's routing or session
- * state and decides how the call continues.
- *
- * <p>Thread safety: not thread-safe; confined to its call.
- */
+/** Corrects a call's routing or session state after a rejection. Confined to its call. */
 final class RecoveryActions {
   private final WriteState write;
   private final CallRoute itinerary;
@@ -32,11 +27,7 @@ final class RecoveryActions {
     AWAIT_VIEW
   }
 
-  /**
-   * Applies the immediate part of a recovery action and returns the call's next step.
-   *
-   * @param next the action that {@link RetryRules} chose for the rejection
-   */
+  /** Applies the action that {@link RetryRules} chose and returns the call's next step. */
   Then apply(RetryRules.Next next, CapstanException refusal) {
     return switch (next) {
       case FAIL -> Then.FAIL;
@@ -79,17 +70,12 @@ final class RecoveryActions {
     }
   }
 
-  /**
-   * Returns whether the node rejected a keyspace that the view has and the node does not know yet.
-   */
+  /** Returns whether the node rejected a keyspace that is in the view, so the node lags. */
   private boolean isKnownHere(CapstanException refusal) {
     return refusal.failure() == Failure.KEYSPACE_UNKNOWN && itinerary.seesTheKeyspace();
   }
 
-  /**
-   * Switches to a new shard session, retrying immediately the first time and with backoff
-   * afterward.
-   */
+  /** Switches to a new shard session. Only the first switch retries without backoff. */
   private Then changeSession() {
     write.sessionExpired();
     if (sessionChanged) {

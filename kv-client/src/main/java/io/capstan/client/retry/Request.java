@@ -25,7 +25,6 @@ public record Request(
     Function<ClusterView, Target> target,
     long deadlineNanos,
     Optional<HeldToken> session) {
-  /** Creates a request in the client's default session. */
   public Request(
       Operation operation,
       OperationHeader header,
@@ -34,10 +33,7 @@ public record Request(
     this(operation, header, target, deadlineNanos, Optional.empty());
   }
 
-  /**
-   * Returns a request that completes as soon as a cluster view is available, without contacting a
-   * shard.
-   */
+  /** Returns a request that completes once a cluster view is available, and contacts no shard. */
   static Request forTheView(long deadlineNanos) {
     return new Request(
         Operation.getDefaultInstance(),
@@ -54,7 +50,7 @@ public record Request(
     return operation.hasGet();
   }
 
-  /** Returns whether the operation modifies rows, and so needs an identity to be retried safely. */
+  /** Returns whether the operation modifies rows, and so needs an identity for safe retries. */
   public boolean isWrite() {
     return switch (operation.getKindCase()) {
       case GET,

@@ -21,11 +21,7 @@ import java.util.concurrent.ScheduledExecutorService;
 import java.util.concurrent.TimeUnit;
 import java.util.random.RandomGenerator;
 
-/**
- * The entry point for requests. Each request runs as a {@link Call} that completes by its deadline.
- *
- * <p>Thread safety: safe for concurrent use.
- */
+/** The entry point for requests, each of which runs as a {@link Call}. Thread-safe. */
 public final class Requests implements AutoCloseable {
   private static final long OPEN_SESSION_NANOS = TimeUnit.SECONDS.toNanos(3);
 
@@ -172,18 +168,12 @@ public final class Requests implements AutoCloseable {
         });
   }
 
-  /**
-   * Returns the ticker time {@code nanos} from now, as a shared deadline to pass to {@link
-   * #leftUntil}.
-   */
+  /** Returns the ticker time {@code nanos} from now, to pass to {@link #leftUntil}. */
   public long endAfter(long nanos) {
     return context.ticker.nanos() + nanos;
   }
 
-  /**
-   * Returns the nanoseconds left until {@code endNanos}, but at least 1, with which a request times
-   * out promptly.
-   */
+  /** Returns the nanoseconds left, but at least 1 so that a late request simply times out. */
   public long leftUntil(long endNanos) {
     return Math.max(1, endNanos - context.ticker.nanos());
   }

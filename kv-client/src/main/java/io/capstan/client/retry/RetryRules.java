@@ -12,9 +12,7 @@ final class RetryRules {
     FAIL,
     /** Try the node that the rejection suggests, or proceed as for ELSEWHERE if there is none. */
     HINTED,
-    /**
-     * Try a replica not yet tried in this round. If there is none, back off and start a new round.
-     */
+    /** Try a replica not yet tried in this round, or else back off and start a new round. */
     ELSEWHERE,
     /** Back off, then retry. */
     LATER,

@@ -20,9 +20,7 @@ import java.util.function.Function;
 
 /**
  * Settles a session's oldest unsettled rows with background majority reads. The session can then
- * drop their stamps, which keeps room for new ones (protocols.md Q7).
- *
- * <p>Thread safety: safe for concurrent use.
+ * drop their stamps, which keeps room for new ones (protocols.md Q7). Thread-safe.
  */
 final class Settler {
   /** More than one, so that a backlog shrinks. */
@@ -43,10 +41,7 @@ final class Settler {
     this.resumeNanos = ticker.nanos();
   }
 
-  /**
-   * Queues the request's keys and starts any reads that are due. Called when a response has
-   * unsettled rows.
-   */
+  /** Queues the keys of a request that saw unsettled rows, and starts any reads that are due. */
   void sawUnsettled(HeldToken session, ClusterView view, Request request) {
     Keyspace keyspace = view.keyspace(request.header().getKeyspace()).orElse(null);
     // With a sync interval, rows never count as settled.

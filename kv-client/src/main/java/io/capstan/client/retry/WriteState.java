@@ -6,14 +6,12 @@ import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The write state of one call: its identity, and whether any attempt may have been applied. It is
- * unused for reads.
+ * The write state of one call: its identity, and whether any attempt may have been applied. Unused
+ * for reads, and confined to its call.
  *
  * <p>A write fails definitely only if no attempt can have been applied. Once an attempt was sent
  * without a response, or failed indefinitely, {@link #mayHaveHappened} stays true, because a later
  * rejection says nothing about that attempt (protocols.md R7).
- *
- * <p>Thread safety: not thread-safe; confined to its call.
  */
 final class WriteState {
   private final Request request;
@@ -21,7 +19,6 @@ final class WriteState {
   private @Nullable Identity identity;
   private boolean mayHaveHappened;
 
-  /** Creates the state of a request that has not been sent. */
   WriteState(Request request) {
     this.request = request;
     this.held = null;
@@ -65,9 +62,7 @@ final class WriteState {
     }
   }
 
-  /**
-   * Discards the identity because the shard no longer knows its session. No attempt was applied.
-   */
+  /** Discards the identity because the shard has forgotten its session. No attempt was applied. */
   void sessionExpired() {
     if (identity instanceof Identity.Remembered remembered) {
       remembered.id().sessionExpired();
@@ -86,12 +81,8 @@ final class WriteState {
   }
 
   /**
-   * Ends the write with a failure. The identity is retained if a retry could reveal the outcome,
-   * and released otherwise.
-   *
-   * @param cause the reason the call ends
-   * @param requestId formats an identity as text
-   * @return the exception to report to the caller
+   * Ends the write and returns the exception to report. The identity is retained if a retry could
+   * reveal the outcome, and released otherwise.
    */
   CapstanException failed(CapstanException cause, Function<Identity, String> requestId) {
     Identity sentUnder = identity;

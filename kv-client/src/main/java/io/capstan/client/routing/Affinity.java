@@ -4,10 +4,7 @@ package io.capstan.client.routing;
 public enum Affinity {
   /** The leader. A follower redirects the request to it. */
   LEADER,
-  /**
-   * The preferred node, then other nearby replicas. The leader comes last because it is the
-   * busiest.
-   */
+  /** The preferred node, then nearby replicas. The leader is the busiest, so it comes last. */
   ANY_LEADER_LAST,
   /** The preferred node, then any other replica. */
   ANY

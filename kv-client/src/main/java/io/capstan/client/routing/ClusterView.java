@@ -22,8 +22,7 @@ import java.util.stream.Collectors;
 
 /**
  * A snapshot of the cluster metadata as reported by one node: members, keyspaces and placement.
- *
- * <p>Thread safety: immutable.
+ * Immutable.
  */
 public final class ClusterView {
   private final GetClusterResponse response;

@@ -17,10 +17,8 @@ import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A cache of the latest cluster view. At most one refresh runs at a time. A refresh tries the node
- * that responded last, then the seeds, then the other members, until one responds.
- *
- * <p>Thread safety: safe for concurrent use. The view is immutable and held in a volatile field.
+ * A cache of the latest cluster view. At most one refresh runs at a time. It tries the node that
+ * responded last, then the seeds, then the other members, until one responds. Thread-safe.
  */
 public final class ClusterViews {
   /** gRPC error texts that indicate a server other than a node's client port. */

@@ -6,10 +6,8 @@ import java.util.concurrent.ConcurrentHashMap;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A cache of each shard's leader, learned from responses and falling back to the cluster view.
- *
- * <p>Thread safety: safe for concurrent use. An entry may be stale, in which case the node responds
- * with NOT_LEADER.
+ * A cache of each shard's leader, learned from responses and falling back to the cluster view. A
+ * stale entry leads to a NOT_LEADER response. Thread-safe.
  */
 public final class Leaders {
   private static final String NOT_KNOWN = "";
@@ -17,9 +15,7 @@ public final class Leaders {
   private final Map<Integer, String> learnt = new ConcurrentHashMap<>();
   private final Map<Integer, Serving> serving = new ConcurrentHashMap<>();
 
-  /**
-   * The node that acknowledged a shard's latest write, and the number of leader changes observed.
-   */
+  /** The node that acknowledged a shard's latest write, and the count of leader changes seen. */
   private record Serving(String nodeId, int others) {}
 
   /** Returns the id of the presumed leader, or null if it is unknown. */
@@ -50,19 +46,14 @@ public final class Leaders {
     }
   }
 
-  /**
-   * Records that a node is not the leader. Has no effect if another node is the presumed leader.
-   */
+  /** Records that a node is not the leader, unless another node is already presumed to be. */
   public void refute(Shard shard, String nodeId) {
     if (nodeId.equals(leader(shard))) {
       learnt.put(shard.getId(), NOT_KNOWN);
     }
   }
 
-  /**
-   * Makes unknown leaders fall back to the view again, because a new view may be more recent than
-   * the rejection.
-   */
+  /** Makes unknown leaders fall back to the new view, which may be newer than the rejection. */
   public void viewChanged() {
     learnt.values().removeIf(leader -> leader.equals(NOT_KNOWN));
   }

@@ -13,8 +13,8 @@ import org.jspecify.annotations.Nullable;
  * for a period that doubles each time, up to {@value #AVOID_MILLIS_MAX} ms. Any response resets
  * this. An avoided node is still tried if no other node is left.
  *
- * <p>Thread safety: safe for concurrent use. The state is an immutable record in a volatile field,
- * and a race loses at most one count.
+ * <p>Thread-safe. The state is an immutable record in a volatile field, and a race loses at most
+ * one count.
  */
 public final class NodeHealth {
   static final int FAILURES_TO_AVOID = 3;
@@ -26,11 +26,6 @@ public final class NodeHealth {
   private volatile @Nullable Trouble trouble;
   private volatile boolean lost;
 
-  /**
-   * Creates a detector.
-   *
-   * @param serves receives false when the node becomes avoided, and true when it responds again
-   */
   NodeHealth(Ticker ticker, Consumer<Boolean> serves) {
     this.ticker = ticker;
     this.serves = serves;
@@ -45,7 +40,6 @@ public final class NodeHealth {
    */
   private record Trouble(int failures, int rounds, long untilNanos) {}
 
-  /** Records a response. */
   public void answered() {
     if (trouble != null || lost) {
       trouble = null;

@@ -12,12 +12,10 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * Chooses the node for an attempt among the replicas not yet tried in the current round. Avoided
- * nodes come last.
+ * nodes come last. Thread-safe.
  *
  * <p>Without a preference, a read goes to the less busy of two random replicas (Mitzenmacher,
  * <em>The Power of Two Choices in Randomized Load Balancing</em>, 2001).
- *
- * <p>Thread safety: safe for concurrent use.
  */
 public final class Router {
   private final Leaders leaders;
@@ -38,11 +36,7 @@ public final class Router {
     }
   }
 
-  /**
-   * Creates a router.
-   *
-   * @param inFlight returns the number of operations in flight to an address
-   */
+  /** Creates a router. {@code inFlight} counts the operations in flight to an address. */
   public Router(
       Leaders leaders, NodeHealths healths, ToIntFunction<String> inFlight, Preference preference) {
     this.leaders = leaders;
@@ -51,11 +45,7 @@ public final class Router {
     this.preference = preference;
   }
 
-  /**
-   * Returns the node to try next, or empty if every replica has been tried.
-   *
-   * @param tried the ids of the nodes tried in this round
-   */
+  /** Returns the next node, or empty if {@code tried} contains the id of every replica. */
   public Optional<Node> route(
       ClusterView view, Target target, Affinity affinity, Collection<String> tried) {
     String leader = target.eventual() ? null : leaders.leader(view.shards().get(target.number()));
@@ -122,9 +112,7 @@ public final class Router {
     return found;
   }
 
-  /**
-   * Scrambles consecutive numbers, with one multiply-and-shift step from the MurmurHash3 finalizer.
-   */
+  /** Scrambles consecutive numbers with one step of the MurmurHash3 finalizer. */
   private static int mix(long n) {
     long h = n * 0xff51afd7ed558ccdL;
     return (int) ((h ^ (h >>> 33)) >>> 16);

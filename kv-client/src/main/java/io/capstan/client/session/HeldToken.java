@@ -20,8 +20,8 @@ import org.jspecify.annotations.Nullable;
  * The mutable token of a session. Every response advances it, and every SESSION read sends part of
  * it.
  *
- * <p>Thread safety: safe for concurrent use. Floors move between the token and the unsettled rows
- * under the latter's monitor, so a reader always finds a floor in one of the two.
+ * <p>Thread-safe. Floors move between the token and the unsettled rows under the latter's monitor,
+ * so a reader always finds a floor in one of the two.
  */
 public final class HeldToken {
   private static final SessionToken OF_NO_CLUSTER = SessionToken.empty(0);
@@ -44,9 +44,7 @@ public final class HeldToken {
     this.unsettled = unsettled;
   }
 
-  /**
-   * Returns a session that permanently shares this one's floors but has its own {@link #lastSeen}.
-   */
+  /** Returns a session that shares this one's floors but has its own {@link #lastSeen}. */
   public HeldToken sharingFloors() {
     return new HeldToken(token, unsettled);
   }
@@ -55,7 +53,7 @@ public final class HeldToken {
     return settleQueue;
   }
 
-  /** The cached projection of a token onto one Raft group, with the token it was computed from. */
+  /** The cached projection of a token onto one Raft group. */
   private record Projection(SessionToken whole, ByteString bytes) {}
 
   /** The cached latest stamp of a token. */
@@ -64,8 +62,7 @@ public final class HeldToken {
   /** Returns the current token, which is empty and bound to no cluster until the first merge. */
   public SessionToken current() {
     synchronized (unsettled) {
-      // Add one more than fits: the token evicts that one, and its stamp then covers all older
-      // ones.
+      // Add one more than fits: the token evicts it, and its stamp then covers all older ones.
       return held().withStamps(unsettled.latest(SessionToken.KEYS_MAX + 1));
     }
   }
@@ -88,10 +85,7 @@ public final class HeldToken {
     }
   }
 
-  /**
-   * Raises the floors to those of {@code other}. An empty token is ignored, regardless of its
-   * cluster.
-   */
+  /** Raises the floors to those of {@code other}. An empty token of any cluster is ignored. */
   public void merge(SessionToken other) {
     if (!other.isEmpty()) {
       token.accumulateAndGet(
@@ -126,12 +120,11 @@ public final class HeldToken {
     lastMerged = answer;
   }
 
-  /** Merges the rows of a response. Those in {@code onFew} may not be on a majority of replicas. */
+  /** Merges the rows of a response, of which the unsettled ones may not be on a majority. */
   private void mergeRows(SessionToken seen, SessionToken onFew) {
     synchronized (unsettled) {
       SessionToken rest = onFew.withoutStamps();
-      // Merge even if no row is settled: SESSION reads then query a majority and add no unsettled
-      // rows.
+      // Merge even if no row is settled: SESSION reads then query a majority and add no more.
       token.updateAndGet(held -> (held == null ? rest : held.merge(rest)).mergeSettled(seen));
       seen.stamps().forEach(unsettled::removeThrough);
       onFew.stamps().forEach(unsettled::add);
@@ -174,10 +167,7 @@ public final class HeldToken {
     return made.bytes;
   }
 
-  /**
-   * Returns the floor to send with a read of one key in an EVENTUAL keyspace, or empty if there is
-   * none.
-   */
+  /** Returns the floor for a read of one EVENTUAL key, or empty if there is none. */
   public ByteString floorOfKey(int keyspaceIncarnation, ByteString key) {
     KeyId id = id(keyspaceIncarnation, key);
     return floorsOf(List.of(id), held -> held.projectKey(keyspaceIncarnation, id.keyHash()));
@@ -204,10 +194,7 @@ public final class HeldToken {
     return held.hasStamps() ? bytes(projection.apply(held).withStamps(exact)) : ByteString.EMPTY;
   }
 
-  /**
-   * Returns the key's stamp if this process has seen a version that may not be on a majority of
-   * replicas.
-   */
+  /** Returns the key's stamp if this process saw a version that may not be on a majority. */
   public Optional<Stamp> unsettled(int keyspaceIncarnation, ByteString key) {
     KeyId id = id(keyspaceIncarnation, key);
     synchronized (unsettled) {
@@ -251,10 +238,7 @@ public final class HeldToken {
     versions.add(keyspaceIncarnation, key, version);
   }
 
-  /**
-   * Returns the latest version recorded by {@link #saw}, or empty if it was evicted or seen only by
-   * another process.
-   */
+  /** Returns the latest version passed to {@link #saw} in this process, unless it was evicted. */
   public Optional<Stamp> lastSeen(int keyspaceIncarnation, ByteString key) {
     return versions.last(keyspaceIncarnation, key);
   }
@@ -263,10 +247,7 @@ public final class HeldToken {
     return part.isEmpty() ? ByteString.EMPTY : ByteString.copyFrom(part.toBytes());
   }
 
-  /**
-   * Returns whether the token has no exact floor for a group that the session has seen, so that
-   * reads must be STRONG.
-   */
+  /** Returns whether the token dropped this group's exact floor, so reads must be STRONG. */
   public boolean wantsStrong(long lineage) {
     SessionToken held = token.get();
     return held != null && held.strongFloor(lineage) == SessionToken.READ_STRONG;

@@ -9,9 +9,7 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * An LRU cache of the row versions that a session has seen in EVENTUAL keyspaces. Unlike the
- * session token, it never leaves this process.
- *
- * <p>Thread safety: safe for concurrent use.
+ * session token, it never leaves this process. Thread-safe.
  */
 final class SeenVersions {
   private static final int ROWS_MAX = 1024;
@@ -21,7 +19,6 @@ final class SeenVersions {
 
   private record Key(int keyspaceIncarnation, ByteString key) {}
 
-  /** A map that evicts its least recently used entry. */
   private static final class Latest extends LinkedHashMap<Key, Stamp> {
     private static final long serialVersionUID = 1;
 

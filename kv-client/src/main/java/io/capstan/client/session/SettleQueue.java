@@ -9,9 +9,7 @@ import java.util.Set;
 /**
  * The keys of a session's unsettled rows, oldest first. Keys become due for settling when the queue
  * is more than half full, but only if the session reads at level SESSION, because no other level
- * uses its floors.
- *
- * <p>Thread safety: safe for concurrent use.
+ * uses its floors. Thread-safe.
  */
 public final class SettleQueue {
   static final int DUE_ABOVE = UnsettledRows.ROWS_MAX / 2;
@@ -34,10 +32,7 @@ public final class SettleQueue {
     latestEpoch = Math.max(latestEpoch, epoch);
   }
 
-  /**
-   * Returns whether a view of this epoch is recent enough that a queued key's keyspace, if missing
-   * from it, must have been dropped.
-   */
+  /** Returns whether a queued keyspace missing from a view of this epoch must have been dropped. */
   public synchronized boolean isLatest(long epoch) {
     return epoch >= latestEpoch;
   }

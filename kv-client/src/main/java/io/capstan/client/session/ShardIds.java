@@ -23,7 +23,7 @@ import org.jspecify.annotations.Nullable;
  * unknown write, that wait might never end, so the waiters get a new session and the old one serves
  * only retries. A waiter that never gets an id fails at its own deadline.
  *
- * <p>Thread safety: safe for concurrent use. Waiters are called without the lock.
+ * <p>Thread-safe. Waiters are called without the lock.
  */
 final class ShardIds {
   private final Supplier<CompletableFuture<OpenSessionResult>> opener;
@@ -61,7 +61,6 @@ final class ShardIds {
     }
   }
 
-  /** Removes a waiter that has given up. */
   synchronized void cancel(IdWaiter waiter) {
     waiters.remove(waiter);
   }
@@ -100,10 +99,7 @@ final class ShardIds {
     }
   }
 
-  /**
-   * Retires the session if writes are waiting and an unknown write may block its window
-   * indefinitely.
-   */
+  /** Retires the session if writes are waiting and an unknown write may block its window. */
   @GuardedBy("this")
   private void retireIfStuck() {
     ShardSession session = current;

@@ -30,7 +30,6 @@ final class ShardSession {
     holdsUnknown = true;
   }
 
-  /** Returns whether an unknown write may keep the window full indefinitely. */
   boolean holdsUnknown() {
     return holdsUnknown;
   }

@@ -7,9 +7,7 @@ import java.time.InstantSource;
 
 /**
  * Generates the stamps (HLC timestamps) of a client's writes in EVENTUAL keyspaces. Each is later
- * than every stamp that the write's session has seen (protocols.md Q1, Q7).
- *
- * <p>Thread safety: safe for concurrent use.
+ * than every stamp that the write's session has seen (protocols.md Q1, Q7). Thread-safe.
  */
 public final class Stamps {
   private final Stamper stamper;

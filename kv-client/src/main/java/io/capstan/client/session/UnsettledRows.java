@@ -12,15 +12,12 @@ import java.util.TreeSet;
 /**
  * The stamps of rows that a session has seen and that may not be on a majority of their replicas
  * (protocols.md Q7). They stay in this process, so there can be many more than fit in a token.
- *
- * <p>Thread safety: not thread-safe. Callers synchronize on the instance.
+ * Callers must synchronize on the instance.
  */
 final class UnsettledRows {
   static final int ROWS_MAX = 8_192;
 
-  /**
-   * The minimum eviction batch. Adding one row to a full token costs as much as adding a hundred.
-   */
+  /** The minimum eviction batch: adding one row to a full token costs as much as adding 100. */
   static final int EXCESS_MIN = 128;
 
   private static final Comparator<Seen> OLDEST_FIRST =
@@ -49,9 +46,7 @@ final class UnsettledRows {
     }
   }
 
-  /**
-   * Removes and returns the oldest rows beyond {@link #ROWS_MAX}, once there are enough of them.
-   */
+  /** Removes and returns the oldest rows beyond {@link #ROWS_MAX}, once there are enough. */
   Map<KeyId, Stamp> takeExcess() {
     if (byAge.size() < ROWS_MAX + EXCESS_MIN) {
       return Map.of();
@@ -65,7 +60,7 @@ final class UnsettledRows {
     return excess;
   }
 
-  /** Returns the floors of those {@code keys} that have one. */
+  /** Returns the floor of each given key that has one. */
   Map<KeyId, Stamp> of(List<KeyId> keys) {
     Map<KeyId, Stamp> floors = new HashMap<>();
     for (KeyId key : keys) {

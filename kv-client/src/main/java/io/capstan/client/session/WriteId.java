@@ -2,11 +2,7 @@ package io.capstan.client.session;
 
 import io.capstan.v1.RequestId;
 
-/**
- * The request id that makes a write safe to retry: a shard session and a sequence number.
- *
- * <p>Thread safety: safe for concurrent use.
- */
+/** The request id that makes a write safe to retry: a session and a sequence. Thread-safe. */
 public final class WriteId {
   private final ShardIds owner;
   private final ShardSession session;
@@ -18,10 +14,7 @@ public final class WriteId {
     this.sequence = sequence;
   }
 
-  /**
-   * Returns the id to send with an attempt. Its first incomplete sequence number can advance
-   * between attempts.
-   */
+  /** Returns the id for one attempt. Its first incomplete sequence may advance between attempts. */
   public RequestId toProto() {
     return RequestId.newBuilder()
         .setSession(session.id())
@@ -35,9 +28,7 @@ public final class WriteId {
     owner.release(this);
   }
 
-  /**
-   * Keeps the id's slot in the window, for a write of unknown outcome that may be retried later.
-   */
+  /** Keeps the id's slot in the window, for a write of unknown outcome that may be retried. */
   public void hold() {
     owner.held(session);
   }

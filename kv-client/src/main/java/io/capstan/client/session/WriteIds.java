@@ -6,20 +6,12 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.function.IntFunction;
 
-/**
- * Allocates the request ids for all writes of one client, per shard.
- *
- * <p>Thread safety: safe for concurrent use.
- */
+/** Allocates the request ids for all writes of one client, per shard. Thread-safe. */
 public final class WriteIds {
   private final IntFunction<CompletableFuture<OpenSessionResult>> opener;
   private final Map<Integer, ShardIds> byShard = new ConcurrentHashMap<>();
 
-  /**
-   * Creates an allocator that opens each shard's session on first use.
-   *
-   * @param opener opens a session in a shard; its future must complete in bounded time
-   */
+  /** Creates an allocator. {@code opener} must open a shard's session or fail in bounded time. */
   public WriteIds(IntFunction<CompletableFuture<OpenSessionResult>> opener) {
     this.opener = opener;
   }
@@ -29,7 +21,6 @@ public final class WriteIds {
     of(shard).acquire(waiter);
   }
 
-  /** Removes a waiter that has given up. */
   public void cancel(int shard, IdWaiter waiter) {
     of(shard).cancel(waiter);
   }

@@ -52,12 +52,7 @@ import java.util.concurrent.TimeUnit;
 import java.util.function.BiConsumer;
 import java.util.random.RandomGenerator;
 
-/**
- * Calls to the Admin gRPC service of individual nodes. Futures fail with a {@link
- * CapstanException}.
- *
- * <p>Thread safety: safe for concurrent use.
- */
+/** Calls to a node's Admin service. Futures fail with {@link CapstanException}. Thread-safe. */
 public final class AdminCalls {
   private final Nodes nodes;
   private final RandomGenerator random;
@@ -157,7 +152,6 @@ public final class AdminCalls {
     return response.thenAccept(finished -> {});
   }
 
-  /** Changes the membership and returns the resulting replica moves. */
   public CompletableFuture<ChangeNodesResponse> changeNodes(
       String address, ChangeNodesRequest request, Duration limit) {
     return ask(address, limit, (stub, to) -> stub.changeNodes(request, to));
@@ -208,9 +202,7 @@ public final class AdminCalls {
     return random.nextLong();
   }
 
-  /**
-   * Arms a node for a digest. It sends its hashes once every shard that it holds has been marked.
-   */
+  /** Arms a node for a digest. It sends its hashes once all its shards have been marked. */
   public DigestStream digest(String address, long nonce, Duration limit) {
     DigestStream stream = new DigestStream();
     stub(address, limit).digest(DigestRequest.newBuilder().setNonce(nonce).build(), stream);

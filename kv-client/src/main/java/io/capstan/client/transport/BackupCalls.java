@@ -17,9 +17,7 @@ import java.util.function.BiConsumer;
 
 /**
  * Calls to the Backup gRPC service of individual nodes. Futures fail with a {@link
- * io.capstan.error.CapstanException}.
- *
- * <p>Thread safety: safe for concurrent use.
+ * io.capstan.error.CapstanException}. Thread-safe.
  */
 public final class BackupCalls {
   private final Nodes nodes;

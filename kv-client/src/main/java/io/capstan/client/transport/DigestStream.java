@@ -28,14 +28,11 @@ public final class DigestStream implements ClientResponseObserver<DigestRequest,
   // Set before the call starts, and so before this object is visible to other threads.
   private @Nullable ClientCallStreamObserver<DigestRequest> call;
 
-  /** The digests of one node's replicas. */
   public record Digests(List<ShardDigest> shards, List<SliceDigest> slices) {}
 
   DigestStream() {}
 
-  /**
-   * Returns a future that completes once the node is guaranteed to see any mark written afterward.
-   */
+  /** Returns a future that completes once the node is sure to see any later mark. */
   public CompletableFuture<Boolean> armed() {
     return armed;
   }

@@ -12,8 +12,8 @@ import org.jspecify.annotations.Nullable;
  * One attempt to send an operation to a node and receive the response. It ends exactly once:
  * answered, lost, or canceled by its owner, whichever comes first.
  *
- * <p>Thread safety: safe for concurrent use. The thread that ends the exchange calls the listener,
- * with no lock of this package held.
+ * <p>Thread-safe. The thread that ends the exchange calls the listener, with no lock of this
+ * package held.
  */
 public final class Exchange {
   private final OperationHeader header;

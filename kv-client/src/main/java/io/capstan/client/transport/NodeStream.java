@@ -28,8 +28,7 @@ import org.jspecify.annotations.Nullable;
  * <p>When a pipeline breaks, all sent and queued operations are lost. The next operation opens a
  * new pipeline.
  *
- * <p>Thread safety: safe for concurrent use. No lock is held while writing a frame or calling a
- * listener.
+ * <p>Thread-safe. No lock is held while writing a frame or calling a listener.
  */
 public final class NodeStream {
   private final ManagedChannel channel;
@@ -37,9 +36,7 @@ public final class NodeStream {
   private final StreamEvents events;
   private final AtomicBoolean writerCalled = new AtomicBoolean();
 
-  /**
-   * Consumed only by the drainer. Canceled exchanges stay queued until the drainer reaches them.
-   */
+  /** Consumed only by the drainer. Canceled exchanges stay queued until it reaches them. */
   private final Queue<Exchange> queue = new ConcurrentLinkedQueue<>();
 
   private final AtomicInteger inFlight = new AtomicInteger();
@@ -138,10 +135,7 @@ public final class NodeStream {
     }
   }
 
-  /**
-   * Removes canceled exchanges from the head of the queue. Those behind a live exchange are removed
-   * later.
-   */
+  /** Removes canceled exchanges from the head of the queue only; others are removed later. */
   private void dropTheCancelled() {
     for (Exchange head = queue.peek(); head != null && head.isEnded(); head = queue.peek()) {
       queue.remove();

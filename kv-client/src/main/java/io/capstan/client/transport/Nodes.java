@@ -8,9 +8,7 @@ import java.util.function.Function;
 
 /**
  * A client's connections: one channel and one stream per address, opened on first use and kept
- * until the client closes.
- *
- * <p>Thread safety: safe for concurrent use.
+ * until the client closes. Thread-safe.
  */
 public final class Nodes implements AutoCloseable {
   private final ChannelFactory channels;
@@ -18,12 +16,7 @@ public final class Nodes implements AutoCloseable {
   private final Map<String, Link> links = new ConcurrentHashMap<>();
   private volatile boolean closed;
 
-  /**
-   * Creates an instance with no connections.
-   *
-   * @param channels the channel factory, which this class does not close
-   * @param events returns the callbacks for the stream to an address
-   */
+  /** Creates an instance with per-address stream callbacks. It never closes {@code channels}. */
   public Nodes(ChannelFactory channels, Function<String, StreamEvents> events) {
     this.channels = channels;
     this.events = events;
@@ -36,10 +29,7 @@ public final class Nodes implements AutoCloseable {
     }
   }
 
-  /**
-   * Returns the stream to a {@code host:port}. After {@link #close}, operations sent on it fail
-   * immediately.
-   */
+  /** Returns the stream to a {@code host:port}. After {@link #close}, sends fail immediately. */
   public NodeStream stream(String address) {
     return link(address).stream();
   }

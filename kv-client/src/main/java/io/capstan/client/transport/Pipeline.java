@@ -75,10 +75,7 @@ final class Pipeline implements ClientResponseObserver<RequestFrame, ResponseFra
     return stream != null && broken == null && stream.isReady();
   }
 
-  /**
-   * Writes one frame from the queue, skipping canceled exchanges. An item that would exceed the
-   * frame size limit is left for the next frame.
-   */
+  /** Writes one frame from the queue, skipping canceled exchanges and leaving what does not fit. */
   void write(Queue<Exchange> queue) {
     RequestFrame.Builder frame =
         RequestFrame.newBuilder().setFormat(1).setContext(events.context());
@@ -124,10 +121,7 @@ final class Pipeline implements ClientResponseObserver<RequestFrame, ResponseFra
     }
   }
 
-  /**
-   * Fails all exchanges awaiting a response. Only the drainer adds them and calls this, so none can
-   * be missed.
-   */
+  /** Fails all unanswered exchanges. None is missed: only the drainer adds them and calls this. */
   void abandon(CapstanException cause) {
     ClientCallStreamObserver<RequestFrame> stream = requests;
     if (broken == null && stream != null) {

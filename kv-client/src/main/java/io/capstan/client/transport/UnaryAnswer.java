@@ -6,10 +6,7 @@ import io.capstan.error.GrpcErrors;
 import io.grpc.stub.StreamObserver;
 import java.util.concurrent.CompletableFuture;
 
-/**
- * Adapts the response of a unary gRPC call to a future, which fails with a {@link
- * CapstanException}.
- */
+/** Adapts a unary gRPC response to a future, which fails with a {@link CapstanException}. */
 final class UnaryAnswer<T> implements StreamObserver<T> {
   final CompletableFuture<T> future = new CompletableFuture<>();
 

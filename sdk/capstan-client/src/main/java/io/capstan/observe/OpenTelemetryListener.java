@@ -38,7 +38,6 @@ public final class OpenTelemetryListener implements RequestListener {
     return new Request(span);
   }
 
-  /** The span of one request. */
   private record Request(Span span) implements Ending {
     @Override
     public Optional<String> traceparent() {

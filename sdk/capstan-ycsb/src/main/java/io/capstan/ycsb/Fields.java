@@ -8,9 +8,7 @@ import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 
-/**
- * The encoding of a YCSB record as one value: a sequence of length-prefixed field names and values.
- */
+/** The encoding of a YCSB record as one value: length-prefixed field names and values. */
 final class Fields {
   private Fields() {}
 
