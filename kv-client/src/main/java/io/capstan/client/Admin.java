@@ -60,7 +60,7 @@ public final class Admin {
   /** Maximum number of view refreshes while waiting for a new keyspace to appear. */
   private static final int REFRESHES_MAX = 20;
 
-  private static final Duration LEAST = Duration.ofMillis(100);
+  private static final Duration ATTEMPT_MIN = Duration.ofMillis(100);
 
   /** Long, because the node must flush its memory and may be busy with another checkpoint. */
   private static final Duration CHECKPOINT_DEADLINE = Duration.ofMinutes(1);
@@ -68,8 +68,8 @@ public final class Admin {
   private final AdminCalls calls;
   private final BackupCalls backupCalls;
   private final ClusterViews views;
-  private final FreshViews fresh;
-  private final Executor later;
+  private final FreshViews freshViews;
+  private final Executor delayed;
   private final Duration deadline;
   private final Ticker ticker;
 
@@ -77,15 +77,15 @@ public final class Admin {
       AdminCalls calls,
       BackupCalls backupCalls,
       ClusterViews views,
-      FreshViews fresh,
-      Executor later,
+      FreshViews freshViews,
+      Executor delayed,
       Ticker ticker,
       Duration deadline) {
     this.calls = calls;
     this.backupCalls = backupCalls;
     this.views = views;
-    this.fresh = fresh;
-    this.later = later;
+    this.freshViews = freshViews;
+    this.delayed = delayed;
     this.deadline = deadline;
     this.ticker = ticker;
   }
@@ -194,7 +194,7 @@ public final class Admin {
             .setName(name)
             .setReplacement(replacement.getIncarnation())
             .build();
-    return look((address, limit) -> calls.replaceKeyspace(address, request, limit));
+    return retrying((address, limit) -> calls.replaceKeyspace(address, request, limit));
   }
 
   /**
@@ -233,13 +233,13 @@ public final class Admin {
 
   /** Sends the call to one node after another until the leader of every shard has applied it. */
   private CompletionStage<Void> inAllShards(ShardCall call) {
-    return fresh
+    return freshViews
         .within(deadline)
         .thenCompose(
             view -> {
               Set<Integer> left =
                   new ConcurrentSkipListSet<>(view.shards().stream().map(Shard::getId).toList());
-              return look(
+              return retrying(
                   (address, limit) ->
                       call.send(address, left, limit)
                           .thenAccept(
@@ -256,13 +256,13 @@ public final class Admin {
 
   /** Returns a cluster view that includes every change acknowledged before this call. */
   public CompletionStage<ClusterView> latestCluster() {
-    return look(calls::latestCluster).thenApply(ClusterView::new);
+    return retrying(calls::latestCluster).thenApply(ClusterView::new);
   }
 
   /** Returns the status of one node. Fails with INVALID_ARGUMENT if no member has this id. */
   public CompletionStage<GetNodeStatusResponse> nodeStatus(String nodeId) {
     return asRead(
-        fresh
+        freshViews
             .within(deadline)
             .thenCompose(view -> calls.nodeStatus(address(view, nodeId), deadline)));
   }
@@ -270,7 +270,7 @@ public final class Admin {
   /** Returns the keys most requested on one node in the last few seconds, hottest first. */
   public CompletionStage<List<HotKey>> hotKeys(String nodeId) {
     return asRead(
-            fresh
+            freshViews
                 .within(deadline)
                 .thenCompose(view -> calls.hotKeys(address(view, nodeId), deadline)))
         .thenApply(GetNodeStatusResponse::getHotKeysList);
@@ -283,7 +283,7 @@ public final class Admin {
    * @return the source node, once the snapshot transfer has started
    */
   public CompletionStage<String> rebuild(String nodeId, int shard) {
-    return fresh
+    return freshViews
         .within(deadline)
         .thenCompose(view -> calls.rebuildShard(address(view, nodeId), shard, deadline));
   }
@@ -296,7 +296,7 @@ public final class Admin {
    * @param without members that need not respond
    */
   public CompletionStage<Void> finishUpgrade(String nodeId, Collection<String> without) {
-    return fresh
+    return freshViews
         .within(deadline)
         .thenCompose(view -> calls.finishUpgrade(address(view, nodeId), without, deadline));
   }
@@ -318,7 +318,7 @@ public final class Admin {
 
   /** Allows a member that lost its disk to rejoin once, under the same id, with an empty disk. */
   public CompletionStage<Void> allowRejoin(String nodeId) {
-    return look((address, limit) -> calls.allowRejoin(address, nodeId, limit));
+    return retrying((address, limit) -> calls.allowRejoin(address, nodeId, limit));
   }
 
   /**
@@ -326,7 +326,7 @@ public final class Admin {
    * VERSION_UNSUPPORTED.
    */
   public CompletionStage<List<ExportedUser>> exportUsers() {
-    return look(backupCalls::exportUsers).thenApply(ExportUsersResponse::getUsersList);
+    return retrying(backupCalls::exportUsers).thenApply(ExportUsersResponse::getUsersList);
   }
 
   /**
@@ -344,7 +344,7 @@ public final class Admin {
   }
 
   public CompletionStage<List<User>> users() {
-    return look(calls::users);
+    return retrying(calls::users);
   }
 
   /**
@@ -380,7 +380,7 @@ public final class Admin {
   /** Like {@link #digest()}, but each step may take up to {@code limit}. */
   public CompletionStage<List<NodeDigest>> digest(Duration limit) {
     return asRead(
-        fresh.within(deadline).thenCompose(view -> new DigestRun(calls, view, limit).run()));
+        freshViews.within(deadline).thenCompose(view -> new DigestRun(calls, view, limit).run()));
   }
 
   /** Reports a timeout or unknown outcome as UNAVAILABLE, because the call is safe to repeat. */
@@ -409,42 +409,46 @@ public final class Admin {
   }
 
   /** Sends a read or an idempotent change, which may be repeated after any transient failure. */
-  private <T> CompletionStage<T> look(BiFunction<String, Duration, CompletableFuture<T>> call) {
+  private <T> CompletionStage<T> retrying(BiFunction<String, Duration, CompletableFuture<T>> call) {
     return change(
         (address, limit) -> asRead(call.apply(address, limit)).toCompletableFuture(),
         (view, answer) -> true);
   }
 
   private <T> CompletionStage<T> change(
-      BiFunction<String, Duration, CompletableFuture<T>> call, BiPredicate<ClusterView, T> shown) {
+      BiFunction<String, Duration, CompletableFuture<T>> call,
+      BiPredicate<ClusterView, T> isVisible) {
     long deadlineNanos = ticker.nanos() + deadline.toNanos();
-    return fresh
+    return freshViews
         .within(deadline)
         .thenCompose(
             view ->
                 inRounds(
                     addresses(view),
-                    address -> asChange(call.apply(address, left(deadlineNanos))),
+                    address -> asChange(call.apply(address, remaining(deadlineNanos))),
                     deadlineNanos))
-        .thenCompose(result -> seen(result, view -> shown.test(view, result), REFRESHES_MAX));
+        .thenCompose(
+            result -> awaitVisible(result, view -> isVisible.test(view, result), REFRESHES_MAX));
   }
 
-  /** Returns the remaining time, but at least {@link #LEAST} so that a last attempt can succeed. */
-  private Duration left(long deadlineNanos) {
+  /** Returns the time left, but at least {@link #ATTEMPT_MIN} so a last attempt can succeed. */
+  private Duration remaining(long deadlineNanos) {
     Duration left = Duration.ofNanos(deadlineNanos - ticker.nanos());
-    return left.compareTo(LEAST) < 0 ? LEAST : left;
+    return left.compareTo(ATTEMPT_MIN) < 0 ? ATTEMPT_MIN : left;
   }
 
   /** Refreshes the view until it shows a change. A failed refresh does not affect the result. */
-  private <T> CompletableFuture<T> seen(T result, Predicate<ClusterView> shown, int refreshes) {
+  private <T> CompletableFuture<T> awaitVisible(
+      T result, Predicate<ClusterView> isVisible, int refreshes) {
     return views
         .refresh()
         .thenCompose(
             view ->
-                shown.test(view) || refreshes <= 1
+                isVisible.test(view) || refreshes <= 1
                     ? CompletableFuture.completedFuture(result)
                     : CompletableFuture.completedFuture(result)
-                        .thenComposeAsync(made -> seen(made, shown, refreshes - 1), later))
+                        .thenComposeAsync(
+                            made -> awaitVisible(made, isVisible, refreshes - 1), delayed))
         .exceptionally(failure -> result);
   }
 
@@ -461,7 +465,7 @@ public final class Admin {
             failure ->
                 AdminCalls.mayTryElsewhere(failure) && deadlineNanos - ticker.nanos() > 0
                     ? CompletableFuture.completedFuture(addresses)
-                        .thenComposeAsync(again -> inRounds(again, call, deadlineNanos), later)
+                        .thenComposeAsync(again -> inRounds(again, call, deadlineNanos), delayed)
                     : CompletableFuture.failedFuture(failure));
   }
 

@@ -32,12 +32,12 @@ final class ConflictRun {
       ByteString.unsignedLexicographicalComparator();
 
   private final AdminCalls calls;
-  private final List<Node> asked;
+  private final List<Node> liveNodes;
   private final Duration deadline;
   private final long limit;
   // Keyed by journal position.
   private final SortedMap<ByteString, Conflict> found = new TreeMap<>(ORDER);
-  private final Map<String, CapstanException> silent = new TreeMap<>();
+  private final Map<String, CapstanException> failedNodes = new TreeMap<>();
 
   private record Page(
       Node node, Optional<ListConflictsResponse> answer, Optional<CapstanException> failure) {}
@@ -45,7 +45,7 @@ final class ConflictRun {
   /** Creates a run with a per-page {@code deadline}. A {@code limit} of 0 means no limit. */
   ConflictRun(AdminCalls calls, List<Node> nodes, Duration deadline, long limit) {
     this.calls = calls;
-    this.asked = new ArrayList<>(nodes);
+    this.liveNodes = new ArrayList<>(nodes);
     this.deadline = deadline;
     this.limit = limit == 0 ? Long.MAX_VALUE : limit;
   }
@@ -53,11 +53,11 @@ final class ConflictRun {
   CompletableFuture<Found> run(ListConflictsRequest request) {
     long wanted = Math.min(Limits.SCAN_ROWS_MAX, limit - found.size());
     ListConflictsRequest page = request.toBuilder().setLimit((int) wanted).build();
-    return ShardedReads.allOf(asked.stream().map(node -> ask(node, page)).toList())
-        .thenCompose(pages -> take(request, pages));
+    return ShardedReads.allOf(liveNodes.stream().map(node -> fetchPage(node, page)).toList())
+        .thenCompose(pages -> mergePages(request, pages));
   }
 
-  private CompletableFuture<Page> ask(Node node, ListConflictsRequest page) {
+  private CompletableFuture<Page> fetchPage(Node node, ListConflictsRequest page) {
     return calls
         .conflicts(node.getAddress(), page, deadline)
         .handle(
@@ -68,15 +68,15 @@ final class ConflictRun {
                     Optional.ofNullable(failure).map(GrpcErrors::fromStatus)));
   }
 
-  private CompletableFuture<Found> take(ListConflictsRequest request, List<Page> pages) {
+  private CompletableFuture<Found> mergePages(ListConflictsRequest request, List<Page> pages) {
     for (Page page : pages) {
       if (page.failure().isPresent()) {
-        silent.put(page.node().getId(), page.failure().get());
-        asked.remove(page.node());
+        failedNodes.put(page.node().getId(), page.failure().get());
+        liveNodes.remove(page.node());
       }
     }
-    if (asked.isEmpty()) {
-      return CompletableFuture.failedFuture(reason());
+    if (liveNodes.isEmpty()) {
+      return CompletableFuture.failedFuture(failureToReport());
     }
     List<ListConflictsResponse> answers =
         pages.stream().flatMap(page -> page.answer().stream()).toList();
@@ -94,11 +94,13 @@ final class ConflictRun {
   }
 
   /** Returns the failure to report when all nodes have failed, preferring a permanent one. */
-  private CapstanException reason() {
-    return silent.values().stream().min(Comparator.comparing(ConflictRun::mayPass)).orElseThrow();
+  private CapstanException failureToReport() {
+    return failedNodes.values().stream()
+        .min(Comparator.comparing(ConflictRun::isTransient))
+        .orElseThrow();
   }
 
-  private static boolean mayPass(CapstanException failure) {
+  private static boolean isTransient(CapstanException failure) {
     return failure.failure().retryable() || !failure.failure().definite();
   }
 
@@ -114,14 +116,14 @@ final class ConflictRun {
   /** Merges two nodes' records of one lost write, which may name different winning writes. */
   private static Conflict merge(Conflict one, Conflict other) {
     Conflict first = ORDER.compare(one.getLostTo(), other.getLostTo()) <= 0 ? one : other;
-    return present(first, later(one.getPresent(), other.getPresent()));
+    return withPresent(first, later(one.getPresent(), other.getPresent()));
   }
 
   private static ConflictingWrite later(ConflictingWrite one, ConflictingWrite other) {
     return ORDER.compare(one.getVersion(), other.getVersion()) >= 0 ? one : other;
   }
 
-  private static Conflict present(Conflict conflict, ConflictingWrite present) {
+  private static Conflict withPresent(Conflict conflict, ConflictingWrite present) {
     return present.getVersion().isEmpty()
         ? conflict
         : conflict.toBuilder().setPresent(present).build();
@@ -135,8 +137,8 @@ final class ConflictRun {
     List<Conflict> conflicts =
         found.values().stream()
             .limit(limit)
-            .map(each -> present(each, latest.getOrDefault(each.getKey(), each.getPresent())))
+            .map(each -> withPresent(each, latest.getOrDefault(each.getKey(), each.getPresent())))
             .toList();
-    return new Found(conflicts, more, Map.copyOf(silent));
+    return new Found(conflicts, more, Map.copyOf(failedNodes));
   }
 }

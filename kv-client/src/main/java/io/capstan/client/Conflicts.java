@@ -122,9 +122,11 @@ public final class Conflicts {
     byte[] key = conflict.getKey().toByteArray();
     ConflictingWrite lost = conflict.getLost();
     HeldToken writer = writer(conflict, incarnation);
-    AsyncKeyspace own = rows.in(new Session(writer));
+    AsyncKeyspace keyspace = rows.in(new Session(writer));
     CompletionStage<Answer<WriteResult.Put>> written =
-        lost.getDeleted() ? own.delete(key).thenApply(Conflicts::asPut) : put(own, key, lost);
+        lost.getDeleted()
+            ? keyspace.delete(key).thenApply(Conflicts::asPut)
+            : put(keyspace, key, lost);
     return written.thenApply(
         answer -> {
           if (!answer.value().superseded()
@@ -136,7 +138,7 @@ public final class Conflicts {
   }
 
   private CompletionStage<Answer<WriteResult.Put>> put(
-      AsyncKeyspace own, byte[] key, ConflictingWrite lost) {
+      AsyncKeyspace keyspace, byte[] key, ConflictingWrite lost) {
     long expiry = lost.getExpiresAtMillis();
     Duration left = expiry == 0 ? Duration.ZERO : Duration.ofMillis(expiry - clock.millis());
     if (expiry != 0 && left.compareTo(Duration.ZERO) <= 0) {
@@ -145,7 +147,7 @@ public final class Conflicts {
               Failure.INVALID_ARGUMENT,
               "the lost value expired at %s".formatted(Instant.ofEpochMilli(expiry))));
     }
-    return own.put(key, lost.getValue().toByteArray(), left);
+    return keyspace.put(key, lost.getValue().toByteArray(), left);
   }
 
   private static Answer<WriteResult.Put> asPut(Answer<WriteResult.Delete> deleted) {

@@ -16,12 +16,12 @@ import java.util.concurrent.atomic.AtomicReference;
 /** Fetches the current cluster view, retrying until a node responds. Thread-safe. */
 final class FreshViews {
   private final ClusterViews views;
-  private final Executor later;
+  private final Executor delayed;
   private final Ticker ticker;
 
-  FreshViews(ClusterViews views, Executor later, Ticker ticker) {
+  FreshViews(ClusterViews views, Executor delayed, Ticker ticker) {
     this.views = views;
-    this.later = later;
+    this.delayed = delayed;
     this.ticker = ticker;
   }
 
@@ -32,7 +32,7 @@ final class FreshViews {
             CapstanException.of(
                 Failure.UNAVAILABLE,
                 "no node returned the cluster view within " + limit.toMillis() + " ms"));
-    return until(ticker.nanos() + limit.toNanos(), last)
+    return retryUntil(ticker.nanos() + limit.toNanos(), last)
         .orTimeout(limit.toNanos(), TimeUnit.NANOSECONDS)
         .exceptionallyCompose(
             failure ->
@@ -42,7 +42,7 @@ final class FreshViews {
                         : GrpcErrors.fromStatus(failure)));
   }
 
-  private CompletableFuture<ClusterView> until(
+  private CompletableFuture<ClusterView> retryUntil(
       long endNanos, AtomicReference<CapstanException> last) {
     return views
         .refresh()
@@ -52,7 +52,7 @@ final class FreshViews {
               last.set(cause);
               return cause.failure().retryable() && endNanos - ticker.nanos() > 0
                   ? CompletableFuture.completedFuture(last)
-                      .thenComposeAsync(again -> until(endNanos, again), later)
+                      .thenComposeAsync(again -> retryUntil(endNanos, again), delayed)
                   : CompletableFuture.failedFuture(cause);
             });
   }

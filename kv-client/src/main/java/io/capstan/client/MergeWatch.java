@@ -44,10 +44,10 @@ final class MergeWatch {
   private final KeyRange keys;
   private final ReadMergesRequest request;
   private final WatchPosition.Builder reached;
-  private final Map<ByteString, ByteString> told = new LinkedHashMap<>();
-  private final Set<String> silent = ConcurrentHashMap.newKeySet();
-  private Set<String> checkedSilent = Set.of();
-  private long toldBytes;
+  private final Map<ByteString, ByteString> deliveredVersions = new LinkedHashMap<>();
+  private final Set<String> failedNodes = ConcurrentHashMap.newKeySet();
+  private Set<String> checkedFailedNodes = Set.of();
+  private long deliveredBytes;
   private long checkedEpoch = -1;
 
   MergeWatch(AsyncKeyspace keyspace, KeyRange keys, WatchPosition from) {
@@ -136,37 +136,37 @@ final class MergeWatch {
       ClusterView view, String id, ReadMergesRequest asked) {
     Optional<Node> node = view.node(id);
     if (node.isEmpty()) { // the node has left the cluster
-      return CompletableFuture.completedFuture(next -> take(view, id, gap()));
+      return CompletableFuture.completedFuture(next -> buildPage(view, id, gap()));
     }
     return keyspace
         .watchCalls()
         .merges(node.get(), asked, keyspace.deadline())
-        .exceptionallyCompose(failure -> afterLookingFor(id, failure))
+        .exceptionallyCompose(failure -> nodeFailed(id, failure))
         .thenCompose(
             page ->
                 viewOf(page, view)
                     .thenApply(
                         latest ->
                             next -> {
-                              silent.remove(id);
+                              failedNodes.remove(id);
                               next.accept(source(id, page.getNext()));
-                              return take(latest, id, page);
+                              return buildPage(latest, id, page);
                             }));
   }
 
   /** Refreshes the view on a newer epoch, the only way a watch-only client learns of moves. */
-  private CompletionStage<ClusterView> viewOf(ReadMergesResponse page, ClusterView known) {
-    return page.getEpoch() > known.epoch()
+  private CompletionStage<ClusterView> viewOf(ReadMergesResponse page, ClusterView cached) {
+    return page.getEpoch() > cached.epoch()
         ? keyspace.watchCalls().freshView(keyspace.deadline())
-        : CompletableFuture.completedFuture(known);
+        : CompletableFuture.completedFuture(cached);
   }
 
   /**
    * Marks a node as unresponsive and propagates the failure. After a transient failure, first
    * refreshes the view in case the node's address changed.
    */
-  private CompletionStage<ReadMergesResponse> afterLookingFor(String node, Throwable failure) {
-    silent.add(node);
+  private CompletionStage<ReadMergesResponse> nodeFailed(String node, Throwable failure) {
+    failedNodes.add(node);
     CapstanException cause = GrpcErrors.fromStatus(failure);
     if (!cause.failure().mayPass()) {
       return CompletableFuture.failedFuture(cause);
@@ -181,33 +181,33 @@ final class MergeWatch {
     return ReadMergesResponse.newBuilder().setGap(true).build();
   }
 
-  private Page take(ClusterView view, String node, ReadMergesResponse page) {
+  private Page buildPage(ClusterView view, String node, ReadMergesResponse page) {
     if (page.getGap()) {
       reached.removeNodes(node);
     } else if (reached.containsNodes(node)) {
       reached.putNodes(node, page.getNext());
     }
-    if (page.getGap() || view.epoch() != checkedEpoch || !silent.equals(checkedSilent)) {
+    if (page.getGap() || view.epoch() != checkedEpoch || !failedNodes.equals(checkedFailedNodes)) {
       requireCovered(view);
     }
-    List<Change> news = new ArrayList<>();
+    List<Change> newChanges = new ArrayList<>();
     for (Change change : page.getChangesList()) {
-      if (remember(change)) {
-        news.add(change);
+      if (recordIfNewer(change)) {
+        newChanges.add(change);
       }
     }
-    return new Page(-1, news, reached.build());
+    return new Page(-1, newChanges, reached.build());
   }
 
   /** Returns true if a replica's feed has a gap that no responsive replica's feed covers. */
   private boolean mayHaveMissed(List<String> replicas) {
     return !replicas.stream().allMatch(reached::containsNodes)
-        && replicas.stream().filter(reached::containsNodes).allMatch(checkedSilent::contains);
+        && replicas.stream().filter(reached::containsNodes).allMatch(checkedFailedNodes::contains);
   }
 
   private void requireCovered(ClusterView view) {
     checkedEpoch = view.epoch();
-    checkedSilent = Set.copyOf(silent);
+    checkedFailedNodes = Set.copyOf(failedNodes);
     if (targets(keyspace, view, keys).stream()
         .map(view::replicasOf)
         .anyMatch(this::mayHaveMissed)) {
@@ -219,15 +219,15 @@ final class MergeWatch {
   }
 
   /** Records a change and returns whether it is later than the last one delivered for its key. */
-  private boolean remember(Change change) {
-    ByteString last = told.remove(change.getKey());
+  private boolean recordIfNewer(Change change) {
+    ByteString last = deliveredVersions.remove(change.getKey());
     boolean later = last == null || KeyRanges.ORDER.compare(change.getVersion(), last) > 0;
-    told.put(change.getKey(), last == null || later ? change.getVersion() : last);
-    toldBytes += last == null ? OVERHEAD_BYTES + change.getKey().size() : 0;
-    while (toldBytes > REMEMBERED_BYTES_MAX) {
-      ByteString oldest = told.keySet().iterator().next();
-      told.remove(oldest);
-      toldBytes -= OVERHEAD_BYTES + oldest.size();
+    deliveredVersions.put(change.getKey(), last == null || later ? change.getVersion() : last);
+    deliveredBytes += last == null ? OVERHEAD_BYTES + change.getKey().size() : 0;
+    while (deliveredBytes > REMEMBERED_BYTES_MAX) {
+      ByteString oldest = deliveredVersions.keySet().iterator().next();
+      deliveredVersions.remove(oldest);
+      deliveredBytes -= OVERHEAD_BYTES + oldest.size();
     }
     return later;
   }

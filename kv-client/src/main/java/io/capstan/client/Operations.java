@@ -156,9 +156,9 @@ final class Operations {
   /** Converts a TTL to milliseconds, never rounding it to 0, which means no expiration. */
   private static long ttlMillis(Duration ttl) {
     long millis = TimeUnit.MILLISECONDS.convert(ttl);
-    long known = millis == 0 ? Integer.signum(ttl.compareTo(Duration.ZERO)) : millis;
-    Limits.checkTtl(known);
-    return known;
+    long rounded = millis == 0 ? Integer.signum(ttl.compareTo(Duration.ZERO)) : millis;
+    Limits.checkTtl(rounded);
+    return rounded;
   }
 
   private static Delete deleteOf(ByteString key) {
@@ -173,9 +173,9 @@ final class Operations {
     CompareAndSet.Builder cas = CompareAndSet.newBuilder().setKey(key).setTtlMillis(ttlMillis(ttl));
     if (expected instanceof Expected.Version version) {
       cas.setVersion(version.version());
-    } else if (expected instanceof Expected.Value there) {
-      Limits.checkValue(there.value().size());
-      cas.setExpectedValue(there.value());
+    } else if (expected instanceof Expected.Value expectedValue) {
+      Limits.checkValue(expectedValue.value().size());
+      cas.setExpectedValue(expectedValue.value());
     } else if (expected instanceof Expected.Present) {
       cas.setPresent(true);
     } else {

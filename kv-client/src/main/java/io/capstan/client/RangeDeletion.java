@@ -63,21 +63,23 @@ public final class RangeDeletion {
 
   /** Runs the next step. After a failure, call this again to retry the step. */
   public CompletionStage<Progress> nextStep() {
-    List<Target> known = targets;
-    return known == null
+    List<Target> resolved = targets;
+    return resolved == null
         ? rows.targets()
             .thenCompose(
                 found -> {
                   targets = found;
                   return nextStep(found);
                 })
-        : nextStep(known);
+        : nextStep(resolved);
   }
 
   private CompletionStage<Progress> nextStep(List<Target> shards) {
     if (shards.get(0).eventual()) {
-      ScanPage left = page;
-      return left == null ? scanner.nextPage().thenCompose(this::deleteAll) : deleteAll(left);
+      ScanPage unfinished = page;
+      return unfinished == null
+          ? scanner.nextPage().thenCompose(this::deleteAll)
+          : deleteAll(unfinished);
     }
     if (done == shards.size()) {
       return CompletableFuture.completedStage(new Progress(deleted, done, done, List.of()));

@@ -73,7 +73,7 @@ public final class Scanner {
   }
 
   private CompletionStage<ScanPage> fill() {
-    if (left() == 0) {
+    if (remainingRows() == 0) {
       return CompletableFuture.completedFuture(new ScanPage(List.of(), true, next(), List.of()));
     }
     List<CompletableFuture<Completion>> fetches = new ArrayList<>();
@@ -91,13 +91,13 @@ public final class Scanner {
         .setPrefix(range.prefix())
         .setStart(range.reverse() ? range.start() : cursor.next)
         .setEnd(range.reverse() ? cursor.next : range.end())
-        .setLimit((int) Math.min(left(), range.pageRows()))
+        .setLimit((int) Math.min(remainingRows(), range.pageRows()))
         .setKeysOnly(range.keysOnly());
   }
 
   private CompletionStage<ScanPage> merge(List<Completion> fetched) {
     List<Row> rows = new ArrayList<>();
-    while (rows.size() < range.pageRows() && left() > 0 && everyShardHasSpoken()) {
+    while (rows.size() < range.pageRows() && remainingRows() > 0 && allShardsBuffered()) {
       Optional<Cursor> next = nextRow();
       if (next.isEmpty()) {
         break;
@@ -108,7 +108,7 @@ public final class Scanner {
     if (!rows.isEmpty()) {
       position = Optional.of(ScanPosition.behind(range, rows.get(rows.size() - 1).key()));
     }
-    boolean last = left() == 0 || isAtTheEnd();
+    boolean last = remainingRows() == 0 || isExhausted();
     // A size limit or tombstones can cut a shard's page short. Never return an empty page early.
     return rows.isEmpty() && !last
         ? fill()
@@ -117,15 +117,15 @@ public final class Scanner {
   }
 
   private Optional<ScanPosition> next() {
-    return isAtTheEnd() ? Optional.empty() : position;
+    return isExhausted() ? Optional.empty() : position;
   }
 
-  private boolean isAtTheEnd() {
+  private boolean isExhausted() {
     return started && cursors.stream().allMatch(Cursor::isDone);
   }
 
   /** Returns whether each unfinished shard has a buffered row, so that the next key is known. */
-  private boolean everyShardHasSpoken() {
+  private boolean allShardsBuffered() {
     return cursors.stream().noneMatch(cursor -> cursor.rows.isEmpty() && !cursor.exhausted);
   }
 
@@ -136,7 +136,7 @@ public final class Scanner {
         .min(Comparator.comparing(Cursor::key, order));
   }
 
-  private long left() {
+  private long remainingRows() {
     return range.limit() == 0 ? Long.MAX_VALUE : range.limit() - emitted;
   }
 

@@ -125,7 +125,7 @@ public final class ShardHistory {
     return keyspace
         .watchCalls()
         .changes(
-            asked(request),
+            watchRequest(request),
             sent -> submit(Operation.newBuilder().setReadChanges(sent), Outcome::getReadChanges));
   }
 
@@ -144,24 +144,24 @@ public final class ShardHistory {
     return Watch.publisher(() -> source(first, page -> page), signals);
   }
 
-  <T> Watch.Source<T> source(ReadChanges request, Function<ChangesResult, T> told) {
+  <T> Watch.Source<T> source(ReadChanges request, Function<ChangesResult, T> toPage) {
     ReadChanges waiting = request.toBuilder().setWaitMillis(Watch.WAIT_MILLIS).build();
-    WatchCalls.Asked watch = asked(waiting).fromAnywhere();
+    WatchCalls.Asked watch = watchRequest(waiting).fromAnywhere();
     keyspace.watchCalls().begins(watch);
     // Bypass the cache for the first page: only a node knows whether the start is compacted.
-    return () -> arrival(changes(waiting), watch, told);
+    return () -> arrival(changes(waiting), watch, toPage);
   }
 
   private <T> CompletionStage<Watch.Arrival<T>> arrival(
       CompletionStage<ChangesResult> read,
       WatchCalls.Asked watch,
-      Function<ChangesResult, T> told) {
+      Function<ChangesResult, T> toPage) {
     return read.thenApply(
         page ->
             next -> {
               Position from = page.getNext();
-              next.accept(() -> arrival(nextPage(watch, from), watch, told));
-              return told.apply(page);
+              next.accept(() -> arrival(nextPage(watch, from), watch, toPage));
+              return toPage.apply(page);
             });
   }
 
@@ -171,7 +171,7 @@ public final class ShardHistory {
         .next(watch, from, () -> changes(watch.request().toBuilder().setFrom(from).build()));
   }
 
-  private WatchCalls.Asked asked(ReadChanges request) {
+  private WatchCalls.Asked watchRequest(ReadChanges request) {
     return new WatchCalls.Asked(
         keyspace.header(incarnation), request.toBuilder().setShard(shard).build());
   }

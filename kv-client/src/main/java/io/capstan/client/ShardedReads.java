@@ -48,17 +48,17 @@ final class ShardedReads {
   }
 
   CompletionStage<Answer<List<Optional<Value>>>> batchGet(List<byte[]> keys) {
-    List<ByteString> copies = keys.stream().map(ByteString::copyFrom).toList();
+    List<ByteString> keyBytes = keys.stream().map(ByteString::copyFrom).toList();
     try {
-      Limits.checkBatch(copies.size());
-      copies.forEach(key -> Limits.checkKey(key.size()));
+      Limits.checkBatch(keyBytes.size());
+      keyBytes.forEach(key -> Limits.checkKey(key.size()));
     } catch (CapstanException e) {
       return CompletableFuture.failedFuture(e);
     }
     long end = requests.endAfter(deadlineNanos);
     return requests
         .viewWith(header.getKeyspace(), deadlineNanos)
-        .thenCompose(view -> batchGet(view, copies, end));
+        .thenCompose(view -> batchGet(view, keyBytes, end));
   }
 
   private CompletionStage<Answer<List<Optional<Value>>>> batchGet(
@@ -72,7 +72,7 @@ final class ShardedReads {
     List<CompletableFuture<List<Completion>>> answers = new ArrayList<>();
     positions.forEach(
         (target, part) ->
-            answers.add(ask(target, part.stream().map(keys::get).toList(), endNanos)));
+            answers.add(readKeys(target, part.stream().map(keys::get).toList(), endNanos)));
     return allOf(answers).thenApply(completions -> merge(keys.size(), parts, completions));
   }
 
@@ -80,7 +80,7 @@ final class ShardedReads {
    * Reads the keys of one target. In an EVENTUAL keyspace, rows are read independently, so a batch
    * too large for one response is split in half.
    */
-  private CompletableFuture<List<Completion>> ask(
+  private CompletableFuture<List<Completion>> readKeys(
       Target target, List<ByteString> keys, long endNanos) {
     return send(target, Operations.batchGet(keys), requests.leftUntil(endNanos))
         .thenApply(List::of)
@@ -88,17 +88,17 @@ final class ShardedReads {
             failure -> {
               boolean tooLarge = CapstanException.from(failure).failure() == Failure.LIMIT_EXCEEDED;
               return tooLarge && target.eventual() && keys.size() > 1
-                  ? halves(target, keys, endNanos)
+                  ? readInHalves(target, keys, endNanos)
                   : CompletableFuture.failedFuture(failure);
             });
   }
 
-  private CompletableFuture<List<Completion>> halves(
+  private CompletableFuture<List<Completion>> readInHalves(
       Target target, List<ByteString> keys, long endNanos) {
     int middle = keys.size() / 2;
-    return ask(target, keys.subList(0, middle), endNanos)
+    return readKeys(target, keys.subList(0, middle), endNanos)
         .thenCombine(
-            ask(target, keys.subList(middle, keys.size()), endNanos),
+            readKeys(target, keys.subList(middle, keys.size()), endNanos),
             (first, second) -> Stream.concat(first.stream(), second.stream()).toList());
   }
 

@@ -163,7 +163,7 @@ final class Watch<T> implements Flow.Subscription {
             .whenComplete(
                 (arrival, thrown) -> {
                   if (thrown == null) {
-                    take(arrival);
+                    enqueue(arrival);
                   } else {
                     failed(source, CapstanException.from(thrown));
                   }
@@ -171,7 +171,7 @@ final class Watch<T> implements Flow.Subscription {
                 });
   }
 
-  private synchronized void take(Arrival<T> arrival) {
+  private synchronized void enqueue(Arrival<T> arrival) {
     arrived.add(arrival);
   }
 
@@ -191,8 +191,8 @@ final class Watch<T> implements Flow.Subscription {
 
   /** Completes after a delay, on a client thread so that blocking calls are rejected. */
   static CompletableFuture<Boolean> pause(long millis) {
-    CompletableFuture<Boolean> over = new CompletableFuture<>();
-    var unused = PAUSES.schedule(() -> over.complete(true), millis, TimeUnit.MILLISECONDS);
-    return over;
+    CompletableFuture<Boolean> elapsed = new CompletableFuture<>();
+    var unused = PAUSES.schedule(() -> elapsed.complete(true), millis, TimeUnit.MILLISECONDS);
+    return elapsed;
   }
 }

@@ -88,19 +88,19 @@ final class WatchCalls {
    */
   CompletionStage<ChangesResult> next(
       Asked watch, Position from, Supplier<CompletionStage<ChangesResult>> read) {
-    ChangesResult known = recent.from(watch, from);
-    if (known != null) {
-      return CompletableFuture.completedFuture(known);
+    ChangesResult cached = recent.from(watch, from);
+    if (cached != null) {
+      return CompletableFuture.completedFuture(cached);
     }
     Map.Entry<Position, Shared> before = joinNearest(watch, from);
     if (before == null) {
       return read.get();
     }
-    CompletionStage<ChangesResult> theirs = before.getValue().page().minimalCompletionStage();
+    CompletionStage<ChangesResult> sharedPage = before.getValue().page().minimalCompletionStage();
     // Ignore the other request's failure: its earlier start may be compacted while this one is not.
     return before.getKey().equals(from)
-        ? theirs
-        : theirs
+        ? sharedPage
+        : sharedPage
             .handle((page, failure) -> Optional.ofNullable(recent.from(watch, from)))
             .thenCompose(
                 page ->
@@ -120,8 +120,8 @@ final class WatchCalls {
   /** Joins the request in flight whose page likely extends past {@code from}, or returns null. */
   private synchronized Map.@Nullable Entry<Position, Shared> joinNearest(
       Asked watch, Position from) {
-    NavigableMap<Position, Shared> ofWatch = inFlight.get(watch);
-    Map.Entry<Position, Shared> before = ofWatch == null ? null : ofWatch.floorEntry(from);
+    NavigableMap<Position, Shared> byPosition = inFlight.get(watch);
+    Map.Entry<Position, Shared> before = byPosition == null ? null : byPosition.floorEntry(from);
     if (before == null
         || from.getRevision() - before.getKey().getRevision() >= Limits.SCAN_ROWS_MAX) {
       return null;
@@ -132,12 +132,12 @@ final class WatchCalls {
 
   /** Reads a page of changes. Identical long polls share one request. */
   CompletionStage<ChangesResult> changes(
-      Asked asked, Function<ReadChanges, CompletionStage<ChangesResult>> send) {
-    ReadChanges request = asked.request();
+      Asked watchRequest, Function<ReadChanges, CompletionStage<ChangesResult>> send) {
+    ReadChanges request = watchRequest.request();
     if (!request.hasFrom() || request.getWaitMillis() == 0) {
       return send.apply(request); // not shareable: the response depends on the time of the request
     }
-    Asked watch = asked.fromAnywhere();
+    Asked watch = watchRequest.fromAnywhere();
     Shared own = new Shared(new CompletableFuture<>(), new AtomicBoolean());
     Shared earlier = begin(watch, request.getFrom(), own);
     if (earlier != null) {
@@ -169,9 +169,9 @@ final class WatchCalls {
     }
     inFlight.computeIfPresent(
         watch,
-        (any, ofWatch) -> {
-          ofWatch.remove(from);
-          return ofWatch.isEmpty() ? null : ofWatch;
+        (any, byPosition) -> {
+          byPosition.remove(from);
+          return byPosition.isEmpty() ? null : byPosition;
         });
   }
 
@@ -187,6 +187,6 @@ final class WatchCalls {
             page ->
                 page.getChangesCount() > 0 || page.getNext().getRevision() <= page.getRevision()
                     ? CompletableFuture.completedFuture(page)
-                    : Watch.pause(PAUSE_MILLIS).thenApply(over -> page));
+                    : Watch.pause(PAUSE_MILLIS).thenApply(elapsed -> page));
   }
 }

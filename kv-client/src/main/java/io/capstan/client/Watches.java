@@ -168,10 +168,10 @@ public final class Watches {
         KeyRanges.isOne(keys) || oneTag
             ? IntStream.of(view.targetOf(keyspace.name(), start).number())
             : IntStream.range(0, view.shards().size());
-    boolean told = !keyspace.options().level().equals(Level.KEYSPACE_DEFAULT);
+    boolean hasExplicitLevel = !keyspace.options().level().equals(Level.KEYSPACE_DEFAULT);
     return shards
         .mapToObj(shard -> new ShardHistory(keyspace, keyspace.incarnation(view), shard))
-        .map(shard -> told ? shard : shard.at(Level.STRONG))
+        .map(shard -> hasExplicitLevel ? shard : shard.at(Level.STRONG))
         .toList();
   }
 

@@ -54,7 +54,7 @@ final class Wiring implements AutoCloseable {
   private static final int VIEW_LIMIT_DOUBLED_MAX = 5;
 
   private static final long RECONNECT_NANOS = Duration.ofSeconds(1).toNanos();
-  private static final Duration LATER = Duration.ofMillis(20);
+  private static final Duration RETRY_DELAY = Duration.ofMillis(20);
 
   private final Ticker ticker;
   private final InstantSource clock;
@@ -68,7 +68,7 @@ final class Wiring implements AutoCloseable {
   private final Map<String, Long> reconnected = new ConcurrentHashMap<>();
 
   /** The number of consecutive view requests that timed out. */
-  private final AtomicInteger lateViews = new AtomicInteger();
+  private final AtomicInteger viewTimeouts = new AtomicInteger();
 
   private final Leaders leaders = new Leaders();
   private final ClusterViews views;
@@ -136,7 +136,8 @@ final class Wiring implements AutoCloseable {
   /** Returns an executor that runs each task after a short delay. */
   Executor later() {
     return task -> {
-      ScheduledFuture<?> unused = scheduler.schedule(task, LATER.toMillis(), TimeUnit.MILLISECONDS);
+      ScheduledFuture<?> unused =
+          scheduler.schedule(task, RETRY_DELAY.toMillis(), TimeUnit.MILLISECONDS);
     };
   }
 
@@ -189,24 +190,28 @@ final class Wiring implements AutoCloseable {
       reconnected.put(address, now);
       nodes.reconnectNow(address);
     }
-    int doubled = Math.min(lateViews.get() / settings.seeds().size(), VIEW_LIMIT_DOUBLED_MAX);
+    int doubled = Math.min(viewTimeouts.get() / settings.seeds().size(), VIEW_LIMIT_DOUBLED_MAX);
     return adminCalls
         .cluster(address, VIEW_LIMIT.multipliedBy(1L << doubled))
         .whenComplete(
             (view, failure) -> {
-              boolean late =
+              boolean timedOut =
                   view == null
                       && GrpcErrors.fromStatus(failure).failure() == Failure.DEADLINE_EXCEEDED;
-              lateViews.updateAndGet(before -> late ? before + 1 : 0);
+              viewTimeouts.updateAndGet(before -> timedOut ? before + 1 : 0);
             });
   }
 
   private void viewArrived(ClusterView view) {
-    String meant = settings.clusterId().orElse(view.clusterId());
-    if (!view.clusterId().equals(meant)) {
+    String expectedId = settings.clusterId().orElse(view.clusterId());
+    if (!view.clusterId().equals(expectedId)) {
       throw CapstanException.of(
           Failure.WRONG_CLUSTER,
-          "cluster " + view.clusterId() + " responded, but cluster " + meant + " was expected");
+          "cluster "
+              + view.clusterId()
+              + " responded, but cluster "
+              + expectedId
+              + " was expected");
     }
     token.bindTo(view.newSession());
     leaders.viewChanged();

@@ -47,7 +47,7 @@ final class WriteOutcomes {
   private CompletionStage<WriteOutcome> ofShard(
       long incarnation, RequestFrame.Item write, long deadlineNanos) {
     int shard = write.getHeader().getShard();
-    Operation question =
+    Operation lookup =
         Operation.newBuilder()
             .setFindOutcome(FindOutcome.newBuilder().setShard(shard).setWrite(write.getOperation()))
             .build();
@@ -56,7 +56,7 @@ final class WriteOutcomes {
     return requests
         .submit(
             new Request(
-                question,
+                lookup,
                 header,
                 view -> {
                   requireSame(view, incarnation);

@@ -39,9 +39,9 @@ public final class GrpcErrors {
    *     CapstanException} in its cause chain is returned unchanged
    */
   public static CapstanException fromStatus(Throwable thrown) {
-    CapstanException known = findCause(thrown, CapstanException.class);
-    if (known != null) {
-      return known;
+    CapstanException existing = findCause(thrown, CapstanException.class);
+    if (existing != null) {
+      return existing;
     }
     Error error = errorIn(Status.trailersFromThrowable(thrown));
     if (error != null) {
@@ -54,8 +54,8 @@ public final class GrpcErrors {
   /** Describes the status and its immediate cause in one line, without stack traces. */
   private static String describe(Status status) {
     // gRPC's description of an exceeded deadline only mentions gRPC internals.
-    boolean late = status.getCode() == Status.Code.DEADLINE_EXCEEDED;
-    String description = late ? "no answer in time" : status.getDescription();
+    boolean timedOut = status.getCode() == Status.Code.DEADLINE_EXCEEDED;
+    String description = timedOut ? "no answer in time" : status.getDescription();
     Throwable cause = status.getCause();
     String reason = cause != null && cause.getMessage() != null ? cause.getMessage() : description;
     String line = reason == null ? "" : ": " + reason.lines().findFirst().orElse("");

@@ -32,7 +32,7 @@ public final class RecentChanges<K> {
 
   // Guarded by this. The pages by cache key, and all pages in eviction order (oldest first).
   private final Map<K, Pages> pages = new HashMap<>();
-  private final Queue<Kept<K>> kept = new ArrayDeque<>();
+  private final Queue<Kept<K>> evictionOrder = new ArrayDeque<>();
   private long bytes;
 
   private record Kept<K>(K watch, long revision, int bytes) {}
@@ -59,11 +59,11 @@ public final class RecentChanges<K> {
     }
 
     @Nullable ChangesResult from(Position from) {
-      Joined known = joined.computeIfAbsent(from.getRevision(), any -> join(read, from));
+      Joined cached = joined.computeIfAbsent(from.getRevision(), any -> join(read, from));
       if (joined.size() > JOINED_MAX) {
         joined.remove(joined.keySet().iterator().next());
       }
-      return known == null ? null : known.page();
+      return cached == null ? null : cached.page();
     }
   }
 
@@ -78,23 +78,23 @@ public final class RecentChanges<K> {
     if (pages.remove(watch) == null) {
       return;
     }
-    kept.removeIf(page -> page.watch().equals(watch));
-    bytes = kept.stream().mapToLong(Kept::bytes).sum();
+    evictionOrder.removeIf(page -> page.watch().equals(watch));
+    bytes = evictionOrder.stream().mapToLong(Kept::bytes).sum();
   }
 
   /** Caches a page if it consists of complete revisions. */
   public synchronized void add(K watch, Position from, ChangesResult page) {
-    boolean whole = from.getChange() == 0 && page.getNext().getChange() == 0;
-    if (!whole || page.getNext().getRevision() <= from.getRevision()) {
+    boolean completeRevisions = from.getChange() == 0 && page.getNext().getChange() == 0;
+    if (!completeRevisions || page.getNext().getRevision() <= from.getRevision()) {
       return;
     }
     if (pages.computeIfAbsent(watch, any -> new Pages()).add(from.getRevision(), page)) {
       int size = PAGE_BYTES + page.getSerializedSize();
-      kept.add(new Kept<>(watch, from.getRevision(), size));
+      evictionOrder.add(new Kept<>(watch, from.getRevision(), size));
       bytes += size;
     }
     while (bytes > BYTES_MAX) {
-      Kept<K> oldest = kept.remove();
+      Kept<K> oldest = evictionOrder.remove();
       bytes -= oldest.bytes();
       pages.computeIfPresent(
           oldest.watch(),

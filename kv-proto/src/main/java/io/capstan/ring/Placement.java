@@ -105,7 +105,7 @@ public final class Placement {
     Set<String> zones = new HashSet<>();
     Predicate<Member> newZone = member -> !zones.contains(member.zone());
     Predicate<Member> newNode = member -> !taken.contains(member);
-    List<Predicate<Member>> wishes =
+    List<Predicate<Member>> preferences =
         List.of(
             newZone.and(hasRoom).and(zoneFirst),
             newZone.and(hasRoom),
@@ -116,7 +116,9 @@ public final class Placement {
     while (taken.size() < replication) {
       // Once every zone is used, the new-zone predicates would scan the whole ring in vain.
       boolean zonesLeft = zones.size() < zoneRoom.size();
-      Member next = firstByWish(walk, zonesLeft ? wishes : wishes.subList(3, wishes.size()));
+      Member next =
+          firstPreferred(
+              walk, zonesLeft ? preferences : preferences.subList(3, preferences.size()));
       taken.add(next);
       zones.add(next.zone());
       room.merge(next, -1, Integer::sum);
@@ -127,9 +129,9 @@ public final class Placement {
   }
 
   /** Returns the first member in the walk that matches the earliest satisfiable predicate. */
-  private static Member firstByWish(List<Member> walk, List<Predicate<Member>> wishes) {
-    return wishes.stream()
-        .flatMap(wish -> walk.stream().filter(wish).limit(1))
+  private static Member firstPreferred(List<Member> walk, List<Predicate<Member>> preferences) {
+    return preferences.stream()
+        .flatMap(preference -> walk.stream().filter(preference).limit(1))
         .findFirst()
         .orElseThrow();
   }

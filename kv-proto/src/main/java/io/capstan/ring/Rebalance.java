@@ -121,8 +121,8 @@ public final class Rebalance {
     rebalance.replaceLost();
     rebalance.spreadOverZones();
     rebalance.fill();
-    rebalance.relieve();
-    return rebalance.since(now);
+    rebalance.shedExcess();
+    return rebalance.planFrom(now);
   }
 
   private void replaceLost() {
@@ -192,7 +192,7 @@ public final class Rebalance {
         .anyMatch(from -> move(from, to));
   }
 
-  private void relieve() {
+  private void shedExcess() {
     for (Holder from : holders.values()) {
       while (from.shards.size() > from.share.bound() && giveToEmptiest(from)) {}
     }
@@ -233,13 +233,13 @@ public final class Rebalance {
     return Objects.requireNonNull(holders.get(slots.get(shard)[slot]));
   }
 
-  /** Returns the zones of a shard's replicas, ignoring the slot {@code leftOut}. */
-  private Set<String> zones(int shard, int leftOut) {
+  /** Returns the zones of a shard's replicas, ignoring the slot {@code ignoredSlot}. */
+  private Set<String> zones(int shard, int ignoredSlot) {
     Set<String> zones = new HashSet<>();
     String[] replicas = slots.get(shard);
     for (int i = 0; i < replicas.length; i++) {
       Holder holder = holders.get(replicas[i]);
-      if (i != leftOut && holder != null) {
+      if (i != ignoredSlot && holder != null) {
         zones.add(holder.member.zone());
       }
     }
@@ -260,7 +260,7 @@ public final class Rebalance {
     return Token.of((holder.member.id() + "#" + shard).getBytes(UTF_8));
   }
 
-  private Plan since(List<PreferenceList> now) {
+  private Plan planFrom(List<PreferenceList> now) {
     List<PreferenceList> placement = new ArrayList<>();
     List<Move> moves = new ArrayList<>();
     for (int shard = 0; shard < slots.size(); shard++) {

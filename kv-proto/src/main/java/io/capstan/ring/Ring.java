@@ -64,8 +64,8 @@ public final class Ring {
   }
 
   private final class Walk extends AbstractList<Member> implements RandomAccess {
-    private final List<Member> met = new ArrayList<>();
-    private final Set<Member> known = new HashSet<>();
+    private final List<Member> visited = new ArrayList<>();
+    private final Set<Member> seen = new HashSet<>();
     private int next;
 
     Walk(int start) {
@@ -75,14 +75,14 @@ public final class Ring {
     @Override
     public Member get(int index) {
       Objects.checkIndex(index, members);
-      while (met.size() <= index) {
+      while (visited.size() <= index) {
         Member member = positions.get(next % positions.size()).member();
-        if (known.add(member)) {
-          met.add(member);
+        if (seen.add(member)) {
+          visited.add(member);
         }
         next++;
       }
-      return met.get(index);
+      return visited.get(index);
     }
 
     @Override

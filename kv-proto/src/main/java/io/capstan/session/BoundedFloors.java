@@ -162,8 +162,8 @@ final class BoundedFloors<K extends Comparable<K>, F extends Comparable<F>> {
       cut = higherOrNull(cut, highestToForget(merged));
     }
     if (cut != null) {
-      F bar = cut;
-      merged.removeIf(each -> each.getValue().compareTo(bar) <= 0);
+      F threshold = cut;
+      merged.removeIf(each -> each.getValue().compareTo(threshold) <= 0);
     }
     F highestNow = highestOf(more, higherOrNull(highest, cut));
     return new BoundedFloors<>(limit, merged, higherOrNull(forgotten, cut), highestNow);

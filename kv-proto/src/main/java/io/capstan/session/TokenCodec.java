@@ -87,7 +87,7 @@ final class TokenCodec {
   }
 
   static SessionToken decode(byte[] bytes) {
-    checkWhole(bytes);
+    checkIntegrity(bytes);
     ByteBuffer in = ByteBuffer.wrap(bytes, 0, bytes.length - CHECKSUM_BYTES);
     try {
       SessionToken token = read(in);
@@ -102,7 +102,7 @@ final class TokenCodec {
     }
   }
 
-  private static void checkWhole(byte[] bytes) {
+  private static void checkIntegrity(byte[] bytes) {
     if (bytes.length < CHECKSUM_BYTES || bytes.length > BYTES_MAX) {
       throw malformed(bytes.length + " bytes, not " + CHECKSUM_BYTES + " to " + BYTES_MAX);
     }

@@ -109,12 +109,12 @@ final class SystemNameResolverProvider extends NameResolverProvider {
         blocking.execute(
             () -> {
               StatusOr<List<EquivalentAddressGroup>> found = find();
-              args.getSynchronizationContext().execute(() -> tell(found));
+              args.getSynchronizationContext().execute(() -> notifyListener(found));
             });
       }
     }
 
-    private void tell(StatusOr<List<EquivalentAddressGroup>> found) {
+    private void notifyListener(StatusOr<List<EquivalentAddressGroup>> found) {
       busy = false;
       if (listener != null) {
         var unused =

@@ -28,10 +28,10 @@ public final class UnusedPorts {
   private static final int ATTEMPTS_MAX = 1_000;
 
   /** The number of recent ports not reused: more than all nodes need at once, but not all. */
-  private static final int NOT_AGAIN = 2_500;
+  private static final int RECENT_MAX = 2_500;
 
   /** The recently allocated ports, oldest first. */
-  private static final Set<Integer> GIVEN = new LinkedHashSet<>();
+  private static final Set<Integer> RECENT = new LinkedHashSet<>();
 
   private UnusedPorts() {}
 
@@ -58,10 +58,10 @@ public final class UnusedPorts {
   }
 
   private static boolean isNew(int port) {
-    synchronized (GIVEN) {
-      boolean isNew = GIVEN.add(port);
-      if (GIVEN.size() > NOT_AGAIN) {
-        GIVEN.remove(GIVEN.iterator().next());
+    synchronized (RECENT) {
+      boolean isNew = RECENT.add(port);
+      if (RECENT.size() > RECENT_MAX) {
+        RECENT.remove(RECENT.iterator().next());
       }
       return isNew;
     }

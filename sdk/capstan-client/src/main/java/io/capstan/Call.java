@@ -51,11 +51,12 @@ final class Call<T> extends CompletableFuture<T> {
     } else {
       result.completeExceptionally(failure);
     }
-    Runnable tell = failure == null ? () -> complete(value) : () -> completeExceptionally(failure);
+    Runnable completion =
+        failure == null ? () -> complete(value) : () -> completeExceptionally(failure);
     try {
-      callbacks.execute(tell);
+      callbacks.execute(completion);
     } catch (RejectedExecutionException e) { // the executor was shut down before the client
-      tell.run();
+      completion.run();
     }
   }
 

@@ -68,13 +68,13 @@ record Caller(
     String request =
         verb + " of " + keyspace.name() + (key == null ? "" : "/" + Failures.printed(key));
     Call<T> call =
-        new Call<>(request, made -> writes ? PendingWrite.inFlight(request, made.result()) : null);
+        new Call<>(request, self -> writes ? PendingWrite.inFlight(request, self.result()) : null);
     RequestListener.Ending ending = listener.began(verb, keyspace.name());
     var unused =
-        begun(work, traced(ending.traceparent()))
+        start(work, traced(ending.traceparent()))
             .whenComplete(
                 (result, thrown) -> {
-                  Throwable failure = thrown == null ? null : told(request, writes, thrown);
+                  Throwable failure = thrown == null ? null : translate(request, writes, thrown);
                   try {
                     ending.ended(Optional.ofNullable(failure));
                   } finally {
@@ -91,7 +91,7 @@ record Caller(
   }
 
   /** Runs {@code work}, turning a thrown exception, such as a codec's, into a failed stage. */
-  private static <T> CompletionStage<T> begun(
+  private static <T> CompletionStage<T> start(
       Function<Caller, CompletionStage<T>> work, Caller sender) {
     try {
       return work.apply(sender);
@@ -100,7 +100,7 @@ record Caller(
     }
   }
 
-  private Throwable told(String request, boolean writes, Throwable thrown) {
+  private Throwable translate(String request, boolean writes, Throwable thrown) {
     Throwable cause = Failures.cause(thrown);
     if (!(cause instanceof io.capstan.error.CapstanException failure)) {
       return cause;

@@ -34,9 +34,9 @@ public final class Capstan implements AutoCloseable {
     this.listener = builder.listener;
   }
 
-  private static void log(String address, boolean answers) {
+  private static void log(String address, boolean responding) {
     System.Logger logger = System.getLogger("io.capstan");
-    if (answers) {
+    if (responding) {
       logger.log(System.Logger.Level.INFO, "node {0} is responding again", address);
     } else {
       logger.log(
@@ -242,8 +242,8 @@ public final class Capstan implements AutoCloseable {
     }
 
     /** Sets a listener that is notified of every request, for metrics and tracing. */
-    public Builder listener(RequestListener told) {
-      this.listener = told;
+    public Builder listener(RequestListener listener) {
+      this.listener = listener;
       return this;
     }
 

@@ -51,12 +51,12 @@ public final class Hold implements AutoCloseable {
 
   private static CompletionStage<Optional<Hold>> turn(
       WaitQueue queue, Lease lease, ByteString value, long endNanos) {
-    CompletableFuture<Boolean> looked = new CompletableFuture<>();
+    CompletableFuture<Boolean> checked = new CompletableFuture<>();
     CompletableFuture<WaitQueue.Members> turn =
-        queue.awaitTurn(lease.id(), value, () -> looked.complete(true));
+        queue.awaitTurn(lease.id(), value, () -> checked.complete(true));
     lease.onEnd(() -> turn.completeExceptionally(leaseEnded()));
     var unused = // start the timeout after the first check, so that a free lock is always acquired
-        looked.thenRun(
+        checked.thenRun(
             () -> turn.orTimeout(endNanos - Ticker.system().nanos(), TimeUnit.NANOSECONDS));
     return Recipe.repeatable(turn)
         .thenApply(

@@ -398,8 +398,8 @@ public final class Keyspace<K, V> {
    * @throws OutcomeUnknownException if the write may or may not have been applied
    */
   public Optional<V> update(K key, Function<Optional<V>, Optional<V>> change) {
-    WaitingThread here = new WaitingThread();
-    return here.await(blocking().updateCall(key, change, here));
+    WaitingThread waiter = new WaitingThread();
+    return waiter.await(blocking().updateCall(key, change, waiter));
   }
 
   /** Like {@link #getAndSet(Object, Object, Duration)}, but the row does not expire. */

@@ -15,7 +15,7 @@ import java.util.function.BiFunction;
 
 /** Multi-row operations, split into chunks of limited size. Each request has its own deadline. */
 final class ManyRows {
-  private static final int AT_A_TIME = Limits.BATCH_OPERATIONS_MAX;
+  private static final int CHUNK_SIZE = Limits.BATCH_OPERATIONS_MAX;
 
   private ManyRows() {}
 
@@ -44,8 +44,8 @@ final class ManyRows {
     if (found.size() == keys.size()) {
       return CompletableFuture.completedStage(found);
     }
-    int end = Math.min(keys.size(), found.size() + AT_A_TIME);
-    return part(caller, keys.subList(found.size(), end))
+    int end = Math.min(keys.size(), found.size() + CHUNK_SIZE);
+    return readChunk(caller, keys.subList(found.size(), end))
         .thenCompose(
             rows -> {
               found.addAll(rows);
@@ -54,7 +54,8 @@ final class ManyRows {
   }
 
   /** Reads one chunk, splitting it in half if its rows do not fit in one response. */
-  private static CompletionStage<List<Optional<Value>>> part(Caller caller, List<byte[]> keys) {
+  private static CompletionStage<List<Optional<Value>>> readChunk(
+      Caller caller, List<byte[]> keys) {
     return caller
         .keyspace()
         .batchGet(keys)
@@ -62,15 +63,16 @@ final class ManyRows {
         .exceptionallyCompose(
             thrown ->
                 keys.size() > 1 && Failures.isFor(io.capstan.error.Failure.LIMIT_EXCEEDED, thrown)
-                    ? halves(caller, keys)
+                    ? readInHalves(caller, keys)
                     : CompletableFuture.failedStage(thrown));
   }
 
-  private static CompletionStage<List<Optional<Value>>> halves(Caller caller, List<byte[]> keys) {
+  private static CompletionStage<List<Optional<Value>>> readInHalves(
+      Caller caller, List<byte[]> keys) {
     int middle = keys.size() / 2;
-    return part(caller, keys.subList(0, middle))
+    return readChunk(caller, keys.subList(0, middle))
         .thenCombine(
-            part(caller, keys.subList(middle, keys.size())),
+            readChunk(caller, keys.subList(middle, keys.size())),
             (first, second) -> {
               List<Optional<Value>> both = new ArrayList<>(first);
               both.addAll(second);
@@ -102,19 +104,19 @@ final class ManyRows {
     if (rows.isEmpty()) {
       return CompletableFuture.completedStage(before);
     }
-    List<Map.Entry<K, Bytes>> now = rows.subList(0, Math.min(rows.size(), AT_A_TIME));
-    List<Map.Entry<K, Bytes>> rest = rows.subList(now.size(), rows.size());
+    List<Map.Entry<K, Bytes>> chunk = rows.subList(0, Math.min(rows.size(), CHUNK_SIZE));
+    List<Map.Entry<K, Bytes>> rest = rows.subList(chunk.size(), rows.size());
     Map<K, CompletableFuture<Version>> puts = new LinkedHashMap<>();
-    now.forEach(row -> puts.put(row.getKey(), put.apply(row.getKey(), row.getValue())));
+    chunk.forEach(row -> puts.put(row.getKey(), put.apply(row.getKey(), row.getValue())));
     return CompletableFuture.allOf(puts.values().toArray(CompletableFuture[]::new))
         .handle((all, anyFailed) -> PutAllResult.of(puts))
         .thenCompose(
             part -> {
               PutAllResult<K> sum = before.plus(part);
-              Optional<CapstanException> away = part.failureOfAll();
-              return away.isPresent()
+              Optional<CapstanException> unavailable = part.failureOfAll();
+              return unavailable.isPresent()
                   ? CompletableFuture.completedStage(
-                      sum.plus(rest.stream().map(Map.Entry::getKey).toList(), away.get()))
+                      sum.plus(rest.stream().map(Map.Entry::getKey).toList(), unavailable.get()))
                   : put(rest, put, sum);
             });
   }

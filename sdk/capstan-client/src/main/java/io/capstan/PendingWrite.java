@@ -102,7 +102,7 @@ public final class PendingWrite {
             .thenApply(result)
             .whenComplete(
                 (answer, failure) ->
-                    call.end(answer, failure == null ? null : told(failure), Runnable::run));
+                    call.end(answer, failure == null ? null : translate(failure), Runnable::run));
     return call;
   }
 
@@ -122,11 +122,11 @@ public final class PendingWrite {
     return earlier;
   }
 
-  private Throwable told(Throwable failure) {
+  private Throwable translate(Throwable failure) {
     Throwable cause = Failures.cause(failure);
-    if (cause instanceof io.capstan.error.CapstanException known) {
-      boolean held = Failures.unknownWrite(known) != null;
-      return Failures.of(known, request, held ? this : null);
+    if (cause instanceof io.capstan.error.CapstanException error) {
+      boolean held = Failures.unknownWrite(error) != null;
+      return Failures.of(error, request, held ? this : null);
     }
     return cause instanceof TimeoutException
         ? new OutcomeUnknownException(

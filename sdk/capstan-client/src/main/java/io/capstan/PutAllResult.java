@@ -56,10 +56,10 @@ public record PutAllResult<K>(Map<K, Version> written, Map<K, CapstanException> 
 
   /** Returns the first failure if every put failed as unavailable, otherwise empty. */
   Optional<CapstanException> failureOfAll() {
-    boolean away =
+    boolean unavailable =
         written.isEmpty()
             && failed.values().stream().allMatch(UnavailableException.class::isInstance);
-    return away ? failed.values().stream().findFirst() : Optional.empty();
+    return unavailable ? failed.values().stream().findFirst() : Optional.empty();
   }
 
   /** Throws the first failure, if there is one. */

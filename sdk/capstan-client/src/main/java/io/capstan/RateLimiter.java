@@ -59,11 +59,11 @@ public final class RateLimiter {
           permits + " permits requested; the number must be from 1 to " + permitsMax);
     }
     Call.checkMayBlock();
-    AtomicBoolean given = new AtomicBoolean();
+    AtomicBoolean acquired = new AtomicBoolean();
     Function<Optional<Value>, Optional<ReadModifyWrite.Change>> take =
         row -> {
           Optional<ReadModifyWrite.Change> change = taking(permits, row);
-          given.set(change.isPresent());
+          acquired.set(change.isPresent());
           return change;
         };
     byte[] key = recipe.key().toByteArray();
@@ -77,7 +77,7 @@ public final class RateLimiter {
                     Lease.forgetting(
                         new ReadModifyWrite(sender, key, take, Runnable::run, keyspace.deadline())
                             .run())));
-    return given.get();
+    return acquired.get();
   }
 
   private Optional<ReadModifyWrite.Change> taking(int permits, Optional<Value> row) {

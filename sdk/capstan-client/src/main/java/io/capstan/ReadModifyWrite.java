@@ -98,8 +98,8 @@ final class ReadModifyWrite {
               }
               // The row exists but was not returned: it is expiring, or the node runs an earlier
               // release.
-              boolean untold = outcome.version().isPresent() && outcome.present().isEmpty();
-              return untold ? run() : from(outcome.present());
+              boolean rowOmitted = outcome.version().isPresent() && outcome.present().isEmpty();
+              return rowOmitted ? run() : from(outcome.present());
             },
             functions);
   }

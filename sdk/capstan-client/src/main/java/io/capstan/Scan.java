@@ -38,15 +38,15 @@ public final class Scan<K, V> {
    * to retry the same page.
    */
   public CompletableFuture<List<Entry<K, V>>> next() {
-    Caller told = last ? caller.withoutListener() : caller;
-    return told.read("scan", null, sender -> page(sender).thenApply(this::entries));
+    Caller reporting = last ? caller.withoutListener() : caller;
+    return reporting.read("scan", null, sender -> page(sender).thenApply(this::entries));
   }
 
   private CompletionStage<ScanPage> page(Caller sender) {
-    ScanPage known = fetched;
-    return known == null
+    ScanPage pending = fetched;
+    return pending == null
         ? scanner.nextPage(sender.keyspace().options().traceparent().orElse(""))
-        : CompletableFuture.completedStage(known);
+        : CompletableFuture.completedStage(pending);
   }
 
   private List<Entry<K, V>> entries(ScanPage page) {

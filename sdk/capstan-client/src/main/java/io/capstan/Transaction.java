@@ -210,7 +210,7 @@ public final class Transaction<K, V> {
     if (key == null) {
       throw new IllegalStateException("the transaction has neither a comparison nor a step");
     }
-    io.capstan.v1.Transaction whole = parts.build();
+    io.capstan.v1.Transaction transaction = parts.build();
     return keyspace
         .caller()
         .write(
@@ -219,7 +219,8 @@ public final class Transaction<K, V> {
             sender ->
                 shard(sender, key)
                     .thenCompose(
-                        shard -> shard.transact(whole).thenCompose(done -> result(shard, done))));
+                        shard ->
+                            shard.transact(transaction).thenCompose(done -> result(shard, done))));
   }
 
   /**

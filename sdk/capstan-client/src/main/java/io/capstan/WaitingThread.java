@@ -10,12 +10,12 @@ import java.util.concurrent.LinkedBlockingQueue;
  */
 final class WaitingThread implements Executor {
   private final BlockingQueue<Runnable> tasks = new LinkedBlockingQueue<>();
-  private volatile boolean gone;
+  private volatile boolean stoppedWaiting;
 
   @Override
   public void execute(Runnable task) {
     tasks.add(task);
-    if (gone) {
+    if (stoppedWaiting) {
       runAll();
     }
   }
@@ -30,7 +30,7 @@ final class WaitingThread implements Executor {
     } catch (InterruptedException e) {
       Thread.currentThread().interrupt(); // makes call.await() below stop waiting
     } finally {
-      gone = true;
+      stoppedWaiting = true;
       runAll();
     }
     return call.await();

@@ -56,7 +56,7 @@ public final class Workload {
     this.valueBytesMax = valueBytesMax;
     this.letters = new byte[VALUE_STARTS + valueBytesMax];
     for (int i = 0; i < letters.length; i++) {
-      letters[i] = (byte) ('a' + below(26, mix(i)));
+      letters[i] = (byte) ('a' + boundedInt(26, mix(i)));
     }
   }
 
@@ -65,7 +65,7 @@ public final class Workload {
     long random = mix(number.incrementAndGet());
     byte[] key = key(choice.applyAsInt((random >>> 11) * 0x1p-53));
     long other = mix(random);
-    return below(100, other) < putPercent ? rows.put(key, value(mix(other))) : rows.get(key);
+    return boundedInt(100, other) < putPercent ? rows.put(key, value(mix(other))) : rows.get(key);
   }
 
   /** Starts a put of the next unwritten key, or returns null if all keys have been started. */
@@ -88,12 +88,12 @@ public final class Workload {
   }
 
   private byte[] value(long random) {
-    int start = below(VALUE_STARTS, random);
-    int length = valueBytesMin + below(valueBytesMax - valueBytesMin + 1, mix(random));
+    int start = boundedInt(VALUE_STARTS, random);
+    int length = valueBytesMin + boundedInt(valueBytesMax - valueBytesMin + 1, mix(random));
     return Arrays.copyOfRange(letters, start, start + length);
   }
 
-  private static int below(int bound, long random) {
+  private static int boundedInt(int bound, long random) {
     return (int) (((random >>> 32) * bound) >>> 32);
   }
 

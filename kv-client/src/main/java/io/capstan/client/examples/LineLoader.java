@@ -30,13 +30,14 @@ final class LineLoader {
   private static final int IN_FLIGHT_MAX = 128;
 
   private final AsyncKeyspace keyspace;
-  private final Semaphore places = new Semaphore(IN_FLIGHT_MAX);
+  private final Semaphore permits = new Semaphore(IN_FLIGHT_MAX);
   private final AtomicInteger written = new AtomicInteger();
   private final AtomicInteger retries = new AtomicInteger();
-  private final AtomicReference<@Nullable CapstanException> refusal = new AtomicReference<>();
+  private final AtomicReference<@Nullable CapstanException> permanentFailure =
+      new AtomicReference<>();
 
   /** Once set, failed writes are no longer retried. */
-  private volatile boolean over;
+  private volatile boolean finished;
 
   LineLoader(AsyncKeyspace keyspace) {
     this.keyspace = keyspace;
@@ -54,56 +55,57 @@ final class LineLoader {
   /**
    * Writes all lines and waits for their acknowledgments.
    *
-   * @param goOn checked before each line and once per second while waiting; returns false to abort
+   * @param shouldContinue checked before each line and once per second while waiting; returns false
+   *     to abort
    * @throws CapstanException if a write fails permanently
    */
-  void submit(List<String> lines, BooleanSupplier goOn) throws InterruptedException {
+  void submit(List<String> lines, BooleanSupplier shouldContinue) throws InterruptedException {
     try {
       for (String line : lines) {
-        if (!acquire(1, goOn)) {
+        if (!acquire(1, shouldContinue)) {
           return;
         }
         write(line);
       }
-      boolean unused = acquire(IN_FLIGHT_MAX, goOn);
+      boolean unused = acquire(IN_FLIGHT_MAX, shouldContinue);
     } finally {
-      over = true;
+      finished = true;
     }
   }
 
-  private boolean acquire(int count, BooleanSupplier goOn) throws InterruptedException {
+  private boolean acquire(int count, BooleanSupplier shouldContinue) throws InterruptedException {
     boolean acquired;
-    boolean wanted;
+    boolean proceed;
     do {
-      wanted = goOn.getAsBoolean();
-      acquired = wanted && places.tryAcquire(count, 1, TimeUnit.SECONDS);
-      throwRefusal();
-    } while (wanted && !acquired);
+      proceed = shouldContinue.getAsBoolean();
+      acquired = proceed && permits.tryAcquire(count, 1, TimeUnit.SECONDS);
+      throwIfFailed();
+    } while (proceed && !acquired);
     return acquired;
   }
 
-  private void throwRefusal() {
-    CapstanException refused = refusal.get();
-    if (refused != null) {
-      throw refused;
+  private void throwIfFailed() {
+    CapstanException failure = permanentFailure.get();
+    if (failure != null) {
+      throw failure;
     }
   }
 
   private void write(String line) {
     int end = line.indexOf(';');
     String key = end < 0 ? line : line.substring(0, end);
-    follow(line, keyspace.put(key.getBytes(UTF_8), line.getBytes(UTF_8)));
+    track(line, keyspace.put(key.getBytes(UTF_8), line.getBytes(UTF_8)));
   }
 
-  private void follow(String line, CompletionStage<?> attempt) {
+  private void track(String line, CompletionStage<?> attempt) {
     CompletionStage<?> unused = attempt.whenComplete((answer, failure) -> ended(line, failure));
   }
 
   private void ended(String line, @Nullable Throwable failure) {
     if (failure == null) {
       written.incrementAndGet();
-      places.release();
-    } else if (!over) {
+      permits.release();
+    } else if (!finished) {
       failed(line, failure);
     }
   }
@@ -113,15 +115,15 @@ final class LineLoader {
     CapstanException cause = GrpcErrors.fromStatus(failure);
     if (unknown.isPresent()) {
       retries.incrementAndGet();
-      follow(line, keyspace.retry(unknown.get()));
+      track(line, keyspace.retry(unknown.get()));
     } else if (cause.failure().retryable()) {
       // The write was not applied, or its request id has expired. Putting the same value again is
       // harmless, but an increment could not be resent this way.
       retries.incrementAndGet();
       write(line);
     } else {
-      refusal.compareAndSet(null, cause);
-      places.release();
+      permanentFailure.compareAndSet(null, cause);
+      permits.release();
     }
   }
 }

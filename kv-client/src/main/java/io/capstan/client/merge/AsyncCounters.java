@@ -35,16 +35,16 @@ import org.jspecify.annotations.Nullable;
  */
 public final class AsyncCounters {
   /** Maximum number of cached totals. An evicted counter gets a new row on its next addition. */
-  private static final int REMEMBERED_MAX = 10_000;
+  private static final int CACHED_MAX = 10_000;
 
   private final AsyncKeyspace rows;
   private final Parts parts;
 
   @GuardedBy("this")
-  private final Map<ByteString, Own> own = new LinkedHashMap<>(16, 0.75f, true);
+  private final Map<ByteString, Contribution> contributions = new LinkedHashMap<>(16, 0.75f, true);
 
   /** This instance's contribution to one counter. */
-  private static final class Own {
+  private static final class Contribution {
     final ByteString key;
 
     // Guarded by the enclosing AsyncCounters.
@@ -57,7 +57,7 @@ public final class AsyncCounters {
     byte[] row = {};
     long total;
 
-    Own(ByteString key) {
+    Contribution(ByteString key) {
       this.key = key;
     }
   }
@@ -92,16 +92,16 @@ public final class AsyncCounters {
    */
   public CompletionStage<Void> add(byte[] key, long delta) {
     Addition addition = new Addition(delta, new CompletableFuture<>());
-    Own counted;
+    Contribution contribution;
     synchronized (this) {
-      counted = own.computeIfAbsent(ByteString.copyFrom(key), Own::new);
-      counted.waiting.add(addition);
-      if (counted.isSending) {
+      contribution = contributions.computeIfAbsent(ByteString.copyFrom(key), Contribution::new);
+      contribution.waiting.add(addition);
+      if (contribution.isSending) {
         return addition.promise();
       }
-      counted.isSending = true;
+      contribution.isSending = true;
     }
-    send(counted);
+    send(contribution);
     return addition.promise();
   }
 
@@ -128,33 +128,33 @@ public final class AsyncCounters {
   }
 
   /** Coalesces the pending additions into one write, and repeats until none are left. */
-  private void send(Own counted) {
-    for (List<Addition> next = take(counted); !next.isEmpty(); next = take(counted)) {
-      CompletableFuture<Void> written = write(counted, next).toCompletableFuture();
+  private void send(Contribution contribution) {
+    for (List<Addition> next = take(contribution); !next.isEmpty(); next = take(contribution)) {
+      CompletableFuture<Void> written = write(contribution, next).toCompletableFuture();
       if (!written.isDone()) {
-        var unused = written.thenRun(() -> send(counted));
+        var unused = written.thenRun(() -> send(contribution));
         return;
       }
     }
   }
 
-  private synchronized List<Addition> take(Own counted) {
-    List<Addition> taken = counted.waiting;
-    counted.waiting = new ArrayList<>();
+  private synchronized List<Addition> take(Contribution contribution) {
+    List<Addition> taken = contribution.waiting;
+    contribution.waiting = new ArrayList<>();
     if (taken.isEmpty()) {
-      counted.isSending = false;
-      forget();
+      contribution.isSending = false;
+      evictIdle();
     }
     return taken;
   }
 
   /** Writes the new total. Failures go to the additions' futures, not the returned stage. */
-  private CompletionStage<Void> write(Own counted, List<Addition> additions) {
+  private CompletionStage<Void> write(Contribution contribution, List<Addition> additions) {
     return rows.described()
         .thenCompose(
             keyspace -> {
-              beginAnewIn(keyspace.map(Keyspace::getIncarnation).orElse(0), counted);
-              long total = counted.total;
+              resetIfNewIncarnation(keyspace.map(Keyspace::getIncarnation).orElse(0), contribution);
+              long total = contribution.total;
               for (Addition addition : additions) {
                 try {
                   total =
@@ -164,8 +164,8 @@ public final class AsyncCounters {
                 }
               }
               long written = total;
-              return rows.put(counted.row, Long.toString(written).getBytes(US_ASCII))
-                  .whenComplete((done, failure) -> note(counted, written, failure));
+              return rows.put(contribution.row, Long.toString(written).getBytes(US_ASCII))
+                  .whenComplete((done, failure) -> recordWrite(contribution, written, failure));
             })
         .handle(
             (done, failure) -> {
@@ -175,21 +175,22 @@ public final class AsyncCounters {
   }
 
   /** Starts a new row with a total of 0 on first use, or if the keyspace was recreated. */
-  private static void beginAnewIn(int incarnation, Own counted) {
-    if (counted.incarnation != incarnation || counted.row.length == 0) {
+  private static void resetIfNewIncarnation(int incarnation, Contribution contribution) {
+    if (contribution.incarnation != incarnation || contribution.row.length == 0) {
       long random = Randoms.system().nextLong();
-      PartKey part = PartKey.near(counted.key, PartKey.Kind.COUNT, ByteString.EMPTY, random);
-      counted.incarnation = incarnation;
-      counted.row = part.row().toByteArray();
-      counted.total = 0;
+      PartKey part = PartKey.near(contribution.key, PartKey.Kind.COUNT, ByteString.EMPTY, random);
+      contribution.incarnation = incarnation;
+      contribution.row = part.row().toByteArray();
+      contribution.total = 0;
     }
   }
 
-  private synchronized void note(Own counted, long total, @Nullable Throwable failure) {
+  private synchronized void recordWrite(
+      Contribution contribution, long total, @Nullable Throwable failure) {
     boolean unknown = failure != null && !CapstanException.from(failure).failure().definite();
     if (failure == null || unknown) {
-      counted.total = total; // even if the outcome is unknown, so that the next write includes it
-      counted.isUncertain = unknown;
+      contribution.total = total; // even if unknown, so that the next write includes it
+      contribution.isUncertain = unknown;
     }
   }
 
@@ -206,10 +207,10 @@ public final class AsyncCounters {
   }
 
   @GuardedBy("this")
-  private void forget() {
-    Iterator<Own> eldest = own.values().iterator();
-    while (own.size() > REMEMBERED_MAX && eldest.hasNext()) {
-      Own next = eldest.next();
+  private void evictIdle() {
+    Iterator<Contribution> eldest = contributions.values().iterator();
+    while (contributions.size() > CACHED_MAX && eldest.hasNext()) {
+      Contribution next = eldest.next();
       if (!next.isSending && !next.isUncertain) {
         eldest.remove();
       }

@@ -30,7 +30,7 @@ import java.util.stream.IntStream;
  * deleted, and a crash between the two steps leaves both old and new parts. Immutable.
  */
 record Parts(AsyncKeyspace rows) {
-  private static final int REMOVED_AT_ONCE = 64;
+  private static final int DELETE_BATCH_SIZE = 64;
   private static final int TRIES = 3;
 
   record Part(PartKey key, Row row) {
@@ -51,10 +51,11 @@ record Parts(AsyncKeyspace rows) {
       return CompletableFuture.failedFuture(e);
     }
     ScanRange range = ScanRange.prefix(prefix.toByteArray()).pageRows(Limits.SCAN_ROWS_MAX);
-    return readOn(rows.scanBeside(key.toByteArray(), range), new ArrayList<>(), new ArrayList<>());
+    return readPages(
+        rows.scanBeside(key.toByteArray(), range), new ArrayList<>(), new ArrayList<>());
   }
 
-  private static CompletionStage<Answer<List<Part>>> readOn(
+  private static CompletionStage<Answer<List<Part>>> readPages(
       Scanner scanner, List<Part> parts, List<Receipt> receipts) {
     return scanner
         .nextPage()
@@ -66,7 +67,7 @@ record Parts(AsyncKeyspace rows) {
               }
               receipts.addAll(page.receipts());
               if (!page.last()) {
-                return readOn(scanner, parts, receipts);
+                return readPages(scanner, parts, receipts);
               }
               parts.sort(Comparator.comparing(Part::version, Parts::latestFirst));
               return CompletableFuture.completedFuture(new Answer<>(parts, receipts));
@@ -127,9 +128,9 @@ record Parts(AsyncKeyspace rows) {
     if (seen.isEmpty()) {
       return CompletableFuture.completedFuture(null);
     }
-    int count = Math.min(REMOVED_AT_ONCE, seen.size());
+    int count = Math.min(DELETE_BATCH_SIZE, seen.size());
     return delete(seen.subList(0, count))
-        .thenCompose(left -> removeLater(left, tries))
+        .thenCompose(survivors -> retryRemove(survivors, tries))
         .thenCompose(done -> remove(seen.subList(count, seen.size()), TRIES));
   }
 
@@ -153,17 +154,17 @@ record Parts(AsyncKeyspace rows) {
   }
 
   /** Retries the deletes after a read, which advances this client's clock past the survivors. */
-  private CompletionStage<Void> removeLater(List<PartKey> left, int tries) {
-    if (left.isEmpty()) {
+  private CompletionStage<Void> retryRemove(List<PartKey> survivors, int tries) {
+    if (survivors.isEmpty()) {
       return CompletableFuture.completedFuture(null);
     }
     if (tries == 1) {
       return CompletableFuture.failedFuture(
           CapstanException.of(Failure.CLOCK_SKEW, "the clock of another client is ahead"));
     }
-    ByteString key = left.get(0).key();
-    return read(key, PartKey.prefix(key, left.get(0).kind()))
-        .thenCompose(read -> remove(left, tries - 1));
+    ByteString key = survivors.get(0).key();
+    return read(key, PartKey.prefix(key, survivors.get(0).kind()))
+        .thenCompose(read -> remove(survivors, tries - 1));
   }
 
   static List<PartKey> keys(List<Part> parts) {

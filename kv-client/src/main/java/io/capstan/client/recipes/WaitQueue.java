@@ -160,32 +160,32 @@ public final class WaitQueue {
 
     void joined(HistoryResult result, @Nullable Throwable failure) {
       joinedAt = failure == null ? result.getRevision() : 0;
-      look(failure);
+      checkPosition(failure);
     }
 
-    private void look(@Nullable Throwable failure) {
-      if (goesOn(failure)) {
-        var unused = members().whenComplete(this::found);
+    private void checkPosition(@Nullable Throwable failure) {
+      if (shouldContinue(failure)) {
+        var unused = members().whenComplete(this::onMembers);
       }
     }
 
-    private void found(Members members, @Nullable Throwable failure) {
+    private void onMembers(Members members, @Nullable Throwable failure) {
       if (failure != null && CapstanException.from(failure).failure() == Failure.OVERLOADED) {
-        later(() -> look(null)); // overload is no reason to lose the position
+        later(() -> checkPosition(null)); // overload is no reason to lose the position
         return;
       }
-      if (!goesOn(failure)) {
+      if (!shouldContinue(failure)) {
         return;
       }
-      int place = members.rows().stream().map(RowRevision::getKey).toList().indexOf(key);
-      if (place < 0) {
+      int position = members.rows().stream().map(RowRevision::getKey).toList().indexOf(key);
+      if (position < 0) {
         turn.completeExceptionally(
             CapstanException.of(
                 Failure.LEASE_UNKNOWN, "the lease ended while waiting in the queue"));
-      } else if (place > 0) {
+      } else if (position > 0) {
         behind.run();
         Position from = Position.newBuilder().setRevision(members.revision() + 1).build();
-        await(members.rows().get(place - 1).getKey(), from);
+        await(members.rows().get(position - 1).getKey(), from);
       } else if (!turn.complete(members)) {
         leave();
       }
@@ -204,14 +204,15 @@ public final class WaitQueue {
               .whenComplete(
                   (page, failure) -> {
                     if (failure != null || page.getChangesCount() > 0 || turn.isDone()) {
-                      look(null); // the next read fails too, unless the failure was transient
+                      checkPosition(
+                          null); // the next read fails too, unless the failure was transient
                     } else {
                       await(before, page.getNext());
                     }
                   });
     }
 
-    private boolean goesOn(@Nullable Throwable failure) {
+    private boolean shouldContinue(@Nullable Throwable failure) {
       if (failure != null) {
         forget(failure);
         turn.completeExceptionally(failure);

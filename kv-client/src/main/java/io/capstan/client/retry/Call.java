@@ -34,8 +34,8 @@ final class Call implements Exchange.Listener, IdWaiter {
   private final CallContext context;
   private final Request request;
   private final WriteState write;
-  private final CallRoute itinerary;
-  private final RecoveryActions remedies;
+  private final CallRoute callRoute;
+  private final RecoveryActions recovery;
   private final Deadline deadline;
   private final CompletableFuture<Completion> future;
 
@@ -45,19 +45,19 @@ final class Call implements Exchange.Listener, IdWaiter {
   /** Whether this call counts toward the limit on calls in flight. Internal requests do not. */
   private final boolean counted;
 
-  private final CallOwnership turn = new CallOwnership();
+  private final CallOwnership ownership = new CallOwnership();
   private final Reason reason = new Reason();
   private int attempts;
   private int rounds;
 
   /** Null if this call cannot be hedged or already was. Also read by the sweep. */
-  private volatile @Nullable PendingHedge alone;
+  private volatile @Nullable PendingHedge pendingHedge;
 
   private long sentNanos;
   private volatile boolean hedged;
 
   /** Returns true if the current backoff should end early. */
-  private volatile BooleanSupplier pauseIsOver = Call::never;
+  private volatile BooleanSupplier backoffEndsEarly = Call::never;
 
   Call(CallContext context, Request request) {
     this(
@@ -92,7 +92,7 @@ final class Call implements Exchange.Listener, IdWaiter {
         slow.future,
         true,
         slow.counted);
-    itinerary.exclude(waiting.nodeId());
+    callRoute.exclude(waiting.nodeId());
     attempts = waiting.attempts();
   }
 
@@ -107,8 +107,8 @@ final class Call implements Exchange.Listener, IdWaiter {
     this.context = context;
     this.request = request;
     this.write = write;
-    this.itinerary = new CallRoute(context, request);
-    this.remedies = new RecoveryActions(write, itinerary);
+    this.callRoute = new CallRoute(context, request);
+    this.recovery = new RecoveryActions(write, callRoute);
     this.deadline = deadline;
     this.future = future;
     this.hedge = hedge;
@@ -116,12 +116,12 @@ final class Call implements Exchange.Listener, IdWaiter {
   }
 
   /** Creates an internal call, which does not count toward the limit on calls in flight. */
-  static Call uncounted(CallContext context, Request question) {
+  static Call uncounted(CallContext context, Request request) {
     return new Call(
         context,
-        question,
-        new WriteState(question),
-        Deadline.in(question.deadlineNanos(), context.ticker),
+        request,
+        new WriteState(request),
+        Deadline.in(request.deadlineNanos(), context.ticker),
         new CompletableFuture<>(),
         false,
         false);
@@ -141,7 +141,7 @@ final class Call implements Exchange.Listener, IdWaiter {
   }
 
   boolean hasEnded() {
-    return turn.hasEnded();
+    return ownership.hasEnded();
   }
 
   boolean isWatch() {
@@ -154,10 +154,10 @@ final class Call implements Exchange.Listener, IdWaiter {
    * @param mayHedge false if the process was just paused, so responses may be waiting unread
    */
   void tick(long nowNanos, boolean mayHedge) {
-    Exchange out = turn.timedOutExchange(nowNanos);
-    if (out != null) {
-      timeOut(out);
-    } else if (turn.isParkedTooLong(nowNanos) || pauseIsOver.getAsBoolean()) {
+    Exchange exchange = ownership.timedOutExchange(nowNanos);
+    if (exchange != null) {
+      timeOut(exchange);
+    } else if (ownership.isParkedTooLong(nowNanos) || backoffEndsEarly.getAsBoolean()) {
       stopWaiting();
     } else if (mayHedge) {
       hedge(nowNanos);
@@ -166,22 +166,22 @@ final class Call implements Exchange.Listener, IdWaiter {
 
   /** Sends the get to a second node if the first is too slow and the hedging budget allows it. */
   private void hedge(long nowNanos) {
-    PendingHedge waiting = alone;
+    PendingHedge waiting = pendingHedge;
     if (waiting != null
         && nowNanos - waiting.untilNanos() >= 0
-        && turn.isInFlight()
+        && ownership.isInFlight()
         && context.hedges.spend()) {
       hedged = true;
-      alone = null;
+      pendingHedge = null;
       var unused = new Call(this, waiting).start();
     }
   }
 
   /** Resumes the call if it is parked for any reason. Has no effect on an attempt in flight. */
   void stopWaiting() {
-    if (turn.resume()) {
+    if (ownership.resume()) {
       if (write.needsIdentity()) {
-        itinerary.strongShard().ifPresent(shard -> context.ids.cancel(shard, this));
+        callRoute.strongShard().ifPresent(shard -> context.ids.cancel(shard, this));
       }
       proceed();
     }
@@ -199,7 +199,7 @@ final class Call implements Exchange.Listener, IdWaiter {
   }
 
   private void step() {
-    pauseIsOver = Call::never; // ending another wait early could grant the write a second id
+    backoffEndsEarly = Call::never; // ending another wait early could grant the write a second id
     ClusterView view = context.views.current();
     if (future.isDone()) { // completed by the other call of a hedged get
       end();
@@ -225,39 +225,39 @@ final class Call implements Exchange.Listener, IdWaiter {
   }
 
   private void viewArrived(@Nullable Throwable failure) {
-    if (turn.resume()) {
+    if (ownership.resume()) {
       if (failure == null) {
         proceed();
       } else {
         CapstanException cause = GrpcErrors.fromStatus(failure);
-        setBack(cause, cause.failure().retryable());
+        prerequisiteFailed(cause, cause.failure().retryable());
       }
     }
   }
 
   private void route(ClusterView view) {
-    Target known;
+    Target target;
     try {
       request.session().ifPresent(session -> session.requireOf(view.newSession()));
-      known = itinerary.target(view);
+      target = callRoute.target(view);
     } catch (CapstanException e) {
       fail(e);
       return;
     }
-    identify(known, view);
+    identify(target, view);
   }
 
   /** Assigns a write its request id or stamp before the first attempt, and then proceeds. */
-  private void identify(Target known, ClusterView view) {
+  private void identify(Target target, ClusterView view) {
     if (!write.needsIdentity()) {
-      attempt(known, view);
-    } else if (known.eventual() && FirstPhase.isNeeded(view, request)) {
-      park(deadline.endNanos(), () -> askForLatestStamp(view));
-    } else if (known.eventual()) {
+      attempt(target, view);
+    } else if (target.eventual() && FirstPhase.isNeeded(view, request)) {
+      park(deadline.endNanos(), () -> readLatestStamp(view));
+    } else if (target.eventual()) {
       stamp(view, false);
-      attempt(known, view);
+      attempt(target, view);
     } else {
-      park(deadline.endNanos(), () -> context.ids.acquire(known.number(), this));
+      park(deadline.endNanos(), () -> context.ids.acquire(target.number(), this));
     }
   }
 
@@ -266,7 +266,7 @@ final class Call implements Exchange.Listener, IdWaiter {
   }
 
   /** Runs a register write's first phase, within one attempt's timeout so it can be retried. */
-  private void askForLatestStamp(ClusterView view) {
+  private void readLatestStamp(ClusterView view) {
     var unused =
         uncounted(context, FirstPhase.of(request, deadline.attemptNanos()))
             .start()
@@ -274,19 +274,19 @@ final class Call implements Exchange.Listener, IdWaiter {
   }
 
   private void latestStampSeen(ClusterView view, @Nullable Throwable failure) {
-    if (turn.resume()) {
+    if (ownership.resume()) {
       if (failure == null) {
         stamp(view, true);
         proceed();
       } else {
-        refusedBefore(GrpcErrors.fromStatus(failure));
+        identityFailed(GrpcErrors.fromStatus(failure));
       }
     }
   }
 
   @Override
   public boolean granted(WriteId granted) {
-    if (!turn.resume()) {
+    if (!ownership.resume()) {
       return false;
     }
     write.identify(new Identity.Remembered(granted));
@@ -296,55 +296,55 @@ final class Call implements Exchange.Listener, IdWaiter {
 
   @Override
   public void refused(CapstanException cause) {
-    if (turn.resume()) {
-      refusedBefore(cause);
+    if (ownership.resume()) {
+      identityFailed(cause);
     }
   }
 
   /** Handles a failure to obtain a write's request id or stamp. */
-  private void refusedBefore(CapstanException cause) {
-    setBack(cause, cause.failure().retryable() || !cause.failure().definite());
+  private void identityFailed(CapstanException cause) {
+    prerequisiteFailed(cause, cause.failure().retryable() || !cause.failure().definite());
   }
 
   /** Handles a failed prerequisite of an attempt: backs off if transient, otherwise fails. */
-  private void setBack(CapstanException cause, boolean passing) {
+  private void prerequisiteFailed(CapstanException cause, boolean isTransient) {
     reason.ended(cause, rounds);
-    if (passing) {
+    if (isTransient) {
       backOff(0);
     } else {
       fail(cause);
     }
   }
 
-  private void attempt(Target known, ClusterView view) {
-    itinerary.next(view, known).ifPresentOrElse(to -> send(view, known, to), () -> backOff(0));
+  private void attempt(Target target, ClusterView view) {
+    callRoute.next(view, target).ifPresentOrElse(to -> send(view, target, to), () -> backOff(0));
   }
 
-  private void send(ClusterView view, Target known, Node to) {
+  private void send(ClusterView view, Target target, Node to) {
     attempts++;
     long limit = deadline.attemptNanos();
     NodeStream stream = context.nodes.stream(to.getAddress());
-    Exchange out =
+    Exchange exchange =
         new Exchange(
-            context.envelope.header(view, known, request, write.identity(), limit),
+            context.envelope.header(view, target, request, write.identity(), limit),
             request.operation(),
             this);
     sentNanos = context.ticker.nanos();
-    alone =
-        request.isGet() && !hedge && !hedged && context.envelope.servedByAny(view, known, request)
+    pendingHedge =
+        request.isGet() && !hedge && !hedged && context.envelope.servedByAny(view, target, request)
             ? new PendingHedge(to.getId(), attempts, sentNanos + context.hedges.delayNanos())
             : null;
-    turn.awaitResponse(out, sentNanos + limit);
-    stream.send(out);
+    ownership.awaitResponse(exchange, sentNanos + limit);
+    stream.send(exchange);
   }
 
   // Attempt completion. The thread that ended the exchange runs the call.
 
   @Override
   public void answered(ResponseFrame.Item answer) {
-    turn.landed();
+    ownership.landed();
     if (answer.getOutcome().hasError()) {
-      refusedBy(CapstanException.from(answer.getOutcome().getError()));
+      onRejection(CapstanException.from(answer.getOutcome().getError()));
     } else {
       succeed(answer);
     }
@@ -352,12 +352,12 @@ final class Call implements Exchange.Listener, IdWaiter {
 
   @Override
   public void lost(boolean sent, CapstanException cause) {
-    turn.landed();
+    ownership.landed();
     if (cause.failure() == Failure.UNAUTHENTICATED) {
-      refusedBy(cause); // the node processed nothing from the stream
+      onRejection(cause); // the node processed nothing from the stream
       return;
     }
-    itinerary.unanswered();
+    callRoute.unanswered();
     if (sent) {
       write.unanswered();
     }
@@ -365,23 +365,23 @@ final class Call implements Exchange.Listener, IdWaiter {
     proceed();
   }
 
-  private void timeOut(Exchange out) {
-    Exchange.Cancelled cancelled = out.cancel();
+  private void timeOut(Exchange exchange) {
+    Exchange.Cancelled cancelled = exchange.cancel();
     if (cancelled != Exchange.Cancelled.TOO_LATE) {
       boolean sent = cancelled == Exchange.Cancelled.AFTER_IT_WAS_SENT;
       lost(
           sent,
           CapstanException.of(
               sent ? Failure.DEADLINE_EXCEEDED : Failure.UNAVAILABLE,
-              itinerary.described() + " did not respond in time"));
+              callRoute.described() + " did not respond in time"));
     }
   }
 
-  private void refusedBy(CapstanException refusal) {
+  private void onRejection(CapstanException refusal) {
     write.refused(refusal.failure());
     RetryRules.Next next = RetryRules.after(refusal.failure(), write.mayHaveHappened());
     reason.refused(refusal, next, rounds);
-    switch (remedies.apply(next, refusal)) {
+    switch (recovery.apply(next, refusal)) {
       case FAIL -> fail(refusal);
       case GO_ON -> proceed();
       case BACK_OFF -> backOff(refusal.error().getRetryAfterMillis());
@@ -396,8 +396,8 @@ final class Call implements Exchange.Listener, IdWaiter {
       end(); // only the original call backs off
       return;
     }
-    BooleanSupplier newLeader = itinerary.newRoundLater();
-    pauseIsOver = atLeastMillis == 0 ? newLeader : Call::never;
+    BooleanSupplier newLeader = callRoute.newRoundLater();
+    backoffEndsEarly = atLeastMillis == 0 ? newLeader : Call::never;
     long wait = context.backoff.nextNanos(rounds++, atLeastMillis);
     context.live.backsOff(this);
     boolean refusedWrite = atLeastMillis > 0 && request.isWrite() && !write.mayHaveHappened();
@@ -413,7 +413,7 @@ final class Call implements Exchange.Listener, IdWaiter {
    *     may resume immediately
    */
   private void park(long untilNanos, Runnable register) {
-    turn.park(untilNanos);
+    ownership.park(untilNanos);
     register.run();
     if (context.closed) {
       stopWaiting();
@@ -430,7 +430,7 @@ final class Call implements Exchange.Listener, IdWaiter {
       end();
       return;
     }
-    itinerary.served();
+    callRoute.served();
     try {
       context.answered(request, answer);
     } catch (CapstanException e) {
@@ -446,16 +446,16 @@ final class Call implements Exchange.Listener, IdWaiter {
             answer.getOutcome(),
             answer.getHeader().getReceipt(),
             attempts,
-            itinerary.address(),
+            callRoute.address(),
             elapsed);
     if (!isWatch()) {
       context.limit.succeeded(elapsed, deadline.endNanos() - deadline.startNanos());
     }
-    tell(() -> future.complete(completion));
+    completeFuture(() -> future.complete(completion));
   }
 
   /** Completes the future, first freeing this call's slot so that the caller can start another. */
-  private void tell(BooleanSupplier completion) {
+  private void completeFuture(BooleanSupplier completion) {
     if (!counted) {
       var unused = completion.getAsBoolean();
       return;
@@ -476,13 +476,13 @@ final class Call implements Exchange.Listener, IdWaiter {
   private void fail(CapstanException cause) {
     end();
     if (!hedge) {
-      Throwable failure = write.failed(cause, itinerary::requestId);
-      tell(() -> future.completeExceptionally(failure));
+      Throwable failure = write.failed(cause, callRoute::requestId);
+      completeFuture(() -> future.completeExceptionally(failure));
     }
   }
 
   private void end() {
-    turn.end();
+    ownership.end();
     context.ended(this);
   }
 

@@ -34,10 +34,10 @@ final class CallOwnership {
   }
 
   /** Releases ownership until the exchange ends. */
-  void awaitResponse(Exchange out, long untilNanos) {
+  void awaitResponse(Exchange current, long untilNanos) {
     // Order matters: a thread that reads the exchange, then the time, must not see an older time.
     dueNanos = untilNanos;
-    exchange = out;
+    exchange = current;
     phase.set(Phase.IN_FLIGHT);
   }
 
@@ -69,7 +69,7 @@ final class CallOwnership {
 
   /** Returns the exchange in flight if it has timed out, otherwise null. */
   @Nullable Exchange timedOutExchange(long nowNanos) {
-    Exchange out = phase.get() == Phase.IN_FLIGHT ? exchange : null;
-    return nowNanos - dueNanos >= 0 ? out : null;
+    Exchange current = phase.get() == Phase.IN_FLIGHT ? exchange : null;
+    return nowNanos - dueNanos >= 0 ? current : null;
   }
 }

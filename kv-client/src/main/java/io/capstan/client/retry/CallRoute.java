@@ -20,7 +20,7 @@ final class CallRoute {
   private final List<String> tried = new ArrayList<>(3);
   private @Nullable Target target;
   private @Nullable Node node;
-  private @Nullable String leftOut;
+  private @Nullable String excludedNodeId;
   private int leaderChanges;
 
   CallRoute(CallContext context, Request request) {
@@ -34,13 +34,13 @@ final class CallRoute {
    * @throws io.capstan.error.CapstanException if the request cannot be routed
    */
   Target target(ClusterView view) {
-    Target known = target;
-    if (known == null) {
-      known = request.target().apply(view);
-      target = known;
+    Target resolved = target;
+    if (resolved == null) {
+      resolved = request.target().apply(view);
+      target = resolved;
       leaderChanges = leaderChanges();
     }
-    return known;
+    return resolved;
   }
 
   private int leaderChanges() {
@@ -50,44 +50,47 @@ final class CallRoute {
 
   /** Returns the target's STRONG shard, or empty if the target is EVENTUAL or not resolved yet. */
   OptionalInt strongShard() {
-    Target known = target;
-    return known == null || known.eventual() ? OptionalInt.empty() : OptionalInt.of(known.number());
+    Target resolved = target;
+    return resolved == null || resolved.eventual()
+        ? OptionalInt.empty()
+        : OptionalInt.of(resolved.number());
   }
 
   /** Returns the text form of the request id under which the write was sent. */
   String requestId(Identity identity) {
     ClusterView view = context.views.current();
-    Target known = target;
-    if (view == null || known == null) {
+    Target resolved = target;
+    if (view == null || resolved == null) {
       throw new IllegalStateException("a write has an identity and no target");
     }
-    return RequestIds.text(view, known, request, identity);
+    return RequestIds.text(view, resolved, request, identity);
   }
 
   /** Selects the next node, or returns empty if all eligible nodes were tried in this round. */
-  Optional<Node> next(ClusterView view, Target known) {
+  Optional<Node> next(ClusterView view, Target resolved) {
     Optional<Node> next =
-        context.router.route(view, known, context.envelope.affinity(view, known, request), tried);
-    next.ifPresent(this::goTo);
+        context.router.route(
+            view, resolved, context.envelope.affinity(view, resolved, request), tried);
+    next.ifPresent(this::select);
     return next;
   }
 
-  private void goTo(Node next) {
+  private void select(Node next) {
     node = next;
     tried.add(next.getId());
   }
 
   /** Excludes the node that the original call of a hedged get is waiting for. */
   void exclude(String nodeId) {
-    leftOut = nodeId;
+    excludedNodeId = nodeId;
     tried.add(nodeId);
   }
 
   /** Starts a new round, in which nodes may be tried again. */
   void newRound() {
     tried.clear();
-    if (leftOut != null) {
-      tried.add(leftOut);
+    if (excludedNodeId != null) {
+      tried.add(excludedNodeId);
     }
   }
 
@@ -135,9 +138,9 @@ final class CallRoute {
 
   /** Records a success. For a write to a STRONG shard, this proves that the node is the leader. */
   void served() {
-    Node by = node;
-    if (request.isWrite() && by != null) {
-      strongShard().ifPresent(shard -> context.leaders.answered(shard, by.getId()));
+    Node servedBy = node;
+    if (request.isWrite() && servedBy != null) {
+      strongShard().ifPresent(shard -> context.leaders.answered(shard, servedBy.getId()));
     }
   }
 

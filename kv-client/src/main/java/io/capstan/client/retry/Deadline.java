@@ -30,9 +30,9 @@ record Deadline(Ticker ticker, long startNanos, long endNanos) {
    * @param lateMillis how late the sweep may notice the end of the backoff
    */
   long endOfPause(long nanos, long lateMillis) {
-    long forTheAnswer =
+    long responseNanos =
         Math.min((endNanos - startNanos) / 10, TimeUnit.MILLISECONDS.toNanos(RESERVE_MILLIS_MAX));
-    long reserve = forTheAnswer + TimeUnit.MILLISECONDS.toNanos(lateMillis);
+    long reserve = responseNanos + TimeUnit.MILLISECONDS.toNanos(lateMillis);
     return leftNanos() - nanos < reserve ? endNanos : endOf(nanos);
   }
 

@@ -18,14 +18,14 @@ import org.jspecify.annotations.Nullable;
 
 /** Builds attempt headers and resolves a request's session and replica affinity. Thread-safe. */
 final class Envelope {
-  private final HeldToken own;
+  private final HeldToken defaultToken;
 
-  Envelope(HeldToken own) {
-    this.own = own;
+  Envelope(HeldToken defaultToken) {
+    this.defaultToken = defaultToken;
   }
 
   HeldToken token(Request request) {
-    return request.session().orElse(own);
+    return request.session().orElse(defaultToken);
   }
 
   /**
@@ -133,19 +133,19 @@ final class Envelope {
   }
 
   /** Includes the unspecified level, because the cached keyspace default may be stale. */
-  private static boolean mayBeServedAsSession(Level asked) {
-    return asked == Level.LEVEL_SESSION || asked == Level.LEVEL_UNSPECIFIED;
+  private static boolean mayBeServedAsSession(Level requested) {
+    return requested == Level.LEVEL_SESSION || requested == Level.LEVEL_UNSPECIFIED;
   }
 
   private static Level level(ClusterView view, Request request) {
-    Level asked = request.header().getLevel();
-    if (asked != Level.LEVEL_UNSPECIFIED) {
-      return asked;
+    Level requested = request.header().getLevel();
+    if (requested != Level.LEVEL_UNSPECIFIED) {
+      return requested;
     }
-    Level named =
+    Level keyspaceDefault =
         view.keyspace(request.header().getKeyspace())
             .map(keyspace -> keyspace.getOptions().getDefaultLevel())
             .orElse(Level.LEVEL_UNSPECIFIED);
-    return named == Level.LEVEL_UNSPECIFIED ? Level.LEVEL_SESSION : named;
+    return keyspaceDefault == Level.LEVEL_UNSPECIFIED ? Level.LEVEL_SESSION : keyspaceDefault;
   }
 }

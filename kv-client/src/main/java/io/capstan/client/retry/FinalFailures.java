@@ -39,7 +39,7 @@ final class FinalFailures {
   static CapstanException deadlineExceeded(
       CapstanException reason, long deadlineMillis, int attempts) {
     return CapstanException.of(
-        whenTimeIsUp(reason.failure()),
+        codeAtDeadline(reason.failure()),
         "not served within "
             + deadlineMillis
             + " ms, after "
@@ -58,7 +58,7 @@ final class FinalFailures {
   }
 
   /** Maps the cause to a definite error code, for a timed-out call that had no effect. */
-  private static Failure whenTimeIsUp(Failure reason) {
+  private static Failure codeAtDeadline(Failure reason) {
     if (!reason.definite()) {
       return Failure.UNAVAILABLE;
     }

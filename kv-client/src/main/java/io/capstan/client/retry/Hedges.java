@@ -25,24 +25,24 @@ final class Hedges {
   /** The hedge delay until the first latency sample. */
   private static final long DELAY_NANOS_FIRST = TimeUnit.MILLISECONDS.toNanos(300);
 
-  private static final int USUAL_DIVISOR = 8;
+  private static final int SMOOTHING_DIVISOR = 8;
   private static final int DEVIATION_DIVISOR = 4;
   private static final int DEVIATIONS = 4;
 
-  private volatile long usualNanos;
+  private volatile long smoothedNanos;
   private volatile long deviationNanos = DELAY_NANOS_FIRST / DEVIATIONS;
   private final AtomicInteger credit = new AtomicInteger(HEDGES_MAX * GETS_PER_HEDGE);
 
   /** Records the latency of a get that succeeded on its first attempt. */
   void answered(long nanos) {
-    long usual = usualNanos;
+    long smoothed = smoothedNanos;
     long deviation = deviationNanos;
-    if (usual == 0) {
-      usualNanos = nanos;
+    if (smoothed == 0) {
+      smoothedNanos = nanos;
       deviationNanos = nanos / 2;
     } else {
-      deviationNanos = deviation + (Math.abs(nanos - usual) - deviation) / DEVIATION_DIVISOR;
-      usualNanos = usual + (nanos - usual) / USUAL_DIVISOR;
+      deviationNanos = deviation + (Math.abs(nanos - smoothed) - deviation) / DEVIATION_DIVISOR;
+      smoothedNanos = smoothed + (nanos - smoothed) / SMOOTHING_DIVISOR;
     }
     if (credit.get() < HEDGES_MAX * GETS_PER_HEDGE) {
       credit.incrementAndGet();
@@ -51,7 +51,7 @@ final class Hedges {
 
   /** Returns how long a get waits before it is hedged. */
   long delayNanos() {
-    return Math.max(DELAY_NANOS_MIN, usualNanos + DEVIATIONS * deviationNanos);
+    return Math.max(DELAY_NANOS_MIN, smoothedNanos + DEVIATIONS * deviationNanos);
   }
 
   /** Consumes the credit for one hedge, or returns false if there is not enough. */

@@ -24,7 +24,7 @@ final class LiveCalls {
   private static final long WATCH_SWEEP_MILLIS = 100;
 
   /** One more consecutive sweep is skipped per this many calls in flight. */
-  private static final int CALLS_PER_PAUSE = 1_024;
+  private static final int CALLS_PER_SKIP = 1_024;
 
   private static final int SKIPS_MAX = 9;
 
@@ -40,15 +40,15 @@ final class LiveCalls {
   private volatile boolean closed;
 
   /** When the current sweep interval started. */
-  private volatile long pausedNanos;
+  private volatile long intervalStartNanos;
 
   // Confined to the sweep.
   private int skipped;
 
   private record Sweepers(Sweeper calls, Sweeper watchCalls) {}
 
-  LiveCalls(Ticker ticker, CallLimit limit, AtomicInteger underWay) {
-    this.inFlight = underWay;
+  LiveCalls(Ticker ticker, CallLimit limit, AtomicInteger inFlight) {
+    this.inFlight = inFlight;
     this.ticker = ticker;
     this.limit = limit;
   }
@@ -69,9 +69,9 @@ final class LiveCalls {
       return;
     }
     watchCalls.add(call);
-    Sweepers known = sweepers;
-    if (known != null) {
-      known.watchCalls().soon();
+    Sweepers current = sweepers;
+    if (current != null) {
+      current.watchCalls().soon();
     }
   }
 
@@ -87,10 +87,10 @@ final class LiveCalls {
       return; // the call fails immediately
     }
     calls.add(call);
-    Sweepers known = sweepers;
-    if (known != null && known.calls().isIdle()) {
-      pausedNanos = ticker.nanos();
-      known.calls().soon();
+    Sweepers current = sweepers;
+    if (current != null && current.calls().isIdle()) {
+      intervalStartNanos = ticker.nanos();
+      current.calls().soon();
     }
   }
 
@@ -111,7 +111,7 @@ final class LiveCalls {
   }
 
   private int skips() {
-    return Math.max(0, Math.min(SKIPS_MAX, working() / CALLS_PER_PAUSE));
+    return Math.max(0, Math.min(SKIPS_MAX, working() / CALLS_PER_SKIP));
   }
 
   /** Wakes all parked calls. No more sweeps run, so later calls are not queued for them. */
@@ -126,8 +126,8 @@ final class LiveCalls {
   private void sweep() {
     long now = ticker.nanos();
     // After a process pause, responses may be waiting unread, so do not hedge.
-    boolean mayHedge = now - pausedNanos < TimeUnit.MILLISECONDS.toNanos(3 * SWEEP_MILLIS);
-    pausedNanos = now;
+    boolean mayHedge = now - intervalStartNanos < TimeUnit.MILLISECONDS.toNanos(3 * SWEEP_MILLIS);
+    intervalStartNanos = now;
     limit.adjust(now, working());
     if (skipped < skips()) {
       skipped++;

@@ -10,9 +10,9 @@ import org.jspecify.annotations.Nullable;
  * Confined to its call.
  */
 final class Reason {
-  private @Nullable CapstanException known;
+  private @Nullable CapstanException lastCause;
 
-  private int saidInRound = -2;
+  private int rejectedInRound = -2;
 
   /** Records a rejection, which takes precedence only if it is retried elsewhere or later. */
   void refused(CapstanException refusal, RetryRules.Next next, int round) {
@@ -25,21 +25,21 @@ final class Reason {
 
   /** Records a rejection that explains why the call cannot be served. */
   void said(CapstanException refusal, int round) {
-    known = refusal;
-    saidInRound = round;
+    lastCause = refusal;
+    rejectedInRound = round;
   }
 
   /** Records a less informative failure, unless there is a recent rejection. */
   void ended(CapstanException cause, int round) {
-    if (round > saidInRound + 1) {
-      known = cause;
+    if (round > rejectedInRound + 1) {
+      lastCause = cause;
     }
   }
 
   CapstanException known() {
-    return known == null
+    return lastCause == null
         ? CapstanException.of(
             Failure.UNAVAILABLE, "the deadline passed before any node was contacted")
-        : known;
+        : lastCause;
   }
 }

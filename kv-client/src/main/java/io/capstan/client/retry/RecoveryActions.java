@@ -6,13 +6,13 @@ import io.capstan.error.Failure;
 /** Corrects a call's routing or session state after a rejection. Confined to its call. */
 final class RecoveryActions {
   private final WriteState write;
-  private final CallRoute itinerary;
+  private final CallRoute route;
   private boolean refreshed;
   private boolean sessionChanged;
 
-  RecoveryActions(WriteState write, CallRoute itinerary) {
+  RecoveryActions(WriteState write, CallRoute route) {
     this.write = write;
-    this.itinerary = itinerary;
+    this.route = route;
   }
 
   /** The call's next step. */
@@ -40,7 +40,7 @@ final class RecoveryActions {
   }
 
   private Then follow(String hint) {
-    itinerary.refusedWith(hint);
+    route.refusedWith(hint);
     return Then.GO_ON;
   }
 
@@ -50,12 +50,12 @@ final class RecoveryActions {
    */
   private Then refresh(CapstanException refusal) {
     if (refreshed) {
-      lookAgain(); // an even newer view may have arrived since the refresh
-      return refusal.failure().retryable() || isKnownHere(refusal) ? Then.GO_ON : Then.FAIL;
+      resetRouting(); // an even newer view may have arrived since the refresh
+      return refusal.failure().retryable() || isNodeBehindView(refusal) ? Then.GO_ON : Then.FAIL;
     }
     refreshed = true;
-    itinerary.newRound();
-    lookAgain();
+    route.newRound();
+    resetRouting();
     return Then.AWAIT_VIEW;
   }
 
@@ -63,16 +63,16 @@ final class RecoveryActions {
    * Discards the target and identity, because a newer view may have a different placement or mode.
    * Both are kept if the write may have been applied.
    */
-  private void lookAgain() {
+  private void resetRouting() {
     if (!write.mayHaveHappened()) {
       write.releaseIdentity();
-      itinerary.resetTarget();
+      route.resetTarget();
     }
   }
 
   /** Returns whether the node rejected a keyspace that is in the view, so the node lags. */
-  private boolean isKnownHere(CapstanException refusal) {
-    return refusal.failure() == Failure.KEYSPACE_UNKNOWN && itinerary.seesTheKeyspace();
+  private boolean isNodeBehindView(CapstanException refusal) {
+    return refusal.failure() == Failure.KEYSPACE_UNKNOWN && route.seesTheKeyspace();
   }
 
   /** Switches to a new shard session. Only the first switch retries without backoff. */
@@ -82,7 +82,7 @@ final class RecoveryActions {
       return Then.BACK_OFF;
     }
     sessionChanged = true;
-    itinerary.newRound();
+    route.newRound();
     return Then.GO_ON;
   }
 }

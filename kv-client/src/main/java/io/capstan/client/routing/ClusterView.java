@@ -53,8 +53,8 @@ public final class ClusterView {
   }
 
   private static long incarnation(GetClusterResponse response) {
-    boolean told = response.getClusterIncarnation() != ClusterIncarnation.UNKNOWN;
-    return told || response.getNodesCount() == 0
+    boolean reported = response.getClusterIncarnation() != ClusterIncarnation.UNKNOWN;
+    return reported || response.getNodesCount() == 0
         ? response.getClusterIncarnation()
         : ClusterIncarnation.of(response.getNodes(0).getIncarnation());
   }

@@ -67,25 +67,26 @@ public final class ClusterViews {
   }
 
   private CompletableFuture<ClusterView> refresh(@Nullable String first) {
-    CompletableFuture<ClusterView> mine = new CompletableFuture<>();
-    CompletableFuture<ClusterView> others = refreshInFlight.compareAndExchange(null, mine);
-    if (others != null) {
-      return others.copy();
+    CompletableFuture<ClusterView> started = new CompletableFuture<>();
+    CompletableFuture<ClusterView> running = refreshInFlight.compareAndExchange(null, started);
+    if (running != null) {
+      return running.copy();
     }
     CompletableFuture<ClusterView> unused =
-        ask(candidates(first), 0).whenComplete((view, failure) -> told(mine, view, failure));
-    return mine.copy();
+        fetchFrom(candidates(first), 0)
+            .whenComplete((view, failure) -> finishRefresh(started, view, failure));
+    return started.copy();
   }
 
-  private void told(
-      CompletableFuture<ClusterView> asked,
+  private void finishRefresh(
+      CompletableFuture<ClusterView> refresh,
       @Nullable ClusterView view,
       @Nullable Throwable failure) {
     refreshInFlight.set(null);
     if (view != null) {
-      asked.complete(view);
+      refresh.complete(view);
     } else if (failure != null) {
-      asked.completeExceptionally(GrpcErrors.fromStatus(failure));
+      refresh.completeExceptionally(GrpcErrors.fromStatus(failure));
     }
   }
 
@@ -101,34 +102,34 @@ public final class ClusterViews {
     }
   }
 
-  private CompletableFuture<ClusterView> ask(List<String> addresses, int next) {
+  private CompletableFuture<ClusterView> fetchFrom(List<String> addresses, int next) {
     return CompletableFuture.completedFuture(addresses.get(next))
         .thenCompose(fetch)
         .thenApply(response -> install(addresses.get(next), new ClusterView(response)))
-        .exceptionallyCompose(failure -> askNext(addresses, next, GrpcErrors.fromStatus(failure)));
+        .exceptionallyCompose(failure -> tryNext(addresses, next, GrpcErrors.fromStatus(failure)));
   }
 
-  private CompletableFuture<ClusterView> askNext(
+  private CompletableFuture<ClusterView> tryNext(
       List<String> addresses, int failed, CapstanException failure) {
     if (isFinal(failure)) {
       return CompletableFuture.failedFuture(failure);
     }
     return failed + 1 < addresses.size()
-        ? ask(addresses, failed + 1)
-        : CompletableFuture.failedFuture(nobody(addresses, failure));
+        ? fetchFrom(addresses, failed + 1)
+        : CompletableFuture.failedFuture(allFailed(addresses, failure));
   }
 
   private ClusterView install(String address, ClusterView view) {
     if (view.shards().isEmpty()) {
       throw CapstanException.of(Failure.UNAVAILABLE, address + " knows of no shards yet");
     }
-    ClusterView known = current;
-    if (known != null && !known.clusterId().equals(view.clusterId())) {
+    ClusterView cached = current;
+    if (cached != null && !cached.clusterId().equals(view.clusterId())) {
       throw CapstanException.of(
           Failure.WRONG_CLUSTER,
-          address + " belongs to cluster " + view.clusterId() + ", not to " + known.clusterId());
+          address + " belongs to cluster " + view.clusterId() + ", not to " + cached.clusterId());
     }
-    if (known != null && ClusterIncarnation.differ(known.incarnation(), view.incarnation())) {
+    if (cached != null && ClusterIncarnation.differ(cached.incarnation(), view.incarnation())) {
       throw CapstanException.of(
           Failure.WRONG_CLUSTER,
           address
@@ -137,12 +138,12 @@ public final class ClusterViews {
               + "; create a new client to connect to it");
     }
     beforeUse.accept(view);
-    if (known == null || view.epoch() >= known.epoch()) {
+    if (cached == null || view.epoch() >= cached.epoch()) {
       current = view;
       answeredLast = address;
       return view;
     }
-    return known;
+    return cached;
   }
 
   private List<String> candidates(@Nullable String first) {
@@ -162,29 +163,29 @@ public final class ClusterViews {
     return failure.failure() == Failure.TOKEN_FOREIGN || failure.failure() == Failure.WRONG_CLUSTER;
   }
 
-  private static CapstanException nobody(List<String> addresses, CapstanException last) {
+  private static CapstanException allFailed(List<String> addresses, CapstanException last) {
     if (last.failure() == Failure.UNAUTHENTICATED) {
       // reported only after trying every node, because some may not know a new user yet
       return last;
     }
     // Fetching the view has no side effects, so its outcome is never unknown.
-    String said = String.valueOf(last.getMessage()).replaceFirst("^OUTCOME_UNKNOWN: ", "");
+    String message = String.valueOf(last.getMessage()).replaceFirst("^OUTCOME_UNKNOWN: ", "");
     return CapstanException.of(
         Failure.UNAVAILABLE,
         "none of "
             + addresses
             + " returned the cluster view; last error: "
-            + explanation(said)
-            + said);
+            + explanation(message)
+            + message);
   }
 
-  private static String explanation(String said) {
-    if (OTHER_SERVICES.stream().anyMatch(said::contains)) {
+  private static String explanation(String message) {
+    if (OTHER_SERVICES.stream().anyMatch(message::contains)) {
       return "this is not the client port of a node: ";
     }
-    if (said.contains(CLOSED)) {
+    if (message.contains(CLOSED)) {
       return "the node may require TLS or a different certificate: ";
     }
-    return said.contains(NO_TLS) ? "the node does not use TLS: " : "";
+    return message.contains(NO_TLS) ? "the node does not use TLS: " : "";
   }
 }

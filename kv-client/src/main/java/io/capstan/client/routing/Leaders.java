@@ -10,9 +10,9 @@ import org.jspecify.annotations.Nullable;
  * stale entry leads to a NOT_LEADER response. Thread-safe.
  */
 public final class Leaders {
-  private static final String NOT_KNOWN = "";
+  private static final String UNKNOWN = "";
 
-  private final Map<Integer, String> learnt = new ConcurrentHashMap<>();
+  private final Map<Integer, String> learned = new ConcurrentHashMap<>();
   private final Map<Integer, Serving> serving = new ConcurrentHashMap<>();
 
   /** The node that acknowledged a shard's latest write, and the count of leader changes seen. */
@@ -20,8 +20,8 @@ public final class Leaders {
 
   /** Returns the id of the presumed leader, or null if it is unknown. */
   public @Nullable String leader(Shard shard) {
-    String leader = learnt.getOrDefault(shard.getId(), shard.getLeader());
-    return leader.equals(NOT_KNOWN) ? null : leader;
+    String leader = learned.getOrDefault(shard.getId(), shard.getLeader());
+    return leader.equals(UNKNOWN) ? null : leader;
   }
 
   /** Records that a node acknowledged a write, which only the leader can do. */
@@ -41,20 +41,20 @@ public final class Leaders {
 
   /** Records a node as the leader, for example after a follower's hint. */
   public void learn(int shard, String nodeId) {
-    if (!nodeId.equals(learnt.get(shard))) {
-      learnt.put(shard, nodeId);
+    if (!nodeId.equals(learned.get(shard))) {
+      learned.put(shard, nodeId);
     }
   }
 
   /** Records that a node is not the leader, unless another node is already presumed to be. */
   public void refute(Shard shard, String nodeId) {
     if (nodeId.equals(leader(shard))) {
-      learnt.put(shard.getId(), NOT_KNOWN);
+      learned.put(shard.getId(), UNKNOWN);
     }
   }
 
   /** Makes unknown leaders fall back to the new view, which may be newer than the rejection. */
   public void viewChanged() {
-    learnt.values().removeIf(leader -> leader.equals(NOT_KNOWN));
+    learned.values().removeIf(leader -> leader.equals(UNKNOWN));
   }
 }

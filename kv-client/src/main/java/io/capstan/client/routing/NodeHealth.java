@@ -22,13 +22,13 @@ public final class NodeHealth {
   private static final long AVOID_MILLIS_MAX = 4_000;
 
   private final Ticker ticker;
-  private final Consumer<Boolean> serves;
+  private final Consumer<Boolean> listener;
   private volatile @Nullable Trouble trouble;
-  private volatile boolean lost;
+  private volatile boolean reportedDown;
 
-  NodeHealth(Ticker ticker, Consumer<Boolean> serves) {
+  NodeHealth(Ticker ticker, Consumer<Boolean> listener) {
     this.ticker = ticker;
-    this.serves = serves;
+    this.listener = listener;
   }
 
   /**
@@ -41,9 +41,9 @@ public final class NodeHealth {
   private record Trouble(int failures, int rounds, long untilNanos) {}
 
   public void answered() {
-    if (trouble != null || lost) {
+    if (trouble != null || reportedDown) {
       trouble = null;
-      tell(true);
+      notifyListener(true);
     }
   }
 
@@ -60,7 +60,7 @@ public final class NodeHealth {
       trouble =
           new Trouble(
               before.failures + 1, before.rounds + 1, now + TimeUnit.MILLISECONDS.toNanos(millis));
-      tell(false);
+      notifyListener(false);
     }
   }
 
@@ -68,10 +68,10 @@ public final class NodeHealth {
    * Reports each state change once, in order. If a response races with a failure, the next response
    * reports the recovery.
    */
-  private synchronized void tell(boolean answers) {
-    if (lost == answers) {
-      lost = !answers;
-      serves.accept(answers);
+  private synchronized void notifyListener(boolean responding) {
+    if (reportedDown == responding) {
+      reportedDown = !responding;
+      listener.accept(responding);
     }
   }
 

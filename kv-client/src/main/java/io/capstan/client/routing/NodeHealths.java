@@ -8,19 +8,19 @@ import java.util.function.BiConsumer;
 /** The {@link NodeHealth} of every node contacted so far, by address. Thread-safe. */
 public final class NodeHealths {
   private final Ticker ticker;
-  private final BiConsumer<String, Boolean> serves;
+  private final BiConsumer<String, Boolean> listener;
   private final Map<String, NodeHealth> byAddress = new ConcurrentHashMap<>();
 
   /** Creates a registry. The listener gets an address and whether that node now responds. */
-  public NodeHealths(Ticker ticker, BiConsumer<String, Boolean> serves) {
+  public NodeHealths(Ticker ticker, BiConsumer<String, Boolean> listener) {
     this.ticker = ticker;
-    this.serves = serves;
+    this.listener = listener;
   }
 
   /** Notifies the listener, whose exceptions never fail a request. */
-  private void tell(String address, boolean answers) {
+  private void notifyListener(String address, boolean responding) {
     try {
-      serves.accept(address, answers);
+      listener.accept(address, responding);
     } catch (RuntimeException e) {
       Thread thread = Thread.currentThread();
       thread.getUncaughtExceptionHandler().uncaughtException(thread, e);
@@ -32,6 +32,6 @@ public final class NodeHealths {
     return health != null
         ? health
         : byAddress.computeIfAbsent(
-            address, a -> new NodeHealth(ticker, answers -> tell(a, answers)));
+            address, a -> new NodeHealth(ticker, responding -> notifyListener(a, responding)));
   }
 }

@@ -24,7 +24,7 @@ import org.jspecify.annotations.Nullable;
  * so a reader always finds a floor in one of the two.
  */
 public final class HeldToken {
-  private static final SessionToken OF_NO_CLUSTER = SessionToken.empty(0);
+  private static final SessionToken UNBOUND = SessionToken.empty(0);
 
   private final AtomicReference<@Nullable SessionToken> token;
   private final UnsettledRows unsettled;
@@ -69,7 +69,7 @@ public final class HeldToken {
 
   private SessionToken held() {
     SessionToken held = token.get();
-    return held == null ? OF_NO_CLUSTER : held;
+    return held == null ? UNBOUND : held;
   }
 
   /**
@@ -108,12 +108,12 @@ public final class HeldToken {
     }
     if (answer.hasUnsettled()) {
       SessionToken seen = SessionToken.parse(session.toByteArray());
-      ByteString few = answer.getUnsettled();
+      ByteString unsettledBytes = answer.getUnsettled();
       mergeRows(
           seen,
-          few.isEmpty()
+          unsettledBytes.isEmpty()
               ? SessionToken.empty(seen.clusterFingerprint())
-              : SessionToken.parse(few.toByteArray()));
+              : SessionToken.parse(unsettledBytes.toByteArray()));
     } else {
       merge(session); // the node does not report unsettled rows
     }
@@ -121,13 +121,13 @@ public final class HeldToken {
   }
 
   /** Merges the rows of a response, of which the unsettled ones may not be on a majority. */
-  private void mergeRows(SessionToken seen, SessionToken onFew) {
+  private void mergeRows(SessionToken seen, SessionToken unsettledRows) {
     synchronized (unsettled) {
-      SessionToken rest = onFew.withoutStamps();
+      SessionToken rest = unsettledRows.withoutStamps();
       // Merge even if no row is settled: SESSION reads then query a majority and add no more.
       token.updateAndGet(held -> (held == null ? rest : held.merge(rest)).mergeSettled(seen));
       seen.stamps().forEach(unsettled::removeThrough);
-      onFew.stamps().forEach(unsettled::add);
+      unsettledRows.stamps().forEach(unsettled::add);
       Map<KeyId, Stamp> excess = unsettled.takeExcess();
       token.updateAndGet(held -> requireNonNull(held).withStamps(excess));
     }
@@ -148,7 +148,7 @@ public final class HeldToken {
    */
   public void bindTo(SessionToken newSession) {
     token.accumulateAndGet(
-        newSession, (held, mine) -> held == null || mine == null ? mine : mine.merge(held));
+        newSession, (held, empty) -> held == null || empty == null ? empty : empty.merge(held));
   }
 
   /** Returns the floor to send with a read of a Raft group, or empty if there is none. */
@@ -225,12 +225,12 @@ public final class HeldToken {
     if (held == null || !held.hasStamps()) {
       return Optional.empty();
     }
-    Latest known = latest;
-    if (known == null || known.whole != held) {
-      known = new Latest(held, held.latestStamp());
-      latest = known;
+    Latest cached = latest;
+    if (cached == null || cached.whole != held) {
+      cached = new Latest(held, held.latestStamp());
+      latest = cached;
     }
-    return known.stamp;
+    return cached.stamp;
   }
 
   /** Records a version that the session read or wrote in an EVENTUAL keyspace. */

@@ -26,9 +26,9 @@ final class SequenceWindow {
     if (sequence < firstIncomplete || sequence >= next) {
       return;
     }
-    released[place(sequence)] = true;
-    while (firstIncomplete < next && released[place(firstIncomplete)]) {
-      released[place(firstIncomplete)] = false;
+    released[slot(sequence)] = true;
+    while (firstIncomplete < next && released[slot(firstIncomplete)]) {
+      released[slot(firstIncomplete)] = false;
       firstIncomplete++;
     }
   }
@@ -38,7 +38,7 @@ final class SequenceWindow {
     return firstIncomplete;
   }
 
-  private int place(long sequence) {
+  private int slot(long sequence) {
     return (int) (sequence % released.length);
   }
 }

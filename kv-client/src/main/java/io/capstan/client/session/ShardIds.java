@@ -51,7 +51,7 @@ final class ShardIds {
       if (id == null) {
         waiters.add(waiter);
         retireIfStuck();
-        open = wantsToOpen();
+        open = claimOpening();
       }
     }
     if (id != null) {
@@ -80,7 +80,7 @@ final class ShardIds {
       if (current == session) {
         current = null;
       }
-      open = wantsToOpen();
+      open = claimOpening();
     }
     if (open) {
       open();
@@ -92,7 +92,7 @@ final class ShardIds {
     session.holdUnknown();
     synchronized (this) {
       retireIfStuck();
-      open = wantsToOpen();
+      open = claimOpening();
     }
     if (open) {
       open();
@@ -110,7 +110,7 @@ final class ShardIds {
 
   /** Returns true if a session is needed and the caller is now responsible for opening it. */
   @GuardedBy("this")
-  private boolean wantsToOpen() {
+  private boolean claimOpening() {
     boolean wanted = current == null && !opening && !waiters.isEmpty();
     opening |= wanted;
     return wanted;

@@ -69,70 +69,73 @@ public final class AdminCalls {
   }
 
   public CompletableFuture<GetClusterResponse> cluster(String address, Duration limit) {
-    return ask(
-        address, limit, (stub, to) -> stub.getCluster(GetClusterRequest.getDefaultInstance(), to));
+    return unary(
+        address,
+        limit,
+        (stub, observer) -> stub.getCluster(GetClusterRequest.getDefaultInstance(), observer));
   }
 
   /** Fetches a cluster view that includes every metadata change committed before this call. */
   public CompletableFuture<GetClusterResponse> latestCluster(String address, Duration limit) {
     GetClusterRequest request = GetClusterRequest.newBuilder().setLatest(true).build();
-    return ask(address, limit, (stub, to) -> stub.getCluster(request, to));
+    return unary(address, limit, (stub, observer) -> stub.getCluster(request, observer));
   }
 
   public CompletableFuture<GetNodeStatusResponse> nodeStatus(String address, Duration limit) {
-    return ask(
+    return unary(
         address,
         limit,
-        (stub, to) -> stub.getNodeStatus(GetNodeStatusRequest.getDefaultInstance(), to));
+        (stub, observer) ->
+            stub.getNodeStatus(GetNodeStatusRequest.getDefaultInstance(), observer));
   }
 
   public CompletableFuture<GetNodeStatusResponse> hotKeys(String address, Duration limit) {
     GetNodeStatusRequest request = GetNodeStatusRequest.newBuilder().setHotKeys(true).build();
-    return ask(address, limit, (stub, to) -> stub.getNodeStatus(request, to));
+    return unary(address, limit, (stub, observer) -> stub.getNodeStatus(request, observer));
   }
 
   public CompletableFuture<Keyspace> createKeyspace(
       String address, CreateKeyspaceRequest request, Duration limit) {
     CompletableFuture<CreateKeyspaceResponse> response =
-        ask(address, limit, (stub, to) -> stub.createKeyspace(request, to));
+        unary(address, limit, (stub, observer) -> stub.createKeyspace(request, observer));
     return response.thenApply(CreateKeyspaceResponse::getKeyspace);
   }
 
   public CompletableFuture<Keyspace> alterKeyspace(
       String address, AlterKeyspaceRequest request, Duration limit) {
     CompletableFuture<AlterKeyspaceResponse> response =
-        ask(address, limit, (stub, to) -> stub.alterKeyspace(request, to));
+        unary(address, limit, (stub, observer) -> stub.alterKeyspace(request, observer));
     return response.thenApply(AlterKeyspaceResponse::getKeyspace);
   }
 
   public CompletableFuture<Void> dropKeyspace(
       String address, DropKeyspaceRequest request, Duration limit) {
     CompletableFuture<DropKeyspaceResponse> response =
-        ask(address, limit, (stub, to) -> stub.dropKeyspace(request, to));
+        unary(address, limit, (stub, observer) -> stub.dropKeyspace(request, observer));
     return response.thenAccept(dropped -> {});
   }
 
   public CompletableFuture<Keyspace> replaceKeyspace(
       String address, ReplaceKeyspaceRequest request, Duration limit) {
     CompletableFuture<ReplaceKeyspaceResponse> response =
-        ask(address, limit, (stub, to) -> stub.replaceKeyspace(request, to));
+        unary(address, limit, (stub, observer) -> stub.replaceKeyspace(request, observer));
     return response.thenApply(ReplaceKeyspaceResponse::getKeyspace);
   }
 
   public CompletableFuture<AdjustedShards> raiseVersions(
       String address, RaiseVersionsRequest request, Duration limit) {
-    return ask(address, limit, (stub, to) -> stub.raiseVersions(request, to));
+    return unary(address, limit, (stub, observer) -> stub.raiseVersions(request, observer));
   }
 
   public CompletableFuture<AdjustedShards> resetShardTime(
       String address, ResetShardTimeRequest request, Duration limit) {
-    return ask(address, limit, (stub, to) -> stub.resetShardTime(request, to));
+    return unary(address, limit, (stub, observer) -> stub.resetShardTime(request, observer));
   }
 
   public CompletableFuture<Void> allowRejoin(String address, String id, Duration limit) {
     AllowRejoinRequest request = AllowRejoinRequest.newBuilder().setId(id).build();
     CompletableFuture<AllowRejoinResponse> response =
-        ask(address, limit, (stub, to) -> stub.allowRejoin(request, to));
+        unary(address, limit, (stub, observer) -> stub.allowRejoin(request, observer));
     return response.thenAccept(allowed -> {});
   }
 
@@ -140,7 +143,7 @@ public final class AdminCalls {
   public CompletableFuture<String> rebuildShard(String address, int shard, Duration limit) {
     RebuildShardRequest request = RebuildShardRequest.newBuilder().setShard(shard).build();
     CompletableFuture<RebuildShardResponse> response =
-        ask(address, limit, (stub, to) -> stub.rebuildShard(request, to));
+        unary(address, limit, (stub, observer) -> stub.rebuildShard(request, observer));
     return response.thenApply(RebuildShardResponse::getFrom);
   }
 
@@ -148,53 +151,53 @@ public final class AdminCalls {
       String address, Collection<String> without, Duration limit) {
     FinishUpgradeRequest request = FinishUpgradeRequest.newBuilder().addAllWithout(without).build();
     CompletableFuture<FinishUpgradeResponse> response =
-        ask(address, limit, (stub, to) -> stub.finishUpgrade(request, to));
+        unary(address, limit, (stub, observer) -> stub.finishUpgrade(request, observer));
     return response.thenAccept(finished -> {});
   }
 
   public CompletableFuture<ChangeNodesResponse> changeNodes(
       String address, ChangeNodesRequest request, Duration limit) {
-    return ask(address, limit, (stub, to) -> stub.changeNodes(request, to));
+    return unary(address, limit, (stub, observer) -> stub.changeNodes(request, observer));
   }
 
   public CompletableFuture<Void> removeNode(String address, String id, Duration limit) {
     RemoveNodeRequest request = RemoveNodeRequest.newBuilder().setId(id).build();
     CompletableFuture<RemoveNodeResponse> response =
-        ask(address, limit, (stub, to) -> stub.removeNode(request, to));
+        unary(address, limit, (stub, observer) -> stub.removeNode(request, observer));
     return response.thenAccept(removed -> {});
   }
 
   public CompletableFuture<SetUserResponse> setUser(
       String address, SetUserRequest request, Duration limit) {
-    return ask(address, limit, (stub, to) -> stub.setUser(request, to));
+    return unary(address, limit, (stub, observer) -> stub.setUser(request, observer));
   }
 
   public CompletableFuture<Void> removeUser(String address, String name, Duration limit) {
     RemoveUserRequest request = RemoveUserRequest.newBuilder().setName(name).build();
     CompletableFuture<RemoveUserResponse> response =
-        ask(address, limit, (stub, to) -> stub.removeUser(request, to));
+        unary(address, limit, (stub, observer) -> stub.removeUser(request, observer));
     return response.thenAccept(removed -> {});
   }
 
   public CompletableFuture<List<User>> users(String address, Duration limit) {
     CompletableFuture<ListUsersResponse> response =
-        ask(
+        unary(
             address,
             limit,
-            (stub, to) -> stub.listUsers(ListUsersRequest.getDefaultInstance(), to));
+            (stub, observer) -> stub.listUsers(ListUsersRequest.getDefaultInstance(), observer));
     return response.thenApply(ListUsersResponse::getUsersList);
   }
 
   /** Returns a page of the node's conflict journal. */
   public CompletableFuture<ListConflictsResponse> conflicts(
       String address, ListConflictsRequest request, Duration limit) {
-    return ask(address, limit, (stub, to) -> stub.listConflicts(request, to));
+    return unary(address, limit, (stub, observer) -> stub.listConflicts(request, observer));
   }
 
   /** Returns a page of the node's merge feed. */
   public CompletableFuture<ReadMergesResponse> merges(
       String address, ReadMergesRequest request, Duration limit) {
-    return ask(address, limit, (stub, to) -> stub.readMerges(request, to));
+    return unary(address, limit, (stub, observer) -> stub.readMerges(request, observer));
   }
 
   /** Returns a random id that identifies one digest across all nodes. */
@@ -212,10 +215,11 @@ public final class AdminCalls {
   /** Makes a node mark the shards that it leads, and returns their ids. */
   public CompletableFuture<List<Integer>> mark(String address, long nonce, Duration limit) {
     CompletableFuture<MarkResponse> response =
-        ask(
+        unary(
             address,
             limit,
-            (stub, to) -> stub.mark(MarkRequest.newBuilder().setNonce(nonce).build(), to));
+            (stub, observer) ->
+                stub.mark(MarkRequest.newBuilder().setNonce(nonce).build(), observer));
     return response.thenApply(MarkResponse::getShardsList);
   }
 
@@ -224,7 +228,7 @@ public final class AdminCalls {
         .withDeadlineAfter(limit.toNanos(), TimeUnit.NANOSECONDS);
   }
 
-  private <T> CompletableFuture<T> ask(
+  private <T> CompletableFuture<T> unary(
       String address, Duration limit, BiConsumer<AdminGrpc.AdminStub, StreamObserver<T>> call) {
     UnaryAnswer<T> answer = new UnaryAnswer<>();
     call.accept(stub(address, limit), answer);

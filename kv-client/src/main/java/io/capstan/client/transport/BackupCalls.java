@@ -28,27 +28,27 @@ public final class BackupCalls {
 
   public CompletableFuture<BeginCheckpointResponse> begin(
       String address, BeginCheckpointRequest request, Duration limit) {
-    return ask(address, limit, (stub, to) -> stub.beginCheckpoint(request, to));
+    return unary(address, limit, (stub, observer) -> stub.beginCheckpoint(request, observer));
   }
 
   public CompletableFuture<ReadCheckpointResponse> read(
       String address, ReadCheckpointRequest request, Duration limit) {
-    return ask(address, limit, (stub, to) -> stub.readCheckpoint(request, to));
+    return unary(address, limit, (stub, observer) -> stub.readCheckpoint(request, observer));
   }
 
   public CompletableFuture<EndCheckpointResponse> end(
       String address, EndCheckpointRequest request, Duration limit) {
-    return ask(address, limit, (stub, to) -> stub.endCheckpoint(request, to));
+    return unary(address, limit, (stub, observer) -> stub.endCheckpoint(request, observer));
   }
 
   public CompletableFuture<ExportUsersResponse> exportUsers(String address, Duration limit) {
-    return ask(
+    return unary(
         address,
         limit,
-        (stub, to) -> stub.exportUsers(ExportUsersRequest.getDefaultInstance(), to));
+        (stub, observer) -> stub.exportUsers(ExportUsersRequest.getDefaultInstance(), observer));
   }
 
-  private <T> CompletableFuture<T> ask(
+  private <T> CompletableFuture<T> unary(
       String address, Duration limit, BiConsumer<BackupGrpc.BackupStub, StreamObserver<T>> call) {
     UnaryAnswer<T> answer = new UnaryAnswer<>();
     call.accept(

@@ -23,7 +23,7 @@ import org.jspecify.annotations.Nullable;
 public final class DigestStream implements ClientResponseObserver<DigestRequest, DigestResponse> {
   private final CompletableFuture<Boolean> armed = new CompletableFuture<>();
   private final CompletableFuture<Digests> digests = new CompletableFuture<>();
-  private final List<ShardDigest> arrived = new ArrayList<>();
+  private final List<ShardDigest> shards = new ArrayList<>();
   private final List<SliceDigest> slices = new ArrayList<>();
   // Set before the call starts, and so before this object is visible to other threads.
   private @Nullable ClientCallStreamObserver<DigestRequest> call;
@@ -57,7 +57,7 @@ public final class DigestStream implements ClientResponseObserver<DigestRequest,
   @Override
   public void onNext(DigestResponse event) {
     if (event.hasDigest()) {
-      arrived.add(event.getDigest());
+      shards.add(event.getDigest());
     } else if (event.hasSlice()) {
       slices.add(event.getSlice());
     } else {
@@ -76,6 +76,6 @@ public final class DigestStream implements ClientResponseObserver<DigestRequest,
   public void onCompleted() {
     armed.completeExceptionally(
         CapstanException.of(Failure.INTERNAL, "the digest ended before the node was armed"));
-    digests.complete(new Digests(List.copyOf(arrived), List.copyOf(slices)));
+    digests.complete(new Digests(List.copyOf(shards), List.copyOf(slices)));
   }
 }

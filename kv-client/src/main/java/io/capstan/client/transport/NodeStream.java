@@ -34,7 +34,7 @@ public final class NodeStream {
   private final ManagedChannel channel;
   private final Executor writer;
   private final StreamEvents events;
-  private final AtomicBoolean writerCalled = new AtomicBoolean();
+  private final AtomicBoolean writeScheduled = new AtomicBoolean();
 
   /** Consumed only by the drainer. Canceled exchanges stay queued until it reaches them. */
   private final Queue<Exchange> queue = new ConcurrentLinkedQueue<>();
@@ -58,7 +58,7 @@ public final class NodeStream {
     queue.add(exchange);
     if (closed) {
       drain();
-    } else if (!writerCalled.get() && writerCalled.compareAndSet(false, true)) {
+    } else if (!writeScheduled.get() && writeScheduled.compareAndSet(false, true)) {
       try {
         writer.execute(this::write);
       } catch (RejectedExecutionException channelsClosed) {
@@ -68,7 +68,7 @@ public final class NodeStream {
   }
 
   private void write() {
-    writerCalled.set(false);
+    writeScheduled.set(false);
     drain();
   }
 
@@ -128,7 +128,7 @@ public final class NodeStream {
         current = open();
       }
       if (!current.isReady()) {
-        dropTheCancelled();
+        dropCanceled();
         return;
       }
       current.write(queue);
@@ -136,7 +136,7 @@ public final class NodeStream {
   }
 
   /** Removes canceled exchanges from the head of the queue only; others are removed later. */
-  private void dropTheCancelled() {
+  private void dropCanceled() {
     for (Exchange head = queue.peek(); head != null && head.isEnded(); head = queue.peek()) {
       queue.remove();
     }

@@ -53,15 +53,15 @@ final class Pipeline implements ClientResponseObserver<RequestFrame, ResponseFra
 
   @Override
   public void onError(Throwable failure) {
-    breakOff(GrpcErrors.fromStatus(failure));
+    markBroken(GrpcErrors.fromStatus(failure));
   }
 
   @Override
   public void onCompleted() {
-    breakOff(CapstanException.of(Failure.UNAVAILABLE, "the node ended the stream"));
+    markBroken(CapstanException.of(Failure.UNAVAILABLE, "the node ended the stream"));
   }
 
-  private void breakOff(CapstanException cause) {
+  private void markBroken(CapstanException cause) {
     broken = cause;
     owner.drain();
   }

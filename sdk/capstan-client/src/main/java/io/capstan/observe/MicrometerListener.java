@@ -34,8 +34,8 @@ public final class MicrometerListener implements RequestListener {
   }
 
   private static String name(Throwable failure) {
-    return failure instanceof CapstanException known
-        ? known.failure().name()
+    return failure instanceof CapstanException error
+        ? error.failure().name()
         : failure.getClass().getSimpleName();
   }
 }

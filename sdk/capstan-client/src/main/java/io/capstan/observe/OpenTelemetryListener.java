@@ -50,13 +50,13 @@ public final class OpenTelemetryListener implements RequestListener {
     @Override
     public void ended(Optional<Throwable> failure) {
       failure.ifPresent(
-          known -> {
-            span.setStatus(StatusCode.ERROR, String.valueOf(known.getMessage()));
+          thrown -> {
+            span.setStatus(StatusCode.ERROR, String.valueOf(thrown.getMessage()));
             span.setAttribute(
                 "error.type",
-                known instanceof CapstanException failed
+                thrown instanceof CapstanException failed
                     ? failed.failure().name()
-                    : known.getClass().getName());
+                    : thrown.getClass().getName());
           });
       span.end();
     }

@@ -201,7 +201,7 @@ public final class CapstanDb extends DB {
       return work.apply(
           tables.computeIfAbsent(table, name -> client().keyspace(name).with(options)));
     } catch (CapstanException | IllegalArgumentException e) {
-      String name = e instanceof CapstanException known ? known.failure().name() : "BAD_REQUEST";
+      String name = e instanceof CapstanException error ? error.failure().name() : "BAD_REQUEST";
       if (REPORTED.add(name)) {
         System.err.println("capstan: " + e.getMessage());
       }
