@@ -65,11 +65,7 @@ final class ClusterEntry {
   // Confined to the background executor.
   private int polls;
 
-  /**
-   * Creates the startup procedure for one node.
-   *
-   * @param rowsLost durably records that the node has lost EVENTUAL rows that it acknowledged
-   */
+  /** Creates the procedure. {@code rowsLost} durably records that acknowledged rows were lost. */
   ClusterEntry(
       ClusterConfig config,
       Node self,
@@ -127,7 +123,6 @@ final class ClusterEntry {
     return () -> wasMember && replica().filter(RaftGroup::hasUnreadCommands).isPresent();
   }
 
-  /** Returns the error that stops a node after it has been removed from the cluster. */
   static CapstanException removed(String self) {
     return CapstanException.of(
         Failure.INVALID_ARGUMENT,
@@ -135,10 +130,7 @@ final class ClusterEntry {
             .formatted(self));
   }
 
-  /**
-   * The log of the local metadata replica. The replica is looked up on each call, because it can be
-   * reopened or moved.
-   */
+  /** The log of the local metadata replica, looked up per call because it can reopen or move. */
   private final class Replica implements MetadataGroup.Log {
     @Override
     public CompletionStage<Object> submit(byte[] entry) {
@@ -241,9 +233,7 @@ final class ClusterEntry {
         .thenAcceptAsync(this::joined, background);
   }
 
-  /**
-   * Asks to replace this node's previous incarnation if the cluster knows its ID with another disk.
-   */
+  /** Rejoins if the cluster knows this node's ID with another disk. */
   private CompletionStage<Void> rejoin(Throwable thrown) {
     Failure failure = CapstanException.from(thrown).failure();
     List<String> seeds =

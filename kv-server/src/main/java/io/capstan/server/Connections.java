@@ -25,11 +25,7 @@ import javax.net.ssl.X509ExtendedKeyManager;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
-/**
- * Factory for a node's inbound and outbound connections. Either all of them use TLS or none do.
- *
- * <p>Thread safety: safe for concurrent use.
- */
+/** A factory for a node's connections, of which all use TLS or none do. Thread-safe. */
 final class Connections {
   private static final Logger LOG = LoggerFactory.getLogger(Connections.class);
 
@@ -50,7 +46,6 @@ final class Connections {
     return new Connections(config, config.tls().map(Certificates::load));
   }
 
-  /** Returns a factory for channels to other nodes. */
   ChannelFactory channels() {
     return certificates
         .<ChannelFactory>map(
@@ -64,7 +59,6 @@ final class Connections {
         .orElseGet(() -> new PlaintextChannels(1));
   }
 
-  /** Returns a factory for the server that accepts clients and other nodes. */
   ServerFactory servers(int threads, Access access) {
     if (certificates.isEmpty()) {
       return NettyServers.plaintext(threads, List.of());
@@ -80,7 +74,6 @@ final class Connections {
         List.of(new CallerInterceptor(access, config.users())));
   }
 
-  /** Returns the transport for Raft traffic. */
   RaftTransport raft() {
     return certificates
         .map(own -> RaftTransport.secured(identity(own), new AuditedTrust(own.nodes())))
@@ -101,7 +94,6 @@ final class Connections {
         });
   }
 
-  /** Reloads the certificates if they have changed. */
   void refresh() {
     try {
       if (certificates.isPresent() && certificates.get().refresh()) {

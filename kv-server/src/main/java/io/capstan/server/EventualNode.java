@@ -74,7 +74,6 @@ public final class EventualNode {
       ScheduledExecutorService threads,
       PeerTimeout.Waiting waiting) {}
 
-  /** Starts a node with the given cluster metadata. */
   public EventualNode(
       ServerConfig config, Machine machine, ClusterMetadata cluster, Substitutes substitutes) {
     view.advance(cluster);
@@ -136,7 +135,6 @@ public final class EventualNode {
     transfers.run();
   }
 
-  /** Delivers cluster metadata to the node. */
   public void know(ClusterMetadata state) {
     view.advance(state);
   }
@@ -156,7 +154,6 @@ public final class EventualNode {
         failure -> Response.refused(CapstanException.from(failure).error()));
   }
 
-  /** Handles a replica request from another node. */
   public CompletionStage<ReplicaAnswer> answer(ReplicaRequest request) {
     return requests.answer(request);
   }

@@ -57,11 +57,7 @@ import java.util.function.IntPredicate;
 import java.util.function.LongSupplier;
 import java.util.function.Supplier;
 
-/**
- * The components with which a node serves EVENTUAL keyspaces. This class wires and closes them.
- *
- * <p>Thread safety: safe for concurrent use.
- */
+/** The wiring of the components with which a node serves EVENTUAL keyspaces. Thread-safe. */
 final class EventualShards implements AutoCloseable {
   private static final long QUEUED_BYTES_MAX = 64L << 20;
 
@@ -306,7 +302,6 @@ final class EventualShards implements AutoCloseable {
         });
   }
 
-  /** Returns the placement that routes client operations. */
   Placements placements() {
     return placements;
   }
@@ -328,10 +323,7 @@ final class EventualShards implements AutoCloseable {
     return new ReplicaRequests(replicas.counted(), fence, tracing, purge);
   }
 
-  /**
-   * Creates the component that transfers slices to and from this node. Its transfers stop when this
-   * object is closed.
-   */
+  /** Creates the component that transfers slices to and from this node until {@link #close}. */
   SliceTransfers transfers(
       Decisions decisions,
       KnownEpochs epochs,
@@ -390,7 +382,7 @@ final class EventualShards implements AutoCloseable {
     return view.others(self).stream().filter(node -> node.compareTo(self) > 0).toList();
   }
 
-  /** Returns the response, or throws its error, so that a local call behaves like a remote one. */
+  /** Returns the response or throws its error, so that a local call behaves like a remote one. */
   private static ReplicaAnswer accepted(ReplicaAnswer answer) {
     if (answer.hasError()) {
       throw CapstanException.from(answer.getError());

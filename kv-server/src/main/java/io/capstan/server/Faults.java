@@ -5,7 +5,6 @@ import io.capstan.server.config.Fault;
 import java.util.List;
 import java.util.Optional;
 
-/** Injection of the configured faults into a node's environment. */
 final class Faults {
   private Faults() {}
 

@@ -71,7 +71,6 @@ public final class Main {
     }
   }
 
-  /** Logs an uncaught exception. */
   private static void log(Thread thread, Throwable failure) {
     LoggerFactory.getLogger(Main.class)
         .error("Uncaught exception in thread {}", thread.getName(), failure);

@@ -44,7 +44,6 @@ public final class Node implements AutoCloseable {
   /**
    * Opens the data directory and the row stores, without binding any port.
    *
-   * @throws IOException if a disk operation fails
    * @throws io.capstan.server.files.IdentityException if the directory does not belong to this node
    * @throws io.capstan.server.storage.StoreException if a row store cannot be opened
    */
@@ -167,10 +166,7 @@ public final class Node implements AutoCloseable {
     return stopped;
   }
 
-  /**
-   * Transfers leadership, stops accepting requests, drains requests in flight, and releases all
-   * resources. Only the first call has an effect.
-   */
+  /** Transfers leadership, drains requests and releases all resources. Idempotent. */
   @Override
   public void close() {
     if (!closing.compareAndSet(false, true)) {

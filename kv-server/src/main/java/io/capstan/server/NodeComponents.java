@@ -56,10 +56,8 @@ import java.util.Optional;
 import java.util.function.Consumer;
 
 /**
- * The composition root of a node: its components, wired together. {@link Node} starts and closes
- * them.
- *
- * <p>Thread safety: the fields are final; each component states its own thread safety.
+ * The composition root, which wires the components that {@link Node} starts and closes. The fields
+ * are final; each component states its own thread safety.
  */
 final class NodeComponents {
   final ServerConfig config;

@@ -36,10 +36,8 @@ record NodeStorage(
     DiskGuard disk,
     DowngradeGuard downgradeGuard) {
   /**
-   * Opens the directory and the stores. If any part fails to open, the parts already opened are
-   * closed.
+   * Opens the directory and the stores. On failure, closes the parts already opened.
    *
-   * @throws IOException if a disk operation fails
    * @throws io.capstan.server.files.IdentityException if the directory does not belong to this node
    * @throws io.capstan.server.storage.StoreException if a row store cannot be opened
    */

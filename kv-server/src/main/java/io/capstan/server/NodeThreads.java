@@ -59,10 +59,7 @@ record NodeThreads(
         new ThreadPoolExecutor.DiscardPolicy());
   }
 
-  /**
-   * Returns the executor for requests. Output that a task queues for streams and other threads is
-   * flushed once, when the task ends.
-   */
+  /** Returns the executor for requests, which flushes each task's queued output when it ends. */
   Executor workers() {
     return Flushes.afterEach(workerThreads);
   }

@@ -8,14 +8,10 @@ import java.time.InstantSource;
 import java.util.random.RandomGenerator;
 
 /**
- * The environment of a node, which tests can replace: clocks, randomness, files and component
- * overrides.
+ * The environment of a node, which tests can replace.
  *
- * @param ticker the monotonic clock
- * @param clock the wall clock
- * @param random the source of identities and nonces; safe for concurrent use
+ * @param random the source of identities and nonces; thread-safe
  * @param files all disk access except that of RocksDB and Raft
- * @param pid the ID of this process
  * @param substitutes overrides for components on which the node's guarantees depend
  */
 public record Seams(
@@ -36,17 +32,14 @@ public record Seams(
         Substitutes.NONE);
   }
 
-  /** Returns a copy with the given monotonic clock. */
   public Seams withTicker(Ticker other) {
     return new Seams(other, clock, random, files, pid, substitutes);
   }
 
-  /** Returns a copy with the given wall clock. */
   public Seams withClock(InstantSource other) {
     return new Seams(ticker, other, random, files, pid, substitutes);
   }
 
-  /** Returns a copy with the given file operations. */
   public Seams withFiles(FileOps other) {
     return new Seams(ticker, clock, random, other, pid, substitutes);
   }

@@ -56,11 +56,7 @@ record StrongShards(
     ReplicaCheck check,
     FreshnessProbe freshness) {
 
-  /**
-   * Wires the components and reads their on-disk state, without starting any Raft group.
-   *
-   * @throws IOException if a disk operation fails
-   */
+  /** Wires the components and reads their on-disk state, without starting any Raft group. */
   static StrongShards open(
       ServerConfig config,
       Seams seams,

@@ -25,7 +25,6 @@ import java.util.function.LongPredicate;
  * Capstan's own tests; see {@link FaultProvider}.
  */
 public interface Substitutes {
-  /** The instance that overrides nothing. */
   Substitutes NONE = new Substitutes() {};
 
   /** Overrides the STRONG shard replica (log and rows) that client operations use. */
@@ -43,11 +42,7 @@ public interface Substitutes {
     return own;
   }
 
-  /**
-   * Overrides the source of write stamps in EVENTUAL keyspaces.
-   *
-   * @param clock the node's wall clock
-   */
+  /** Overrides the source of write stamps in EVENTUAL keyspaces, given the node's wall clock. */
   default WriteStamps writeStamps(WriteStamps own, InstantSource clock) {
     return own;
   }
@@ -93,10 +88,7 @@ public interface Substitutes {
     return own;
   }
 
-  /**
-   * Overrides the function that merges an incoming slice and reports whether this node has enough
-   * of it to count as a replica.
-   */
+  /** Overrides the merge of an incoming slice, which reports if this node counts as a replica. */
   default IntPredicate arrivingSlices(IntPredicate own) {
     return own;
   }
@@ -106,9 +98,7 @@ public interface Substitutes {
     return own;
   }
 
-  /**
-   * Returns substitutes that apply these overrides first, and then {@code others} to the result.
-   */
+  /** Returns substitutes that apply these overrides first, and then {@code others}. */
   default Substitutes andThen(Substitutes others) {
     Substitutes these = this;
     return new Substitutes() {

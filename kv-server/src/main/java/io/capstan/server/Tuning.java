@@ -33,12 +33,7 @@ final class Tuning {
     return rows(RocksOptions.EVENTUAL, config, diskBytes);
   }
 
-  /**
-   * Returns the store options, with the memtable capped so that it fits on a small disk several
-   * times over.
-   *
-   * @param diskBytes the disk's capacity, or 0 if unknown
-   */
+  /** Caps the memtable to fit on the disk several times over. {@code diskBytes} is 0 if unknown. */
   private static RocksOptions rows(RocksOptions usual, StorageConfig config, long diskBytes) {
     long fitting =
         diskBytes == 0

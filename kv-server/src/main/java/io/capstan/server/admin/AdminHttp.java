@@ -60,10 +60,7 @@ public final class AdminHttp implements AutoCloseable {
   private static final String PROMETHEUS = "text/plain; version=0.0.4; charset=utf-8";
   private static final String JSON = "application/json";
 
-  /**
-   * The content security policy: the console loads resources only from this server and cannot be
-   * framed.
-   */
+  /** Lets the console load resources only from this server, and forbids framing it. */
   private static final String CONTENT_SECURITY =
       "default-src 'none'; script-src 'self'; style-src 'self'; img-src 'self'; connect-src 'self';"
           + " base-uri 'none'; form-action 'none'; frame-ancestors 'none'";
@@ -118,7 +115,6 @@ public final class AdminHttp implements AutoCloseable {
     return admin;
   }
 
-  /** Returns the bound port. */
   public int port() {
     return server.getAddress().getPort();
   }
@@ -187,9 +183,7 @@ public final class AdminHttp implements AutoCloseable {
         ByteString.copyFrom(exchange.getRequestBody().readNBytes(PostRequest.BODY_MAX + 1)));
   }
 
-  /**
-   * Sends a response asynchronously, so that waiting for other nodes does not block health checks.
-   */
+  /** Responds asynchronously, so that waiting for other nodes does not block health checks. */
   private void sendLater(HttpExchange exchange, CompletionStage<Page> later) {
     var unused =
         later

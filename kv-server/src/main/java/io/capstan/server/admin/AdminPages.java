@@ -5,14 +5,12 @@ import java.util.Optional;
 import java.util.function.Supplier;
 
 /**
- * The content sources of the admin server, which are queried on every request. The suppliers must
- * be thread-safe and must not block.
+ * The admin server's content sources, queried per request. The suppliers must be thread-safe and
+ * must not block.
  *
  * @param metrics the metrics in the Prometheus text format
  * @param notLive the reason why the process should be restarted, or empty if it is live
  * @param notReady the reason why the node should not receive requests, or empty if it is ready
- * @param console the console's read-only API
- * @param playground the console's playground API
  */
 public record AdminPages(
     Supplier<String> metrics,

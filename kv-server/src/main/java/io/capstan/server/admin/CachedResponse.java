@@ -6,11 +6,7 @@ import java.util.concurrent.CompletableFuture;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
-/**
- * A response cached for one second, so that many open consoles cost no more than one.
- *
- * <p>Thread safety: safe for concurrent use.
- */
+/** A response cached for one second, so that many consoles cost no more than one. Thread-safe. */
 final class CachedResponse {
   private static final long AGE_MAX_NANOS = Duration.ofSeconds(1).toNanos();
 
@@ -24,10 +20,7 @@ final class CachedResponse {
     this.ticker = ticker;
   }
 
-  /**
-   * Returns the cached response if it is in flight or less than a second old, and otherwise
-   * requests a new one.
-   */
+  /** Returns the cached response if it is in flight or under a second old, or else a new one. */
   synchronized CompletableFuture<String> get() {
     CompletableFuture<String> known = latest;
     if (known != null && (!known.isDone() || ticker.nanos() - askedNanos < AGE_MAX_NANOS)) {

@@ -6,19 +6,9 @@ import io.capstan.v1.Node;
 import java.util.List;
 import java.util.Optional;
 
-/**
- * One node's view of the cluster, with the status reported by each member. Immutable.
- *
- * @param askedNode the id of the node that collected the statuses
- * @param members the members, in the order of the cluster state
- */
+/** The cluster as {@code askedNode} sees it, with the members' statuses in cluster state order. */
 record ClusterAnswers(ClusterState state, String askedNode, List<Member> members) {
-  /**
-   * A member and its reported status.
-   *
-   * @param status the status, or empty if the member did not respond
-   * @param silentBecause the reason why the member did not respond, or empty if it did
-   */
+  /** A member with its status, or with the reason why it did not respond. */
   record Member(Node node, Optional<GetNodeStatusResponse> status, String silentBecause) {
     String id() {
       return node.getId();

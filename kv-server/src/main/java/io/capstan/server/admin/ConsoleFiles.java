@@ -8,9 +8,8 @@ import java.io.UncheckedIOException;
 import java.util.Map;
 import java.util.Optional;
 
-/** The static files of the web console, which are loaded as class path resources. Stateless. */
+/** The static files of the web console, loaded from the class path. */
 final class ConsoleFiles {
-  /** A text file and its content type. */
   record File(String contentType, String text) {}
 
   private static final String ROOT = "/console";
@@ -32,12 +31,10 @@ final class ConsoleFiles {
 
   private ConsoleFiles() {}
 
-  /** Returns the console's HTML page. */
   static File page() {
     return read("console.html");
   }
 
-  /** Returns the file served at a path, or empty if there is none. */
   static Optional<File> at(String path) {
     if (path.equals(ROOT)) {
       return Optional.of(page());

@@ -5,12 +5,8 @@ import java.time.Duration;
 import java.util.Optional;
 
 /**
- * The liveness check of the process. A background task records a periodic heartbeat, and the
- * process should be restarted if the heartbeats stop for too long.
- *
- * <p>The process counts as live before the first heartbeat, because startup can be slow.
- *
- * <p>Thread safety: safe for concurrent use.
+ * The liveness check, which fails if the heartbeats of a background task stop. The process counts
+ * as live before the first heartbeat, because startup can be slow. Thread-safe.
  */
 public final class LivenessCheck {
   /** The heartbeat timeout, which is far longer than any transient pause. */
@@ -24,7 +20,6 @@ public final class LivenessCheck {
     this.ticker = ticker;
   }
 
-  /** Records a heartbeat. */
   public void beat() {
     lastNanos = ticker.nanos();
     begun = true;

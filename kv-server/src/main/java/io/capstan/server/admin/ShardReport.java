@@ -14,9 +14,8 @@ import java.util.function.Function;
 import java.util.stream.Stream;
 
 /**
- * The status of one Raft group, assembled from the reports of its replicas. Immutable.
+ * The status of one Raft group, assembled from the reports of its replicas.
  *
- * @param name the display name
  * @param leader the leader in the highest term for which a replica knows one, or empty if none does
  */
 record ShardReport(String name, Shard placed, String leader, List<Replica> replicas) {
@@ -78,10 +77,7 @@ record ShardReport(String name, Shard placed, String leader, List<Replica> repli
     return new ShardReport(name, placed, leader, replicas);
   }
 
-  /**
-   * Builds a replica's status. The lag is clamped to zero because the reports were not taken at the
-   * same moment.
-   */
+  /** Clamps the lag at zero, because the reports were not taken at the same moment. */
   private static Replica replica(
       String node, Optional<ShardStatus> status, Optional<Long> committed) {
     Optional<Long> lag =

@@ -72,17 +72,11 @@ import java.util.concurrent.Executor;
 import java.util.function.Function;
 import java.util.function.Supplier;
 
-/**
- * The gRPC service for cluster status and administration.
- *
- * <p>Thread safety: safe for concurrent use. Each call runs on a worker thread.
- */
+/** The gRPC service for cluster status and administration. Thread-safe; calls run on workers. */
 public final class AdminService extends AdminGrpc.AdminImplBase {
   /** The status queries and shard operations that the service delegates to the local node. */
   public interface LocalNode {
-    /**
-     * Returns the shard's leader, or an empty string if it is unknown or there is no local replica.
-     */
+    /** Returns the shard's leader, or an empty string if unknown or the shard is not local. */
     String leader(int shard);
 
     GetNodeStatusResponse status(GetNodeStatusRequest request);
@@ -96,30 +90,17 @@ public final class AdminService extends AdminGrpc.AdminImplBase {
      */
     List<CompletableFuture<ShardDigest>> digest(long nonce);
 
-    /**
-     * Writes a digest mark to every shard that this node leads, and returns the ids of those
-     * shards.
-     */
+    /** Writes a digest mark to every shard that this node leads, and returns their ids. */
     CompletionStage<List<Integer>> mark(long nonce);
 
-    /**
-     * Raises versions in the given shards that this node leads, and returns the ids of those
-     * shards.
-     */
+    /** Raises versions in those given shards that this node leads, and returns their ids. */
     CompletionStage<List<Integer>> raiseVersions(
         Collection<Integer> shards, Keyspace keyspace, long above);
 
-    /**
-     * Resets shard time in the given shards that this node leads, and returns the ids of those
-     * shards.
-     */
+    /** Resets shard time in those given shards that this node leads, and returns their ids. */
     CompletionStage<List<Integer>> resetTime(Collection<Integer> shards);
 
-    /**
-     * Starts replacing the local replica of a shard with a snapshot from another replica.
-     *
-     * @return the id of the node that sends the snapshot
-     */
+    /** Starts replacing a shard's local replica with a snapshot, and returns the sender's id. */
     String rebuild(int shard);
 
     /** Enables the formats that earlier releases cannot read. */
@@ -339,10 +320,7 @@ public final class AdminService extends AdminGrpc.AdminImplBase {
         });
   }
 
-  /**
-   * Streams the shard digests in order as they complete, then the slice digests. Stops at the first
-   * failure.
-   */
+  /** Streams the shard digests in order, then the slice digests. Stops at the first failure. */
   private static void send(
       List<CompletableFuture<ShardDigest>> shards,
       CompletionStage<List<SliceDigest>> slices,

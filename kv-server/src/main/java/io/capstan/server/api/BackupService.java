@@ -20,11 +20,7 @@ import java.util.concurrent.CompletionStage;
 import java.util.concurrent.Executor;
 import java.util.function.Supplier;
 
-/**
- * The gRPC service that exports this node's rows for backups.
- *
- * <p>Thread safety: safe for concurrent use. Each call runs on an executor that may block.
- */
+/** The gRPC service that exports rows for backups. Thread-safe; calls run on {@code blocking}. */
 public final class BackupService extends BackupGrpc.BackupImplBase {
   /** Checkpoints of this node's stores. Every method may block. */
   public interface Checkpoints {
@@ -43,11 +39,6 @@ public final class BackupService extends BackupGrpc.BackupImplBase {
   private final Access access;
   private final Executor blocking;
 
-  /**
-   * Creates the service.
-   *
-   * @param blocking the executor for calls, which may block
-   */
   public BackupService(
       Checkpoints checkpoints, UserAccounts users, Access access, Executor blocking) {
     this.checkpoints = checkpoints;

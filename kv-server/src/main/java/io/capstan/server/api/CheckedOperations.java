@@ -14,10 +14,8 @@ import io.capstan.v1.Role;
 import java.util.concurrent.CompletionStage;
 
 /**
- * The common entry point for operations from any front end, which validates, authorizes and
- * executes them.
- *
- * <p>Thread safety: safe for concurrent use. {@link #execute} may read from disk.
+ * The entry point that validates, authorizes and executes operations from any front end.
+ * Thread-safe; {@link #execute} may read from disk.
  */
 public final class CheckedOperations {
   private final Coordinator coordinator;
@@ -50,11 +48,7 @@ public final class CheckedOperations {
     check(caller, request.context(), request.header(), request.operation());
   }
 
-  /**
-   * Checks that the caller is currently authorized to perform the operation.
-   *
-   * @throws CapstanException UNAUTHENTICATED, PERMISSION_DENIED or EPOCH_STALE
-   */
+  /** Authorizes the operation, or throws UNAUTHENTICATED, PERMISSION_DENIED or EPOCH_STALE. */
   void check(Caller caller, RequestContext context, OperationHeader header, Operation operation) {
     try {
       access.check(caller, need(caller, header, operation));

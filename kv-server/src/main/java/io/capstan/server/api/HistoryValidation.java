@@ -19,10 +19,8 @@ import io.capstan.v1.Retention;
 import io.capstan.v1.Transaction;
 
 /**
- * {@link Validation} of requests for keyspaces with history. Stateless.
- *
- * <p>These writes are appended to the log verbatim, so unknown fields are rejected. Otherwise a
- * replica of a later release would act on them and diverge from this one.
+ * {@link Validation} for keyspaces with history. Their writes are logged verbatim, so unknown
+ * fields are rejected: a replica of a later release would act on them and diverge.
  */
 final class HistoryValidation {
   /** The highest accepted revision, chosen so that adding 1 cannot overflow. */
@@ -84,9 +82,7 @@ final class HistoryValidation {
         "history retention is either a duration or a number of revisions, not both");
   }
 
-  /**
-   * Validates a transaction and returns its number of comparisons and steps, including nested ones.
-   */
+  /** Validates a transaction and counts its comparisons and steps, including nested ones. */
   private static int transaction(Transaction transaction, int depth) {
     known(transaction);
     Limits.checkTransactionDepth(depth);

@@ -12,17 +12,12 @@ import org.slf4j.LoggerFactory;
 /**
  * The inbound queue of one stream, which hands frames to worker threads. Frames that queue up while
  * waiting for a worker are processed by one task, so that many small frames produce a few large
- * batches downstream.
- *
- * <p>Thread safety: safe for concurrent use.
+ * batches downstream. Thread-safe.
  */
 final class InboundFrameQueue {
   private static final Logger LOG = LoggerFactory.getLogger(InboundFrameQueue.class);
 
-  /**
-   * The operation count at which a task stops taking frames. The rest go to a new task, which may
-   * run in parallel.
-   */
+  /** The operation count at which a task leaves further frames to a new, parallel task. */
   static final int OPERATIONS_PER_TASK = 256;
 
   private final Executor workers;

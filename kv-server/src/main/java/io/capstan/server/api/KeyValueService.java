@@ -52,12 +52,10 @@ import java.util.function.UnaryOperator;
 
 /**
  * The gRPC data service, which passes unary calls and pipelined operations to a {@link
- * Coordinator}.
+ * Coordinator}. Thread-safe.
  *
  * <p>Calls arrive on the gRPC event loop, which must not block, so each unary call and each
  * pipeline frame is handed to a worker once.
- *
- * <p>Thread safety: safe for concurrent use.
  */
 public final class KeyValueService extends KeyValueGrpc.KeyValueImplBase {
   private final Coordinator coordinator;
@@ -70,14 +68,7 @@ public final class KeyValueService extends KeyValueGrpc.KeyValueImplBase {
   private final Set<PipelineStream> pipelines = ConcurrentHashMap.newKeySet();
   private volatile boolean stopping;
 
-  /**
-   * Creates the service.
-   *
-   * @param access the authorization policy
-   * @param workers the executor for work that must not block the event loop
-   * @param streamOperations the number of in-flight operations at which a pipeline stops reading
-   *     frames
-   */
+  /** Creates the service. A pipeline stops reading at {@code streamOperations} in flight. */
   public KeyValueService(
       Coordinator coordinator,
       Access access,
@@ -88,11 +79,7 @@ public final class KeyValueService extends KeyValueGrpc.KeyValueImplBase {
     this(coordinator, access, workers, ticker, timeouts, streamOperations, own -> own);
   }
 
-  /**
-   * Creates the service with a hook for fault injection.
-   *
-   * @param newFrames wraps or replaces each pipeline's duplicate-frame check
-   */
+  /** Creates the service with a fault injection hook for each pipeline's duplicate-frame check. */
   public KeyValueService(
       Coordinator coordinator,
       Access access,
@@ -310,10 +297,7 @@ public final class KeyValueService extends KeyValueGrpc.KeyValueImplBase {
     return stream;
   }
 
-  /**
-   * Closes every pipeline after its in-flight operations complete, so that the server can shut
-   * down.
-   */
+  /** Closes every pipeline once its in-flight operations complete, for a graceful shutdown. */
   public void endPipelines() {
     stopping = true;
     pipelines.forEach(PipelineStream::end);

@@ -47,10 +47,8 @@ import java.util.function.Function;
 import java.util.function.Supplier;
 
 /**
- * The gRPC service for node-to-node calls.
- *
- * <p>Thread safety: safe for concurrent use. Calls that only read memory run on the event loop;
- * metadata changes and snapshot transfers run on a worker.
+ * The gRPC service for node-to-node calls. Thread-safe. Calls that only read memory run on the
+ * event loop; metadata changes and snapshot transfers run on a worker.
  */
 public final class PeerService extends PeerGrpc.PeerImplBase {
   private final Greeter greeter;
@@ -76,7 +74,7 @@ public final class PeerService extends PeerGrpc.PeerImplBase {
    * @param replicas handles replica requests from other coordinators; never fails
    * @param copies handles shard snapshot requests; may block
    * @param metadataReplica supplies a snapshot of the local metadata replica; may block
-   * @param hashes handles requests for a shard's hash; must not block
+   * @param hashes handles requests for a shard's digest; must not block
    * @param known handles requests from a starting node that checks whether its disk is stale
    */
   public PeerService(
@@ -253,10 +251,7 @@ public final class PeerService extends PeerGrpc.PeerImplBase {
     return stream;
   }
 
-  /**
-   * Closes all inbound replication streams so that the server can shut down. Peers fall back to
-   * hinted handoff.
-   */
+  /** Closes all inbound replication streams at shutdown. Peers fall back to hinted handoff. */
   public void endStreams() {
     stopping = true;
     streams.forEach(ReplicaAnswerStream::end);

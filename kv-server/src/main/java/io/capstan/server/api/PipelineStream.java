@@ -168,10 +168,7 @@ final class PipelineStream implements StreamObserver<RequestFrame> {
                 done -> answer(sendable(item.getOperation(), answered(item.getId(), done))));
   }
 
-  /**
-   * Replaces a response that cannot be sent with an error. An oversized response would otherwise
-   * fail the whole stream.
-   */
+  /** Replaces an unsendable response with an error. An oversized one would fail the stream. */
   private ResponseFrame.Item sendable(Operation operation, ResponseFrame.Item item) {
     try {
       if (operation.hasReadChanges()) { // one write can wake many already admitted watches
@@ -229,7 +226,6 @@ final class PipelineStream implements StreamObserver<RequestFrame> {
     frames.add(item);
   }
 
-  /** The callbacks for {@link ResponseFramer}. */
   private final class Outgoing implements ResponseFramer.Stream<ResponseFrame.Item, ResponseFrame> {
     @Override
     public boolean isOver() {

@@ -15,7 +15,7 @@ import java.util.regex.Pattern;
 
 /**
  * Validation of commands proposed for the metadata log. Every replica applies a logged command, and
- * replays it on restart, so invalid ones must be rejected beforehand. Stateless.
+ * replays it on restart, so invalid ones must be rejected beforehand.
  */
 final class Proposals {
   private static final Pattern NAME = Pattern.compile("[a-z0-9-]{1,32}");
@@ -77,11 +77,7 @@ final class Proposals {
     }
   }
 
-  /**
-   * Validates a prospective member.
-   *
-   * @throws CapstanException INVALID_ARGUMENT
-   */
+  /** Validates a prospective member, or throws INVALID_ARGUMENT. */
   static void checkNode(Node node) {
     checkShare(node);
     if (!INCARNATION.matcher(node.getIncarnation()).matches()) {
@@ -101,11 +97,7 @@ final class Proposals {
     weight(node.getId(), node.getWeight());
   }
 
-  /**
-   * Validates a change to a member's zone or weight.
-   *
-   * @throws CapstanException INVALID_ARGUMENT
-   */
+  /** Validates a change to a member's zone or weight, or throws INVALID_ARGUMENT. */
   static void checkChange(ChangeNodesRequest.Change change) {
     if (change.hasZone()) {
       name("zone", change.getZone());

@@ -12,13 +12,11 @@ import java.util.concurrent.atomic.AtomicInteger;
 
 /**
  * The outbound queue of one stream, which packs responses into frames and sends them while the
- * receiver is ready.
+ * receiver is ready. Thread-safe.
  *
  * <p>Only one thread drains the queue at a time; other threads leave their work to that thread. All
  * writes to the gRPC observer happen during a drain, so closing the stream never races with sending
  * a frame.
- *
- * <p>Thread safety: safe for concurrent use.
  */
 final class ResponseFramer<A extends MessageLite, F> {
   private static final int ANSWERS_PER_FRAME = 256;
@@ -41,14 +39,9 @@ final class ResponseFramer<A extends MessageLite, F> {
 
   /** The stream that owns the responses. Its methods are called by one thread at a time. */
   interface Stream<A, F> {
-    /** Returns true if the stream is closed. */
     boolean isOver();
 
-    /**
-     * Builds a frame from the given responses.
-     *
-     * @param bytes the total serialized size of the responses
-     */
+    /** Builds a frame from responses whose serialized sizes total {@code bytes}. */
     F frame(List<A> answers, int bytes);
 
     /** Signals the end of a drain pass. The stream may be closed safely from this callback. */
@@ -70,10 +63,7 @@ final class ResponseFramer<A extends MessageLite, F> {
     }
   }
 
-  /**
-   * Sends queued responses while the receiver is ready, or leaves that to a thread that is already
-   * draining.
-   */
+  /** Sends queued responses while the receiver is ready, unless another thread is draining. */
   void drain() {
     newBytes.set(0);
     if (work.getAndIncrement() != 0) {
@@ -104,10 +94,7 @@ final class ResponseFramer<A extends MessageLite, F> {
     return stream.frame(answers, bytes);
   }
 
-  /**
-   * Returns true if the response fits into the current frame. An oversized response is sent in a
-   * frame of its own.
-   */
+  /** Returns true if the response fits the frame. An oversized one gets a frame of its own. */
   private static boolean fits(MessageLite answer, int bytesBefore) {
     return bytesBefore == 0 || bytesBefore + answer.getSerializedSize() <= Limits.FRAME_BYTES_MAX;
   }

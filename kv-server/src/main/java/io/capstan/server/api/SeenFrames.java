@@ -7,7 +7,7 @@ package io.capstan.server.api;
  * duplicate of the frame cannot succeed after the cause of the rejection has passed. Frames may
  * arrive out of order within a sliding window, as in IPsec (RFC 4303, section 3.4.3).
  *
- * <p>Thread safety: not thread-safe; gRPC delivers a stream's frames one at a time.
+ * <p>Not thread-safe; gRPC delivers a stream's frames one at a time.
  */
 final class SeenFrames {
   /** The number of frame numbers tracked, counting back from the highest. */

@@ -18,19 +18,11 @@ import io.capstan.v1.Scan;
 import java.util.HashSet;
 import java.util.Set;
 
-/**
- * Validation of client requests, which runs before any other processing. Stateless.
- *
- * <p>A limit error names the limit, its value and the offending value.
- */
+/** Validation of client requests. A limit error names the limit and the offending value. */
 final class Validation {
   private Validation() {}
 
-  /**
-   * Validates an operation and its header.
-   *
-   * @throws CapstanException INVALID_ARGUMENT or LIMIT_EXCEEDED
-   */
+  /** Validates an operation and its header, or throws INVALID_ARGUMENT or LIMIT_EXCEEDED. */
   static void check(OperationHeader header, Operation operation) {
     checkHeader(header);
     switch (operation.getKindCase()) {

@@ -95,12 +95,7 @@ public record ClusterConfig(
               CLUSTER_ID, INITIAL_NODES, JOIN, STRONG_SHARDS, REPLICATION, REPLACE_AFTER, REJOIN),
           List.of());
 
-  /**
-   * Validates the settings.
-   *
-   * @throws ConfigException if both lists or neither are given, an ID or address is duplicated, or
-   *     {@code replaceAfter} is too short
-   */
+  /** Requires exactly one list, distinct IDs and addresses, and a valid {@code replaceAfter}. */
   public ClusterConfig {
     initialNodes = List.copyOf(initialNodes);
     joinSeeds = List.copyOf(joinSeeds);
@@ -125,11 +120,7 @@ public record ClusterConfig(
         values.get(REJOIN));
   }
 
-  /**
-   * Checks that a node without seeds is one of the initial nodes.
-   *
-   * @throws ConfigException if it is not
-   */
+  /** Throws {@link ConfigException} if a node without seeds is not one of the initial nodes. */
   void requirePlanFor(String nodeId) {
     boolean planned = initialNodes.stream().anyMatch(node -> node.id().equals(nodeId));
     if (joinSeeds.isEmpty() && !planned) {
@@ -146,12 +137,8 @@ public record ClusterConfig(
   }
 
   /**
-   * Checks that Raft can reach the initial nodes. The Raft library cannot resolve host names that
-   * are invalid in a URI. Clients and EVENTUAL replicas can, so such a name is allowed for a
-   * joining node or a single-node cluster.
-   *
-   * @param advertised this node's advertised host
-   * @throws ConfigException if a host name contains an underscore
+   * Rejects host names with an underscore, which the Raft library cannot resolve. Clients and
+   * EVENTUAL replicas can, so a joining node or a single-node cluster may use such a name.
    */
   void requireRaftHosts(String advertised) {
     if (initialNodes.size() > 1) {

@@ -2,11 +2,7 @@ package io.capstan.server.config;
 
 import java.util.List;
 
-/**
- * Settings for the etcd v3 API.
- *
- * @param port the port to listen on, or 0 to disable the API
- */
+/** Settings for the etcd v3 API, which port 0 disables. */
 public record EtcdConfig(int port, String keyspace) {
   static final Setting<Integer> PORT =
       Setting.of(

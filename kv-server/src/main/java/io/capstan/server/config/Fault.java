@@ -1,11 +1,6 @@
 package io.capstan.server.config;
 
-/**
- * A fault to inject in Capstan's own tests, written as {@code name} or {@code name=argument}.
- *
- * @param name the fault's name, not empty
- * @param argument the fault's parameter; may be empty
- */
+/** A fault to inject in Capstan's own tests, written as {@code name} or {@code name=argument}. */
 public record Fault(String name, String argument) {
   public Fault {
     if (name.isEmpty()) {

@@ -7,19 +7,14 @@ import java.util.Map;
 
 /**
  * The command-line parser. It accepts {@code --key=value}, {@code --key value}, and {@code --key}
- * alone, which sets a boolean to true. Stateless.
+ * alone, which sets a boolean to true.
  */
 final class Flags {
   private static final String DASHES = "--";
 
   private Flags() {}
 
-  /**
-   * Parses a command line.
-   *
-   * @return the given values, by key
-   * @throws ConfigException if an argument is not a known flag, or a flag is given twice
-   */
+  /** Returns the values by key. Throws {@link ConfigException} for an unknown or repeated flag. */
   static Map<String, Given> parse(List<String> arguments) {
     Map<String, Given> given = new HashMap<>();
     int at = 0;

@@ -2,7 +2,7 @@ package io.capstan.server.config;
 
 import java.util.List;
 
-/** The {@code --help} text, generated from the settings registry. Stateless. */
+/** The {@code --help} text, generated from the settings registry. */
 public final class Help {
   private static final String INTRODUCTION =
       """
@@ -17,7 +17,6 @@ public final class Help {
 
   private Help() {}
 
-  /** Returns true if the command line asks for help. */
   public static boolean isWanted(List<String> arguments) {
     return arguments.contains("--help") || arguments.contains("-h");
   }

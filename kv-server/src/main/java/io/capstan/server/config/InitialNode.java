@@ -1,17 +1,8 @@
 package io.capstan.server.config;
 
-/**
- * One of the nodes that bootstrap a new cluster.
- *
- * @param id the node ID
- * @param address the address at which peers reach the node
- */
+/** One of the nodes that bootstrap a new cluster, with the address at which peers reach it. */
 public record InitialNode(String id, HostPort address) {
-  /**
-   * Parses {@code id=host:port}.
-   *
-   * @throws IllegalArgumentException if the text is malformed
-   */
+  /** Parses {@code id=host:port}, or throws {@link IllegalArgumentException}. */
   static InitialNode parse(String text) {
     int equals = text.indexOf('=');
     if (equals < 1) {

@@ -79,11 +79,7 @@ public record ListenConfig(
           List.of(LISTEN, ADVERTISE, PORT, RAFT_PORT, ADMIN_PORT, INSECURE),
           List.of());
 
-  /**
-   * Validates the addresses.
-   *
-   * @throws ConfigException if the advertised host is a wildcard or the ports are not distinct
-   */
+  /** Throws {@link ConfigException} if the advertised host is a wildcard or two ports are equal. */
   public ListenConfig {
     requireCallable(advertisedHost);
     requireDistinct(List.of(PORT, RAFT_PORT, ADMIN_PORT), List.of(port, raftPort, adminPort));

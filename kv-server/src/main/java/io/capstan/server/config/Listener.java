@@ -2,10 +2,7 @@ package io.capstan.server.config;
 
 import java.io.IOException;
 
-/**
- * The servers that bind their own port. The Raft library also binds one, but reports its own
- * errors.
- */
+/** The servers that bind their own port, except Raft, whose library reports its own errors. */
 public enum Listener {
   DATA("the data, admin and peer services", ListenConfig.PORT.key()),
   ADMIN("health and metrics", ListenConfig.ADMIN_PORT.key()),
@@ -19,11 +16,7 @@ public enum Listener {
     this.key = key;
   }
 
-  /**
-   * Returns the startup error for a port that cannot be bound.
-   *
-   * @param address the address that could not be bound
-   */
+  /** Returns the startup error for an address that cannot be bound. */
   public ConfigException cannotListen(HostPort address, IOException cause) {
     return new ConfigException(
         "%s cannot listen on %s (%s). Stop the process that uses the port, or choose another with --%s=…"

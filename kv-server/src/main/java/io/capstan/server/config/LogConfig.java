@@ -24,7 +24,6 @@ public record LogConfig(
     TRACE
   }
 
-  /** The format of the log files. */
   public enum Format {
     /** One JSON object per line. */
     JSON,

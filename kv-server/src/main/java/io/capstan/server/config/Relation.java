@@ -2,11 +2,7 @@ package io.capstan.server.config;
 
 import java.util.Optional;
 
-/**
- * A constraint, checked at startup, that one setting is less than another.
- *
- * @param reason the consequence of violating the constraint
- */
+/** A startup check that one setting is less than another. {@code reason} says why it must be. */
 public record Relation<T extends Comparable<T>>(
     Setting<T> smaller, Setting<T> larger, String reason) {
 

@@ -4,10 +4,7 @@ import java.nio.file.Path;
 import java.util.List;
 import java.util.Map;
 
-/**
- * The validated configuration of one node. It is read once at startup and does not change
- * afterward.
- */
+/** The validated configuration of one node, read once at startup. Immutable. */
 public record ServerConfig(
     NodeConfig node,
     ClusterConfig cluster,
@@ -54,12 +51,9 @@ public record ServerConfig(
   }
 
   /**
-   * Loads the configuration from the flags, the environment and the file, in this order of
-   * precedence.
+   * Loads the configuration from the flags, the CAPSTAN_ environment variables and the file, in
+   * this order of precedence.
    *
-   * @param arguments the command line
-   * @param environment the process environment; only variables that start with CAPSTAN_ are used
-   * @param workingDirectory the base for relative paths
    * @throws ConfigException if the configuration is invalid
    */
   public static ServerConfig load(
@@ -67,11 +61,7 @@ public record ServerConfig(
     return of(Values.of(Sources.merge(Flags.parse(arguments), environment, workingDirectory)));
   }
 
-  /**
-   * Loads the configuration from a command line only, ignoring the environment and the file.
-   *
-   * @throws ConfigException if the configuration is invalid
-   */
+  /** Like {@link #load}, but ignores the environment and the file. */
   public static ServerConfig ofFlags(List<String> arguments) {
     return of(Values.of(Flags.parse(arguments)));
   }

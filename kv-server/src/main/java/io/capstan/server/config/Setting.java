@@ -17,32 +17,24 @@ public record Setting<T>(
     String key, ValueType<T> type, @Nullable String defaultText, String doc, String reason) {
   private static final String ENVIRONMENT_PREFIX = "CAPSTAN_";
 
-  /** Declares a setting without a default. */
   static <T> Setting<T> required(String key, ValueType<T> type, String doc, String reason) {
     return new Setting<>(key, type, null, doc, reason);
   }
 
-  /** Declares a setting with a default. */
   static <T> Setting<T> of(
       String key, ValueType<T> type, String defaultText, String doc, String reason) {
     return new Setting<>(key, type, defaultText, doc, reason);
   }
 
-  /** Returns the setting's command-line flag. */
   public String flag() {
     return "--" + key;
   }
 
-  /** Returns the name of the setting's environment variable. */
   public String variable() {
     return ENVIRONMENT_PREFIX + key.toUpperCase(Locale.ROOT).replace('-', '_');
   }
 
-  /**
-   * Returns the key that an environment variable sets.
-   *
-   * @return the key, which may be unknown, or empty if the variable lacks the CAPSTAN_ prefix
-   */
+  /** Returns the key, possibly unknown, that a variable sets; empty without the CAPSTAN_ prefix. */
   static Optional<String> keyOfVariable(String variable) {
     if (!variable.startsWith(ENVIRONMENT_PREFIX)) {
       return Optional.empty();

@@ -7,7 +7,7 @@ import java.util.Map;
 import java.util.function.Function;
 import java.util.stream.Stream;
 
-/** The registry of all settings. Immutable. */
+/** The registry of all settings. */
 public final class Settings {
   /** All sections, in the order of the help text and the documentation. */
   public static final List<Section> SECTIONS =
@@ -31,12 +31,10 @@ public final class Settings {
 
   private Settings() {}
 
-  /** Returns all settings, in section order. */
   public static Stream<Setting<?>> all() {
     return SECTIONS.stream().flatMap(section -> section.settings().stream());
   }
 
-  /** Returns all constraints between settings, in section order. */
   public static Stream<Relation<?>> relations() {
     return SECTIONS.stream().flatMap(section -> section.relations().stream());
   }

@@ -13,10 +13,7 @@ import java.util.Properties;
 import java.util.TreeSet;
 import org.jspecify.annotations.Nullable;
 
-/**
- * The merger of the three configuration sources. Flags override the environment, which overrides
- * the file. An unknown key is rejected in every source. Stateless.
- */
+/** The merger of the configuration sources: flags override the environment, then the file. */
 final class Sources {
   /** The optional file that is read from the working directory if no other file is named. */
   static final String DEFAULT_FILE = "capstan.properties";
@@ -26,14 +23,7 @@ final class Sources {
 
   private Sources() {}
 
-  /**
-   * Merges the values from all sources.
-   *
-   * @param flags the values from {@link Flags}, by key
-   * @param environment the process environment
-   * @param workingDirectory the base for a relative file name
-   * @throws ConfigException if a key is unknown or the file cannot be read
-   */
+  /** Merges all sources. Throws {@link ConfigException} for an unknown key or unreadable file. */
   static Map<String, Given> merge(
       Map<String, Given> flags, Map<String, String> environment, Path workingDirectory) {
     Map<String, Given> aboveFile = variables(environment);

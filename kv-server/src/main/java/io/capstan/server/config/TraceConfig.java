@@ -4,11 +4,7 @@ import java.net.URI;
 import java.util.List;
 import java.util.Optional;
 
-/**
- * Settings for exporting the spans of traced requests.
- *
- * @param endpoint the collector's URL, or empty to disable tracing
- */
+/** Settings for exporting spans to a collector. An empty endpoint disables tracing. */
 public record TraceConfig(Optional<URI> endpoint) {
   static final Setting<Optional<URI>> ENDPOINT =
       Setting.of(

@@ -10,12 +10,7 @@ import java.util.function.Function;
  * @param parser converts text to a value; throws IllegalArgumentException for invalid text
  */
 public record ValueType<T>(String name, String allowed, Function<String, T> parser) {
-  /**
-   * Parses a value.
-   *
-   * @throws IllegalArgumentException if the text is invalid; the message names the text, the type
-   *     and the allowed values
-   */
+  /** Parses a value, or throws an {@link IllegalArgumentException} that names the allowed ones. */
   public T parse(String text) {
     try {
       return parser.apply(text.strip());

@@ -12,7 +12,7 @@ import java.util.Optional;
 import java.util.regex.Pattern;
 import java.util.stream.Collectors;
 
-/** Factories for the types of settings. All types are immutable. */
+/** Factories for the types of settings. All bounds are inclusive. */
 final class ValueTypes {
   private static final Map<String, Long> BYTES =
       Map.of("B", 1L, "KiB", 1L << 10, "MiB", 1L << 20, "GiB", 1L << 30, "TiB", 1L << 40);
@@ -24,7 +24,6 @@ final class ValueTypes {
 
   private ValueTypes() {}
 
-  /** Returns an integer type with inclusive bounds. */
   static ValueType<Integer> integer(int min, int max) {
     return new ValueType<>(
         "whole number",
@@ -32,7 +31,7 @@ final class ValueTypes {
         text -> inRange(Integer.parseInt(text), min, max).intValue());
   }
 
-  /** Returns a percentage type with inclusive bounds. The percent sign is optional. */
+  /** Returns a percentage type, whose percent sign is optional. */
   static ValueType<Integer> percent(int min, int max) {
     return new ValueType<>(
         "percentage",
@@ -40,7 +39,6 @@ final class ValueTypes {
         text -> inRange(Integer.parseInt(withoutSuffix(text, "%")), min, max).intValue());
   }
 
-  /** Returns a size type with binary units and inclusive bounds. */
   static ValueType<Long> bytes(String min, String max) {
     long least = Quantities.parse(min, BYTES);
     long most = Quantities.parse(max, BYTES);
@@ -50,7 +48,6 @@ final class ValueTypes {
         text -> inRange(Quantities.parse(text, BYTES), least, most));
   }
 
-  /** Returns a duration type with inclusive bounds. */
   static ValueType<Duration> duration(String min, String max) {
     Duration least = Duration.ofMillis(Quantities.parse(min, MILLIS));
     Duration most = Duration.ofMillis(Quantities.parse(max, MILLIS));
@@ -83,7 +80,6 @@ final class ValueTypes {
     return new ValueType<>("name", "1 to 32 characters from a-z, 0-9 and -", ValueTypes::parseName);
   }
 
-  /** Returns the type for a host name or IP address. */
   static ValueType<String> host() {
     return new ValueType<>("host", "a host name or an IP address", ValueTypes::parseHost);
   }
@@ -106,7 +102,6 @@ final class ValueTypes {
         text -> text.isEmpty() ? Optional.empty() : Optional.of(parsePath(text)));
   }
 
-  /** Returns the type for an optional HTTP or HTTPS URL. */
   static ValueType<Optional<URI>> optionalUrl() {
     return new ValueType<>(
         "URL",

@@ -13,12 +13,7 @@ import org.jspecify.annotations.Nullable;
  * source, because an operator has three places to look.
  */
 public final class Values {
-  /**
-   * A value supplied by an operator.
-   *
-   * @param text the value as written
-   * @param origin the flag, the environment variable, or the file and key that supplied the value
-   */
+  /** A value as an operator wrote it, and the flag, variable, or file and key that supplied it. */
   public record Given(String text, String origin) {}
 
   private record Parsed(String text, Object value) {}
@@ -49,7 +44,6 @@ public final class Values {
     return values;
   }
 
-  /** Returns the value of a setting. */
   // The cast is safe: each value was parsed by its own setting's type.
   @SuppressWarnings("unchecked")
   public <T> T get(Setting<T> setting) {

@@ -9,13 +9,11 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * An adaptive (AIMD) limit on the operations in flight on a node. As in TCP congestion control, the
- * limit is halved when latency exceeds the target and grows gradually otherwise.
+ * limit is halved when latency exceeds the target and grows gradually otherwise. Thread-safe.
  *
  * <p>A decrease requires hundreds of slow, successful operations under high concurrency, so an
  * unavailable shard or a few slow scans have no effect. Operations that started before the last
  * decrease are ignored, so a short stall halves the limit only once.
- *
- * <p>Thread safety: safe for concurrent use.
  */
 final class AdaptiveLimit {
   /** The lowest limit, which is enough to fill two log entries. */
@@ -26,16 +24,10 @@ final class AdaptiveLimit {
   /** The number of fast responses that raises the limit by one. */
   static final int ANSWERS_PER_STEP = 16;
 
-  /**
-   * The time without a rejection or a slow-response signal after which the limit resets to its
-   * maximum.
-   */
+  /** The time without a rejection or slow response after which the limit resets to its maximum. */
   static final long CALM_NANOS = TimeUnit.SECONDS.toNanos(10);
 
-  /**
-   * The number of slow responses that lowers the limit. The count restarts after a gap longer than
-   * {@code GAP_NANOS}.
-   */
+  /** The number of slow responses, at most {@code GAP_NANOS} apart, that lowers the limit. */
   static final int SLOW_ANSWERS = 256;
 
   private static final long GAP_NANOS = TimeUnit.SECONDS.toNanos(2);

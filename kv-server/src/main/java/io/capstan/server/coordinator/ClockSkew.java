@@ -13,13 +13,11 @@ import org.jspecify.annotations.Nullable;
 /**
  * The guard against excessive clock skew. A stamp from the future would override every write until
  * that time, and one from the past would lose to earlier writes. Each write is checked once, before
- * it is sent to any replica (protocols.md Q1).
+ * it is sent to any replica (protocols.md Q1). Thread-safe.
  *
  * <p>A node trusts its clock only while it agrees with most other nodes. Otherwise the node does
  * not issue stamps, accept stamps or evaluate row expiry. Replicas need no clock: they use a
  * write's stamp to decide whether the previous value was still live.
- *
- * <p>Thread safety: safe for concurrent use.
  */
 public final class ClockSkew {
   private final PeerClocks peers;
@@ -65,21 +63,14 @@ public final class ClockSkew {
     return compared.nowMillis();
   }
 
-  /**
-   * Returns this node's time, or empty if its clock is not trusted. Does not count as a rejection.
-   */
+  /** Returns this node's time, or empty (without counting a rejection) if it is not trusted. */
   OptionalLong trustedMillis() {
     return peers.isSettled() && Math.abs(peers.compared().aheadMillis()) <= limitMillis
         ? OptionalLong.of(peers.compared().nowMillis())
         : OptionalLong.empty();
   }
 
-  /**
-   * The expiry check for the rows of one response. It reads the clock once, at the first row that
-   * has an expiry.
-   *
-   * <p>Thread safety: not thread-safe.
-   */
+  /** The expiry check for one response, which reads the clock at most once. Not thread-safe. */
   final class Judge {
     private @Nullable Long nowMillis;
 
@@ -99,7 +90,6 @@ public final class ClockSkew {
     }
   }
 
-  /** Returns a new expiry check for one response. */
   Judge expiryCheck() {
     return new Judge();
   }
@@ -115,11 +105,7 @@ public final class ClockSkew {
     return nowMillis() - row.expiryMillis() > 2 * limitMillis;
   }
 
-  /**
-   * Checks that a stamp is close enough to this node's clock.
-   *
-   * @throws CapstanException CLOCK_SKEW, STAMP_TOO_OLD, or any error of {@link #nowMillis}
-   */
+  /** Checks a stamp against {@link #nowMillis}, and throws CLOCK_SKEW or STAMP_TOO_OLD. */
   void check(Stamp stamp) {
     long ahead = stamp.time().millis() - nowMillis();
     lastMillis = ahead;
@@ -146,10 +132,7 @@ public final class ClockSkew {
     return aheadMillis > 0 ? "ahead of" : "behind";
   }
 
-  /**
-   * Returns how many milliseconds the last checked stamp was ahead of this node's clock (negative
-   * if behind).
-   */
+  /** Returns how far the last checked stamp was ahead of this node's clock; negative if behind. */
   public long lastMillis() {
     return lastMillis;
   }

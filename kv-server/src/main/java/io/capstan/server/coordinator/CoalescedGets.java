@@ -18,7 +18,7 @@ import org.jspecify.annotations.Nullable;
  * reflects every write acknowledged before the get began, which is all that a separate lookup would
  * guarantee. The cache is cleared at the end of the batch.
  *
- * <p>Thread safety: safe for concurrent use. Each thread has its own cache.
+ * <p>Thread-safe. Each thread has its own cache.
  */
 final class CoalescedGets {
   private final ThreadLocal<Lookups> ofThread = ThreadLocal.withInitial(Lookups::new);
@@ -52,7 +52,6 @@ final class CoalescedGets {
     return row;
   }
 
-  /** Returns the number of gets that reused another get's lookup. */
   long coalesced() {
     return coalesced.sum();
   }

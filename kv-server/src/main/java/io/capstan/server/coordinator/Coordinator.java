@@ -36,7 +36,7 @@ import org.slf4j.LoggerFactory;
  * The outcome says whether a write succeeded, definitely failed or is indeterminate (protocols.md
  * R7).
  *
- * <p>Thread safety: safe for concurrent use. {@link #execute} may read from disk.
+ * <p>Thread-safe. {@link #execute} may read from disk.
  */
 public final class Coordinator {
   private static final Logger LOG = LoggerFactory.getLogger(Coordinator.class);
@@ -55,12 +55,7 @@ public final class Coordinator {
   private final Tracing tracing;
   private final Ticker ticker;
 
-  /**
-   * Creates the coordinator.
-   *
-   * @param replicas returns the local replica of a shard, or null if there is none or it is not
-   *     open yet
-   */
+  /** Creates the coordinator. {@code replicas} returns null for a shard not open on this node. */
   public Coordinator(
       String self,
       Supplier<ClusterState> cluster,
@@ -90,11 +85,7 @@ public final class Coordinator {
     this.ticker = ticker;
   }
 
-  /**
-   * Checks that this node's metadata is at least as recent as the client's.
-   *
-   * @throws CapstanException EPOCH_STALE if the client has a later epoch
-   */
+  /** Throws EPOCH_STALE if the client's metadata is more recent than this node's. */
   public void checkKnows(RequestContext context) {
     Routing.checkKnown(cluster.get(), context);
   }
@@ -104,24 +95,16 @@ public final class Coordinator {
     return StrongWrites.isWrite(operation);
   }
 
-  /** Returns this node's current metadata epoch. */
   public long epoch() {
     return cluster.get().epoch();
   }
 
-  /**
-   * Executes a validated operation. The returned stage never fails: errors are reported in the
-   * outcome.
-   */
+  /** Executes a validated operation. The stage never fails: errors are reported in the outcome. */
   public CompletionStage<Response> execute(Request received) {
     return execute(received, ticker.nanos());
   }
 
-  /**
-   * Executes a validated operation that was queued for a worker.
-   *
-   * @param began the arrival time in ticker nanoseconds, from which latency is measured
-   */
+  /** Executes a queued operation, measuring latency from its arrival time {@code began}. */
   public CompletionStage<Response> execute(Request received, long began) {
     Request request = RequestSpans.begin(received, tracing);
     long entered = ticker.nanos();

@@ -21,11 +21,7 @@ import java.util.List;
 import java.util.Optional;
 import java.util.TreeSet;
 
-/**
- * An operation in an EVENTUAL keyspace, together with its coordinator's view of the cluster.
- *
- * @param self the id of the coordinating node
- */
+/** An operation in an EVENTUAL keyspace, with the cluster state of coordinator {@code self}. */
 record EventualContext(ClusterState state, String self, Keyspace keyspace, Request request) {
   OperationHeader header() {
     return request.header();
@@ -39,11 +35,7 @@ record EventualContext(ClusterState state, String self, Keyspace keyspace, Reque
     return new ReplicaKey(incarnation(), Token.sliceOf(key.toByteArray()), key);
   }
 
-  /**
-   * Returns the replicas that serve reads of a slice, nearest first.
-   *
-   * @throws CapstanException NOT_A_REPLICA if this node does not hold the slice
-   */
+  /** Returns a slice's read replicas, nearest first. Throws NOT_A_REPLICA on a non-holder. */
   List<String> replicas(int slice) {
     return nearestFirst(holders(slice).read());
   }
@@ -126,10 +118,7 @@ record EventualContext(ClusterState state, String self, Keyspace keyspace, Reque
     return UnsafeByteOperations.unsafeWrap(stamp.toBytes());
   }
 
-  /**
-   * Returns a serialized session token that advances the session's time to the stamp without
-   * setting a floor for any key.
-   */
+  /** Returns a session token that advances the session's time without setting any key's floor. */
   ByteString seenTime(Stamp stamp) {
     SessionToken seen = state.newSession().withTime(stamp);
     return UnsafeByteOperations.unsafeWrap(seen.toBytes());

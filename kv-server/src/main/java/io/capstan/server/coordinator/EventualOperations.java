@@ -13,12 +13,7 @@ import java.util.List;
 import java.util.concurrent.CompletionStage;
 import java.util.concurrent.Executor;
 
-/**
- * The coordinator of operations in EVENTUAL keyspaces. This node must be a replica of the slices
- * involved.
- *
- * <p>Thread safety: safe for concurrent use.
- */
+/** The coordinator of EVENTUAL operations on slices that this node replicates. Thread-safe. */
 public final class EventualOperations {
   private final String self;
   private final PlacementRetries retries;
@@ -26,13 +21,7 @@ public final class EventualOperations {
   private final EventualWrites writes;
   private final EventualScans scans;
 
-  /**
-   * Creates the coordinator.
-   *
-   * @param skew provides the clock for row expiry
-   * @param checks samples reads to measure staleness
-   * @param workers the executor that merges scan pages and continues batch reads
-   */
+  /** Creates the coordinator. {@code workers} merges scan pages and continues batch reads. */
   public EventualOperations(
       String self,
       Placements placements,
@@ -49,10 +38,7 @@ public final class EventualOperations {
     this.scans = new EventualScans(quorum, skew, workers);
   }
 
-  /**
-   * Executes one operation. The returned stage fails if the operation is rejected or its outcome is
-   * unknown.
-   */
+  /** Executes one operation. The stage fails if it is rejected or its outcome is unknown. */
   public CompletionStage<Response> execute(ClusterState state, Keyspace keyspace, Request request) {
     return Registers.lacksStamp(keyspace, request)
         ? run(state, keyspace, Registers.firstPhase(request))
@@ -90,10 +76,7 @@ public final class EventualOperations {
     };
   }
 
-  /**
-   * Rejects plain keys in a keyspace with siblings. Readers assemble values from part rows and
-   * would never see a plain row.
-   */
+  /** Rejects plain keys in a keyspace with siblings, whose readers see only part rows. */
   private static void requireParts(EventualContext context) {
     Operation operation = context.request().operation();
     List<ByteString> keys =
@@ -121,10 +104,7 @@ public final class EventualOperations {
     };
   }
 
-  /**
-   * Returns the error text, with an alternative, for an operation that needs a total order of
-   * writes.
-   */
+  /** Returns the error text for an operation that needs a total order of writes. */
   private static String alternative(Operation.KindCase kind) {
     return switch (kind) {
       case COMPARE_AND_SET ->

@@ -31,11 +31,7 @@ import java.util.concurrent.CompletionStage;
 import java.util.concurrent.Executor;
 import java.util.function.Function;
 
-/**
- * Gets and batch gets in EVENTUAL keyspaces.
- *
- * <p>Thread safety: safe for concurrent use.
- */
+/** Gets and batch gets in EVENTUAL keyspaces. Thread-safe. */
 final class EventualReads {
   private static final int READS_AT_ONCE = 16;
 
@@ -49,10 +45,8 @@ final class EventualReads {
   private final Executor workers;
 
   /**
-   * Creates the read path.
-   *
-   * @param workers the executor that continues batch reads, because the threads that receive
-   *     replica responses must not read from disk
+   * Creates the read path. Batch reads continue on {@code workers}, because the threads that
+   * receive replica responses must not read from disk.
    */
   EventualReads(SliceQuorums quorum, ClockSkew skew, StalenessChecks checks, Executor workers) {
     this.quorum = quorum;
@@ -85,7 +79,6 @@ final class EventualReads {
           context.keyspace().getName(), key, stamp().orElse(null), millis);
     }
 
-    /** Returns the approximate size of the row in a response. */
     int bytes() {
       return ROW_OVERHEAD_BYTES + row().map(row -> row.payload().size()).orElse(0);
     }

@@ -22,7 +22,7 @@ import java.util.concurrent.CompletionStage;
 import java.util.concurrent.Executor;
 
 /**
- * Paged scans in EVENTUAL keyspaces, in key order across the requested slices.
+ * Paged scans in EVENTUAL keyspaces, in key order across the requested slices. Thread-safe.
  *
  * <p>A page does not raise the session's read floors, because the next page and all reads of other
  * keys would then need every replica. It does advance the session's time, so the next write is
@@ -31,20 +31,13 @@ import java.util.concurrent.Executor;
  * <p>Each slice is read with the same quorum as a get. At level SESSION, all replicas are read if
  * the session has seen an unsettled row in the slice, because the token does not say which keys a
  * page should contain. Tombstones are filtered out, so an empty page is not necessarily the last.
- *
- * <p>Thread safety: safe for concurrent use.
  */
 final class EventualScans {
   private final SliceQuorums quorum;
   private final ClockSkew skew;
   private final Executor workers;
 
-  /**
-   * Creates the scan path.
-   *
-   * @param workers the executor that merges pages, which is too expensive for the threads that
-   *     receive them
-   */
+  /** Merges pages on {@code workers}, as merging is too slow for the threads that receive them. */
   EventualScans(SliceQuorums quorum, ClockSkew skew, Executor workers) {
     this.quorum = quorum;
     this.skew = skew;

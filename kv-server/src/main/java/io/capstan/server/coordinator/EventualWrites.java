@@ -29,11 +29,7 @@ import java.util.concurrent.CompletionStage;
 import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
 
-/**
- * Puts and deletes in EVENTUAL keyspaces, which send a stamped row or tombstone to all replicas.
- *
- * <p>Thread safety: safe for concurrent use.
- */
+/** Puts and deletes in EVENTUAL keyspaces, sent to all replicas as stamped rows. Thread-safe. */
 final class EventualWrites {
   private final SliceQuorums quorum;
   private final WriteStamps stamps;
@@ -53,11 +49,7 @@ final class EventualWrites {
     return request.with(request.header().toBuilder().setStamp(stamp).build());
   }
 
-  /**
-   * Assigns a register write a stamp that is later than the one found in its first phase.
-   *
-   * @param latest the response of the first phase
-   */
+  /** Assigns a register write a stamp later than the one that its first phase returned. */
   Request stampedAfter(Response latest, Request request) {
     ByteString seen = latest.header().getSession();
     if (!seen.isEmpty()) {
@@ -121,10 +113,7 @@ final class EventualWrites {
     return nodes.stream().filter(stored::contains).count() >= Quorums.majority(nodes.size());
   }
 
-  /**
-   * Combines the writes to the current and the next replica set of a moving slice. Both must
-   * succeed.
-   */
+  /** Combines the writes to both replica sets of a moving slice. Both must succeed. */
   private static CompletionStage<WriteResult> both(
       CompletionStage<WriteResult> one, CompletionStage<WriteResult> other) {
     CompletionStage<Optional<WriteResult>> stored =
@@ -170,10 +159,7 @@ final class EventualWrites {
     return needed;
   }
 
-  /**
-   * Builds the row to store. The TTL counts from the stamp, so that a retry produces an identical
-   * row.
-   */
+  /** Builds the row. The TTL counts from the stamp, so that a retry produces an identical row. */
   private static Row row(Operation operation, Stamp stamp) {
     if (operation.hasDelete()) {
       return Row.tombstone(stamp);

@@ -9,19 +9,12 @@ import io.capstan.version.Version;
 
 /**
  * A source of write stamps that checks for clock skew. It uses the client's stamp, which stays the
- * same across retries, or issues one if the client sent none (protocols.md Q1).
- *
- * <p>Thread safety: safe for concurrent use.
+ * same across retries, or issues one if the client sent none (protocols.md Q1). Thread-safe.
  */
 public final class GuardedStamps implements WriteStamps {
   private final ClockSkew skew;
   private final Stamper stamper;
 
-  /**
-   * Creates the stamp source.
-   *
-   * @param stamper issues stamps for writes that arrive without one
-   */
   public GuardedStamps(ClockSkew skew, Stamper stamper) {
     this.skew = skew;
     this.stamper = stamper;

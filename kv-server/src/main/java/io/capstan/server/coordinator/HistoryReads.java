@@ -115,10 +115,7 @@ record HistoryReads(
     return page;
   }
 
-  /**
-   * Adds the rows read by a transaction to its response. Never fails, because the write is already
-   * committed.
-   */
+  /** Adds a transaction's reads to its response. Never fails, because the write is committed. */
   CompletionStage<Response> withRows(
       Transaction transaction, HistoryOutcome outcome, Response response) {
     if (!TransactionResults.wantRows(transaction, outcome)) {

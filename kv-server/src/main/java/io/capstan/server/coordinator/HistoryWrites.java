@@ -20,7 +20,7 @@ import io.capstan.v1.TransactionResult;
 import java.util.List;
 import java.util.stream.Stream;
 
-/** Conversions between API requests and log commands for keyspaces with history. Stateless. */
+/** Conversions between API requests and log commands for keyspaces with history. */
 final class HistoryWrites {
   private HistoryWrites() {}
 

@@ -11,9 +11,7 @@ import java.util.concurrent.atomic.AtomicLong;
 /**
  * A fixed-memory detector of the most requested keys (Misra and Gries, <em>Finding Repeated
  * Elements</em>, 1982). It counts a sample of requests in five-second windows, and undercounts a
- * key by at most 1/{@value #COUNTERS} of the window's requests.
- *
- * <p>Thread safety: safe for concurrent use.
+ * key by at most 1/{@value #COUNTERS} of the window's requests. Thread-safe.
  */
 final class HotKeys {
   static final long WINDOW_NANOS = 5_000_000_000L;
@@ -41,16 +39,12 @@ final class HotKeys {
     this.windowNanos = nowNanos;
   }
 
-  /**
-   * Returns true if the next request should be sampled. The interval is irregular because a client
-   * may cycle through 16 keys.
-   */
+  /** Returns true at irregular intervals, because a client may cycle through 16 keys. */
   boolean samplesNext() {
     long spread = requests.incrementAndGet() * GOLDEN_RATIO;
     return spread >>> (Long.SIZE - SAMPLE_BITS) == 0;
   }
 
-  /** Counts a request that was sampled. */
   synchronized void count(Key key, long nowNanos) {
     endWindowIfDue(nowNanos);
     if (counts.size() < COUNTERS || counts.containsKey(key)) {

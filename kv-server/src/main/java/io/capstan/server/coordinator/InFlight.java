@@ -12,9 +12,7 @@ import java.util.concurrent.atomic.AtomicLong;
  * Admission control for the operations in flight on this node. A byte limit keeps queues from
  * exhausting the heap, and a count limit ({@link AdaptiveLimit}) bounds queueing delay. The count
  * limit exempts watches, which wait by design, and lease renewals, whose rejection would make
- * clients lose locks.
- *
- * <p>Thread safety: safe for concurrent use.
+ * clients lose locks. Thread-safe.
  */
 public final class InFlight {
   private static final int RETRY_AFTER_MILLIS = 50;
@@ -25,24 +23,14 @@ public final class InFlight {
   private final AtomicLong bytes = new AtomicLong();
   private final AtomicInteger operations = new AtomicInteger();
 
-  /**
-   * Creates the limiter.
-   *
-   * @param latencyTarget the latency above which the count limit is lowered, or zero to never lower
-   *     it
-   */
+  /** Creates the limiter. A {@code latencyTarget} of zero never lowers the count limit. */
   public InFlight(long bytesMax, Duration latencyTarget, Ticker ticker) {
     this.bytesMax = bytesMax;
     this.limit = new AdaptiveLimit(latencyTarget);
     this.ticker = ticker;
   }
 
-  /**
-   * Admits an operation. The caller must call {@link #leave} when the operation completes.
-   *
-   * @throws CapstanException OVERLOADED if a limit is exceeded, in which case the operation is not
-   *     counted
-   */
+  /** Admits an operation, which must later {@link #leave}, or throws OVERLOADED. */
   void enter(Operation operation, long nowNanos) {
     long size = operation.getSerializedSize();
     long total = bytes.addAndGet(size);
@@ -78,12 +66,10 @@ public final class InFlight {
     }
   }
 
-  /** Returns the total size of the operations in flight. */
   public long bytes() {
     return bytes.get();
   }
 
-  /** Returns the current limit on the number of operations in flight. */
   public int operationsMax() {
     return limit.get(ticker.nanos());
   }

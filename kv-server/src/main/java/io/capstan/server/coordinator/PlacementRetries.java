@@ -21,8 +21,7 @@ import org.jspecify.annotations.Nullable;
 /**
  * Retries of EVENTUAL operations whose slice changed placement while they ran, which may have
  * invalidated their quorum (protocols.md Q6). Retrying is safe because writes are merged by stamp.
- *
- * <p>Thread safety: safe for concurrent use.
+ * Thread-safe.
  */
 final class PlacementRetries {
   private final Placements placements;
@@ -34,32 +33,20 @@ final class PlacementRetries {
     CompletionStage<Response> by(ClusterState state, Keyspace keyspace);
   }
 
-  /**
-   * Creates the retry policy.
-   *
-   * @param workers the executor for retries, which may read from disk
-   */
+  /** Runs retries on {@code workers}, because they may read from disk. */
   PlacementRetries(Placements placements, Ticker ticker, Executor workers) {
     this.placements = placements;
     this.ticker = ticker;
     this.workers = workers;
   }
 
-  /**
-   * Runs an operation, retrying after placement changes.
-   *
-   * @param request the request; a write must keep the same stamp in all attempts
-   */
+  /** Runs an operation, retrying after placement changes. A write must already have its stamp. */
   CompletionStage<Response> run(
       ClusterState state, Keyspace keyspace, Request request, Attempt attempt) {
     return run(state, keyspace, request, attempt, false);
   }
 
-  /**
-   * Makes one attempt and retries if necessary.
-   *
-   * @param written whether an earlier attempt may have stored the write
-   */
+  /** Makes an attempt. {@code written} is true if an earlier one may have stored the write. */
   private CompletionStage<Response> run(
       ClusterState state, Keyspace keyspace, Request request, Attempt attempt, boolean written) {
     long refusals = placements.refusals();
@@ -99,10 +86,7 @@ final class PlacementRetries {
         .thenCompose(Function.identity());
   }
 
-  /**
-   * Returns a failed future. A definite failure becomes OUTCOME_UNKNOWN if an earlier attempt may
-   * have stored the write.
-   */
+  /** Fails, with OUTCOME_UNKNOWN instead of a definite error if the write may have been stored. */
   private static CompletableFuture<Response> failed(CapstanException failure, boolean written) {
     return CompletableFuture.failedFuture(
         written && failure.failure().definite()
@@ -123,9 +107,7 @@ final class PlacementRetries {
     return operation.hasPut() || operation.hasDelete();
   }
 
-  /**
-   * Returns true if the attempt used quorums that may not overlap those of the current placement.
-   */
+  /** Returns true if the attempt's quorums may not overlap those of the current placement. */
   private boolean isOvertaken(
       ClusterState state, Operation operation, @Nullable CapstanException failure) {
     ClusterState now = placements.now();
@@ -142,10 +124,7 @@ final class PlacementRetries {
         != now.holdersOfSlice(slice).placed().getChangedEpoch();
   }
 
-  /**
-   * Returns true if a write under {@code state} reached a quorum in every replica set of {@code
-   * now}.
-   */
+  /** Returns true if a write under {@code state} had a quorum in every set of {@code now}. */
   private static boolean covers(ClusterState state, ClusterState now, int slice) {
     return state.holdersOfSlice(slice).areChanging()
         && sets(state, slice).containsAll(sets(now, slice));

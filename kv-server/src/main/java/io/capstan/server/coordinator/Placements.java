@@ -11,9 +11,9 @@ import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicLong;
 
 /**
- * The coordinator's view of replica placement, with a signal for when replicas know a newer one.
- *
- * <p>Thread safety: safe for concurrent use.
+ * The source of newer cluster metadata for a coordinator whose slice placement is stale. An
+ * operation that a replica rejected with EPOCH_STALE waits here, for at most 100 ms, before it is
+ * retried. Thread-safe.
  */
 public final class Placements {
   private static final Duration WAIT_TIMEOUT = Duration.ofMillis(100);
@@ -23,11 +23,7 @@ public final class Placements {
   private final Executor late;
   private final AtomicLong refusals = new AtomicLong();
 
-  /**
-   * Creates a view that uses the JDK's shared timer for timeouts.
-   *
-   * @param workers the executor that resumes operations after waiting for a newer placement
-   */
+  /** Times out on the JDK's shared timer, and resumes waiting operations on {@code workers}. */
   public Placements(MembershipView view, Executor workers) {
     this(
         view,
@@ -35,7 +31,7 @@ public final class Placements {
         CompletableFuture.delayedExecutor(WAIT_TIMEOUT.toMillis(), TimeUnit.MILLISECONDS));
   }
 
-  /** Creates a view that uses the given scheduler for timeouts. */
+  /** Times out on {@code timers}, and resumes waiting operations on {@code workers}. */
   public Placements(MembershipView view, Executor workers, ScheduledExecutorService timers) {
     this(
         view,
@@ -45,11 +41,6 @@ public final class Placements {
         });
   }
 
-  /**
-   * Creates a view.
-   *
-   * @param late runs each task after the wait timeout
-   */
   private Placements(MembershipView view, Executor workers, Executor late) {
     this.view = view;
     this.workers = workers;
@@ -61,7 +52,6 @@ public final class Placements {
     refusals.incrementAndGet();
   }
 
-  /** Returns the number of calls to {@link #refused}. */
   long refusals() {
     return refusals.get();
   }
@@ -76,10 +66,7 @@ public final class Placements {
     return inTime(view.reached(epoch + 1));
   }
 
-  /**
-   * Fetches the given epoch from other members. Falls back to the current state after a short
-   * timeout.
-   */
+  /** Fetches the epoch from other members, or returns the current state after a short timeout. */
   CompletionStage<ClusterState> fetched(long epoch) {
     return inTime(view.fetched(epoch));
   }

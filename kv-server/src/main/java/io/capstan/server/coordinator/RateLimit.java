@@ -2,21 +2,13 @@ package io.capstan.server.coordinator;
 
 import java.util.concurrent.atomic.AtomicLong;
 
-/**
- * A rate limiter (generic cell rate algorithm) that allows a burst of one second's worth of
- * requests.
- *
- * <p>Thread safety: safe for concurrent use.
- */
+/** A rate limiter (generic cell rate algorithm) that allows a one-second burst. Thread-safe. */
 final class RateLimit {
   private static final long BURST_NANOS = 1_000_000_000;
 
   private final int perSecond;
 
-  /**
-   * The theoretical arrival time: when the requests admitted so far would be paid off at the steady
-   * rate.
-   */
+  /** The theoretical arrival time: when the admitted requests are paid off at the steady rate. */
   private final AtomicLong dueNanos;
 
   RateLimit(int perSecond, long nowNanos) {

@@ -11,10 +11,8 @@ import io.capstan.v1.OutcomeHeader;
 import io.capstan.v1.Receipt;
 
 /**
- * A builder of response headers for STRONG keyspaces: the session token fragment and, on request,
- * the receipt.
- *
- * <p>A receipt contains only facts observed while serving the request.
+ * A builder of response headers for STRONG keyspaces: the session token fragment and, on request, a
+ * receipt, which contains only facts observed while serving the request.
  */
 final class Receipts {
   private final ClusterState state;
@@ -74,10 +72,7 @@ final class Receipts {
     return new Response(header.build(), outcome);
   }
 
-  /**
-   * Returns the header with its session token advanced, for a response that includes rows read at a
-   * later index.
-   */
+  /** Advances the header's session token, for a response with rows read at a later index. */
   OutcomeHeader upTo(OutcomeHeader header, long index) {
     return header.toBuilder().setSession(sessionPart(index)).build();
   }
@@ -97,10 +92,7 @@ final class Receipts {
         .setEpoch(state.epoch());
   }
 
-  /**
-   * Returns the session token fragment for a log index, or empty if the replica has applied no
-   * entry.
-   */
+  /** Returns the session token fragment for a log index; empty if no entry has been applied. */
   private ByteString sessionPart(long index) {
     if (index <= 0) {
       return ByteString.EMPTY;

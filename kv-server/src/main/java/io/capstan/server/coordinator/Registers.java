@@ -28,12 +28,10 @@ import java.util.concurrent.CompletionStage;
  * The ABD protocol, which makes the rows of a keyspace linearizable registers without a leader
  * (protocols.md Q8; Attiya, Bar-Noy and Dolev, <em>Sharing Memory Robustly in Message-Passing
  * Systems</em>, 1995; for multiple writers, Lynch and Shvartsman, <em>Robust Emulation of Shared
- * Memory Using Dynamic Quorum-Acknowledged Broadcasts</em>, 1997).
+ * Memory Using Dynamic Quorum-Acknowledged Broadcasts</em>, 1997). Thread-safe.
  *
  * <p>A write first reads the latest stamp from a majority, then stores the row on a majority with a
  * later stamp. A read returns a row only after a majority has stored it.
- *
- * <p>Thread safety: safe for concurrent use.
  */
 final class Registers {
   private final SliceQuorums quorum;
@@ -44,10 +42,7 @@ final class Registers {
     this.skew = skew;
   }
 
-  /**
-   * Returns true for a register write without a stamp, for which this node must run the first
-   * phase.
-   */
+  /** Returns true for a register write without a stamp, whose first phase this node must run. */
   static boolean lacksStamp(Keyspace keyspace, Request request) {
     Operation operation = request.operation();
     return keyspace.getLinearizableRegister()
@@ -92,10 +87,7 @@ final class Registers {
     }
   }
 
-  /**
-   * Reads the latest stamp of a row or tombstone from a majority, and returns it in the session
-   * token.
-   */
+  /** Reads a key's latest stamp from a majority, and returns it in the session token. */
   CompletionStage<Response> latestStamp(EventualContext context) {
     ReplicaKey key = context.key(context.request().operation().getGet().getKey());
     List<String> nodes = context.replicas(key.slice());
@@ -139,10 +131,7 @@ final class Registers {
     return CompletableFuture.completedFuture(expired ? nothing(row, read) : read);
   }
 
-  /**
-   * Returns a tombstone result for a row that has expired on every node. It keeps the row's stamp
-   * for the session token.
-   */
+  /** Returns a tombstone for a row expired everywhere, with its stamp for the session token. */
   private static ReadResult nothing(Row expired, ReadResult read) {
     Row gone = Row.tombstone(LastWriteWins.stamp(expired));
     return new ReadResult(Optional.of(gone), read.answered(), true);

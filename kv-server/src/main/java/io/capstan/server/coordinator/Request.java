@@ -20,7 +20,6 @@ public record Request(
     long deadlineNanos,
     Span span) {
 
-  /** Creates a request without a trace span. */
   public Request(
       RequestContext context,
       OperationHeader header,
@@ -30,7 +29,6 @@ public record Request(
     this(context, header, operation, user, deadlineNanos, Span.none());
   }
 
-  /** Creates a request for a cluster without authentication. */
   Request(RequestContext context, OperationHeader header, Operation operation, long deadlineNanos) {
     this(context, header, operation, "", deadlineNanos);
   }

@@ -16,8 +16,7 @@ import org.jspecify.annotations.Nullable;
 /**
  * Hot key detection and rate limiting per key and per keyspace on this node. The per-key limit
  * applies only to hot keys, starting at the end of the window in which they became hot.
- *
- * <p>Thread safety: safe for concurrent use.
+ * Thread-safe.
  */
 public final class RequestRates {
   private static final int RETRY_AFTER_MILLIS = 100;
@@ -29,15 +28,9 @@ public final class RequestRates {
   private final LongAdder refused = new LongAdder();
   private volatile Limited limited = new Limited(List.of(), Map.of());
 
-  /** The current hot keys and their rate limiters. */
   private record Limited(List<HotKey> hot, Map<HotKeys.Key, RateLimit> limits) {}
 
-  /**
-   * Creates the limiter.
-   *
-   * @param keyRate the limit per key in requests per second, or 0 for no limit
-   * @param keyspaceRates the limits in requests per second, by keyspace name
-   */
+  /** Creates the limiter. Rates are requests per second; a {@code keyRate} of 0 is unlimited. */
   public RequestRates(int keyRate, Map<String, Integer> keyspaceRates, Ticker ticker) {
     this.keyRate = keyRate;
     this.ticker = ticker;
@@ -46,11 +39,7 @@ public final class RequestRates {
         (name, rate) -> ofKeyspaces.put(name, new RateLimit(rate, ticker.nanos())));
   }
 
-  /**
-   * Counts a request and checks it against the limits.
-   *
-   * @throws CapstanException OVERLOADED if its key or keyspace is over the limit
-   */
+  /** Counts a request, and throws OVERLOADED if its key or keyspace is over the limit. */
   void admit(String keyspace, Operation operation) {
     ByteString key = Routing.onlyKey(operation);
     if (key != null && hotKeys.samplesNext()) {
@@ -104,7 +93,6 @@ public final class RequestRates {
     return hottest().stream().mapToLong(HotKey::getRequestsPerSecond).max().orElse(0);
   }
 
-  /** Returns the number of requests rejected by a rate limit. */
   public long refused() {
     return refused.sum();
   }

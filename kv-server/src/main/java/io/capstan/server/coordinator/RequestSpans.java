@@ -8,10 +8,7 @@ import io.capstan.v1.OperationHeader;
 import io.capstan.v1.Quorum;
 import java.util.Locale;
 
-/**
- * Helpers for a request's server span. Attributes follow the OpenTelemetry semantic conventions for
- * databases, with Capstan-specific additions.
- */
+/** Helpers for a request's server span, following OpenTelemetry's conventions for databases. */
 final class RequestSpans {
   /** The attribute for the request's shard, or its slice in an EVENTUAL keyspace. */
   static final String SHARD = "capstan.shard";
@@ -41,14 +38,12 @@ final class RequestSpans {
     return request.with(span);
   }
 
-  /** Records the consistency level at which a read is served. */
   static void noteLevel(Span span, Level given) {
     if (span.isTraced()) {
       span.note("capstan.level.given", word(given));
     }
   }
 
-  /** Records the slice and the number of replicas that must respond. */
   static void noteQuorum(EventualContext context, int slice, int needed) {
     context.request().span().note(SHARD, slice).note("capstan.replicas.needed", needed);
   }

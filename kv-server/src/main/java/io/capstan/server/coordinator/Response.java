@@ -6,7 +6,6 @@ import io.capstan.v1.OutcomeHeader;
 
 /** The result of an operation. Errors are also outcomes; see {@link Outcome#getError}. */
 public record Response(OutcomeHeader header, Outcome outcome) {
-  /** Returns a response that carries an error. */
   public static Response refused(Error error) {
     return new Response(
         OutcomeHeader.getDefaultInstance(), Outcome.newBuilder().setError(error).build());

@@ -16,17 +16,11 @@ import io.capstan.v1.Shard;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
 
-/**
- * Request routing, and checks that the client's view of the cluster is compatible with this node's.
- * Stateless.
- */
+/** Request routing, and checks of the client's view of the cluster against this node's. */
 final class Routing {
   private Routing() {}
 
-  /**
-   * Checks that the client assumes the right keyspace mode: stamps are for EVENTUAL writes, request
-   * ids for STRONG ones.
-   */
+  /** Checks the client's assumed mode: stamps are for EVENTUAL writes, request ids for STRONG. */
   static void checkMode(OperationHeader header, Keyspace keyspace) {
     boolean eventual = keyspace.getMode() == Mode.MODE_EVENTUAL;
     boolean stamped = !header.getStamp().isEmpty();
@@ -141,9 +135,7 @@ final class Routing {
     return state.shardOf(keyspace, key.toByteArray());
   }
 
-  /**
-   * Returns the shard that the request names, after checking that its keys belong to that shard.
-   */
+  /** Returns the shard that the request names, after checking that its keys belong there. */
   private static Shard named(ClusterState state, Keyspace keyspace, Operation operation, int id) {
     Shard shard = state.shard(id);
     if (state.shards().size() > 1

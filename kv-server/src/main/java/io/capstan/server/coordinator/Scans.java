@@ -8,14 +8,10 @@ import io.capstan.v1.Outcome;
 import io.capstan.v1.Scan;
 import io.capstan.v1.ScanResult;
 
-/**
- * Helpers that treat forward and reverse scans, which are distinct operation kinds, uniformly.
- * Stateless.
- */
+/** Helpers that treat forward and reverse scans, which are distinct operation kinds, uniformly. */
 public final class Scans {
   private Scans() {}
 
-  /** Returns true if the operation is a forward or reverse scan. */
   public static boolean isScan(Operation operation) {
     return operation.hasScan() || operation.hasReverseScan();
   }
@@ -35,12 +31,7 @@ public final class Scans {
         : outcome.setReverseScan(page).build();
   }
 
-  /**
-   * Returns the cursor for the next page: its inclusive start, or its exclusive end in a reverse
-   * scan.
-   *
-   * @param first the first key of the next page
-   */
+  /** Converts the next page's first key to a cursor: inclusive, or exclusive in a reverse scan. */
   static ByteString next(ByteString first, ScanOrder order) {
     return order == ScanOrder.FORWARD
         ? first

@@ -11,11 +11,7 @@ import java.util.stream.Collectors;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
-/**
- * The slow request log, which includes replica latencies and the receipt but never keys or values.
- *
- * <p>Thread safety: safe for concurrent use.
- */
+/** The slow request log, with replica latencies and receipts but no keys or values. Thread-safe. */
 public final class SlowRequests {
   private static final Logger LOG = LoggerFactory.getLogger("io.capstan.slow");
 

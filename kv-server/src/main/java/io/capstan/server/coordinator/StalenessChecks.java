@@ -21,13 +21,11 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * A sampler that measures the staleness of gets in EVENTUAL keyspaces by comparing their results
- * with all replicas.
+ * with all replicas. Thread-safe.
  *
  * <p>A get missed a write if a replica has a newer row that was written before the get began. If a
  * replica is unreachable, the sample is retried later rather than dropped, because gets during a
  * partition are the stalest. A sample is discarded if the row was overwritten after the get began.
- *
- * <p>Thread safety: safe for concurrent use.
  */
 public final class StalenessChecks {
   private static final int WAITING_MAX = 1_000;
@@ -45,23 +43,13 @@ public final class StalenessChecks {
   // Samples awaiting a retry, in retry order. Guarded by this.
   private Queue<Shown> waiting = new ArrayDeque<>();
 
-  /** A receiver of staleness measurements. */
   @FunctionalInterface
   public interface Listener {
-    /**
-     * Reports the staleness of one get.
-     *
-     * @param missedMillis the age of the latest write that the get missed, or 0 if it missed none
-     */
+    /** Reports the age of the latest write that a get missed, or 0 if it missed none. */
     void compared(String keyspace, long missedMillis);
   }
 
-  /**
-   * The result of a sampled get.
-   *
-   * @param stamp the stamp of the returned row, or null if there was no row
-   * @param atMillis the time at which the get began
-   */
+  /** A sampled get, with the stamp of its row (null if none) and the time at which it began. */
   record Shown(String keyspace, ReplicaKey key, @Nullable Stamp stamp, long atMillis) {}
 
   /**
@@ -86,12 +74,11 @@ public final class StalenessChecks {
     this.dueNanos = new AtomicLong(ticker.nanos());
   }
 
-  /** Sets the listener for subsequent measurements. */
   public void setListener(Listener told) {
     listener = told;
   }
 
-  /** Returns the current time if the get that is starting should be sampled, or empty otherwise. */
+  /** Returns the current time if the get that is starting should be sampled, or else empty. */
   OptionalLong begin() {
     if (intervalNanos == 0) {
       return OptionalLong.empty();
@@ -160,10 +147,7 @@ public final class StalenessChecks {
     return waiting.poll();
   }
 
-  /**
-   * Queues a sample for a retry. On overflow, drops every other sample, so that the rest still span
-   * the whole period.
-   */
+  /** Queues a retry. On overflow, drops every other sample, so the rest span the whole period. */
   private synchronized void keep(Shown shown) {
     waiting.add(shown);
     if (waiting.size() > WAITING_MAX) {

@@ -35,15 +35,13 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * Reads in STRONG keyspaces. A read first obtains a log position (read point) that satisfies its
- * consistency level, then reads rows at or after that position.
+ * consistency level, then reads rows at or after that position. Thread-safe.
  *
  * <p>Entries are applied concurrently, so a read may see data beyond its read point. The index for
  * the session token is therefore taken after the rows are read, and covers everything they show.
  *
  * <p>Only the log can expire a row (protocols.md R9). If a row has expired by the local clock but
  * not yet in the log, the leader appends a tick and the rows are read again.
- *
- * <p>Thread safety: safe for concurrent use.
  */
 public final class StrongReads {
   private final String self;
@@ -52,11 +50,7 @@ public final class StrongReads {
   private final RecentChanges<HistoryReads.Watched> recent = new RecentChanges<>();
   private final CoalescedGets gets = new CoalescedGets();
 
-  /**
-   * Creates the read path.
-   *
-   * @param readers the executor for reads that had to wait for their read point
-   */
+  /** Creates the read path. Reads that wait for their read point resume on {@code readers}. */
   public StrongReads(String self, Executor readers, InstantSource clock) {
     this.self = self;
     this.readers = readers;

@@ -32,11 +32,10 @@ import io.capstan.v1.Touch;
 import io.capstan.v1.TouchResult;
 import java.util.List;
 
-/** Conversions between API write operations and log commands. Stateless. */
+/** Conversions between API write operations and log commands. */
 final class StrongWrites {
   private StrongWrites() {}
 
-  /** Converts a write operation to a log command. */
   static Command command(Operation operation, RequestId id, int keyspaceIncarnation) {
     var command =
         Command.newBuilder()
@@ -144,7 +143,6 @@ final class StrongWrites {
     return batch.build();
   }
 
-  /** Converts the log's outcome of {@code operation} to its API form. */
   static Outcome outcome(Operation operation, WriteOutcome done) {
     var outcome = Outcome.newBuilder();
     // A denied lookup is an error of the lookup, not the outcome of the write.
@@ -233,7 +231,6 @@ final class StrongWrites {
     return result.build();
   }
 
-  /** Returns the keys that a batch writes. */
   static List<ByteString> keys(BatchWrite batch) {
     return batch.getWritesList().stream().map(StrongWrites::key).toList();
   }

@@ -3,11 +3,7 @@ package io.capstan.server.coordinator;
 import com.google.protobuf.ByteString;
 import io.capstan.version.Stamp;
 
-/**
- * The source of stamps for writes in EVENTUAL keyspaces. See {@link GuardedStamps}.
- *
- * <p>Thread safety: safe for concurrent use.
- */
+/** The source of stamps for EVENTUAL writes; see {@link GuardedStamps}. Thread-safe. */
 public interface WriteStamps {
   /**
    * Returns the stamp for a write.

@@ -9,9 +9,7 @@ import java.util.Map;
 /**
  * The result of applying one batch.
  *
- * @param outcome the outcome returned to the client
- * @param effects the final effect on each key, in order of first write; empty if the batch was not
- *     applied
+ * @param effects the final effect on each key, in order of first write; empty if not applied
  */
 public record BatchApplied(WriteOutcome outcome, Map<ByteString, Effect> effects) {
   public BatchApplied {

@@ -3,9 +3,7 @@ package io.capstan.server.core;
 import com.google.protobuf.ByteString;
 import java.util.OptionalLong;
 
-/**
- * The row encoding of a signed 64-bit integer: ASCII digits with an optional leading minus sign.
- */
+/** The row encoding of a signed 64-bit integer: ASCII digits with an optional minus sign. */
 final class DecimalNumber {
   private static final int LENGTH_MAX = Long.toString(Long.MIN_VALUE).length();
 

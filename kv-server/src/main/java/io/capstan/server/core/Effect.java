@@ -2,10 +2,8 @@ package io.capstan.server.core;
 
 /** The change that a write makes to a row. */
 public sealed interface Effect {
-  /** Leaves the row unchanged. */
   record None() implements Effect {}
 
-  /** Stores the given row. */
   record Store(Row row) implements Effect {}
 
   /** Removes the row. Log-replicated shards need no tombstones. */

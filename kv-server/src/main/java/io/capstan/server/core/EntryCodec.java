@@ -6,19 +6,12 @@ import io.capstan.log.v1.ShardEntry;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 
-/**
- * The encoding of a shard log entry: a format byte followed by the {@link ShardEntry}.
- *
- * <p>There is no checksum, because the log has its own.
- */
+/** The encoding of a {@link ShardEntry} after a format byte. The log supplies the checksum. */
 public final class EntryCodec {
   /** The format of releases 1 and 2. */
   public static final int FORMAT = 1;
 
-  /**
-   * The format of entries that carry the leader's age. Release 2 would misapply them, so this
-   * format makes it stop.
-   */
+  /** The format that adds the leader's age. It stops release 2, which would misapply the entry. */
   public static final int FORMAT_MAX = 2;
 
   private EntryCodec() {}

@@ -3,7 +3,7 @@ package io.capstan.server.core;
 import io.capstan.log.v1.Command;
 import io.capstan.log.v1.Write;
 
-/** The set of shard log commands that release 1 can apply. Stateless. */
+/** The set of shard log commands that release 1 can apply. */
 public final class FirstRelease {
   private FirstRelease() {}
 

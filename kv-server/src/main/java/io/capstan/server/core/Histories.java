@@ -22,9 +22,7 @@ import java.util.stream.Collectors;
 
 /**
  * The state machine for a shard's keyspaces with history. Each change is written both to the
- * history and to the plain rows.
- *
- * <p>Thread safety: confined to the apply thread.
+ * history and to the plain rows. Confined to the apply thread.
  */
 final class Histories {
   private final Map<Integer, HistoryHead> heads = new TreeMap<>(Integer::compareUnsigned);
@@ -38,9 +36,7 @@ final class Histories {
     heads.put(keyspace, head);
   }
 
-  /**
-   * Returns the lease time at which maintenance is next due, or {@link Long#MAX_VALUE} if none is.
-   */
+  /** Returns the lease time at which maintenance is next due, or {@link Long#MAX_VALUE}. */
   long dueMillis() {
     long due = Long.MAX_VALUE;
     for (HistoryHead head : heads.values()) {
@@ -67,10 +63,7 @@ final class Histories {
     history(keyspace, rows).raiseRevision(floor);
   }
 
-  /**
-   * Begins an entry and runs any maintenance that is due. Histories use lease time ({@link
-   * ShardTime}).
-   */
+  /** Begins an entry at the given lease time ({@link ShardTime}) and runs any due maintenance. */
   void begin(long leaseTimeMillis, long index, Rows rows) {
     timeMillis = leaseTimeMillis;
     budget = new Budget();
@@ -102,11 +95,7 @@ final class Histories {
     open.remove(keyspace);
   }
 
-  /**
-   * Applies one command.
-   *
-   * @param rangeRowsMax the maximum number of rows that a range delete may remove
-   */
+  /** Applies one command. A range delete removes at most {@code rangeRowsMax} rows. */
   WriteOutcome apply(
       HistoryCommand command, int keyspace, LogVersion at, int rangeRowsMax, Rows rows) {
     History history = history(keyspace, rows);
@@ -145,10 +134,7 @@ final class Histories {
     }
   }
 
-  /**
-   * Converts effects to history writes. An increment keeps the row's lease; every other write
-   * detaches it.
-   */
+  /** Converts effects to history writes. Only an increment keeps the row's lease. */
   private static List<History.Write> writes(List<Write> asked, Map<ByteString, Effect> effects) {
     Set<ByteString> sums =
         asked.stream().filter(Write::hasIncrement).map(Write::getKey).collect(Collectors.toSet());

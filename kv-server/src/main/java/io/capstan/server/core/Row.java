@@ -29,12 +29,10 @@ public record Row(
     }
   }
 
-  /** Creates a row without a seen version. */
   public Row(int flags, long expiryMillis, Version version, ByteString payload) {
     this(flags, expiryMillis, version, payload, null);
   }
 
-  /** Returns a copy with the version that the writer last saw. */
   public Row withSeen(@Nullable Stamp last) {
     return new Row(flags, expiryMillis, version, payload, last);
   }
@@ -53,10 +51,7 @@ public record Row(
     return (flags & DELETED) != 0;
   }
 
-  /**
-   * Returns true if the row is neither deleted nor expired at the given time, which must be on the
-   * same clock as its expiry.
-   */
+  /** Returns true if the row is neither deleted nor expired at a time on its expiry's clock. */
   public boolean isLiveAt(long nowMillis) {
     return !isDeleted() && (expiryMillis == 0 || nowMillis < expiryMillis);
   }

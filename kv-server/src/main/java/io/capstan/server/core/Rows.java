@@ -18,21 +18,11 @@ public interface Rows {
    */
   void expire(long shardTimeMillis, int rowsMax);
 
-  /**
-   * Removes up to {@code rowsMax} rows from the start of a range, together with expired rows among
-   * them.
-   *
-   * @param rowsMax at least 1
-   */
+  /** Removes a range's first {@code rowsMax} (at least 1) rows, and expired rows among them. */
   Removed removeRange(
       int keyspaceIncarnation, DeleteRange range, long shardTimeMillis, int rowsMax);
 
-  /**
-   * The result of a range delete.
-   *
-   * @param rows the number of unexpired rows removed
-   * @param next the start of the remaining range, or empty if the range is exhausted
-   */
+  /** The number of unexpired rows removed, and where the range continues (empty if exhausted). */
   record Removed(long rows, ByteString next) {}
 
   /** Returns the history records of a keyspace, which are updated together with the rows. */

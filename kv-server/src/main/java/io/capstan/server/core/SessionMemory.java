@@ -10,14 +10,12 @@ import java.util.TreeMap;
 
 /**
  * The deduplication state of one client session: the outcomes of its recent requests, so that a
- * retry gets the original outcome.
+ * retry gets the original outcome. Confined to the apply thread.
  *
  * <p>The window starts at the first incomplete sequence number reported by the client and spans
  * {@link Limits#SESSION_WINDOW} numbers. Outcomes below the window are discarded and requests
  * beyond it are rejected, which bounds the number of stored outcomes (protocols.md R6; compare Lee
  * et al., "Implementing Linearizability at Large Scale and Low Latency", SOSP 2015, section 4).
- *
- * <p>Thread safety: confined to the apply thread.
  */
 public final class SessionMemory {
   private static final String ADMINISTRATOR = "admin";
@@ -33,24 +31,16 @@ public final class SessionMemory {
     this.lastUsedMillis = lastUsedMillis;
   }
 
-  /**
-   * Returns a new session, whose first request has sequence number 1.
-   *
-   * @param user the session's owner, or empty to allow any user
-   */
+  /** Returns a new session, which starts at sequence number 1. An empty user allows any user. */
   public static SessionMemory opened(String user, long shardTimeMillis) {
     return new SessionMemory(user, 1, shardTimeMillis);
   }
 
-  /**
-   * Returns true if the user may use this session. The administrator always may, in order to look
-   * up the outcome of a write.
-   */
+  /** Returns true for the owner, and for the administrator, who may look up a write's outcome. */
   boolean isFor(String asking) {
     return user.isEmpty() || user.equals(asking) || asking.equals(ADMINISTRATOR);
   }
 
-  /** Restores a session from the result of {@link #toRecord}. */
   public static SessionMemory fromRecord(SessionRecord row) {
     SessionMemory memory =
         new SessionMemory(row.getUser(), row.getFirstIncomplete(), row.getLastUsedMillis());
@@ -60,10 +50,7 @@ public final class SessionMemory {
     return memory;
   }
 
-  /**
-   * Returns the persistent form. Outcomes are sorted by sequence number, so equal states serialize
-   * identically.
-   */
+  /** Returns the persistent form, sorted by sequence so that equal states serialize identically. */
   public SessionRecord toRecord() {
     return SessionRecord.newBuilder()
         .setFirstIncomplete(firstIncomplete)
@@ -106,7 +93,6 @@ public final class SessionMemory {
     }
   }
 
-  /** Updates the time of last use. */
   void touch(long shardTimeMillis) {
     lastUsedMillis = Math.max(lastUsedMillis, shardTimeMillis);
   }

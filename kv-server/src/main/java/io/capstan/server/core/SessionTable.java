@@ -15,26 +15,22 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * The deduplication table of one shard: the client sessions registered in its log (protocols.md
- * R6).
+ * R6). Confined to the apply thread.
  *
  * <p>A session expires when it has been idle too long, measured in shard time rather than by a
  * local clock. When the table is full, the least recently used session is evicted, with ties going
  * to the lower id. Both limits are constants because replicas with different limits would diverge.
  *
  * <p>Invariant: {@code byLastUse} has exactly one element per session.
- *
- * <p>Thread safety: confined to the apply thread.
  */
 public final class SessionTable {
-  /** The idle time after which a session expires, in milliseconds. */
   public static final long IDLE_MILLIS_MAX = 3_600_000;
 
-  /** The maximum number of sessions per shard. */
   public static final int SESSIONS_MAX = 20_000;
 
   private static final int POSITION_BITS = LogVersion.POSITION_BITS;
 
-  /** The maximum number of commands per entry, such that each can be given a unique session id. */
+  /** The maximum number of commands per entry, so that each can get a unique session id. */
   public static final int ENTRY_COMMANDS_MAX = 1 << POSITION_BITS;
 
   private final Map<Long, SessionMemory> sessions = new HashMap<>();
@@ -50,12 +46,7 @@ public final class SessionTable {
     }
   }
 
-  /**
-   * Returns the id of a session opened at the given log position. Never returns 0, which means no
-   * session.
-   *
-   * @param position the zero-based position of the command in its entry
-   */
+  /** Returns the id of a session opened at a log position; never 0, which means no session. */
   public static long idOf(long index, int position) {
     if (index < 1 || index > Long.MAX_VALUE >> POSITION_BITS) {
       throw new IllegalArgumentException("no session can be opened at index " + index);
@@ -67,11 +58,7 @@ public final class SessionTable {
     return index << POSITION_BITS | position;
   }
 
-  /**
-   * Registers a session under an id that was never used before.
-   *
-   * @param user the session's owner, or empty to allow any user
-   */
+  /** Registers a session under an id that was never used. An empty user allows any user. */
   public void open(long session, String user, long shardTimeMillis) {
     if (sessions.size() == SESSIONS_MAX) {
       forget(byLastUse.first().session());
@@ -130,10 +117,7 @@ public final class SessionTable {
     return sessions.size();
   }
 
-  /**
-   * Returns the sessions changed since the last call, sorted by id. Each maps to its current state,
-   * or to empty if it was removed.
-   */
+  /** Returns the sessions changed since the last call, by id. A removed one maps to empty. */
   public SortedMap<Long, Optional<SessionRecord>> takeChanges() {
     TreeMap<Long, Optional<SessionRecord>> taken = new TreeMap<>();
     changes.forEach((session, memory) -> taken.put(session, memory.map(SessionMemory::toRecord)));

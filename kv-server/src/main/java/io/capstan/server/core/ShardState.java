@@ -25,7 +25,7 @@ import java.util.function.Supplier;
 /**
  * The replicated state machine of a STRONG shard. It holds the shard time, the client sessions and
  * the set of dropped keyspaces, and is the only place where log entries change this state and the
- * rows.
+ * rows. Confined to the apply thread.
  *
  * <p>Commands are applied sequentially, as if each were a separate entry. Writes, batches and range
  * deletes are deduplicated. Deduplication precedes the keyspace check, so a retry of a write
@@ -33,26 +33,15 @@ import java.util.function.Supplier;
  * an unapplied write fences its request id. All other commands are safe to repeat.
  *
  * <p>The state is undefined after an exception.
- *
- * <p>Thread safety: confined to the apply thread.
  */
 public final class ShardState {
-  /**
-   * The minimum quota of expired rows to remove per entry. Entries that write many rows get more,
-   * to avoid a backlog.
-   */
+  /** The minimum quota of expired rows to remove per entry. It grows with the entry's writes. */
   private static final int EXPIRED_ROWS_MIN = 256;
 
-  /**
-   * The total number of rows that the range deletes of one entry may remove, divided evenly among
-   * them.
-   */
+  /** The number of rows that the range deletes of one entry may remove, divided evenly. */
   private static final int RANGE_ROWS_MAX = 1000;
 
-  /**
-   * The maximum time between entries while leases exist. A failover can extend a lease by this
-   * much.
-   */
+  /** The maximum time between entries while leases exist. Bounds a lease's gain in a failover. */
   private static final long LEASE_TICK_MILLIS = 5000;
 
   private ShardTime time = ShardTime.ZERO;
@@ -64,13 +53,9 @@ public final class ShardState {
   private Map<Integer, History.Added> added = Map.of();
   private final TreeSet<Integer> droppedKeyspaces = new TreeSet<>(Integer::compareUnsigned);
 
-  /** Creates the state of a shard that has applied no entries. */
   public ShardState() {}
 
-  /**
-   * Restores the state from its persistent record. The caller must then call {@link
-   * #restoreSession} for each session.
-   */
+  /** Restores the state. The caller must then call {@link #restoreSession} for each session. */
   public static ShardState fromRecord(AppliedRecord row) {
     ShardState state = new ShardState();
     state.time = ShardTime.of(row);
@@ -92,10 +77,7 @@ public final class ShardState {
     return added;
   }
 
-  /**
-   * Returns the wall-clock time at which leases or histories next need an entry, or {@link
-   * Long#MAX_VALUE} for never.
-   */
+  /** Returns the wall time at which histories next need an entry, or {@link Long#MAX_VALUE}. */
   public long historyDueMillis() {
     long due = time.leaseToWall(histories.dueMillis());
     return histories.hasLeases()
@@ -240,9 +222,7 @@ public final class ShardState {
     return WriteOutcome.newBuilder().setApplied(true).setExisted(existed).build();
   }
 
-  /**
-   * Applies a command at most once per request id, and returns the outcome recorded for that id.
-   */
+  /** Applies a command at most once per request id, and returns the recorded outcome. */
   private WriteOutcome once(Command command, Supplier<WriteOutcome> effect) {
     Admission admission =
         sessions.admit(

@@ -35,9 +35,7 @@ public record ShardTime(long millis, long offsetMillis, long leasePauseMillis) {
     return new ShardTime(now, offsetMillis, leasePauseMillis + leaderless);
   }
 
-  /**
-   * Returns the same shard time, which from now on advances with a wall clock that is behind it.
-   */
+  /** Returns the same shard time, rebased to keep advancing with a wall clock that is behind it. */
   ShardTime reset(long wallMillis) {
     return new ShardTime(millis, Math.max(0, millis - wallMillis), leasePauseMillis);
   }
@@ -61,10 +59,7 @@ public record ShardTime(long millis, long offsetMillis, long leasePauseMillis) {
     return Math.max(millis, wallMillis + offsetMillis) - leasePauseMillis;
   }
 
-  /**
-   * Returns the row with its expiry converted to wall-clock time. The row must be live in shard
-   * time.
-   */
+  /** Converts the expiry of a row that is live in shard time to wall-clock time. */
   public Row withWallExpiry(Row row) {
     return offsetMillis == 0 || row.expiryMillis() == 0
         ? row

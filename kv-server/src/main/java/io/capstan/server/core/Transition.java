@@ -25,9 +25,7 @@ import org.jspecify.annotations.Nullable;
 public final class Transition {
   private Transition() {}
 
-  /**
-   * Returns true if the write depends on the current row. Otherwise the caller can skip reading it.
-   */
+  /** Returns true if the write depends on the current row, which the caller must then read. */
   public static boolean readsCurrent(Write write) {
     return write.getKindCase() != Write.KindCase.PUT;
   }
@@ -140,11 +138,7 @@ public final class Transition {
     };
   }
 
-  /**
-   * Applies an increment, which keeps the expiry of an existing row.
-   *
-   * @param firstExpiryMillis the expiry if the row is new, or 0 for never
-   */
+  /** Applies an increment. An existing row keeps its expiry; a new one gets the given one. */
   private static Applied increment(
       long delta, long firstExpiryMillis, @Nullable Row current, LogVersion version) {
     OptionalLong before =
@@ -175,10 +169,7 @@ public final class Transition {
     return new Applied(stored.outcome().toBuilder().setExisted(true).build(), stored.effect());
   }
 
-  /**
-   * Adds the previous value to the outcome of a change, or rejects the change if that value is too
-   * large.
-   */
+  /** Adds the previous value to the outcome, or rejects the change if that value is too large. */
   private static Applied withOldValue(@Nullable Row before, Applied change) {
     if (before == null) {
       return change;
@@ -197,10 +188,7 @@ public final class Transition {
     return new Applied(outcome, change.effect());
   }
 
-  /**
-   * Returns true if the sum overflowed, that is, its sign differs from that of both operands
-   * (Hacker's Delight, 2-13).
-   */
+  /** Returns true if the sum's sign differs from that of both operands (Hacker's Delight, 2-13). */
   private static boolean overflows(long a, long b, long sum) {
     return ((a ^ sum) & (b ^ sum)) < 0;
   }

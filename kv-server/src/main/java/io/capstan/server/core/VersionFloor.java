@@ -30,11 +30,7 @@ public final class VersionFloor {
     return known < micros ? micros : known + GAP;
   }
 
-  /**
-   * Validates a highest known number sent by a client.
-   *
-   * @throws CapstanException INVALID_ARGUMENT if no cluster can have issued the number
-   */
+  /** Throws INVALID_ARGUMENT if no cluster can have issued a number that a client sent. */
   public static void check(long known) {
     if (known < 0 || known > KNOWN_MAX) {
       throw CapstanException.of(

@@ -6,7 +6,6 @@ import org.slf4j.LoggerFactory;
 
 /** The audit log of administrative actions and denied requests. It is written to separate files. */
 public final class Audit {
-  /** The name of the audit logger. */
   static final String LOGGER = "io.capstan.audit";
 
   private static final Logger LOG = LoggerFactory.getLogger(LOGGER);
@@ -16,12 +15,7 @@ public final class Audit {
 
   private Audit() {}
 
-  /**
-   * Records an action that was authorized.
-   *
-   * @param who a human-readable description of the caller
-   * @param address the caller's remote address, or empty if unknown
-   */
+  /** Records an authorized action. {@code address} is empty if unknown. */
   public static void allowed(String who, String address, String action) {
     LOG.info("{}", plain("allowed: %s from %s: %s".formatted(who, place(address), action)));
   }

@@ -22,7 +22,6 @@ final class Encoders {
     };
   }
 
-  /** Returns the compact text encoder for the console. */
   static Encoder<ILoggingEvent> consoleText(LoggerContext context) {
     return text(context, CONSOLE_PATTERN);
   }

@@ -34,11 +34,7 @@ final class LogFiles {
     this.name = name;
   }
 
-  /**
-   * Creates and starts an appender that writes and rotates the files.
-   *
-   * @throws ConfigException if the active file cannot be opened
-   */
+  /** Starts the rotating appender, or throws {@link ConfigException} if the file is unwritable. */
   RollingFileAppender<ILoggingEvent> appender() {
     RollingFileAppender<ILoggingEvent> appender = new RollingFileAppender<>();
     appender.setContext(context);

@@ -8,9 +8,7 @@ import java.util.Optional;
 
 /**
  * A rate limiter for log lines. Each distinct line passes once per minute and its repetitions are
- * counted. The number of distinct lines per minute is also limited.
- *
- * <p>Thread safety: safe for concurrent use.
+ * counted. The number of distinct lines per minute is also limited. Thread-safe.
  */
 final class RepeatedLines {
   static final int LINES_MAX = 1_000;

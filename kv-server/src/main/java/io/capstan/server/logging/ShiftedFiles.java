@@ -16,12 +16,6 @@ final class ShiftedFiles extends RollingPolicyBase {
   private final Path current;
   private final int kept;
 
-  /**
-   * Creates the policy.
-   *
-   * @param current the active file
-   * @param kept the number of rotated files to keep
-   */
   ShiftedFiles(Path current, int kept) {
     this.current = current;
     this.kept = kept;

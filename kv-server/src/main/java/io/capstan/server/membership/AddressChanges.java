@@ -29,15 +29,12 @@ import org.slf4j.LoggerFactory;
  * The new address is then recorded in the metadata. If all members have moved, they find each other
  * through their configured addresses.
  *
- * <p>Thread safety: safe for concurrent use; {@link #run} is called by one thread at a time.
+ * <p>Thread-safe; {@link #run} is called by one thread at a time.
  */
 public final class AddressChanges {
   private static final Logger LOG = LoggerFactory.getLogger(AddressChanges.class);
 
-  /**
-   * How long a clone is rejected without a new probe, and the interval between probes of the
-   * configured addresses.
-   */
+  /** How long a clone is rejected without a new probe, and how often {@link #run} probes. */
   private static final Duration PAUSE = Duration.ofSeconds(2);
 
   private final Node self;
@@ -57,12 +54,7 @@ public final class AddressChanges {
   private final AtomicBoolean claiming = new AtomicBoolean();
   private long triedNanos;
 
-  /**
-   * Creates an instance.
-   *
-   * @param configured the peer addresses in this node's configuration, as {@code host:port}
-   * @param stop stops this node with the given error
-   */
+  /** Creates an instance. {@code configured} lists this node's configured peers as host:port. */
   public AddressChanges(
       Node self,
       List<String> configured,
@@ -182,10 +174,7 @@ public final class AddressChanges {
     }
   }
 
-  /**
-   * Records this node's addresses in the metadata, or stops this node if it is a clone of a running
-   * member.
-   */
+  /** Records this node's addresses in the metadata, or stops it if it clones a running member. */
   private void claim(ClusterState state, Node known) {
     if (!claiming.compareAndSet(false, true)) {
       return;

@@ -24,11 +24,7 @@ import java.util.Optional;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
-/**
- * A node's view of the cluster metadata at one epoch: members, keyspaces and placement.
- *
- * <p>Thread safety: immutable.
- */
+/** The cluster metadata at one epoch: members, keyspaces and placement. Immutable. */
 public final class ClusterState {
   private final ClusterMetadata metadata;
   private final long incarnation;
@@ -61,7 +57,6 @@ public final class ClusterState {
     }
   }
 
-  /** Returns true if the cluster has been bootstrapped. */
   public boolean formed() {
     return !metadata.getClusterId().isEmpty();
   }
@@ -87,7 +82,6 @@ public final class ClusterState {
     return ClusterIncarnation.of(metadata.getNodes(0).getIncarnation());
   }
 
-  /** Returns the token of a new session with this cluster. */
   public SessionToken newSession() {
     return newSession;
   }
@@ -128,19 +122,12 @@ public final class ClusterState {
     return Optional.ofNullable(nodes.get(id));
   }
 
-  /**
-   * Returns whether the cluster is new or its upgrade is finished, so that no member runs release
-   * 2.
-   */
+  /** Returns true if the cluster is new or fully upgraded, so that no member runs release 2. */
   public boolean hasFormat9() {
     return metadata.getFormat() >= MetadataApplier.FORMAT_OF_RECOVERY;
   }
 
-  /**
-   * Rejects a feature that release 2 lacks, unless {@link #hasFormat9}.
-   *
-   * @throws CapstanException VERSION_UNSUPPORTED
-   */
+  /** Throws VERSION_UNSUPPORTED for a feature that release 2 lacks, unless {@link #hasFormat9}. */
   public void requireFormat9(String feature) {
     if (!hasFormat9()) {
       throw CapstanException.of(
@@ -187,11 +174,7 @@ public final class ClusterState {
     return metadata.getShards(Shards.shardOf(hashed, metadata.getShardsCount()));
   }
 
-  /**
-   * Returns the shard with the given ID.
-   *
-   * @throws CapstanException INVALID_ARGUMENT if there is no such shard
-   */
+  /** Returns the shard with the given ID, or throws INVALID_ARGUMENT. */
   public Shard shard(int id) {
     if (id < 0 || id >= metadata.getShardsCount()) {
       throw CapstanException.of(
@@ -215,7 +198,6 @@ public final class ClusterState {
         .build();
   }
 
-  /** Returns all Raft groups: the shards and the metadata group. */
   public List<Shard> groups() {
     return Stream.concat(shards().stream(), Stream.of(metadataGroup())).toList();
   }
@@ -228,10 +210,7 @@ public final class ClusterState {
         .orElseThrow();
   }
 
-  /**
-   * Returns true if a move of the Raft group has ever started. Until then, the group has its
-   * initial replicas.
-   */
+  /** Returns true if a move of the Raft group has ever started. */
   public boolean hasMoved(long lineage) {
     return metadata.getReportsList().stream().anyMatch(report -> report.getLineage() == lineage);
   }
@@ -276,9 +255,7 @@ public final class ClusterState {
     };
   }
 
-  /**
-   * Returns the IDs of the nodes that hold a slice of the EVENTUAL keyspaces, in preference order.
-   */
+  /** Returns the IDs of the nodes that hold an EVENTUAL slice, in preference order. */
   public List<String> replicasOfSlice(int slice) {
     return holdersOfSlice(slice).placed().getReplicasList();
   }
@@ -304,11 +281,7 @@ public final class ClusterState {
     return metadata.getSlicesList().stream().anyMatch(slice -> slice.getPlannedReplicasCount() > 0);
   }
 
-  /**
-   * Rejects a caller whose epoch predates the slice's last placement change.
-   *
-   * @throws CapstanException EPOCH_STALE
-   */
+  /** Throws EPOCH_STALE if the caller's epoch predates the slice's last placement change. */
   public void checkSlice(int slice, long callersEpoch) {
     long changed = holdersOfSlice(slice).placed().getChangedEpoch();
     if (Long.compareUnsigned(callersEpoch, changed) < 0) {
@@ -344,22 +317,17 @@ public final class ClusterState {
     return purges.getOrDefault(keyspaceIncarnation, Purge.getDefaultInstance());
   }
 
-  /**
-   * Returns the capacity of an EVENTUAL keyspace's conflict journal, or a negative value if no such
-   * keyspace is known.
-   */
+  /** Returns the capacity of an EVENTUAL keyspace's conflict journal, or -1 if it is unknown. */
   public int conflictJournal(int incarnation) {
     Keyspace keyspace = eventual.get(incarnation);
     return keyspace == null ? -1 : keyspace.getOptions().getConflictJournal();
   }
 
-  /** Returns true if an EVENTUAL keyspace has this name. */
   public boolean isEventual(String name) {
     Keyspace present = keyspaces.get(name);
     return present != null && present.getMode() == Mode.MODE_EVENTUAL;
   }
 
-  /** Returns true if the keyspace with this incarnation has been dropped. */
   public boolean isDropped(int incarnation) {
     return Integer.compareUnsigned(incarnation, metadata.getNextIncarnation()) < 0
         && metadata.getKeyspacesList().stream()
@@ -392,7 +360,6 @@ public final class ClusterState {
     return present;
   }
 
-  /** Returns true if a keyspace currently has this name. */
   public boolean hasKeyspace(String name) {
     return keyspaces.containsKey(name);
   }

@@ -43,11 +43,7 @@ public final class Formation {
   private final AtomicInteger attempts = new AtomicInteger();
   private final CompletableFuture<List<Node>> formed = new CompletableFuture<>();
 
-  /**
-   * Creates the discovery step for one node.
-   *
-   * @param first the configured initial members (ID and address), including this node
-   */
+  /** Creates the discovery step. The initial members (ID and address only) include this node. */
   public Formation(
       Node self, List<Node> first, PeerClient peers, ScheduledExecutorService scheduler) {
     this.self = self;
@@ -68,10 +64,7 @@ public final class Formation {
     return formed;
   }
 
-  /**
-   * Returns the new cluster's format, or 0 if an initial member runs release 2. Valid after {@link
-   * #run}.
-   */
+  /** Returns the new cluster's format after {@link #run}, or 0 if a member runs release 2. */
   public int format() {
     return format.get() < MetadataApplier.FORMAT_OF_RECOVERY ? 0 : format.get();
   }

@@ -14,9 +14,7 @@ import java.util.function.Supplier;
 
 /**
  * The server side of the peer handshake. It verifies that a caller belongs to this cluster and is
- * the node that it claims to be.
- *
- * <p>Thread safety: safe for concurrent use.
+ * the node that it claims to be. Thread-safe.
  */
 public final class Greeter {
   private final Greeting greeting;
@@ -52,7 +50,6 @@ public final class Greeter {
     this.leads = leads;
   }
 
-  /** Returns the configured cluster ID. */
   public String clusterId() {
     return greeting.clusterId();
   }

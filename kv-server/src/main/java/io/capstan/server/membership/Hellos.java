@@ -13,15 +13,11 @@ import java.util.concurrent.ConcurrentHashMap;
 import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
 
-/**
- * Utilities that probe members with the peer handshake, to learn their liveness, epoch and format.
- */
+/** Probes of members' liveness, epoch and format by means of the peer handshake. */
 public final class Hellos {
   private Hellos() {}
 
-  /**
-   * Returns the response of each member that responds in time, by node ID. The stage never fails.
-   */
+  /** Returns the response of each member that responds in time, by node ID. Never fails. */
   public static CompletionStage<Map<String, HelloResponse>> of(
       PeerClient peers, Collection<Node> members) {
     Map<String, HelloResponse> answers = new ConcurrentHashMap<>();
@@ -37,7 +33,7 @@ public final class Hellos {
     return CompletableFuture.allOf(calls).thenApply(done -> answers);
   }
 
-  /** Returns the epoch of each member that responds in time, by node ID. The stage never fails. */
+  /** Returns the epoch of each member that responds in time, by node ID. Never fails. */
   public static CompletionStage<Map<String, Long>> epochs(
       PeerClient peers, Collection<Node> members) {
     return of(peers, members)
@@ -49,10 +45,8 @@ public final class Hellos {
   }
 
   /**
-   * Checks that all given nodes have responded and support a metadata format. A metadata replica on
-   * an earlier release would halt on a command in a newer format.
-   *
-   * @throws CapstanException VERSION_UNSUPPORTED
+   * Throws VERSION_UNSUPPORTED unless all given nodes responded and support the format. A metadata
+   * replica on an earlier release would halt on a command in a newer format.
    */
   public static void requireMetadataFormat(
       Collection<String> nodes, Map<String, HelloResponse> hellos, byte format) {

@@ -30,11 +30,7 @@ final class IdentityChecks {
     }
   }
 
-  /**
-   * Checks that a node with a member's ID has that member's disk.
-   *
-   * @throws CapstanException NODE_ID_TAKEN or DISK_REPLACED
-   */
+  /** Throws NODE_ID_TAKEN or DISK_REPLACED if a node has a member's ID but another disk. */
   static void checkDisk(Collection<Node> members, Node caller) {
     for (Node member : members) {
       if (member.getId().equals(caller.getId())
@@ -44,7 +40,6 @@ final class IdentityChecks {
     }
   }
 
-  /** Returns true if two node records have the same addresses. */
   static boolean sameAddresses(Node a, Node b) {
     return withAddressesOf(a, b).equals(a);
   }
@@ -59,10 +54,8 @@ final class IdentityChecks {
   }
 
   /**
-   * Checks a node against the configured initial members, whose disks are not known yet. A node
-   * with an initial member's ID must have that member's address.
-   *
-   * @throws CapstanException NODE_ID_TAKEN
+   * Throws NODE_ID_TAKEN if a node has an initial member's ID but another address. The disks of the
+   * initial members are not known yet.
    */
   static void checkExpected(Collection<Node> first, Node caller) {
     for (Node node : first) {

@@ -38,11 +38,7 @@ public final class Joining {
     this.peers = peers;
   }
 
-  /**
-   * Returns the variant for a member that has lost its disk.
-   *
-   * @param optedIn whether the node needs no operator's permission
-   */
+  /** Returns the variant for a member that lost its disk. Opting in needs no operator's consent. */
   public Joining asRejoin(boolean optedIn) {
     return new Joining(request.toBuilder().setRejoin(optedIn).build(), peers);
   }
@@ -66,12 +62,7 @@ public final class Joining {
     return ask(seeds, 0);
   }
 
-  /**
-   * Retries the seeds without a time limit while failures are transient, because the whole cluster
-   * may be starting.
-   *
-   * @return the members; fails on a permanent rejection
-   */
+  /** Retries transient failures indefinitely, because the whole cluster may be starting. */
   public CompletionStage<List<Node>> runUntilReached(
       List<String> seeds, ScheduledExecutorService scheduler) {
     CompletableFuture<List<Node>> joined = new CompletableFuture<>();
@@ -135,10 +126,7 @@ public final class Joining {
     return ask(seeds, at + 1);
   }
 
-  /**
-   * Returns true for transient failures. Joining is idempotent, so unknown outcomes are retried
-   * too.
-   */
+  /** Returns true if a retry may help. Joining is idempotent, so unknown outcomes qualify. */
   private static boolean isTransient(Failure failure) {
     return failure.retryable()
         || failure == Failure.OUTCOME_UNKNOWN

@@ -19,9 +19,7 @@ import java.util.function.Supplier;
 
 /**
  * The handler of membership changes requested by an operator. It plans and validates the replica
- * moves, and proposes them as one metadata command.
- *
- * <p>Thread safety: safe for concurrent use.
+ * moves, and proposes them as one metadata command. Thread-safe.
  */
 public final class MemberChanges {
   private final Supplier<ClusterState> cluster;
@@ -72,10 +70,7 @@ public final class MemberChanges {
         .thenApply(done -> RemoveNodeResponse.getDefaultInstance());
   }
 
-  /**
-   * Allows a member to rejoin once with an empty disk. Fails if the member is running with its
-   * known disk.
-   */
+  /** Allows a member to rejoin once with an empty disk, unless it is running with its old one. */
   public CompletionStage<AllowRejoinResponse> allowRejoin(AllowRejoinRequest request) {
     ClusterState state = formed();
     state.requireFormat9("rejoining with an empty disk");
@@ -104,10 +99,7 @@ public final class MemberChanges {
     return state;
   }
 
-  /**
-   * Returns the members that respond. Fails if any of them runs a release that does not support
-   * moves.
-   */
+  /** Returns the members that respond. Fails if any of them runs a release without moves. */
   private CompletionStage<Set<String>> reachable(ClusterState state) {
     return Hellos.of(peers, state.nodes())
         .thenApply(

@@ -13,10 +13,8 @@ import java.util.function.Supplier;
 import java.util.stream.Collectors;
 
 /**
- * The holder of this node's current cluster state. The epoch only increases.
- *
- * <p>Thread safety: safe for concurrent use. Each state carries a future for its successor, so
- * listeners see states in order.
+ * The holder of this node's current cluster state. The epoch only increases. Thread-safe. Each
+ * state carries a future for its successor, so listeners see states in order.
  */
 public final class MembershipView implements Supplier<ClusterState> {
   private record Known(ClusterState state, CompletableFuture<Known> next) {
@@ -38,22 +36,18 @@ public final class MembershipView implements Supplier<ClusterState> {
   private volatile LongFunction<CompletionStage<?>> fetch =
       epoch -> CompletableFuture.completedFuture(null);
 
-  /**
-   * Sets the members to use until the first state is known: the initial members, or those in a
-   * seed's response.
-   */
+  /** Sets the members to use until the first state is known: the initial ones, or a seed's. */
   public void introduce(List<Node> members) {
     introduced = List.copyOf(members);
   }
 
-  /** Returns the current members, or the introduced ones if the cluster state is not known yet. */
+  /** Returns the current members, or the introduced ones if no cluster state is known yet. */
   public List<Node> members() {
     ClusterState state = get();
     List<Node> known = state.formed() ? state.nodes() : introduced;
     return moved.isEmpty() ? known : known.stream().map(this::withCurrentAddresses).toList();
   }
 
-  /** Returns the ids of all members but one. */
   public List<String> others(String self) {
     return members().stream().map(Node::getId).filter(node -> !node.equals(self)).toList();
   }
@@ -142,11 +136,7 @@ public final class MembershipView implements Supplier<ClusterState> {
     return reached(current, epoch);
   }
 
-  /**
-   * Fetches the metadata of a newer epoch from other members.
-   *
-   * @return the state after the attempt, which may still be older than {@code epoch}
-   */
+  /** Fetches an epoch from other members, and returns the state, which may still be older. */
   public CompletionStage<ClusterState> fetched(long epoch) {
     return get().epoch() >= epoch
         ? CompletableFuture.completedFuture(get())

@@ -57,10 +57,7 @@ public final class MetadataApplier implements LogApplier {
   /** The format that adds keyspaces with history. The option is ignored in earlier formats. */
   static final byte FORMAT_OF_HISTORY = 8;
 
-  /**
-   * The first format after release 2, and the first that a cluster enters as a whole ({@link
-   * ClusterState#hasFormat9}).
-   */
+  /** The first format after release 2, entered cluster-wide ({@link ClusterState#hasFormat9}). */
   public static final byte FORMAT_OF_RECOVERY = 9;
 
   /** The latest command format that this release supports. */
@@ -79,11 +76,7 @@ public final class MetadataApplier implements LogApplier {
   private ClusterMetadata state = ClusterMetadata.getDefaultInstance();
   private volatile LogPosition recorded = LogPosition.NOTHING;
 
-  /**
-   * Creates a state machine over the node's STRONG row store.
-   *
-   * @param published called with every state, including the restored one
-   */
+  /** Creates a state machine over the STRONG row store. It also publishes the state it restores. */
   public MetadataApplier(RowStore store, Consumer<ClusterMetadata> published) {
     this.store = store;
     this.published = published;
@@ -232,7 +225,6 @@ public final class MetadataApplier implements LogApplier {
     return command.toBuilder().setCreateKeyspace(known).build();
   }
 
-  /** Encodes a command as a log entry. */
   static byte[] entry(MetadataCommand command) {
     ByteBuffer entry = ByteBuffer.allocate(1 + command.getSerializedSize());
     return entry.put(formatOf(command)).put(command.toByteArray()).array();

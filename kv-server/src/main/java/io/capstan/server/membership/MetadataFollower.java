@@ -44,9 +44,8 @@ public final class MetadataFollower {
   private final AtomicReference<@Nullable Question> question = new AtomicReference<>();
 
   /**
-   * The most recent fetch. Its epoch comes from a caller and may not exist.
-   *
-   * @param answered completes when the epoch is known locally or all replicas have been queried
+   * The most recent fetch, which completes when the epoch is known or all replicas have been
+   * queried. The epoch comes from a caller and may not exist.
    */
   private record Question(long epoch, CompletableFuture<Void> answered) {}
 

@@ -23,12 +23,10 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * The client through which any node proposes metadata changes. It submits a change to the local
- * replica if that leads the metadata group, and forwards it to the leader otherwise.
+ * replica if that leads the metadata group, and forwards it to the leader otherwise. Thread-safe.
  *
  * <p>A change whose leader fails during the proposal has an unknown outcome and is not retried. The
  * caller must inspect the cluster state.
- *
- * <p>Thread safety: safe for concurrent use.
  */
 public final class MetadataGroup {
   /** The local replica of the metadata group. */
@@ -36,9 +34,7 @@ public final class MetadataGroup {
     /** Submits an entry to the local replica. Fails with NOT_LEADER if it is not the leader. */
     CompletionStage<Object> submit(byte[] entry);
 
-    /**
-     * Returns the leader's node ID as known to the local replica, or an empty string if unknown.
-     */
+    /** Returns the leader's node ID as known to the local replica, or an empty string. */
     String leader();
   }
 
@@ -51,11 +47,7 @@ public final class MetadataGroup {
   private volatile Consumer<ClusterMetadata> told = metadata -> {};
   private volatile Supplier<Optional<CapstanException>> newRefused = Optional::empty;
 
-  /**
-   * Creates the client for one node.
-   *
-   * @param timeout how long to wait for a committed change to reach this node
-   */
+  /** Creates the client, which waits up to {@code timeout} for a committed change to arrive. */
   public MetadataGroup(MembershipView view, PeerClient peers, Duration timeout) {
     this.view = view;
     this.peers = peers;
@@ -196,10 +188,7 @@ public final class MetadataGroup {
             });
   }
 
-  /**
-   * Forwards a change that was rejected locally to the leader, or to each member in turn if the
-   * leader is unknown.
-   */
+  /** Forwards a locally rejected change to the leader or, if it is unknown, to each member. */
   private CompletionStage<MetadataResult> elsewhere(MetadataCommand command, Throwable failure) {
     CapstanException refusal = CapstanException.from(failure);
     if (refusal.failure() != Failure.NOT_LEADER && refusal.failure() != Failure.NOT_A_REPLICA) {

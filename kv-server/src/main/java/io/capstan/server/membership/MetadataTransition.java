@@ -48,11 +48,7 @@ public final class MetadataTransition {
 
   private MetadataTransition() {}
 
-  /**
-   * Applies a command.
-   *
-   * @return the result, whose {@code metadata} is the new state
-   */
+  /** Applies a command. The result's {@code metadata} is the new state. */
   public static MetadataResult apply(ClusterMetadata state, MetadataCommand command) {
     if (state.getClusterId().isEmpty() != command.hasBootstrap()) {
       return command.hasBootstrap()
@@ -85,15 +81,11 @@ public final class MetadataTransition {
     };
   }
 
-  /** Returns the lineage of the metadata group. */
   public static long metadataLineage(String clusterId) {
     return lineage(clusterId, "metadata");
   }
 
-  /**
-   * Returns the lineage of a STRONG shard, which identifies it in session tokens and as a Raft
-   * group.
-   */
+  /** Returns the lineage that identifies a STRONG shard in session tokens and as a Raft group. */
   public static long shardLineage(String clusterId, int shard) {
     return lineage(clusterId, "shard/" + shard);
   }
@@ -269,9 +261,7 @@ public final class MetadataTransition {
     }
   }
 
-  /**
-   * Returns why the options are invalid for a keyspace of this mode, or empty if they are valid.
-   */
+  /** Returns why the options are invalid for a keyspace of this mode, or empty if valid. */
   private static Optional<String> contradiction(
       ClusterMetadata state, Mode mode, KeyspaceOptions options) {
     if (mode == Mode.MODE_STRONG) {

@@ -103,7 +103,7 @@ public record MovePlan(
     }
   }
 
-  /** Counts the nodes that are getting back a replica that they lost with their disk. */
+  /** Counts the rejoined nodes that are still waiting for their replica of the shard. */
   private static int rejoining(ClusterState state, Shard shard) {
     return (int)
         shard.getPlannedReplicasList().stream()
@@ -214,11 +214,8 @@ public record MovePlan(
   }
 
   /**
-   * Checks that each group has a reachable majority among both its current and its planned
-   * replicas.
-   *
-   * @param reachable tests whether a member responds
-   * @throws CapstanException UNAVAILABLE, naming the first group that would lose its majority
+   * Throws UNAVAILABLE unless each group has a reachable majority among both its current and its
+   * planned replicas.
    */
   void requireMajorities(Predicate<String> reachable) {
     for (int i = 0; i < shards.size(); i++) {

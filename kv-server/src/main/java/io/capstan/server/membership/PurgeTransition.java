@@ -37,10 +37,7 @@ final class PurgeTransition {
                 .build());
   }
 
-  /**
-   * Applies a decision to one keyspace. The cutoff never decreases, and an abandoned round stays
-   * abandoned.
-   */
+  /** Applies a decision. The cutoff never decreases, and an abandoned round stays abandoned. */
   private static ClusterMetadata decide(ClusterMetadata state, int keyspace, PurgeDeleted command) {
     int index = indexOf(state, keyspace);
     Purge before = index < 0 ? Purge.getDefaultInstance() : state.getPurges(index);

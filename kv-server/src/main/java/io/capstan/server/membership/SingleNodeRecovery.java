@@ -21,11 +21,7 @@ public final class SingleNodeRecovery {
 
   private SingleNodeRecovery() {}
 
-  /**
-   * Returns the shards and slices of which the surviving node has no replica.
-   *
-   * @param self the ID of the surviving node
-   */
+  /** Returns the shards and slices of which the surviving node {@code self} has no replica. */
   public static Recovery losses(ClusterState state, String self, long nowMillis) {
     Recovery.Builder losses = Recovery.newBuilder().setNode(self).setTimeMillis(nowMillis);
     state.shards().stream()
@@ -38,11 +34,7 @@ public final class SingleNodeRecovery {
     return losses.setLostSlices((int) slices).build();
   }
 
-  /**
-   * Returns the metadata after recovery.
-   *
-   * @param incarnation the new incarnation of the node's disk
-   */
+  /** Returns the metadata after recovery, given the new incarnation of the node's disk. */
   public static ClusterMetadata state(ClusterState before, Recovery recovery, String incarnation) {
     Node self =
         before.node(recovery.getNode()).orElseThrow().toBuilder()

@@ -6,9 +6,7 @@ import java.util.List;
 /**
  * The holders of a slice of the EVENTUAL keyspaces, including during a move (protocols.md Q6). A
  * move has three steps: writes start to require a quorum of both the current and the next replicas,
- * reads switch to the next replicas, and the next replicas become the current ones.
- *
- * <p>Thread safety: immutable.
+ * reads switch to the next replicas, and the next replicas become the current ones. Immutable.
  */
 public record SliceHolders(Slice placed) {
   /** Returns true if a move is in progress. */
@@ -21,7 +19,7 @@ public record SliceHolders(Slice placed) {
     return placed.getNextAreRead() ? placed.getNextReplicasList() : placed.getReplicasList();
   }
 
-  /** Returns the replica sets from each of which writes require a quorum. The read set is first. */
+  /** Returns the replica sets in each of which writes require a quorum, the read set first. */
   public List<List<String>> written() {
     if (!areChanging()) {
       return List.of(read());

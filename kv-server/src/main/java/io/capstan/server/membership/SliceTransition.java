@@ -80,10 +80,7 @@ final class SliceTransition {
         .toList();
   }
 
-  /**
-   * Returns the replicas after one change toward the plan, or an empty list if no change is
-   * planned.
-   */
+  /** Returns the replicas after one change toward the plan; empty if no change is planned. */
   private static List<String> next(List<String> replicas, List<String> planned) {
     if (planned.isEmpty() || GroupTransition.isSame(replicas, planned)) {
       return List.of();
@@ -101,7 +98,6 @@ final class SliceTransition {
     return next;
   }
 
-  /** Sets the target replicas of a slice. */
   static void plan(Slice.Builder slice, List<String> replicas) {
     slice.clearPlannedReplicas();
     if (slice.getNextReplicasCount() > 0

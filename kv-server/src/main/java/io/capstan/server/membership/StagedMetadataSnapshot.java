@@ -12,9 +12,7 @@ import java.util.Optional;
 /**
  * A metadata snapshot received from another node, staged in a file until it replaces the local
  * replica (protocols.md R14). The file is kept until the log resumes from it, so a crash at any
- * point either leaves the old replica or causes the snapshot to be installed again.
- *
- * <p>Thread safety: safe for concurrent use.
+ * point either leaves the old replica or causes the snapshot to be installed again. Thread-safe.
  */
 public final class StagedMetadataSnapshot {
   private final FileOps files;
@@ -25,11 +23,7 @@ public final class StagedMetadataSnapshot {
     this.file = file;
   }
 
-  /**
-   * Durably stores a received snapshot and returns its log position.
-   *
-   * @param replica the snapshot, as returned by {@link MetadataApplier#replica}
-   */
+  /** Durably stores a {@link MetadataApplier#replica} snapshot and returns its log position. */
   public LogPosition keep(ByteString replica) throws IOException {
     if (replica.isEmpty()) {
       throw new IOException("the other node has no replica of the metadata group");

@@ -11,9 +11,7 @@ import java.lang.management.MemoryMXBean;
 import java.util.List;
 import java.util.function.Supplier;
 
-/**
- * A small set of JVM metrics that show whether the JVM, rather than the store, is the bottleneck.
- */
+/** A few JVM metrics that show whether the JVM, rather than the store, is the bottleneck. */
 final class JvmMeters {
   private static final double MILLIS_PER_SECOND = 1_000;
 

@@ -5,9 +5,7 @@ import java.util.concurrent.ConcurrentHashMap;
 
 /**
  * The metric label values for keyspaces. Keyspaces beyond the first {@value #KEYSPACES_MAX} share
- * the label {@value #OTHER}, which bounds the number of time series.
- *
- * <p>Thread safety: safe for concurrent use.
+ * the label {@value #OTHER}, which bounds the number of time series. Thread-safe.
  */
 final class KeyspaceLabels {
   static final int KEYSPACES_MAX = 64;
@@ -20,17 +18,12 @@ final class KeyspaceLabels {
     labels.put("", NONE);
   }
 
-  /**
-   * Returns the label of a keyspace.
-   *
-   * @param keyspace the keyspace's name, or empty for a request without a keyspace
-   */
+  /** Returns the label of a keyspace, whose name is empty for a request without one. */
   String of(String keyspace) {
     String label = labels.get(keyspace);
     return label == null ? admit(keyspace) : label;
   }
 
-  /** Assigns the keyspace its own label if the limit has not been reached. */
   private synchronized String admit(String keyspace) {
     // The extra entry is the label for requests without a keyspace.
     if (labels.size() < KEYSPACES_MAX + 1) {

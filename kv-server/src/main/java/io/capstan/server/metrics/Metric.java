@@ -1,9 +1,6 @@
 package io.capstan.server.metrics;
 
-/**
- * The catalog of all metrics. Names follow {@code capstan_<area>_<what>_<unit>}. Most metrics have
- * no labels; see {@link Labels}.
- */
+/** The catalog of all metrics, which are named {@code capstan_<area>_<what>_<unit>}. */
 public enum Metric {
   REQUEST_DURATION(
       "capstan_request_duration_seconds",
@@ -301,22 +298,17 @@ public enum Metric {
       Labels.NONE,
       "time spent in JIT compilation; requests are slower while it grows quickly after a start");
 
-  /** The metric type. */
   public enum Kind {
     /** A monotonic count that is 0 when the node starts. */
     COUNTER,
     /** A value sampled at scrape time. */
     GAUGE,
-    /**
-     * A distribution of durations: buckets, count, sum, and {@code …_max} over the last few
-     * minutes.
-     */
+    /** A distribution of durations: buckets, count, sum, and a recent {@code …_max}. */
     TIMER,
-    /** A distribution of sizes: count, sum, and {@code …_max} over the last few minutes. */
+    /** A distribution of sizes: count, sum, and a recent {@code …_max}. */
     SUMMARY
   }
 
-  /** The set of labels on a metric. */
   public enum Labels {
     NONE,
     /** The operation, level and keyspace labels. */
@@ -338,7 +330,6 @@ public enum Metric {
     this.doc = doc;
   }
 
-  /** Returns the name under which the metric is scraped. */
   public String fullName() {
     return fullName;
   }
@@ -351,7 +342,6 @@ public enum Metric {
     return labels;
   }
 
-  /** Returns a one-line description. */
   public String doc() {
     return doc;
   }

@@ -23,12 +23,10 @@ import java.util.function.LongSupplier;
 import java.util.function.Supplier;
 
 /**
- * The node's metrics, with one typed method for each kind of event.
+ * The node's metrics, with one typed method for each kind of event. Thread-safe.
  *
  * <p>The recording methods are cheap enough to call for every request: they look up existing meters
  * and update a few counters.
- *
- * <p>Thread safety: safe for concurrent use.
  */
 public final class Metrics implements AutoCloseable {
   private final PrometheusMeterRegistry registry =
@@ -62,18 +60,12 @@ public final class Metrics implements AutoCloseable {
     requests.of(operation, level, keyspace).done(elapsedNanos);
   }
 
-  /**
-   * Records a failed operation.
-   *
-   * @param level the consistency level of a read, or LEVEL_UNSPECIFIED for a write
-   * @param keyspace an existing keyspace, or empty if there is none, as with an unknown name
-   */
+  /** Records a failure; see {@link #requestDone}. An unknown keyspace is passed as empty. */
   public void requestFailed(
       KindCase operation, Level level, String keyspace, long elapsedNanos, Failure failure) {
     requests.of(operation, level, keyspace).failed(elapsedNanos, failure);
   }
 
-  /** Records the submission of a log entry. */
   public void batchSubmitted(int operations, int bytes) {
     batchOperations.record(operations);
     batchBytes.record(bytes);
@@ -91,16 +83,11 @@ public final class Metrics implements AutoCloseable {
     readRoundsFailed.increment();
   }
 
-  /** Records a failed handshake with another node. */
   public void peerHelloFailed() {
     peerHelloFailures.increment();
   }
 
-  /**
-   * Registers the source of a gauge. Each gauge is registered once, at startup.
-   *
-   * @param value must be cheap and safe to call from any thread
-   */
+  /** Registers a gauge once, at startup. {@code value} must be cheap and thread-safe. */
   public void watch(Metric gauge, DoubleSupplier value) {
     if (gauge.kind() != Kind.GAUGE || registry.find(gauge.fullName()).gauge() != null) {
       throw new IllegalArgumentException(gauge + " is not a gauge, or is already registered");
@@ -114,12 +101,7 @@ public final class Metrics implements AutoCloseable {
         MultiGauge.builder(gauge.fullName()).description(gauge.doc()).register(registry), values);
   }
 
-  /**
-   * Registers the source of a counter that another component maintains. Each counter is registered
-   * once, at startup.
-   *
-   * @param value must be monotonic, cheap and safe to call from any thread
-   */
+  /** Registers a counter once, at startup. Its source must be monotonic, cheap and thread-safe. */
   public void count(Metric counter, LongSupplier value) {
     if (counter.kind() != Kind.COUNTER || registry.find(counter.fullName()).meter() != null) {
       throw new IllegalArgumentException(counter + " is not a counter, or is already registered");
@@ -135,7 +117,6 @@ public final class Metrics implements AutoCloseable {
     return requests.totals();
   }
 
-  /** Returns the meters for the staleness of reads in EVENTUAL keyspaces. */
   public StalenessMeters staleness() {
     return staleness;
   }

@@ -10,12 +10,7 @@ import java.util.List;
 import java.util.function.Supplier;
 import java.util.stream.Stream;
 
-/**
- * Periodic samples of the request totals over the last few minutes, so that an observer who has
- * just connected sees recent history.
- *
- * <p>Thread safety: safe for concurrent use.
- */
+/** Samples of the last few minutes' request totals, for newly connected observers. Thread-safe. */
 public final class RecentRequests {
   private static final Duration STEP = Duration.ofSeconds(5);
   private static final int SAMPLES = 61;
@@ -25,11 +20,7 @@ public final class RecentRequests {
   private final long startedNanos;
   private final Deque<RequestSample> kept = new ArrayDeque<>();
 
-  /**
-   * Creates an empty history. Call at node startup, because uptime is measured from here.
-   *
-   * @param totals supplies the request totals since startup
-   */
+  /** Creates an empty history. Call at node startup, because uptime is measured from here. */
   public RecentRequests(Supplier<List<RequestTotals>> totals, Ticker ticker) {
     this.totals = totals;
     this.ticker = ticker;
@@ -47,7 +38,6 @@ public final class RecentRequests {
     }
   }
 
-  /** Returns a sample of the current totals. */
   public RequestSample now() {
     return RequestSample.newBuilder()
         .setUptimeMillis(uptimeMillis())

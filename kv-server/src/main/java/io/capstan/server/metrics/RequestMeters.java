@@ -19,12 +19,7 @@ import java.util.TreeMap;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.TimeUnit;
 
-/**
- * The request meters, by operation, level and keyspace. They are created on first use, and then
- * found with two hash lookups.
- *
- * <p>Thread safety: safe for concurrent use.
- */
+/** The request meters, by operation, level and keyspace, created on first use. Thread-safe. */
 final class RequestMeters {
   private static final String NONE = "none";
   private static final String LEVEL_PREFIX = "LEVEL_";
@@ -60,7 +55,6 @@ final class RequestMeters {
     this.labels = labels;
   }
 
-  /** Returns the meters for one combination of labels. */
   OfRequest of(KindCase operation, Level level, String keyspace) {
     Request request = new Request(operation, level, labels.of(keyspace));
     OfRequest known = meters.get(request);

@@ -11,11 +11,7 @@ import java.util.Map;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.TimeUnit;
 
-/**
- * Histograms of the staleness of reads in EVENTUAL keyspaces, by keyspace.
- *
- * <p>Thread safety: safe for concurrent use.
- */
+/** Histograms of the staleness of reads in EVENTUAL keyspaces, by keyspace. Thread-safe. */
 public final class StalenessMeters {
   /** Ages are whole milliseconds, so the first bucket counts the gets that missed no write. */
   private static final Duration[] BUCKETS = {
@@ -37,11 +33,7 @@ public final class StalenessMeters {
     this.labels = labels;
   }
 
-  /**
-   * Records a read that was checked against all replicas.
-   *
-   * @param missedMillis the age of the latest write that the read missed, or 0 if it missed none
-   */
+  /** Records the age of the latest write that a checked read missed, or 0 if it missed none. */
   public void compared(String keyspace, long missedMillis) {
     byLabel
         .computeIfAbsent(labels.of(keyspace), this::register)

@@ -8,9 +8,7 @@ import java.util.concurrent.atomic.AtomicLong;
 
 /**
  * A probe of the worker pool's queuing delay, measured with a no-op task. Background work uses it
- * to yield to client requests.
- *
- * <p>Thread safety: safe for concurrent use; {@link #run} is called by one thread at a time.
+ * to yield to client requests. Thread-safe; {@link #run} is called by one thread at a time.
  */
 public final class WorkerLagProbe {
   /** The queuing delay above which load is high. An undelayed request takes 1 to 2 ms. */
@@ -22,9 +20,7 @@ public final class WorkerLagProbe {
   /** Ratio of a pause to the work before it. */
   private static final int REST = 3;
 
-  /**
-   * Maximum ratio of pause to work under sustained load, so that small jobs still finish quickly.
-   */
+  /** Maximum ratio of pause to work under sustained load, so that small jobs finish quickly. */
   private static final int REST_MAX = 20;
 
   private static final Duration STEP = Duration.ofMillis(5);

@@ -13,11 +13,7 @@ import java.util.Optional;
 import java.util.concurrent.atomic.LongAdder;
 import java.util.function.Supplier;
 
-/**
- * Authentication and authorization of callers against the cluster's users.
- *
- * <p>Thread safety: safe for concurrent use.
- */
+/** Authentication and authorization of callers against the cluster's users. Thread-safe. */
 public final class Access {
   /** The common name of the superuser certificate, which is needed to create the first user. */
   public static final String ADMIN = "admin";
@@ -31,11 +27,7 @@ public final class Access {
     this.clock = clock;
   }
 
-  /**
-   * Authenticates a token and returns its owner.
-   *
-   * @throws CapstanException UNAUTHENTICATED if the token is unknown or has expired
-   */
+  /** Returns a token's owner. Throws UNAUTHENTICATED if the token is unknown or has expired. */
   Caller holder(String token, String address) {
     Optional<UserRecord> user = Tokens.name(token).flatMap(cluster.get()::user);
     ByteString hash =
@@ -63,11 +55,7 @@ public final class Access {
     }
   }
 
-  /**
-   * Checks that the caller currently has the required permission.
-   *
-   * @throws CapstanException UNAUTHENTICATED or PERMISSION_DENIED
-   */
+  /** Throws UNAUTHENTICATED or PERMISSION_DENIED unless the caller currently has the permission. */
   public void check(Caller caller, Need need) {
     try {
       checkNow(caller, need);
@@ -87,7 +75,6 @@ public final class Access {
     Audit.refused(caller.describe(), caller.address(), action, String.valueOf(why.getMessage()));
   }
 
-  /** Returns the number of denied calls. */
   public long refusals() {
     return refusals.sum();
   }

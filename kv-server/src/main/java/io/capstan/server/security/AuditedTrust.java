@@ -16,7 +16,6 @@ import javax.net.ssl.X509ExtendedTrustManager;
 public final class AuditedTrust extends X509ExtendedTrustManager {
   private final X509ExtendedTrustManager trust;
 
-  /** Wraps a trust manager, which makes all trust decisions. */
   public AuditedTrust(X509ExtendedTrustManager trust) {
     this.trust = trust;
   }

@@ -3,13 +3,7 @@ package io.capstan.server.security;
 import com.google.protobuf.ByteString;
 import io.grpc.Context;
 
-/**
- * The sender of a request.
- *
- * @param name the user name
- * @param tokenHash the hash of the presented token; empty for other kinds of proof
- * @param address the remote address of the connection
- */
+/** The sender of a request. {@code tokenHash} is empty unless the proof is a token. */
 public record Caller(String name, Proof proof, ByteString tokenHash, String address) {
   /** How a caller was authenticated. */
   public enum Proof {
@@ -27,16 +21,12 @@ public record Caller(String name, Proof proof, ByteString tokenHash, String addr
 
   static final Caller ANYBODY = new Caller("", Proof.NOT_NEEDED, ByteString.EMPTY, "");
 
-  /**
-   * Returns the caller of the current gRPC call, or an unrestricted caller if authentication is
-   * disabled.
-   */
+  /** Returns the current gRPC call's caller, who is unrestricted if authentication is disabled. */
   public static Caller current() {
     Caller caller = KEY.get();
     return caller == null ? ANYBODY : caller;
   }
 
-  /** Returns a human-readable description. */
   String describe() {
     return switch (proof) {
       case NOT_NEEDED -> "an anonymous caller";

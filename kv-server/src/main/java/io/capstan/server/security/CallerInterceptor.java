@@ -28,9 +28,7 @@ import javax.net.ssl.SSLSession;
 
 /**
  * The gRPC interceptor that authenticates callers and rejects unauthenticated ones. The peer
- * service accepts only nodes, and the health service is open to everyone.
- *
- * <p>Thread safety: immutable.
+ * service accepts only nodes, and the health service is open to everyone. Immutable.
  */
 public final class CallerInterceptor implements ServerInterceptor {
   private static final Metadata.Key<String> AUTHORIZATION =
@@ -39,11 +37,7 @@ public final class CallerInterceptor implements ServerInterceptor {
   private final Access access;
   private final boolean users;
 
-  /**
-   * Creates the interceptor for a server.
-   *
-   * @param users whether client-facing services require authentication
-   */
+  /** Creates the interceptor. Client-facing services require authentication if {@code users}. */
   public CallerInterceptor(Access access, boolean users) {
     this.access = access;
     this.users = users;

@@ -4,26 +4,17 @@ import com.google.protobuf.ByteString;
 import io.capstan.error.CapstanException;
 import io.capstan.server.security.Caller.Proof;
 
-/**
- * Authentication of requests to the admin port, which accepts only tokens.
- *
- * <p>Thread safety: immutable.
- */
+/** Authentication of requests to the admin port, which accepts only tokens. Immutable. */
 public final class HttpCallers {
   private final Access access;
   private final boolean users;
 
-  /**
-   * Creates the authenticator for a server.
-   *
-   * @param users whether authentication is required
-   */
+  /** Creates the authenticator, which requires tokens only if {@code users} is true. */
   public HttpCallers(Access access, boolean users) {
     this.access = access;
     this.users = users;
   }
 
-  /** Returns true if callers must present a token. */
   public boolean needTokens() {
     return users;
   }

@@ -23,7 +23,6 @@ public record Need(Role role, String keyspace, String action) {
     return new Need(Role.ROLE_ADMIN, "", action);
   }
 
-  /** Returns a human-readable description. */
   String describe() {
     if (role == Role.ROLE_UNSPECIFIED) {
       return "an account; an administrator can create one with kv user set";

@@ -33,11 +33,7 @@ import java.util.concurrent.CompletionStage;
 import java.util.function.Predicate;
 import java.util.regex.Pattern;
 
-/**
- * The operations that create, update, list and remove users.
- *
- * <p>Thread safety: safe for concurrent use.
- */
+/** The operations that create, update, list and remove users. Thread-safe. */
 public final class UserAccounts {
   private static final Pattern NAME = Pattern.compile("[A-Za-z0-9][A-Za-z0-9._@-]{0,63}");
 
@@ -57,7 +53,6 @@ public final class UserAccounts {
     this.clock = clock;
   }
 
-  /** Creates or updates a user. */
   public CompletionStage<SetUserResponse> set(SetUserRequest request) {
     checkName(request.getName());
     request.getGrants().getGrantsList().forEach(UserAccounts::checkGrant);
@@ -192,11 +187,7 @@ public final class UserAccounts {
             });
   }
 
-  /**
-   * Validates a user name.
-   *
-   * @throws CapstanException INVALID_ARGUMENT if the name is malformed or reserved
-   */
+  /** Throws INVALID_ARGUMENT if a user name is malformed or reserved. */
   public static void checkName(String name) {
     if (!NAME.matcher(name).matches() || RESERVED.contains(name)) {
       throw CapstanException.of(

@@ -3,7 +3,7 @@ package io.capstan.server.status;
 import io.capstan.server.metrics.Metrics;
 import io.capstan.server.replication.ReplicaEvents;
 
-/** Passes replica events on to the metrics and the readiness check. */
+/** An adapter from replica events to the metrics and the readiness check. */
 public record NodeEvents(Metrics metrics, Readiness readiness) implements ReplicaEvents {
   @Override
   public void availabilityChanged() {

@@ -42,11 +42,7 @@ import java.util.function.IntToLongFunction;
 import java.util.function.LongSupplier;
 import org.jspecify.annotations.Nullable;
 
-/**
- * The status and administrative operations that a node exposes to operators.
- *
- * <p>Thread safety: safe for concurrent use.
- */
+/** The status and administrative operations that a node exposes to operators. Thread-safe. */
 public final class NodeStatus implements AdminService.LocalNode {
   private static final long NANOS_PER_MILLI = 1_000_000;
   private static final Duration AWAIT_READY_MAX = Duration.ofMillis(500);

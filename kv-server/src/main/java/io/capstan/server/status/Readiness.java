@@ -16,7 +16,7 @@ import java.util.function.Consumer;
  * <p>Components call {@link #recheck} after an event that can affect readiness, such as an
  * election. Housekeeping calls it too, for conditions that have no event.
  *
- * <p>Thread safety: safe for concurrent use; never blocks.
+ * <p>Thread-safe; never blocks.
  */
 public final class Readiness {
   private final Executor serial;
@@ -24,12 +24,10 @@ public final class Readiness {
   private final AtomicBoolean queued = new AtomicBoolean();
   private volatile Runnable check = () -> {};
 
-  /** Completed if and only if the node was ready at the last check. Replaced on {@link #serial}. */
+  /** Completed exactly if the node was ready at the last check. Replaced on {@link #serial}. */
   private volatile CompletableFuture<Void> ready = new CompletableFuture<>();
 
-  /**
-   * Creates an instance that runs its checks on {@code serial}, which must run one task at a time.
-   */
+  /** Runs checks on {@code serial}, which must run one task at a time. */
   public Readiness(Executor serial, ScheduledExecutorService timer) {
     this.serial = serial;
     this.timer = timer;

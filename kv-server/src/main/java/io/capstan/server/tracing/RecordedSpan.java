@@ -5,11 +5,7 @@ import io.opentelemetry.api.trace.StatusCode;
 import io.opentelemetry.api.trace.Tracer;
 import io.opentelemetry.context.Context;
 
-/**
- * A span of a sampled trace: either a local span or the remote span of a request's sender.
- *
- * @param node the ID of this node, which is recorded on child spans
- */
+/** A span of a sampled trace, local or a sender's. Child spans record {@code node}, this node. */
 record RecordedSpan(Tracer tracer, String node, io.opentelemetry.api.trace.Span span)
     implements Span {
   @Override

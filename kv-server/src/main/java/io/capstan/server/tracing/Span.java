@@ -5,11 +5,9 @@ import java.util.concurrent.CompletionStage;
 
 /**
  * A unit of work within a request's trace. Untraced requests, which are the majority, use the no-op
- * span {@link #none}.
+ * span {@link #none}. Thread-safe.
  *
  * <p>Row keys and values must never be recorded in a span.
- *
- * <p>Thread safety: safe for concurrent use.
  */
 public interface Span {
   /** The relationship of a span to its parent, as in OpenTelemetry. */
@@ -22,7 +20,6 @@ public interface Span {
     INTERNAL
   }
 
-  /** Returns the no-op span for untraced requests. */
   static Span none() {
     return NoSpan.INSTANCE;
   }
@@ -38,25 +35,17 @@ public interface Span {
    */
   Span begin(Kind kind, String verb, String object);
 
-  /** Sets a string attribute. */
   Span note(String attribute, String value);
 
-  /** Sets a numeric attribute. */
   Span note(String attribute, long value);
 
-  /** Returns the W3C trace context to propagate to another node, or an empty string if untraced. */
+  /** Returns the W3C trace context to propagate to another node; empty if untraced. */
   String traceparent();
 
-  /**
-   * Ends this span.
-   *
-   * @param failure the name of the error, or empty on success
-   */
+  /** Ends this span with the name of an error, or with an empty string on success. */
   void end(String failure);
 
-  /**
-   * Ends this span when the stage completes. The returned stage completes after the span has ended.
-   */
+  /** Ends this span when the work completes, and only then completes the returned stage. */
   default <T> CompletionStage<T> endWith(CompletionStage<T> work) {
     return work.whenComplete(
         (done, thrown) ->

@@ -3,20 +3,12 @@ package io.capstan.server.tracing;
 import java.net.URI;
 import java.util.Optional;
 
-/**
- * A node's entry point for creating and exporting spans.
- *
- * <p>Thread safety: safe for concurrent use; only {@link #close} blocks.
- */
+/** A node's entry point for creating and exporting spans. Thread-safe; only closing blocks. */
 public interface Tracing extends AutoCloseable {
   /** The instance for a node with tracing disabled. */
   Tracing OFF = traceparent -> Span.none();
 
-  /**
-   * Starts exporting spans to a collector.
-   *
-   * @param endpoint the OTLP/HTTP endpoint, or empty to disable tracing
-   */
+  /** Starts exporting spans to an OTLP/HTTP endpoint. An empty endpoint disables tracing. */
   static Tracing start(Optional<URI> endpoint, String node) {
     return endpoint.<Tracing>map(url -> new OtlpTracing(url, node)).orElse(OFF);
   }

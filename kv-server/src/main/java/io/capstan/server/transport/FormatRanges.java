@@ -34,7 +34,6 @@ public record FormatRanges(Range frame, Range log, Range row) {
         range(formats.getFrame()), range(formats.getLog()), range(formats.getRow()));
   }
 
-  /** Converts to the wire form. */
   public Formats toProto() {
     return Formats.newBuilder()
         .setFrame(range(frame))
@@ -43,10 +42,7 @@ public record FormatRanges(Range frame, Range log, Range row) {
         .build();
   }
 
-  /**
-   * Describes the first range that does not overlap with {@code theirs}, or returns empty if all
-   * ranges overlap.
-   */
+  /** Describes the first range that does not overlap with {@code theirs}, if any. */
   public Optional<String> conflict(FormatRanges theirs) {
     return conflict("frame", frame, theirs.frame)
         .or(() -> conflict("log", log, theirs.log))

@@ -10,12 +10,7 @@ import java.util.Optional;
 
 /**
  * This node's side of the handshake that precedes other calls between two nodes. Both ends verify
- * the cluster and the formats: the server checks the request, and the client checks the response.
- * Immutable.
- *
- * @param clusterId the ID of this node's cluster
- * @param self this node's member record
- * @param formats the formats that this release supports
+ * the cluster and the formats: the server checks the request, and the client the response.
  */
 public record Greeting(String clusterId, Node self, FormatRanges formats) {
   /** Returns the handshake request that this node sends first on a connection. */

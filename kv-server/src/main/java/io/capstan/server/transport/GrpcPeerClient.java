@@ -42,12 +42,10 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * The gRPC client for calls to other nodes. It keeps one connection per member, and uses a
- * short-lived connection for a call to a bare address.
+ * short-lived connection for a call to a bare address. Thread-safe.
  *
  * <p>Members can join, leave and change addresses at any time, so each call looks up the current
  * address, and connections to outdated addresses are closed.
- *
- * <p>Thread safety: safe for concurrent use.
  */
 public final class GrpcPeerClient implements PeerClient {
   private static final Duration STATUS_TIMEOUT = Duration.ofSeconds(1);
@@ -197,10 +195,7 @@ public final class GrpcPeerClient implements PeerClient {
     return result;
   }
 
-  /**
-   * Returns the connection to a member, or null if the node is not a member. On a cache miss, also
-   * closes connections to outdated addresses.
-   */
+  /** Returns a member's connection, or null for a non-member. A cache miss closes stale ones. */
   private @Nullable PeerConnection connection(String nodeId) {
     Map<String, String> now = addresses.get();
     String address = now.get(nodeId);

@@ -22,12 +22,10 @@ import java.util.List;
 import java.util.concurrent.TimeUnit;
 
 /**
- * A factory for Netty-based gRPC servers, each with its own event loops.
+ * A factory for Netty-based gRPC servers, each with its own event loops. Immutable.
  *
  * <p>Services run on the event loops and must not block. Handing every call to another thread would
  * cost more than most calls do.
- *
- * <p>Thread safety: immutable.
  */
 public final class NettyServers implements ServerFactory {
   /** Allowance for the envelope around the operations of a full frame. */
@@ -52,13 +50,7 @@ public final class NettyServers implements ServerFactory {
   private final int threads;
   private final List<ServerInterceptor> interceptors;
 
-  /**
-   * Creates a factory.
-   *
-   * @param credentials the servers' TLS or insecure credentials
-   * @param threads the number of event loops per server
-   * @param interceptors applied to every service, with the first outermost
-   */
+  /** Gives each server {@code threads} event loops. The first interceptor is the outermost. */
   public NettyServers(
       ServerCredentials credentials, int threads, List<ServerInterceptor> interceptors) {
     this.credentials = credentials;
@@ -76,10 +68,7 @@ public final class NettyServers implements ServerFactory {
     return start(address, services, Listener.DATA);
   }
 
-  /**
-   * Starts a server for the given listener, which is named in the error if the port cannot be
-   * bound.
-   */
+  /** Starts a server. The error for a port that cannot be bound names the listener. */
   public RunningServer start(HostPort address, List<BindableService> services, Listener listener) {
     EventLoopGroup eventLoops =
         new MultiThreadIoEventLoopGroup(

@@ -28,30 +28,22 @@ import java.util.concurrent.CompletionStage;
  * io.capstan.error.CapstanException}. The failure is definite if the request was never sent, and is
  * WRONG_CLUSTER or VERSION_UNSUPPORTED if the two nodes are incompatible.
  *
- * <p>Thread safety: safe for concurrent use. Stages complete on event loops, so dependent actions
- * must not block.
+ * <p>Thread-safe. Stages complete on event loops, so dependent actions must not block.
  */
 public interface PeerClient extends AutoCloseable {
-  /**
-   * Performs the handshake with the node at an address ({@code host:port}) and returns its
-   * identity.
-   */
+  /** Performs the handshake with the node at {@code host:port} and returns its identity. */
   CompletionStage<HelloResponse> hello(String address);
 
   /** Asks a member for the terms of its replicas (protocols.md R1). */
   CompletionStage<TermCheckResponse> termCheck(String nodeId, TermCheckRequest request);
 
-  /**
-   * Asks a member for the log index that a follower must apply to be up to date (protocols.md R10).
-   */
+  /** Asks a member for the log index at which a follower is up to date (protocols.md R10). */
   CompletionStage<FreshnessResponse> freshness(String nodeId, FreshnessRequest request);
 
   /** Reads a member's wall clock (protocols.md Q1), in milliseconds since the epoch. */
   CompletionStage<Long> clock(String nodeId);
 
-  /**
-   * Fetches a member's status. The timeout is one second, because the call serves interactive use.
-   */
+  /** Fetches a member's status, with a one-second timeout for interactive use. */
   CompletionStage<GetNodeStatusResponse> nodeStatus(String nodeId, GetNodeStatusRequest request);
 
   /** Fetches a chunk of a member's snapshot of a STRONG shard (protocols.md R14). */

@@ -27,7 +27,7 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * A connection to one peer address, with a handshake before the first call.
+ * A connection to one peer address, with a handshake before the first call. Thread-safe.
  *
  * <p>A rejected handshake (wrong cluster, incompatible formats, or a node ID conflict) is logged
  * once and cached until the connection breaks, because only a new process could respond
@@ -38,17 +38,12 @@ import org.slf4j.LoggerFactory;
  * would delay recovery, whereas a new connection starts immediately. For the same reason, the next
  * call retries a failed connection, at most every {@value #RECONNECT_MILLIS} ms, instead of waiting
  * for gRPC's exponential backoff.
- *
- * <p>Thread safety: safe for concurrent use.
  */
 final class PeerConnection implements AutoCloseable {
   private static final Logger LOG = LoggerFactory.getLogger(PeerConnection.class);
   private static final int RECONNECT_MILLIS = 200;
 
-  /**
-   * Generous because a snapshot chunk holds at least one row, and a session's deduplication record
-   * can be large.
-   */
+  /** Generous: a snapshot chunk holds at least one row, and a deduplication record can be large. */
   private static final int ANSWER_BYTES_MAX = 256 << 20;
 
   /** The handshake errors with which a peer rejects this node, as opposed to transient failures. */
@@ -67,10 +62,7 @@ final class PeerConnection implements AutoCloseable {
   private final Runnable helloFailed;
   private final AtomicLong reconnectedAtNanos;
 
-  /**
-   * The pending, completed or rejected handshake; null before the first call and after a
-   * disconnect.
-   */
+  /** The pending, completed or rejected handshake; null at first and after a disconnect. */
   private final AtomicReference<@Nullable CompletableFuture<HelloResponse>> greeted =
       new AtomicReference<>();
 
@@ -193,9 +185,7 @@ final class PeerConnection implements AutoCloseable {
         : Optional.empty();
   }
 
-  /**
-   * Returns a definite failure, because the call that was to follow the handshake was never sent.
-   */
+  /** Returns a definite failure, because the call after the handshake was never sent. */
   private CapstanException unreachable(@Nullable Throwable thrown) {
     return CapstanException.of(
         Failure.UNAVAILABLE, "the node at %s cannot be reached: %s".formatted(address, thrown));
@@ -228,7 +218,6 @@ final class PeerConnection implements AutoCloseable {
     }
   }
 
-  /** An adapter from gRPC's callbacks to a future. */
   private final class Reply<R> implements StreamObserver<R> {
     private final CompletableFuture<R> future = new CompletableFuture<>();
     private @Nullable R value;

@@ -16,12 +16,10 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * The stream of replica requests on one connection, reopened whenever it breaks. The owner must
- * call {@link #tend} periodically.
+ * call {@link #tend} periodically. Thread-safe.
  *
  * <p>Health is judged by progress: if requests are in flight and the peer sends no response within
  * the timeout, the connection is dropped regardless of its TCP state.
- *
- * <p>Thread safety: safe for concurrent use.
  */
 final class ReplicaLink {
   /** Maximum size of the requests in flight; about one second of writes. */

@@ -23,9 +23,7 @@ import org.slf4j.LoggerFactory;
 
 /**
  * One persistent stream to the replicas of each other member. The streams use dedicated
- * connections, so that row traffic does not delay leadership confirmations.
- *
- * <p>Thread safety: safe for concurrent use.
+ * connections, so that row traffic does not delay leadership confirmations. Thread-safe.
  */
 public final class ReplicaLinks implements ReplicaPeers {
   private static final Logger LOG = LoggerFactory.getLogger(ReplicaLinks.class);
@@ -100,7 +98,7 @@ public final class ReplicaLinks implements ReplicaPeers {
         });
   }
 
-  /** Maintains one link, catching failures so that they do not affect the other members' links. */
+  /** Maintains one link, catching failures so that they do not affect the other links. */
   private void tend(String id, String address) {
     try {
       links.computeIfAbsent(id, unused -> connect(address)).tend();

@@ -4,11 +4,7 @@ import io.capstan.peer.v1.ReplicaAnswer;
 import io.capstan.peer.v1.ReplicaRequest;
 import java.util.concurrent.CompletionStage;
 
-/**
- * The transport to other nodes' replicas of EVENTUAL slices, implemented by {@link ReplicaLinks}.
- *
- * <p>Thread safety: safe for concurrent use.
- */
+/** The transport to other nodes' EVENTUAL replicas; see {@link ReplicaLinks}. Thread-safe. */
 public interface ReplicaPeers extends AutoCloseable {
   /** Returns true if the member's replicas currently appear reachable. */
   boolean isReachable(String nodeId);

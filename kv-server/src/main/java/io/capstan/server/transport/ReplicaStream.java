@@ -30,7 +30,7 @@ import org.jspecify.annotations.Nullable;
  * growth. Any thread may queue requests; one thread at a time packs them into frames while the
  * stream is ready.
  *
- * <p>Thread safety: safe for concurrent use; gRPC calls the observer's methods one at a time.
+ * <p>Thread-safe; gRPC calls the observer's methods one at a time.
  */
 final class ReplicaStream implements ClientResponseObserver<ReplicaFrame, ReplicaAnswers> {
   static final int FORMAT = 1;
@@ -67,9 +67,7 @@ final class ReplicaStream implements ClientResponseObserver<ReplicaFrame, Replic
     this.unansweredBytesMax = unansweredBytesMax;
   }
 
-  /**
-   * Queues a request for the next flush. Fails with UNAVAILABLE or OVERLOADED if it cannot be sent.
-   */
+  /** Queues a request for the next flush, or fails with UNAVAILABLE or OVERLOADED. */
   CompletionStage<ReplicaAnswer> send(ReplicaRequest.Builder builder) {
     ReplicaRequest request = builder.setId(lastId.incrementAndGet()).build();
     Pending pending = new Pending(request, request.getSerializedSize(), new CompletableFuture<>());

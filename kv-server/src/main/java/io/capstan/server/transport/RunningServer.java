@@ -7,7 +7,7 @@ import io.grpc.protobuf.services.HealthStatusManager;
 import java.time.Duration;
 import java.util.concurrent.TimeUnit;
 
-/** A started gRPC server. Safe for concurrent use. */
+/** A started gRPC server. Thread-safe. */
 public final class RunningServer implements AutoCloseable {
   private final Server server;
   private final HealthStatusManager health;
@@ -32,11 +32,7 @@ public final class RunningServer implements AutoCloseable {
         serving ? ServingStatus.SERVING : ServingStatus.NOT_SERVING);
   }
 
-  /**
-   * Stops accepting calls and waits for the calls in flight.
-   *
-   * @return true if all calls finished within the timeout
-   */
+  /** Stops accepting calls, and returns true if those in flight finish within the timeout. */
   public boolean drain(Duration timeout) throws InterruptedException {
     health.enterTerminalState();
     server.shutdown();

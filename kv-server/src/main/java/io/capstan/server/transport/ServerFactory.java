@@ -4,11 +4,7 @@ import io.capstan.server.config.HostPort;
 import io.grpc.BindableService;
 import java.util.List;
 
-/**
- * A factory for gRPC servers, which determines their transport security.
- *
- * <p>Thread safety: safe for concurrent use.
- */
+/** A factory for gRPC servers, which determines their transport security. Thread-safe. */
 public interface ServerFactory {
   /**
    * Starts a server with the given services, plus gRPC reflection and health (initially

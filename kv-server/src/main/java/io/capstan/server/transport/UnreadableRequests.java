@@ -18,8 +18,6 @@ import java.io.InputStream;
 /**
  * An interceptor that rejects unparsable requests with MALFORMED_FRAME. Without it, gRPC would
  * close the call with UNKNOWN and no explanation.
- *
- * <p>Thread safety: immutable.
  */
 public final class UnreadableRequests implements ServerInterceptor {
   private UnreadableRequests() {}
@@ -49,10 +47,7 @@ public final class UnreadableRequests implements ServerInterceptor {
     }
   }
 
-  /**
-   * A listener that, after rejecting a request, reports a cancellation to the service and ignores
-   * further events.
-   */
+  /** A listener that reports a rejected request as a cancellation and ignores further events. */
   private static final class Refusing<Q> extends SimpleForwardingServerCallListener<Q> {
     private final ServerCall<Q, ?> call;
     private boolean refused;

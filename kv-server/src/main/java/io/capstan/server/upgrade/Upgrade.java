@@ -30,9 +30,7 @@ import org.slf4j.LoggerFactory;
 
 /**
  * The upgrade from release 1 or 2. Until an operator finishes it, the node writes nothing that the
- * earlier release cannot read.
- *
- * <p>Thread safety: safe for concurrent use.
+ * earlier release cannot read. Thread-safe.
  */
 public final class Upgrade {
   private static final Logger LOG = LoggerFactory.getLogger(Upgrade.class);
@@ -45,11 +43,7 @@ public final class Upgrade {
   private final Executor blocking;
   private volatile boolean finishedOnDisk;
 
-  /**
-   * Creates an instance.
-   *
-   * @param blocking an executor whose tasks may write to disk
-   */
+  /** Creates an instance, which writes to disk on {@code blocking}. */
   public Upgrade(
       DowngradeGuard downgradeGuard,
       NodeDirectory directory,
@@ -114,9 +108,7 @@ public final class Upgrade {
     }
   }
 
-  /**
-   * Wraps a replica to reject commands that release 1 cannot apply while a downgrade is possible.
-   */
+  /** Makes a replica reject commands that release 1 cannot apply while a downgrade is possible. */
   public ShardReplica guard(ShardReplica own) {
     return !downgradeGuard.isOpen()
         ? own

@@ -21,9 +21,7 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * A proxy for the console's requests to other nodes and to the fault controller, which the
- * browser's same-origin policy prevents it from calling directly.
- *
- * <p>Thread safety: safe for concurrent use.
+ * browser's same-origin policy prevents it from calling directly. Thread-safe.
  */
 final class ConsoleProxy {
   /** The HTTP timeout, which is longer than a node's deadline for a playground request. */
@@ -33,11 +31,7 @@ final class ConsoleProxy {
   private final Executor workers;
   private @Nullable HttpClient http;
 
-  /**
-   * Creates the proxy.
-   *
-   * @param tls the TLS context for the nodes' admin ports, or empty for plain HTTP
-   */
+  /** Creates the proxy. {@code tls} is for the nodes' admin ports, or empty for plain HTTP. */
   ConsoleProxy(Optional<SSLContext> tls, Executor workers) {
     this.tls = tls;
     this.workers = workers;
@@ -83,10 +77,7 @@ final class ConsoleProxy {
         "the link controller", request("http", address, path).POST(BodyPublishers.noBody()));
   }
 
-  /**
-   * Converts an HTTP failure to an error. Only a connection failure is definite; any other request
-   * may have taken effect.
-   */
+  /** Converts an HTTP failure to an error, which is definite only if the connection failed. */
   private static CapstanException silence(String who, Throwable failure) {
     Throwable cause = failure instanceof CompletionException ? failure.getCause() : failure;
     boolean called = !(cause instanceof ConnectException);

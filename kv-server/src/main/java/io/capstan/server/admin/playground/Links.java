@@ -16,9 +16,7 @@ import java.util.function.Supplier;
 
 /**
  * Fault injection for a demo cluster, delegated to an external controller that cuts links and
- * pauses nodes.
- *
- * <p>Thread safety: safe for concurrent use.
+ * pauses nodes. Thread-safe.
  *
  * @param cutter the controller's address, or empty if fault injection is unavailable
  */
@@ -45,12 +43,7 @@ record Links(
     return neighbours.links(require());
   }
 
-  /**
-   * Injects or heals a fault.
-   *
-   * @return the resulting state of the links
-   * @throws CapstanException if the request is invalid or not permitted
-   */
+  /** Injects or heals a fault and returns the links' state. Throws if invalid or not permitted. */
   CompletionStage<Reply> change(Caller caller, ByteString body) {
     HostPort address = require();
     TextFields fields = TextFields.parse(body, FIELDS);

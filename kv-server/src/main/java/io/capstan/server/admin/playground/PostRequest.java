@@ -7,8 +7,6 @@ import io.capstan.error.Failure;
 /**
  * An HTTP POST request to the playground. Missing headers are empty strings.
  *
- * @param host the Host header
- * @param origin the Origin header
  * @param address the client's IP address
  * @param body the body, truncated to one byte more than {@link #BODY_MAX}
  */

@@ -9,16 +9,10 @@ import java.io.IOException;
 import java.io.StringWriter;
 import java.io.UncheckedIOException;
 
-/**
- * An HTTP response of the playground.
- *
- * @param status the HTTP status code
- * @param json the body, which is one JSON object
- */
+/** An HTTP response of the playground, whose body is one JSON object. */
 public record Reply(int status, String json) {
   private static final JsonFactory JSON = new JsonFactory();
 
-  /** A writer of the fields of a JSON object. */
   @FunctionalInterface
   interface Fields {
     void write(JsonGenerator json) throws IOException;

@@ -17,7 +17,6 @@ import java.util.Locale;
  * The result of a row request, as shown in the console.
  *
  * @param askedNode this node's id
- * @param mode the keyspace's mode
  * @param holders the nodes that hold a replica of the row
  * @param session the page's updated session token
  */
@@ -98,9 +97,7 @@ record RowAnswer(
     json.writeEndArray();
   }
 
-  /**
-   * Returns a constant's name in lower case without its prefix, or an empty string for UNSPECIFIED.
-   */
+  /** Returns a constant's name in lower case without its prefix; empty for UNSPECIFIED. */
   static String word(Enum<?> constant, String prefix) {
     String word = constant.name().substring(prefix.length()).toLowerCase(Locale.ROOT);
     return word.equals("unspecified") ? "" : word;

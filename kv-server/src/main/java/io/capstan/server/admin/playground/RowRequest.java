@@ -1,7 +1,6 @@
 package io.capstan.server.admin.playground;
 
 import com.google.protobuf.ByteString;
-import io.capstan.error.CapstanException;
 import io.capstan.v1.Delete;
 import io.capstan.v1.Get;
 import io.capstan.v1.Level;
@@ -12,11 +11,7 @@ import io.capstan.v1.Quorum;
 import java.util.Base64;
 import java.util.Set;
 
-/**
- * A put, get or delete of one row, sent by the console.
- *
- * @param session the page's session token
- */
+/** A put, get or delete of one row, sent by the console with the page's session token. */
 record RowRequest(OperationHeader header, Operation operation, ByteString key, ByteString session) {
   /** The staleness bound for reads at level BOUNDED. */
   static final int BOUND_MILLIS = 1_000;
@@ -30,11 +25,7 @@ record RowRequest(OperationHeader header, Operation operation, ByteString key, B
     DELETE
   }
 
-  /**
-   * Parses a request body. Does not check whether the keyspace supports the level.
-   *
-   * @throws CapstanException INVALID_ARGUMENT
-   */
+  /** Parses a body or throws INVALID_ARGUMENT. Does not check the level against the keyspace. */
   static RowRequest parse(ByteString body) {
     TextFields fields = TextFields.parse(body, FIELDS);
     TextFields.require(!fields.text("verb").isEmpty(), "\"verb\" must be get, put or delete");

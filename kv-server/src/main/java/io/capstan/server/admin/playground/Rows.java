@@ -22,11 +22,8 @@ import java.util.function.Supplier;
 
 /**
  * The executor of the playground's row requests. It acts like a client connected only to this node,
- * so the page shows this node's own responses.
+ * so the page shows this node's own responses. Thread-safe; {@link #answer} may read from disk.
  *
- * <p>Thread safety: safe for concurrent use. {@link #answer} may read from disk.
- *
- * @param self this node's id
  * @param operations supplies the entry point for operations, or empty while the node is starting
  */
 record Rows(
@@ -37,11 +34,7 @@ record Rows(
   /** The request timeout: long enough for a leader election, short enough for interactive use. */
   private static final Duration DEADLINE = Duration.ofSeconds(3);
 
-  /**
-   * Executes a request.
-   *
-   * @throws CapstanException if the request is malformed or not permitted
-   */
+  /** Executes a request, or throws if it is malformed or not permitted. */
   CompletionStage<Reply> answer(Caller caller, RowRequest asked) {
     ClusterState state = cluster.get();
     SessionToken seen = state.session(asked.session());

@@ -11,12 +11,11 @@ import java.util.stream.Stream;
 
 /**
  * The guard against cross-site requests from other pages that are open in a developer's browser.
+ * Immutable.
  *
  * <p>A foreign page is detected by its Origin header. With DNS rebinding the origin matches, but
  * the Host header is not one of this node's names. IP addresses are always accepted because they
  * cannot be rebound.
- *
- * <p>Thread safety: immutable.
  *
  * @param names the node's host names, in lower case
  */
@@ -38,11 +37,7 @@ record SameOriginGuard(Set<String> names) {
   private static final Pattern PORT = Pattern.compile(":\\d*$");
   private static final Pattern SCHEME = Pattern.compile("^https?://");
 
-  /**
-   * Checks the Host and Origin headers of a request.
-   *
-   * @throws CapstanException PERMISSION_DENIED for a cross-site request
-   */
+  /** Throws PERMISSION_DENIED if the Host or Origin header shows a cross-site request. */
   void check(PostRequest request) {
     String host = request.host().toLowerCase(Locale.ROOT);
     String name = PORT.matcher(host).replaceFirst("");

@@ -15,20 +15,11 @@ import java.util.Locale;
 import java.util.Map;
 import java.util.Set;
 
-/**
- * A JSON object with only string fields. A missing field reads as an empty string.
- *
- * <p>Thread safety: immutable.
- */
+/** A JSON object with only string fields. A missing field reads as an empty string. */
 record TextFields(Map<String, String> fields) {
   private static final JsonFactory JSON = new JsonFactory();
 
-  /**
-   * Parses an object.
-   *
-   * @param known the allowed field names; other fields are rejected rather than silently ignored
-   * @throws CapstanException INVALID_ARGUMENT
-   */
+  /** Parses an object. Throws INVALID_ARGUMENT if it is malformed or has an unknown field. */
   static TextFields parse(ByteString body, Set<String> known) {
     Map<String, String> fields = new HashMap<>();
     try (JsonParser json = JSON.createParser(body.newInput())) {

@@ -7,21 +7,16 @@ import io.capstan.limits.Limits;
 
 /**
  * The number of rows that the transactions and lease removals of one log entry may still compare or
- * delete. The limit exists because an entry is applied in memory and delays the next one.
- *
- * <p>Thread safety: confined to the apply thread.
+ * delete. The limit exists because an entry is applied in memory and delays the next one. Confined
+ * to the apply thread.
  */
 public final class Budget {
-  /**
-   * The number of key bytes that count as one extra row, because each change stores the key several
-   * times.
-   */
+  /** The key bytes that count as one extra row, because a change stores its key several times. */
   private static final int KEY_BYTES = 128;
 
   private int left = 2 * Limits.TRANSACTION_ROWS_MAX;
   private int ofCommand;
 
-  /** Creates a full budget for a new entry. */
   public Budget() {}
 
   static int rowsOf(ByteString key) {

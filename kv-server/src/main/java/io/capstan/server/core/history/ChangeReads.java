@@ -13,21 +13,14 @@ import java.util.List;
 
 /** Reads of a history's changes in revision order. */
 public final class ChangeReads {
-  /**
-   * The maximum number of changes examined per page, including those outside the requested key
-   * range.
-   */
+  /** The maximum number of changes examined per page, including those outside the key range. */
   private static final int LOOKED_AT_MAX = 10_000;
 
   private static final int STEP = 256;
 
   private ChangeReads() {}
 
-  /**
-   * Returns one page of changes without waiting for new ones.
-   *
-   * @throws io.capstan.error.CapstanException REVISION_COMPACTED
-   */
+  /** Returns one page of changes without waiting for new ones. May throw REVISION_COMPACTED. */
   public static ChangesResult page(HistoryView view, ReadChanges request) {
     Position end = RangeReads.end(view);
     ChangesResult.Builder page = ChangesResult.newBuilder().setRevision(view.head().getRevision());
@@ -55,7 +48,6 @@ public final class ChangeReads {
     return page.addAllChanges(changes).setNext(end).build();
   }
 
-  /** Returns the stored changes starting at a position. */
   static Iterable<Keyed<ChangeRecord>> from(HistoryView view, Position from) {
     return view.records()
         .scan(HistoryKeys.change(from), HistoryKeys.CHANGES_END, STEP, ChangeRecord.parser());

@@ -13,11 +13,10 @@ import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A mutable view of one keyspace's history while a log entry is applied.
+ * A mutable view of one keyspace's history while a log entry is applied. Confined to the apply
+ * thread.
  *
  * <p>A method that throws a {@link io.capstan.error.CapstanException} has made no changes.
- *
- * <p>Thread safety: confined to the apply thread.
  */
 public final class History {
   private final Records.Writable records;
@@ -35,27 +34,18 @@ public final class History {
     void set(ByteString key, @Nullable ByteString value);
   }
 
-  /**
-   * A non-transactional write to one row.
-   *
-   * @param value the new value, or null to delete the row
-   */
+  /** A non-transactional write to one row. A null value deletes the row. */
   public record Write(ByteString key, @Nullable ByteString value, boolean keepsLease) {}
 
   /**
-   * The range of revisions that an entry added to a history, and the keys that they changed.
+   * The revisions that an entry added to a history, and the keys that they changed.
    *
    * @param skipped whether the revision was raised, which ends every watch with a compaction error
    */
   public record Added(
       long firstRevision, long lastRevision, List<ByteString> keys, boolean skipped) {}
 
-  /**
-   * Opens the history for one entry.
-   *
-   * @param head the head after the previous entry, or null for a new history
-   * @param timeMillis the lease time of the entry
-   */
+  /** Opens the history at an entry's lease time. {@code head} is null for a new history. */
   public History(
       Records.Writable records, @Nullable HistoryHead head, long timeMillis, Budget budget) {
     this.records = records;
@@ -67,10 +57,7 @@ public final class History {
     this.leases = new Leases(records, this.head, revisions, timeMillis);
   }
 
-  /**
-   * Returns the lease time at which lease expiry or trimming is next due, or {@link Long#MAX_VALUE}
-   * for never.
-   */
+  /** Returns the lease time of the next lease expiry or trim, or {@link Long#MAX_VALUE}. */
   public static long dueMillis(HistoryHead head) {
     return Math.min(orNever(head.getLeasesDueMillis()), orNever(head.getTrimDueMillis()));
   }
@@ -99,11 +86,7 @@ public final class History {
     head.setRetention(retention);
   }
 
-  /**
-   * Applies a request.
-   *
-   * @param freshId an id for a new lease, unique to this command
-   */
+  /** Applies a request. {@code freshId}, unique to this command, is the id for a new lease. */
   public HistoryOutcome apply(HistoryWrite write, long freshId, LatestValues latest) {
     HistoryOutcome.Builder outcome = HistoryOutcome.newBuilder();
     switch (write.getKindCase()) {

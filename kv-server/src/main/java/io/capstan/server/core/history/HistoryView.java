@@ -25,10 +25,7 @@ public record HistoryView(Records records, HistoryHead head) {
     return records.get(HistoryKeys.row(key), RowState.parser());
   }
 
-  /**
-   * Returns true if the row is attached to a lease. Also accepts the records of a keyspace without
-   * history.
-   */
+  /** Returns true if the row has a lease. Also accepts records of a keyspace without history. */
   public static boolean isLeased(Records records, ByteString key) {
     RowState row = records.get(HistoryKeys.row(key), RowState.parser());
     return row != null && row.getLease() != 0;

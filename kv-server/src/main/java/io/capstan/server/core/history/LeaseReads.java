@@ -19,11 +19,7 @@ public final class LeaseReads {
 
   private LeaseReads() {}
 
-  /**
-   * Returns one lease and, on request, a page of its keys.
-   *
-   * @throws CapstanException LEASE_UNKNOWN
-   */
+  /** Returns one lease and, on request, a page of its keys. May throw LEASE_UNKNOWN. */
   public static HistoryResult.OneLease one(
       HistoryView view, HistoryRead.OneLease request, long nowMillis) {
     long id = request.getId();
@@ -39,7 +35,6 @@ public final class LeaseReads {
         : result.addAllKeys(keys).build();
   }
 
-  /** Returns a page of leases. */
   public static HistoryResult.Leases all(
       HistoryView view, HistoryRead.Leases request, long nowMillis) {
     HistoryResult.Leases.Builder page = HistoryResult.Leases.newBuilder();

@@ -14,12 +14,10 @@ import java.util.List;
 
 /**
  * Lease grants, renewals and expiry, measured in lease time (Gray and Cheriton, <em>Leases</em>,
- * 1989).
+ * 1989). Confined to the apply thread.
  *
  * <p>The rows of a lease are deleted in one revision, unless they exceed the transaction row limit.
  * In that case later entries delete the rest, and the lease is unusable in the meantime.
- *
- * <p>Thread safety: confined to the apply thread.
  */
 final class Leases {
   /** The fixed budget cost of removing a lease, in rows. */
@@ -37,11 +35,7 @@ final class Leases {
     this.timeMillis = timeMillis;
   }
 
-  /**
-   * Grants a lease.
-   *
-   * @param freshId the id to use if the request specifies none; unique to this command
-   */
+  /** Grants a lease, under {@code freshId} (unique to this command) if the request names no id. */
   Lease grant(Lease wanted, long freshId) {
     long id = wanted.getId() == 0 ? freshId : wanted.getId();
     while (records.get(HistoryKeys.lease(id), LeaseRecord.parser()) != null) {

@@ -18,9 +18,7 @@ import org.jspecify.annotations.Nullable;
  * its first change at or after that position, or its current state if there is no such change.
  */
 public final class RangeReads {
-  /**
-   * The maximum number of keys examined per page, including keys that had no row at the position.
-   */
+  /** The maximum number of keys examined per page, including those with no row at the position. */
   private static final int KEYS_MAX = 10_000;
 
   private final HistoryView view;
@@ -44,11 +42,7 @@ public final class RangeReads {
     this.rowsMax = range.getLimit() == 0 ? usual : range.getLimit();
   }
 
-  /**
-   * Returns one page of a range.
-   *
-   * @throws io.capstan.error.CapstanException REVISION_COMPACTED or REVISION_AHEAD
-   */
+  /** Returns one page of a range. May throw REVISION_COMPACTED or REVISION_AHEAD. */
   public static RangeResult page(HistoryView view, Range range) {
     return page(view, range, end(view), Limits.SCAN_BYTES_MAX);
   }
@@ -118,10 +112,7 @@ public final class RangeReads {
     }
   }
 
-  /**
-   * Adds a row to the page. Returns false if the page is full, in which case the next page starts
-   * at this key.
-   */
+  /** Adds a row to the page. If it is full, returns false and starts the next page at this key. */
   private boolean take(ByteString key, @Nullable RowState row) {
     boolean full = row != null && (page.getCount() == rowsMax || bytes >= bytesMax);
     if (full || keys++ == KEYS_MAX) {
@@ -140,10 +131,7 @@ public final class RangeReads {
     return true;
   }
 
-  /**
-   * Returns the first key at or after {@code from} that has a current row or a change, or null if
-   * there is none.
-   */
+  /** Returns the first key from {@code from} on that has a current row or a change, or null. */
   private @Nullable ByteString firstKey(ByteString from) {
     Records records = view.records();
     KeyRange wanted = range.getKeys();

@@ -27,7 +27,6 @@ public interface Records {
     return found.hasNext() ? found.next() : null;
   }
 
-  /** A record and its key. */
   record Keyed<M>(ByteString key, M value) {}
 
   /** A mutable view of the records, including the changes made by earlier commands. */

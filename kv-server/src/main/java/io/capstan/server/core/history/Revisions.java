@@ -12,16 +12,9 @@ import io.capstan.v1.Retention;
 import java.util.ArrayList;
 import java.util.List;
 
-/**
- * The writer that appends revisions to a history and trims old ones.
- *
- * <p>Thread safety: confined to the apply thread.
- */
+/** The writer that appends revisions and trims old ones. Confined to the apply thread. */
 final class Revisions {
-  /**
-   * The minimum retention, regardless of settings. A transaction's reads and a watcher's next page
-   * lag slightly behind the write.
-   */
+  /** The minimum retention, because a transaction's reads and a watcher's page lag the write. */
   static final long KEPT_MILLIS_MIN = 10_000;
 
   private static final long TRIM_EVERY_MILLIS = 1_000;
@@ -32,11 +25,7 @@ final class Revisions {
   private final long timeMillis;
   private final List<ByteString> changedKeys = new ArrayList<>();
 
-  /**
-   * Creates the writer for one log entry.
-   *
-   * @param timeMillis the lease time of the entry
-   */
+  /** Creates the writer for one log entry, at that entry's lease time. */
   Revisions(Records.Writable records, HistoryHead.Builder head, long timeMillis) {
     this.records = records;
     this.head = head;
@@ -135,10 +124,7 @@ final class Revisions {
     head.setTrimDueMillis(due);
   }
 
-  /**
-   * Returns the lease time at which a change may be removed, or {@link Long#MAX_VALUE} if it must
-   * be kept for now.
-   */
+  /** Returns the lease time from which a change may be removed, or {@link Long#MAX_VALUE}. */
   private long keptUntil(long revision, ChangeRecord change) {
     if (revision < head.getCompacted()) {
       return 0;

@@ -18,9 +18,7 @@ import java.util.Map;
 
 /**
  * The evaluation of a transaction into a list of edits. It does not modify the history, so any step
- * can still reject the transaction.
- *
- * <p>Thread safety: confined to the apply thread.
+ * can still reject the transaction. Confined to the apply thread.
  */
 final class TransactionPlan {
   /** The number of compared value bytes that count as one extra row. */
@@ -33,11 +31,7 @@ final class TransactionPlan {
   private final List<KeyRange> deleted = new ArrayList<>();
   private final HistoryOutcome.Builder outcome = HistoryOutcome.newBuilder();
 
-  /**
-   * Evaluates the transaction.
-   *
-   * @throws CapstanException if the transaction is rejected
-   */
+  /** Evaluates the transaction, and throws {@link CapstanException} if it is rejected. */
   TransactionPlan(Transaction transaction, HistoryView view, Leases leases, Budget budget) {
     this.view = view;
     this.leases = leases;

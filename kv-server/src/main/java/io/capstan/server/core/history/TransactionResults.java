@@ -43,7 +43,6 @@ public final class TransactionResults {
     return results.wantsRows;
   }
 
-  /** Returns the result without rows. */
   public static TransactionResult withoutRows(Transaction transaction, HistoryOutcome outcome) {
     return new TransactionResults(outcome, null).of(transaction);
   }

@@ -5,12 +5,11 @@ import io.capstan.server.core.Row;
 
 /**
  * The tombstone that replaces a register after a reader finds it expired (protocols.md Q8). Unlike
- * the tombstone of a client's delete, it has a nonzero expiry. Stateless.
+ * the tombstone of a client's delete, it has a nonzero expiry.
  */
 public final class ExpiryMark {
   private ExpiryMark() {}
 
-  /** Returns the expiry mark for an expired row. */
   public static Row of(Row expired) {
     return new Row(
         Row.DELETED,
@@ -19,7 +18,6 @@ public final class ExpiryMark {
         ByteString.EMPTY);
   }
 
-  /** Returns true if the row is an expiry mark. */
   static boolean is(Row row) {
     return row.isDeleted() && row.expiryMillis() != 0;
   }

@@ -21,10 +21,7 @@ public final class LastWriteWins {
 
   private LastWriteWins() {}
 
-  /**
-   * Compares as unsigned bytes. Protobuf's byte-by-byte comparator is too slow for long values that
-   * are usually equal.
-   */
+  /** Compares as unsigned bytes. Protobuf's comparator is too slow for long, equal values. */
   @SuppressWarnings("ReferenceEquality") // fast path for the same instance
   private static int compare(ByteString a, ByteString b) {
     if (a == b) {
@@ -54,11 +51,7 @@ public final class LastWriteWins {
   /** The winning row and the result for the incoming one. */
   public record Merged(Row row, Fate fate) {}
 
-  /**
-   * Merges an incoming row with the present one.
-   *
-   * @param present the stored row, or null if there is none
-   */
+  /** Merges an incoming row with the stored one, which is null if there is none. */
   public static Merged merge(@Nullable Row present, Row arriving) {
     if (present == null) {
       return new Merged(arriving, Fate.STORED);
@@ -94,10 +87,7 @@ public final class LastWriteWins {
     return row.expiryMillis() == 0 ? Long.MAX_VALUE : Math.max(written, row.expiryMillis());
   }
 
-  /**
-   * Returns a tombstone that deletes only this row: no other write can have a stamp between the
-   * two.
-   */
+  /** Returns a tombstone for only this row: no other write can have a stamp between the two. */
   public static Row deletionOf(Row row) {
     Stamp stamp = stamp(row);
     Stamp behind =
@@ -114,11 +104,7 @@ public final class LastWriteWins {
     return deletion.isDeleted() && deletion.version().equals(deletionOf(row).version());
   }
 
-  /**
-   * Returns the stamp of a row of an EVENTUAL keyspace.
-   *
-   * @throws IllegalArgumentException if the row is from a STRONG keyspace
-   */
+  /** Returns the stamp of an EVENTUAL row. Throws IllegalArgumentException for a STRONG row. */
   public static Stamp stamp(Row row) {
     if (row.version() instanceof Stamp stamp) {
       return stamp;

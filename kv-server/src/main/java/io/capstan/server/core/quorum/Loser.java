@@ -3,10 +3,7 @@ package io.capstan.server.core.quorum;
 import io.capstan.server.core.Row;
 import java.util.Optional;
 
-/**
- * Detection of the write that is lost when {@link LastWriteWins} merges two rows (protocols.md
- * Q11). Stateless.
- */
+/** Detection of the write lost when {@link LastWriteWins} merges two rows (protocols.md Q11). */
 public final class Loser {
   private Loser() {}
 

@@ -10,11 +10,6 @@ public sealed interface PageEffect {
   /** Responds with the merged pages of these nodes. */
   record Answer(Set<String> nodes) implements PageEffect {}
 
-  /**
-   * Fails the request because a quorum is unavailable.
-   *
-   * @param need the requirement that cannot be met
-   * @param silent its replicas that were queried and did not respond
-   */
+  /** Fails the request because the {@code silent} replicas of {@code need} did not respond. */
   record Refused(PageQuorum.Need need, Set<String> silent) implements PageEffect {}
 }

@@ -13,9 +13,7 @@ import java.util.stream.Collectors;
 
 /**
  * The quorum state machine for one scan page, which completes when enough replicas of every slice
- * have responded. One response from a node covers all slices that it holds.
- *
- * <p>Thread safety: not thread-safe.
+ * have responded. One response from a node covers all slices that it holds. Not thread-safe.
  */
 public final class PageQuorum {
   private final Set<Need> needs;
@@ -59,7 +57,6 @@ public final class PageQuorum {
     return decide();
   }
 
-  /** Handles a node's response. */
   public List<PageEffect> answered(String node) {
     if (waitedFor.remove(node)) {
       answered.add(node);

@@ -21,7 +21,7 @@ import org.jspecify.annotations.Nullable;
 /**
  * The state machine of a quorum read of one key. It merges the responses of R replicas, or more if
  * needed to reach the session's floor (protocols.md Q7). Stale replicas get a read repair, even if
- * they respond late (DeCandia et al., <em>Dynamo</em>, section 5).
+ * they respond late (DeCandia et al., <em>Dynamo</em>, section 5). Not thread-safe.
  *
  * <p>Reporting that a row is absent requires the same quorum as returning one.
  *
@@ -29,8 +29,6 @@ import org.jspecify.annotations.Nullable;
  * majority read returns an older row (the write-back phase of Attiya, Bar-Noy and Dolev,
  * <em>Sharing Memory Robustly in Message-Passing Systems</em>, 1995). If the repairs take too long,
  * the row is returned as unsettled.
- *
- * <p>Thread safety: not thread-safe.
  */
 public final class QuorumRead {
   private final List<String> replicas;
@@ -44,12 +42,7 @@ public final class QuorumRead {
   private final Set<String> unrepaired = new HashSet<>();
   private boolean answered;
 
-  /**
-   * Creates a read.
-   *
-   * @param replicas N distinct nodes, in order of preference
-   * @param needed the read quorum R, from 1 to N
-   */
+  /** Creates a read of R = {@code needed} out of N distinct replicas, given in preference order. */
   public QuorumRead(List<String> replicas, int needed, SessionFloor floor) {
     if (needed < 1 || needed > replicas.size()) {
       throw new IllegalArgumentException(needed + " of " + replicas + " cannot be needed");
@@ -60,7 +53,6 @@ public final class QuorumRead {
     this.unasked = new ArrayDeque<>(replicas);
   }
 
-  /** Returns the read quorum R. */
   public int needed() {
     return needed;
   }
@@ -70,18 +62,12 @@ public final class QuorumRead {
     return Quorums.describe(needed, replicas);
   }
 
-  /**
-   * Starts the read by querying R replicas, or all of them if the session's floor may require it.
-   */
+  /** Starts the read on R replicas, or on all if the session's floor may require it. */
   public List<ReadEffect> begin() {
     return ask(floor.isMetByAllOnly() ? replicas.size() : needed);
   }
 
-  /**
-   * Handles a replica's response.
-   *
-   * @param row the replica's row, or null if it has none
-   */
+  /** Handles a replica's response, whose row is null if the replica has none. */
   public List<ReadEffect> answered(String node, @Nullable Row row) {
     if (!waitedFor.remove(node)) {
       return List.of();
@@ -90,10 +76,7 @@ public final class QuorumRead {
     return answered ? repair() : decide();
   }
 
-  /**
-   * Returns an equal row from an earlier response if there is one, so that later comparisons can
-   * use identity.
-   */
+  /** Reuses an equal row from an earlier response, so that later comparisons can use identity. */
   private Optional<Row> shared(@Nullable Row row) {
     for (Optional<Row> other : answers.values()) {
       if (row != null
@@ -120,7 +103,7 @@ public final class QuorumRead {
       return List.of();
     }
     unrepaired.add(node);
-    return unasked.isEmpty() ? decide() : ask(1); // it may have the row
+    return unasked.isEmpty() ? decide() : ask(1); // another replica may have the row
   }
 
   /** Handles a replica's failure to respond. */

@@ -14,13 +14,11 @@ import java.util.Set;
 /**
  * The state machine of a quorum write, which is sent to all N replicas and succeeds when W have
  * stored it (DeCandia et al., <em>Dynamo</em>, section 4.5, but with strict rather than sloppy
- * quorums).
+ * quorums). Not thread-safe.
  *
  * <p>The write completes exactly once. With fewer than W acknowledgments its outcome is unknown; it
  * fails definitely only if nothing was sent (protocols.md Q2). Replicas that do not acknowledge in
  * time get the row through hinted handoff.
- *
- * <p>Thread safety: not thread-safe.
  */
 public final class QuorumWrite {
   private final List<String> replicas;
@@ -31,12 +29,7 @@ public final class QuorumWrite {
   private boolean existed;
   private boolean answered;
 
-  /**
-   * Creates a write.
-   *
-   * @param replicas N distinct nodes
-   * @param needed the write quorum W, from 1 to N
-   */
+  /** Creates a write that needs W = {@code needed} out of N distinct replicas. */
   public QuorumWrite(List<String> replicas, int needed) {
     if (needed < 1 || needed > replicas.size()) {
       throw new IllegalArgumentException(needed + " of " + replicas + " cannot be needed");
@@ -45,7 +38,6 @@ public final class QuorumWrite {
     this.needed = needed;
   }
 
-  /** Returns the write quorum W. */
   public int needed() {
     return needed;
   }
@@ -55,11 +47,7 @@ public final class QuorumWrite {
     return Quorums.describe(needed, replicas);
   }
 
-  /**
-   * Starts the write, or rejects it if fewer than W replicas are reachable.
-   *
-   * @param reachable the replicas currently believed to be up
-   */
+  /** Starts the write, or rejects it if fewer than W replicas are believed to be reachable. */
   public List<WriteEffect> begin(Collection<String> reachable) {
     replicas.stream().filter(reachable::contains).forEach(waitedFor::add);
     if (waitedFor.size() < needed) {

@@ -8,13 +8,7 @@ import java.util.TreeSet;
 public final class Quorums {
   private Quorums() {}
 
-  /**
-   * Returns the number of replicas in a quorum.
-   *
-   * @param asked the request's quorum, or UNSPECIFIED for the keyspace's default
-   * @param usual the keyspace's default, or UNSPECIFIED for a majority
-   * @param replicas the replication factor N
-   */
+  /** Returns the size of the request's quorum, else the keyspace's default, else a majority. */
   public static int needed(Quorum asked, Quorum usual, int replicas) {
     Quorum meant = asked == Quorum.QUORUM_UNSPECIFIED ? usual : asked;
     return switch (meant) {
@@ -35,12 +29,7 @@ public final class Quorums {
     return count + " of the replicas " + new TreeSet<>(replicas);
   }
 
-  /**
-   * Returns N - W + 1, the smallest read quorum that intersects every write quorum.
-   *
-   * @param replicas the replication factor N
-   * @param minWrite the smallest W that any write may use
-   */
+  /** Returns N - W + 1, the smallest read quorum that intersects every write quorum. */
   public static int overlapping(int replicas, int minWrite) {
     return replicas - minWrite + 1;
   }

@@ -40,10 +40,7 @@ public record SessionFloor(Optional<Stamp> exact, Optional<Stamp> evicted) {
     return evicted.isEmpty() || allAnswered || reaches(merged, evicted.get());
   }
 
-  /**
-   * Returns true if all N replicas must respond, unless one returns a row at or after the evicted
-   * stamp.
-   */
+  /** Returns true if all replicas must respond, unless one has a row as new as {@code evicted}. */
   boolean isMetByAllOnly() {
     return exact.isEmpty() && evicted.isPresent();
   }
