@@ -49,7 +49,7 @@ final class ClusterEntry {
    * Number of polls skipped between two metadata requests. None are skipped while slices are
    * moving, because requests with a stale epoch are rejected then.
    */
-  private static final int POLLS_LEFT_OUT = 4;
+  private static final int POLLS_SKIPPED = 4;
 
   private final ClusterConfig config;
   private final Node self;
@@ -102,13 +102,13 @@ final class ClusterEntry {
     metadata.setListener(follower::tell);
     follower.restore();
     follow();
-    ClusterState known = view.get();
-    if (known.node(self.getId()).isPresent()) {
+    ClusterState state = view.get();
+    if (state.node(self.getId()).isPresent()) {
       return CompletableFuture.completedFuture(null);
     }
     List<String> seeds = config.joinSeeds().stream().map(HostPort::toString).toList();
-    if (known.formed()) {
-      return join(seeds.isEmpty() ? known.nodes().stream().map(Node::getAddress).toList() : seeds);
+    if (state.formed()) {
+      return join(seeds.isEmpty() ? state.nodes().stream().map(Node::getAddress).toList() : seeds);
     }
     return (seeds.isEmpty() ? form() : join(seeds)).exceptionallyCompose(this::rejoin);
   }
@@ -274,12 +274,12 @@ final class ClusterEntry {
 
   private void poll() {
     // A replica without a leader may have been replaced while this node was down.
-    boolean told =
+    boolean replicaIsCurrent =
         replica()
             .filter(group -> !group.leaderNodeId().isEmpty() && group.hasAppliedItsLog())
             .isPresent();
-    boolean due = polls++ % (1 + POLLS_LEFT_OUT) == 0 || view.get().slicesAreMoving();
-    if (!told && due) {
+    boolean due = polls++ % (1 + POLLS_SKIPPED) == 0 || view.get().slicesAreMoving();
+    if (!replicaIsCurrent && due) {
       follower.poll();
     }
   }

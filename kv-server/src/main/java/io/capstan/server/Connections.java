@@ -49,12 +49,12 @@ final class Connections {
   ChannelFactory channels() {
     return certificates
         .<ChannelFactory>map(
-            own ->
+            certs ->
                 new NettyChannels(
                     1,
                     TlsChannelCredentials.newBuilder()
-                        .keyManager(identity(own))
-                        .trustManager(own.nodes())
+                        .keyManager(identity(certs))
+                        .trustManager(certs.nodes())
                         .build()))
         .orElseGet(() -> new PlaintextChannels(1));
   }
@@ -63,11 +63,11 @@ final class Connections {
     if (certificates.isEmpty()) {
       return NettyServers.plaintext(threads, List.of());
     }
-    Certificates own = certificates.get();
+    Certificates certs = certificates.get();
     return new NettyServers(
         TlsServerCredentials.newBuilder()
-            .keyManager(identity(own))
-            .trustManager(new AuditedTrust(own.hosts()))
+            .keyManager(identity(certs))
+            .trustManager(new AuditedTrust(certs.hosts()))
             .clientAuth(ClientAuth.OPTIONAL)
             .build(),
         threads,
@@ -76,17 +76,18 @@ final class Connections {
 
   RaftTransport raft() {
     return certificates
-        .map(own -> RaftTransport.secured(identity(own), new AuditedTrust(own.nodes())))
+        .map(certs -> RaftTransport.secured(identity(certs), new AuditedTrust(certs.nodes())))
         .orElseGet(RaftTransport::plaintext);
   }
 
   /** Returns the TLS context of the admin port, or empty for plain HTTP. */
   Optional<SSLContext> https() {
     return certificates.map(
-        own -> {
+        certs -> {
           try {
             SSLContext context = SSLContext.getInstance("TLS");
-            context.init(new KeyManager[] {identity(own)}, new TrustManager[] {own.hosts()}, null);
+            context.init(
+                new KeyManager[] {identity(certs)}, new TrustManager[] {certs.hosts()}, null);
             return context;
           } catch (GeneralSecurityException e) {
             throw new IllegalStateException("cannot initialize TLS in this JVM", e);
@@ -104,7 +105,7 @@ final class Connections {
     }
   }
 
-  private static X509ExtendedKeyManager identity(Certificates own) {
-    return own.identity().orElseThrow();
+  private static X509ExtendedKeyManager identity(Certificates certs) {
+    return certs.identity().orElseThrow();
   }
 }

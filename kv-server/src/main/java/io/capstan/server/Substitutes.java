@@ -100,77 +100,77 @@ public interface Substitutes {
 
   /** Returns substitutes that apply these overrides first, and then {@code others}. */
   default Substitutes andThen(Substitutes others) {
-    Substitutes these = this;
+    Substitutes first = this;
     return new Substitutes() {
       @Override
       public ShardReplica strongReplica(ShardReplica own) {
-        return others.strongReplica(these.strongReplica(own));
+        return others.strongReplica(first.strongReplica(own));
       }
 
       @Override
       public LongPredicate newFrames(LongPredicate own) {
-        return others.newFrames(these.newFrames(own));
+        return others.newFrames(first.newFrames(own));
       }
 
       @Override
       public SliceQuorums sliceQuorums(SliceQuorums own) {
-        return others.sliceQuorums(these.sliceQuorums(own));
+        return others.sliceQuorums(first.sliceQuorums(own));
       }
 
       @Override
       public WriteStamps writeStamps(WriteStamps own, InstantSource clock) {
-        return others.writeStamps(these.writeStamps(own, clock), clock);
+        return others.writeStamps(first.writeStamps(own, clock), clock);
       }
 
       @Override
       public BiFunction<Path, RocksOptions, RowStore> eventualRows(
           BiFunction<Path, RocksOptions, RowStore> own) {
-        return others.eventualRows(these.eventualRows(own));
+        return others.eventualRows(first.eventualRows(own));
       }
 
       @Override
       public LogDisk logDisk(LogDisk own) {
-        return others.logDisk(these.logDisk(own));
+        return others.logDisk(first.logDisk(own));
       }
 
       @Override
       public List<RowKey> copiedPrefixes(List<RowKey> own) {
-        return others.copiedPrefixes(these.copiedPrefixes(own));
+        return others.copiedPrefixes(first.copiedPrefixes(own));
       }
 
       @Override
       public Runnable flushBeforePurge(Runnable own) {
-        return others.flushBeforePurge(these.flushBeforePurge(own));
+        return others.flushBeforePurge(first.flushBeforePurge(own));
       }
 
       @Override
       public Duration pauseMax(Duration own) {
-        return others.pauseMax(these.pauseMax(own));
+        return others.pauseMax(first.pauseMax(own));
       }
 
       @Override
       public HintKeeper hintKeeper(HintKeeper own) {
-        return others.hintKeeper(these.hintKeeper(own));
+        return others.hintKeeper(first.hintKeeper(own));
       }
 
       @Override
       public List<KeyspaceSlice> comparedSlices(List<KeyspaceSlice> own) {
-        return others.comparedSlices(these.comparedSlices(own));
+        return others.comparedSlices(first.comparedSlices(own));
       }
 
       @Override
       public List<Rebuild.Held> rebuiltSlices(List<Rebuild.Held> own) {
-        return others.rebuiltSlices(these.rebuiltSlices(own));
+        return others.rebuiltSlices(first.rebuiltSlices(own));
       }
 
       @Override
       public IntPredicate arrivingSlices(IntPredicate own) {
-        return others.arrivingSlices(these.arrivingSlices(own));
+        return others.arrivingSlices(first.arrivingSlices(own));
       }
 
       @Override
       public ReplicaRequests.Fence fence(ReplicaRequests.Fence own) {
-        return others.fence(these.fence(own));
+        return others.fence(first.fence(own));
       }
     };
   }

@@ -34,16 +34,16 @@ final class Tuning {
   }
 
   /** Caps the memtable to fit on the disk several times over. {@code diskBytes} is 0 if unknown. */
-  private static RocksOptions rows(RocksOptions usual, StorageConfig config, long diskBytes) {
+  private static RocksOptions rows(RocksOptions defaults, StorageConfig config, long diskBytes) {
     long fitting =
         diskBytes == 0
             ? config.memtableBytes()
             : Math.max(diskBytes / MEMTABLE_DISK_PART, MEMTABLE_BYTES_MIN);
     return new RocksOptions(
         Math.min(config.memtableBytes(), fitting),
-        usual.memtables(),
+        defaults.memtables(),
         config.blockCacheBytes(),
-        usual.writeAheadLog());
+        defaults.writeAheadLog());
   }
 
   /**
@@ -57,20 +57,20 @@ final class Tuning {
         config.storage().diskReservePercent(), memtables + config.limits().inFlightBytes());
   }
 
-  static RaftSettings raft(ServerConfig whole) {
-    RaftConfig config = whole.raft();
-    RaftSettings usual = RaftSettings.defaults();
-    return usual
-        .withListenHost(whole.listen().host())
-        .withWaitersMax(whole.limits().shardWaiters())
+  static RaftSettings raft(ServerConfig server) {
+    RaftConfig config = server.raft();
+    RaftSettings defaults = RaftSettings.defaults();
+    return defaults
+        .withListenHost(server.listen().host())
+        .withWaitersMax(server.limits().shardWaiters())
         .withElections(
             new RaftSettings.Elections(
                 config.electionTimeoutMin(),
                 config.electionTimeoutMax(),
                 config.firstElectionTimeoutMin(),
                 config.firstElectionTimeoutMax()))
-        .withLog(usual.log().withBytes(config.logFlushBytes(), config.logBytesMax()))
-        .withShard(shard(whole));
+        .withLog(defaults.log().withBytes(config.logFlushBytes(), config.logBytesMax()))
+        .withShard(shard(server));
   }
 
   private static ShardSettings shard(ServerConfig config) {

@@ -141,13 +141,13 @@ public final class AdminHttp implements AutoCloseable {
 
   private void handle(HttpExchange exchange) throws IOException {
     String path = exchange.getRequestURI().getPath();
-    boolean takes = pages.playground().takes(path);
-    if (takes && exchange.getRequestMethod().equals("POST")) {
+    boolean acceptsPost = pages.playground().takes(path);
+    if (acceptsPost && exchange.getRequestMethod().equals("POST")) {
       sendLater(exchange, pages.playground().post(posted(exchange)).thenApply(Page::of));
       return;
     }
     if (!exchange.getRequestMethod().equals("GET")) {
-      exchange.getResponseHeaders().set("Allow", takes ? "GET, POST" : "GET");
+      exchange.getResponseHeaders().set("Allow", acceptsPost ? "GET, POST" : "GET");
       send(exchange, new Page(405, TEXT, "Only GET is served here.\n"));
       return;
     }
@@ -184,9 +184,9 @@ public final class AdminHttp implements AutoCloseable {
   }
 
   /** Responds asynchronously, so that waiting for other nodes does not block health checks. */
-  private void sendLater(HttpExchange exchange, CompletionStage<Page> later) {
+  private void sendLater(HttpExchange exchange, CompletionStage<Page> pending) {
     var unused =
-        later
+        pending
             .handle(
                 (page, failure) ->
                     failure == null ? page : failed(exchange.getRequestURI().getPath(), failure))

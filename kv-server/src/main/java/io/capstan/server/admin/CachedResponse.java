@@ -10,25 +10,25 @@ import org.jspecify.annotations.Nullable;
 final class CachedResponse {
   private static final long AGE_MAX_NANOS = Duration.ofSeconds(1).toNanos();
 
-  private final Supplier<CompletableFuture<String>> question;
+  private final Supplier<CompletableFuture<String>> loader;
   private final Ticker ticker;
   private @Nullable CompletableFuture<String> latest;
-  private long askedNanos;
+  private long loadedNanos;
 
-  CachedResponse(Supplier<CompletableFuture<String>> question, Ticker ticker) {
-    this.question = question;
+  CachedResponse(Supplier<CompletableFuture<String>> loader, Ticker ticker) {
+    this.loader = loader;
     this.ticker = ticker;
   }
 
   /** Returns the cached response if it is in flight or under a second old, or else a new one. */
   synchronized CompletableFuture<String> get() {
-    CompletableFuture<String> known = latest;
-    if (known != null && (!known.isDone() || ticker.nanos() - askedNanos < AGE_MAX_NANOS)) {
-      return known;
+    CompletableFuture<String> cached = latest;
+    if (cached != null && (!cached.isDone() || ticker.nanos() - loadedNanos < AGE_MAX_NANOS)) {
+      return cached;
     }
-    askedNanos = ticker.nanos();
-    CompletableFuture<String> asked = question.get();
-    latest = asked;
-    return asked;
+    loadedNanos = ticker.nanos();
+    CompletableFuture<String> loaded = loader.get();
+    latest = loaded;
+    return loaded;
   }
 }

@@ -41,18 +41,18 @@ public final class ConsoleApi {
 
   private final String self;
   private final Supplier<ClusterState> cluster;
-  private final Function<GetNodeStatusRequest, GetNodeStatusResponse> own;
+  private final Function<GetNodeStatusRequest, GetNodeStatusResponse> localStatus;
   private final BiFunction<String, GetNodeStatusRequest, CompletionStage<GetNodeStatusResponse>>
       members;
   private final Executor workers;
-  private final CachedResponse now;
-  private final CachedResponse recent;
+  private final CachedResponse clusterJson;
+  private final CachedResponse requestsJson;
 
   /**
    * Creates the API.
    *
    * @param self this node's id
-   * @param own returns this node's status
+   * @param localStatus returns this node's status
    * @param members fetches another member's status by id; must fail quickly if the member does not
    *     respond
    * @param workers the executor that builds the JSON
@@ -60,24 +60,24 @@ public final class ConsoleApi {
   public ConsoleApi(
       String self,
       Supplier<ClusterState> cluster,
-      Function<GetNodeStatusRequest, GetNodeStatusResponse> own,
+      Function<GetNodeStatusRequest, GetNodeStatusResponse> localStatus,
       BiFunction<String, GetNodeStatusRequest, CompletionStage<GetNodeStatusResponse>> members,
       Executor workers,
       Ticker ticker) {
     this.self = self;
     this.cluster = cluster;
-    this.own = own;
+    this.localStatus = localStatus;
     this.members = members;
     this.workers = workers;
-    this.now = new CachedResponse(() -> answer(false, ClusterJson::write), ticker);
-    this.recent = new CachedResponse(() -> answer(true, RequestsJson::write), ticker);
+    this.clusterJson = new CachedResponse(() -> answer(false, ClusterJson::write), ticker);
+    this.requestsJson = new CachedResponse(() -> answer(true, RequestsJson::write), ticker);
   }
 
   /** Returns the JSON for a path, or empty if the path is unknown. */
   Optional<CompletionStage<String>> get(String path) {
     return switch (path) {
-      case "/api/cluster" -> Optional.of(now.get());
-      case "/api/requests" -> Optional.of(recent.get());
+      case "/api/cluster" -> Optional.of(clusterJson.get());
+      case "/api/requests" -> Optional.of(requestsJson.get());
       default -> Optional.empty();
     };
   }
@@ -86,22 +86,22 @@ public final class ConsoleApi {
     ClusterState state = cluster.get();
     GetNodeStatusRequest request =
         GetNodeStatusRequest.newBuilder().setRecentRequests(recentRequests).build();
-    List<CompletableFuture<Member>> asked =
-        state.nodes().stream().map(node -> ask(node, request)).toList();
-    return CompletableFuture.allOf(asked.toArray(CompletableFuture[]::new))
+    List<CompletableFuture<Member>> pending =
+        state.nodes().stream().map(node -> fetchStatus(node, request)).toList();
+    return CompletableFuture.allOf(pending.toArray(CompletableFuture[]::new))
         .thenApplyAsync(
             done ->
                 json(
                     content,
                     new ClusterAnswers(
-                        state, self, asked.stream().map(CompletableFuture::join).toList())),
+                        state, self, pending.stream().map(CompletableFuture::join).toList())),
             workers);
   }
 
-  private CompletableFuture<Member> ask(Node node, GetNodeStatusRequest request) {
+  private CompletableFuture<Member> fetchStatus(Node node, GetNodeStatusRequest request) {
     CompletionStage<GetNodeStatusResponse> status =
         node.getId().equals(self)
-            ? CompletableFuture.supplyAsync(() -> own.apply(request), workers)
+            ? CompletableFuture.supplyAsync(() -> localStatus.apply(request), workers)
             : members.apply(node.getId(), request);
     return status
         .handle(

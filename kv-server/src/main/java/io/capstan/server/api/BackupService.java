@@ -32,7 +32,7 @@ public final class BackupService extends BackupGrpc.BackupImplBase {
     void end(long checkpoint);
   }
 
-  private static final Need PART = Need.of(Role.ROLE_BACKUP, "");
+  private static final Need UNAUDITED_BACKUP = Need.of(Role.ROLE_BACKUP, "");
 
   private final Checkpoints checkpoints;
   private final UserAccounts users;
@@ -56,14 +56,14 @@ public final class BackupService extends BackupGrpc.BackupImplBase {
   @Override
   public void readCheckpoint(
       ReadCheckpointRequest request, StreamObserver<ReadCheckpointResponse> answer) {
-    run(PART, () -> checkpoints.read(request), answer);
+    run(UNAUDITED_BACKUP, () -> checkpoints.read(request), answer);
   }
 
   @Override
   public void endCheckpoint(
       EndCheckpointRequest request, StreamObserver<EndCheckpointResponse> answer) {
     run(
-        PART,
+        UNAUDITED_BACKUP,
         () -> {
           checkpoints.end(request.getCheckpoint());
           return EndCheckpointResponse.getDefaultInstance();

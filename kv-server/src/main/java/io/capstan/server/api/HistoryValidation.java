@@ -29,12 +29,12 @@ final class HistoryValidation {
   private HistoryValidation() {}
 
   static void check(HistoryWrite write) {
-    known(write);
+    rejectUnknownFields(write);
     Limits.checkFrame(write.getSerializedSize());
     switch (write.getKindCase()) {
       case TRANSACTION -> Limits.checkBatch(Math.max(1, transaction(write.getTransaction(), 1)));
       case GRANT -> {
-        known(write.getGrant());
+        rejectUnknownFields(write.getGrant());
         Limits.checkTtl(write.getGrant().getTtlMillis());
         require(write.getGrant().getTtlMillis() > 0, "a lease needs a time to live");
       }
@@ -45,7 +45,7 @@ final class HistoryValidation {
   }
 
   static void check(HistoryRead read) {
-    known(read);
+    rejectUnknownFields(read);
     if (read.hasRange()) {
       range(read.getRange());
     }
@@ -74,7 +74,7 @@ final class HistoryValidation {
   }
 
   static void check(Retention retention) {
-    known(retention);
+    rejectUnknownFields(retention);
     Limits.checkTtl(retention.getMillis());
     require(retention.getRevisions() >= 0, "history retention must be less than 2^63 revisions");
     require(
@@ -84,7 +84,7 @@ final class HistoryValidation {
 
   /** Validates a transaction and counts its comparisons and steps, including nested ones. */
   private static int transaction(Transaction transaction, int depth) {
-    known(transaction);
+    rejectUnknownFields(transaction);
     Limits.checkTransactionDepth(depth);
     transaction.getComparisonsList().forEach(HistoryValidation::comparison);
     int parts = transaction.getComparisonsCount();
@@ -98,12 +98,12 @@ final class HistoryValidation {
   }
 
   private static int step(Transaction.Step step, int depth) {
-    known(step);
+    rejectUnknownFields(step);
     switch (step.getKindCase()) {
       case RANGE -> range(step.getRange());
       case PUT -> put(step.getPut());
       case DELETE -> {
-        known(step.getDelete());
+        rejectUnknownFields(step.getDelete());
         require(step.getDelete().hasKeys(), "a delete needs a key range");
         keys(step.getDelete().getKeys());
       }
@@ -116,7 +116,7 @@ final class HistoryValidation {
   }
 
   private static void put(Transaction.Put put) {
-    known(put);
+    rejectUnknownFields(put);
     Limits.checkKey(put.getKey().size());
     Limits.checkValue(put.getValue().size());
     require(
@@ -128,7 +128,7 @@ final class HistoryValidation {
   }
 
   private static void comparison(Comparison comparison) {
-    known(comparison);
+    rejectUnknownFields(comparison);
     keys(comparison.getKeys());
     Limits.checkValue(comparison.getValue().size());
     require(
@@ -141,7 +141,7 @@ final class HistoryValidation {
   }
 
   private static void range(Range range) {
-    known(range);
+    rejectUnknownFields(range);
     keys(range.getKeys());
     Limits.checkScanRows(range.getLimit());
     if (range.hasRevision()) {
@@ -152,7 +152,7 @@ final class HistoryValidation {
   }
 
   private static void keys(KeyRange keys) {
-    known(keys);
+    rejectUnknownFields(keys);
     bound(keys.getStart());
     bound(keys.getEnd());
   }
@@ -165,7 +165,7 @@ final class HistoryValidation {
   }
 
   private static void position(Position position) {
-    known(position);
+    rejectUnknownFields(position);
     revision(position.getRevision());
   }
 
@@ -173,7 +173,7 @@ final class HistoryValidation {
     require(revision >= 1 && revision <= REVISION_MAX, "revisions start at 1, got " + revision);
   }
 
-  private static void known(Message message) {
+  private static void rejectUnknownFields(Message message) {
     if (!message.getUnknownFields().asMap().isEmpty()) {
       throw CapstanException.of(
           Failure.OPERATION_UNSUPPORTED,
@@ -182,9 +182,9 @@ final class HistoryValidation {
     }
   }
 
-  private static void require(boolean holds, String otherwise) {
-    if (!holds) {
-      throw CapstanException.of(Failure.INVALID_ARGUMENT, otherwise);
+  private static void require(boolean condition, String message) {
+    if (!condition) {
+      throw CapstanException.of(Failure.INVALID_ARGUMENT, message);
     }
   }
 }

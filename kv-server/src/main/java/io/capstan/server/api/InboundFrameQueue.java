@@ -22,7 +22,7 @@ final class InboundFrameQueue {
 
   private final Executor workers;
   private final Queue<Frame> waiting = new ConcurrentLinkedQueue<>();
-  private final AtomicBoolean workerCalled = new AtomicBoolean();
+  private final AtomicBoolean taskScheduled = new AtomicBoolean();
 
   private record Frame(int operations, Runnable serve) {}
 
@@ -32,11 +32,11 @@ final class InboundFrameQueue {
 
   void add(int operations, Runnable serve) {
     waiting.add(new Frame(operations, serve));
-    callWorker();
+    scheduleTask();
   }
 
-  private void callWorker() {
-    if (workerCalled.compareAndSet(false, true)) {
+  private void scheduleTask() {
+    if (taskScheduled.compareAndSet(false, true)) {
       workers.execute(this::serve);
     }
   }
@@ -50,9 +50,9 @@ final class InboundFrameQueue {
     }
     // Clear the flag before checking the queue: a frame that arrives in between either schedules
     // its own task or is seen here.
-    workerCalled.set(false);
+    taskScheduled.set(false);
     if (!waiting.isEmpty()) {
-      callWorker();
+      scheduleTask();
     }
     for (Frame frame : taken) {
       try {

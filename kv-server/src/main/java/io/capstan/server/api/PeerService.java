@@ -54,13 +54,13 @@ public final class PeerService extends PeerGrpc.PeerImplBase {
   private final Greeter greeter;
   private final MembershipView view;
   private final MetadataGroup metadata;
-  private final Function<TermCheckRequest, TermCheckResponse> terms;
+  private final Function<TermCheckRequest, TermCheckResponse> termChecks;
   private final Function<FreshnessRequest, CompletionStage<FreshnessResponse>> freshness;
   private final Function<ReplicaRequest, CompletionStage<ReplicaAnswer>> replicas;
-  private final Function<CopyShardRequest, CopyShardResponse> copies;
+  private final Function<CopyShardRequest, CopyShardResponse> snapshots;
   private final Supplier<ByteString> metadataReplica;
-  private final Function<HashOfShardRequest, HashOfShardResponse> hashes;
-  private final Function<KnownEntriesRequest, KnownEntriesResponse> known;
+  private final Function<HashOfShardRequest, HashOfShardResponse> digests;
+  private final Function<KnownEntriesRequest, KnownEntriesResponse> knownEntries;
   private final InstantSource clock;
   private final Executor workers;
   private final Set<ReplicaAnswerStream> streams = ConcurrentHashMap.newKeySet();
@@ -69,37 +69,37 @@ public final class PeerService extends PeerGrpc.PeerImplBase {
   /**
    * Creates the service.
    *
-   * @param terms handles term checks (leadership confirmation); must not block
+   * @param termChecks handles term checks (leadership confirmation); must not block
    * @param freshness handles freshness probes; must not block
    * @param replicas handles replica requests from other coordinators; never fails
-   * @param copies handles shard snapshot requests; may block
+   * @param snapshots handles shard snapshot requests; may block
    * @param metadataReplica supplies a snapshot of the local metadata replica; may block
-   * @param hashes handles requests for a shard's digest; must not block
-   * @param known handles requests from a starting node that checks whether its disk is stale
+   * @param digests handles requests for a shard's digest; must not block
+   * @param knownEntries handles requests from a starting node that checks whether its disk is stale
    */
   public PeerService(
       Greeter greeter,
       MembershipView view,
       MetadataGroup metadata,
-      Function<TermCheckRequest, TermCheckResponse> terms,
+      Function<TermCheckRequest, TermCheckResponse> termChecks,
       Function<FreshnessRequest, CompletionStage<FreshnessResponse>> freshness,
       Function<ReplicaRequest, CompletionStage<ReplicaAnswer>> replicas,
-      Function<CopyShardRequest, CopyShardResponse> copies,
+      Function<CopyShardRequest, CopyShardResponse> snapshots,
       Supplier<ByteString> metadataReplica,
-      Function<HashOfShardRequest, HashOfShardResponse> hashes,
-      Function<KnownEntriesRequest, KnownEntriesResponse> known,
+      Function<HashOfShardRequest, HashOfShardResponse> digests,
+      Function<KnownEntriesRequest, KnownEntriesResponse> knownEntries,
       InstantSource clock,
       Executor workers) {
     this.greeter = greeter;
     this.view = view;
     this.metadata = metadata;
-    this.terms = terms;
+    this.termChecks = termChecks;
     this.freshness = freshness;
     this.replicas = replicas;
-    this.copies = copies;
+    this.snapshots = snapshots;
     this.metadataReplica = metadataReplica;
-    this.hashes = hashes;
-    this.known = known;
+    this.digests = digests;
+    this.knownEntries = knownEntries;
     this.clock = clock;
     this.workers = workers;
   }
@@ -114,7 +114,7 @@ public final class PeerService extends PeerGrpc.PeerImplBase {
     Responses.send(
         () -> {
           checkCluster(request.getClusterId());
-          return CompletableFuture.completedFuture(terms.apply(request));
+          return CompletableFuture.completedFuture(termChecks.apply(request));
         },
         answer);
   }
@@ -147,7 +147,7 @@ public final class PeerService extends PeerGrpc.PeerImplBase {
             Responses.send(
                 () -> {
                   checkCluster(request.getClusterId());
-                  return CompletableFuture.completedFuture(copies.apply(request));
+                  return CompletableFuture.completedFuture(snapshots.apply(request));
                 },
                 answer));
   }
@@ -171,7 +171,7 @@ public final class PeerService extends PeerGrpc.PeerImplBase {
     Responses.send(
         () -> {
           checkCluster(request.getClusterId());
-          return CompletableFuture.completedFuture(hashes.apply(request));
+          return CompletableFuture.completedFuture(digests.apply(request));
         },
         answer);
   }
@@ -182,7 +182,7 @@ public final class PeerService extends PeerGrpc.PeerImplBase {
     Responses.send(
         () -> {
           checkCluster(request.getClusterId());
-          return CompletableFuture.completedFuture(known.apply(request));
+          return CompletableFuture.completedFuture(knownEntries.apply(request));
         },
         answer);
   }
@@ -275,12 +275,12 @@ public final class PeerService extends PeerGrpc.PeerImplBase {
     }
   }
 
-  private void checkCluster(String named) {
+  private void checkCluster(String clusterId) {
     String own = greeter.clusterId();
-    if (!named.equals(own)) {
+    if (!clusterId.equals(own)) {
       throw CapstanException.of(
           Failure.WRONG_CLUSTER,
-          "the call is for cluster %s, this node belongs to %s".formatted(named, own));
+          "the call is for cluster %s, this node belongs to %s".formatted(clusterId, own));
     }
   }
 }

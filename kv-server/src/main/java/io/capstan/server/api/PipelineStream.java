@@ -46,19 +46,19 @@ final class PipelineStream implements StreamObserver<RequestFrame> {
 
   private final Coordinator coordinator;
   private final String user;
-  private final BiConsumer<RequestContext, RequestFrame.Item> allowed;
+  private final BiConsumer<RequestContext, RequestFrame.Item> authorizer;
   private final LongPredicate isNew;
-  private final InboundFrameQueue arrived;
+  private final InboundFrameQueue inbound;
   private final Ticker ticker;
-  private final long longestNanos;
+  private final long deadlineMaxNanos;
   private final int operationsMax;
   private final ServerCallStreamObserver<ResponseFrame> answers;
-  private final Consumer<PipelineStream> gone;
+  private final Consumer<PipelineStream> onClose;
 
   private final ResponseFramer<ResponseFrame.Item, ResponseFrame> frames;
-  private final AtomicInteger unanswered = new AtomicInteger();
+  private final AtomicInteger inFlight = new AtomicInteger();
   private final AtomicLong answerBytes = new AtomicLong();
-  private final AtomicInteger wanted = new AtomicInteger();
+  private final AtomicInteger framesToRequest = new AtomicInteger();
   private volatile @Nullable CapstanException refusal;
   private volatile boolean halfClosed;
   private volatile boolean ending;
@@ -68,35 +68,35 @@ final class PipelineStream implements StreamObserver<RequestFrame> {
    * Takes ownership of the stream and requests its first frame.
    *
    * @param user the client's user name
-   * @param allowed throws if the client is not authorized to perform an operation
+   * @param authorizer throws if the client is not authorized to perform an operation
    * @param isNew the duplicate check, called once per frame with its number; see {@link SeenFrames}
-   * @param gone called when the stream closes
+   * @param onClose called when the stream closes
    */
   PipelineStream(
       Coordinator coordinator,
       String user,
-      BiConsumer<RequestContext, RequestFrame.Item> allowed,
+      BiConsumer<RequestContext, RequestFrame.Item> authorizer,
       LongPredicate isNew,
       Executor workers,
       Ticker ticker,
       Timeouts timeouts,
       int operationsMax,
       ServerCallStreamObserver<ResponseFrame> answers,
-      Consumer<PipelineStream> gone) {
+      Consumer<PipelineStream> onClose) {
     this.coordinator = coordinator;
     this.user = user;
-    this.allowed = allowed;
+    this.authorizer = authorizer;
     this.isNew = isNew;
-    this.arrived = new InboundFrameQueue(workers);
+    this.inbound = new InboundFrameQueue(workers);
     this.ticker = ticker;
-    this.longestNanos = timeouts.requestDeadlineMax().toNanos();
+    this.deadlineMaxNanos = timeouts.requestDeadlineMax().toNanos();
     this.operationsMax = operationsMax;
     this.answers = answers;
-    this.gone = gone;
+    this.onClose = onClose;
     answers.disableAutoRequest();
     this.frames = new ResponseFramer<>(answers, new Outgoing());
     answers.setOnReadyHandler(frames::drain);
-    answers.setOnCancelHandler(this::over);
+    answers.setOnCancelHandler(this::markClosed);
     answers.request(1);
   }
 
@@ -125,20 +125,20 @@ final class PipelineStream implements StreamObserver<RequestFrame> {
     if (isNew.test(frame.getNumber())) {
       serve(frame);
     }
-    wanted.incrementAndGet();
-    askForMore();
+    framesToRequest.incrementAndGet();
+    requestFrames();
   }
 
   private void serve(RequestFrame frame) {
-    unanswered.addAndGet(frame.getItemsCount());
+    inFlight.addAndGet(frame.getItemsCount());
     long now = ticker.nanos();
-    arrived.add(
+    inbound.add(
         frame.getItemsCount(), () -> frame.getItemsList().forEach(item -> start(frame, item, now)));
   }
 
   @Override
   public void onError(Throwable broken) {
-    over();
+    markClosed();
   }
 
   @Override
@@ -147,16 +147,16 @@ final class PipelineStream implements StreamObserver<RequestFrame> {
     frames.drain();
   }
 
-  private void over() {
+  private void markClosed() {
     closed = true;
-    gone.accept(this);
+    onClose.accept(this);
   }
 
   private void start(RequestFrame frame, RequestFrame.Item item, long arrivedNanos) {
     try {
       Validation.check(item.getHeader(), item.getOperation());
-      allowed.accept(frame.getContext(), item);
-      checkRoom(item.getOperation());
+      authorizer.accept(frame.getContext(), item);
+      checkBacklog(item.getOperation());
     } catch (CapstanException refusal) {
       answer(refused(item.getId(), refusal.error()));
       return;
@@ -172,7 +172,7 @@ final class PipelineStream implements StreamObserver<RequestFrame> {
   private ResponseFrame.Item sendable(Operation operation, ResponseFrame.Item item) {
     try {
       if (operation.hasReadChanges()) { // one write can wake many already admitted watches
-        checkRoom(operation);
+        checkBacklog(operation);
       }
       Limits.checkAnswer(item.getSerializedSize());
       return item;
@@ -181,7 +181,7 @@ final class PipelineStream implements StreamObserver<RequestFrame> {
     }
   }
 
-  private void checkRoom(Operation operation) {
+  private void checkBacklog(Operation operation) {
     long waiting = answerBytes.get();
     if (waiting > ANSWER_BYTES_MAX && isRead(operation)) {
       throw CapstanException.of(
@@ -201,8 +201,8 @@ final class PipelineStream implements StreamObserver<RequestFrame> {
   }
 
   private Request request(RequestContext context, RequestFrame.Item item, long arrivedNanos) {
-    long asked = item.getHeader().getDeadlineMillis() * 1_000_000L;
-    long left = asked == 0 ? longestNanos : Math.min(asked, longestNanos);
+    long requestedNanos = item.getHeader().getDeadlineMillis() * 1_000_000L;
+    long left = requestedNanos == 0 ? deadlineMaxNanos : Math.min(requestedNanos, deadlineMaxNanos);
     return new Request(context, item.getHeader(), item.getOperation(), user, arrivedNanos + left);
   }
 
@@ -234,7 +234,7 @@ final class PipelineStream implements StreamObserver<RequestFrame> {
 
     @Override
     public ResponseFrame frame(List<ResponseFrame.Item> items, int bytes) {
-      unanswered.addAndGet(-items.size());
+      inFlight.addAndGet(-items.size());
       answerBytes.addAndGet(-bytes);
       return ResponseFrame.newBuilder()
           .setFormat(FORMAT)
@@ -246,7 +246,7 @@ final class PipelineStream implements StreamObserver<RequestFrame> {
     @Override
     public void sent() {
       closeWhenDone();
-      askForMore();
+      requestFrames();
     }
   }
 
@@ -256,10 +256,10 @@ final class PipelineStream implements StreamObserver<RequestFrame> {
       return;
     }
     if (refused != null) {
-      over();
+      markClosed();
       answers.onError(GrpcErrors.toStatus(refused.error()));
-    } else if (unanswered.get() == 0 && (halfClosed || ending)) {
-      over();
+    } else if (inFlight.get() == 0 && (halfClosed || ending)) {
+      markClosed();
       if (halfClosed) {
         answers.onCompleted();
       } else {
@@ -272,13 +272,13 @@ final class PipelineStream implements StreamObserver<RequestFrame> {
     }
   }
 
-  private void askForMore() {
-    while (!closed && !ending && unanswered.get() < operationsMax) {
-      int waiting = wanted.get();
+  private void requestFrames() {
+    while (!closed && !ending && inFlight.get() < operationsMax) {
+      int waiting = framesToRequest.get();
       if (waiting == 0) {
         return;
       }
-      if (wanted.compareAndSet(waiting, waiting - 1)) {
+      if (framesToRequest.compareAndSet(waiting, waiting - 1)) {
         answers.request(1);
       }
     }

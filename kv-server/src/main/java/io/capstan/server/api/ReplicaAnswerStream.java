@@ -34,34 +34,34 @@ final class ReplicaAnswerStream
 
   private final String clusterId;
   private final Function<ReplicaRequest, CompletionStage<ReplicaAnswer>> replicas;
-  private final InboundFrameQueue arrived;
+  private final InboundFrameQueue inbound;
   private final ServerCallStreamObserver<ReplicaAnswers> out;
-  private final Consumer<ReplicaAnswerStream> gone;
+  private final Consumer<ReplicaAnswerStream> onClose;
   private final ResponseFramer<ReplicaAnswer, ReplicaAnswers> frames;
   // The action that closes the stream, or null if no close was requested.
   private final AtomicReference<@Nullable Runnable> end = new AtomicReference<>();
   private final AtomicLong answerBytes = new AtomicLong();
-  private volatile boolean over;
+  private volatile boolean closed;
 
   ReplicaAnswerStream(
       String clusterId,
       Function<ReplicaRequest, CompletionStage<ReplicaAnswer>> replicas,
       Executor workers,
       ServerCallStreamObserver<ReplicaAnswers> out,
-      Consumer<ReplicaAnswerStream> gone) {
+      Consumer<ReplicaAnswerStream> onClose) {
     this.clusterId = clusterId;
     this.replicas = replicas;
-    this.arrived = new InboundFrameQueue(workers);
+    this.inbound = new InboundFrameQueue(workers);
     this.out = out;
-    this.gone = gone;
+    this.onClose = onClose;
     this.frames = new ResponseFramer<>(out, this);
     out.setOnReadyHandler(frames::drain);
-    out.setOnCancelHandler(this::over);
+    out.setOnCancelHandler(this::markClosed);
   }
 
   @Override
   public void onNext(ReplicaFrame frame) {
-    if (over || end.get() != null) {
+    if (closed || end.get() != null) {
       return;
     }
     if (frame.getFormat() != FORMAT) {
@@ -76,11 +76,11 @@ final class ReplicaAnswerStream
               "the frame is for cluster %s, this node belongs to %s"
                   .formatted(frame.getClusterId(), clusterId)));
     } else {
-      arrived.add(frame.getRequestsCount(), () -> carryOut(frame));
+      inbound.add(frame.getRequestsCount(), () -> execute(frame));
     }
   }
 
-  private void carryOut(ReplicaFrame frame) {
+  private void execute(ReplicaFrame frame) {
     frame
         .getRequestsList()
         .forEach(
@@ -127,19 +127,19 @@ final class ReplicaAnswerStream
     refuse(CapstanException.of(Failure.UNAVAILABLE, "this node is shutting down"));
   }
 
-  private void end(Runnable how) {
-    end.compareAndSet(null, how);
+  private void end(Runnable closeAction) {
+    end.compareAndSet(null, closeAction);
     frames.drain();
   }
 
-  private void over() {
-    over = true;
-    gone.accept(this);
+  private void markClosed() {
+    closed = true;
+    onClose.accept(this);
   }
 
   @Override
   public void onError(Throwable broken) {
-    over();
+    markClosed();
   }
 
   @Override
@@ -149,7 +149,7 @@ final class ReplicaAnswerStream
 
   @Override
   public boolean isOver() {
-    return over;
+    return closed;
   }
 
   @Override
@@ -160,10 +160,10 @@ final class ReplicaAnswerStream
 
   @Override
   public void sent() {
-    Runnable how = end.get();
-    if (how != null && !over) {
-      over();
-      how.run();
+    Runnable closeAction = end.get();
+    if (closeAction != null && !closed) {
+      markClosed();
+      closeAction.run();
     }
   }
 }

@@ -32,7 +32,7 @@ final class ResponseFramer<A extends MessageLite, F> {
 
   private final ServerCallStreamObserver<F> out;
   private final Stream<A, F> stream;
-  private final Queue<A> answered = new ConcurrentLinkedQueue<>();
+  private final Queue<A> queue = new ConcurrentLinkedQueue<>();
   private final AtomicInteger work = new AtomicInteger();
   private final AtomicInteger newBytes = new AtomicInteger();
   private final Runnable flush = this::drain;
@@ -54,7 +54,7 @@ final class ResponseFramer<A extends MessageLite, F> {
   }
 
   void add(A answer) {
-    answered.add(answer);
+    queue.add(answer);
     int bytes = newBytes.addAndGet(answer.getSerializedSize() + BYTES_PER_ANSWER);
     if (bytes >= FLUSH_BYTES) {
       drain();
@@ -71,7 +71,7 @@ final class ResponseFramer<A extends MessageLite, F> {
     }
     int seen = 1;
     do {
-      while (!stream.isOver() && out.isReady() && !answered.isEmpty()) {
+      while (!stream.isOver() && out.isReady() && !queue.isEmpty()) {
         out.onNext(next());
       }
       stream.sent();
@@ -83,11 +83,11 @@ final class ResponseFramer<A extends MessageLite, F> {
     List<A> answers = new ArrayList<>();
     int bytes = 0;
     while (answers.size() < ANSWERS_PER_FRAME && bytes < BYTES_PER_FRAME) {
-      A answer = answered.peek();
+      A answer = queue.peek();
       if (answer == null || !fits(answer, bytes)) {
         break;
       }
-      answered.remove();
+      queue.remove();
       answers.add(answer);
       bytes += answer.getSerializedSize();
     }

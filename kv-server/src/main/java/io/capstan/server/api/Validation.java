@@ -152,12 +152,12 @@ final class Validation {
     range(scan.getPrefix(), scan.getStart(), scan.getEnd());
   }
 
-  private static void findOutcome(RequestId id, FindOutcome question) {
+  private static void findOutcome(RequestId id, FindOutcome lookup) {
     if (id.getSession() == 0 || id.getSequence() == 0) {
       throw invalid("cannot look up the outcome of a write that had no session");
     }
-    Operation write = question.getWrite();
-    boolean known =
+    Operation write = lookup.getWrite();
+    boolean isWrite =
         switch (write.getKindCase()) {
           case GET,
               BATCH_GET,
@@ -175,7 +175,7 @@ final class Validation {
                   .noneMatch(part -> part.getKindCase() == BatchWrite.Write.KindCase.KIND_NOT_SET);
           default -> true;
         };
-    if (!known) {
+    if (!isWrite) {
       throw invalid("to find the outcome of a write, name the kind of the write");
     }
   }

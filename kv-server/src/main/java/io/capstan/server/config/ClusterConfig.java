@@ -99,7 +99,7 @@ public record ClusterConfig(
   public ClusterConfig {
     initialNodes = List.copyOf(initialNodes);
     joinSeeds = List.copyOf(joinSeeds);
-    requireOneWayIn(initialNodes, joinSeeds);
+    requireExactlyOne(initialNodes, joinSeeds);
     requireDistinct(initialNodes);
     if (!replaceAfter.isZero() && replaceAfter.compareTo(REPLACE_AFTER_MIN) < 0) {
       throw new ConfigException(
@@ -155,7 +155,7 @@ public record ClusterConfig(
             .formatted(host, INITIAL_NODES.key(), ListenConfig.ADVERTISE.key()));
   }
 
-  private static void requireOneWayIn(List<InitialNode> initial, List<HostPort> seeds) {
+  private static void requireExactlyOne(List<InitialNode> initial, List<HostPort> seeds) {
     if (initial.isEmpty() == seeds.isEmpty()) {
       throw new ConfigException(
           "%s of %s and %s are set. Give %s=id=host:port,… to form a new cluster, or %s=host:port,…"

@@ -81,7 +81,7 @@ public record ListenConfig(
 
   /** Throws {@link ConfigException} if the advertised host is a wildcard or two ports are equal. */
   public ListenConfig {
-    requireCallable(advertisedHost);
+    rejectWildcard(advertisedHost);
     requireDistinct(List.of(PORT, RAFT_PORT, ADMIN_PORT), List.of(port, raftPort, adminPort));
   }
 
@@ -89,7 +89,7 @@ public record ListenConfig(
     String host = values.get(LISTEN);
     boolean insecure = values.get(INSECURE);
     if (!security.users()) {
-      requireAgreement(host, insecure, security.tls().isPresent());
+      requireInsecureOptIn(host, insecure, security.tls().isPresent());
     }
     return new ListenConfig(
         host,
@@ -100,7 +100,7 @@ public record ListenConfig(
         insecure);
   }
 
-  private static void requireAgreement(String host, boolean insecure, boolean tls) {
+  private static void requireInsecureOptIn(String host, boolean insecure, boolean tls) {
     boolean loopback = IPV4_LOOPBACK.matcher(host).matches() || OTHER_LOOPBACKS.contains(host);
     if (!loopback && !insecure) {
       String problem =
@@ -115,7 +115,7 @@ public record ListenConfig(
     }
   }
 
-  private static void requireCallable(String advertisedHost) {
+  private static void rejectWildcard(String advertisedHost) {
     if (WILDCARDS.contains(advertisedHost)) {
       throw new ConfigException(
           "%s is a wildcard address, which others cannot connect to. Set %s to this machine's name or address."

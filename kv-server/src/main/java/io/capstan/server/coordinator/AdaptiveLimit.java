@@ -34,7 +34,7 @@ final class AdaptiveLimit {
   private static final double BACKOFF = 0.5;
 
   private final long targetNanos;
-  private final AtomicInteger quickAnswers = new AtomicInteger();
+  private final AtomicInteger fastResponses = new AtomicInteger();
 
   /** The reduced limit, or null if the node has never been overloaded. */
   private volatile @Nullable Limit lowered;
@@ -43,7 +43,7 @@ final class AdaptiveLimit {
 
   // Guarded by this.
   private long decreasedAt;
-  private int slowAnswers;
+  private int slowResponses;
   private long slowAt;
 
   /** Creates a limit for a latency target. A target of zero keeps the limit at its maximum. */
@@ -73,7 +73,7 @@ final class AdaptiveLimit {
       return;
     }
     Limit limit = current(nowNanos);
-    if (limit != null && quickAnswers.incrementAndGet() % ANSWERS_PER_STEP == 0) {
+    if (limit != null && fastResponses.incrementAndGet() % ANSWERS_PER_STEP == 0) {
       limit.onSample(beganNanos, latency, inFlight, false);
     }
   }
@@ -84,14 +84,14 @@ final class AdaptiveLimit {
       overloadedAt = nowNanos;
       return;
     }
-    slowAnswers = nowNanos - slowAt > GAP_NANOS ? 1 : slowAnswers + 1;
+    slowResponses = nowNanos - slowAt > GAP_NANOS ? 1 : slowResponses + 1;
     slowAt = nowNanos;
-    if (slowAnswers < SLOW_ANSWERS) {
+    if (slowResponses < SLOW_ANSWERS) {
       return;
     }
     Limit lower = limit == null ? atMaximum() : limit;
     lower.onSample(beganNanos, nowNanos - beganNanos, inFlight, false);
-    slowAnswers = 0;
+    slowResponses = 0;
     decreasedAt = nowNanos;
     overloadedAt = nowNanos;
     lowered = lower;

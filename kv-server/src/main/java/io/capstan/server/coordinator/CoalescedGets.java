@@ -21,7 +21,7 @@ import org.jspecify.annotations.Nullable;
  * <p>Thread-safe. Each thread has its own cache.
  */
 final class CoalescedGets {
-  private final ThreadLocal<Lookups> ofThread = ThreadLocal.withInitial(Lookups::new);
+  private final ThreadLocal<Lookups> perThread = ThreadLocal.withInitial(Lookups::new);
   private final LongAdder coalesced = new LongAdder();
 
   private record Key(RowReader shard, int incarnation, ByteString key) {}
@@ -39,7 +39,7 @@ final class CoalescedGets {
       // A local read's staleness bound may refer to a later index than its read point.
       return shard.get(incarnation, key);
     }
-    Lookups lookups = ofThread.get();
+    Lookups lookups = perThread.get();
     Key wanted = new Key(shard, incarnation, key);
     Lookup earlier = lookups.byKey.get(wanted);
     if (earlier != null && earlier.index() >= point.index()) {

@@ -66,8 +66,8 @@ final class EventualReads {
      * Returns the row if it is visible to the client. A STRONG read has already evaluated expiry,
      * before its write-back to a majority.
      */
-    Optional<Row> shown(ClockSkew.Judge judge) {
-      return row().filter(level == Level.LEVEL_STRONG ? row -> !row.isDeleted() : judge::isLive);
+    Optional<Row> shown(ClockSkew.Judge expiry) {
+      return row().filter(level == Level.LEVEL_STRONG ? row -> !row.isDeleted() : expiry::isLive);
     }
 
     Optional<Stamp> stamp() {
@@ -113,8 +113,8 @@ final class EventualReads {
         .thenApply(
             rows -> {
               var results = BatchGetResult.newBuilder();
-              ClockSkew.Judge judge = skew.expiryCheck();
-              rows.forEach(row -> results.addResults(result(row, judge)));
+              ClockSkew.Judge expiry = skew.expiryCheck();
+              rows.forEach(row -> results.addResults(result(row, expiry)));
               return response(
                   context, level, rows, Outcome.newBuilder().setBatchGet(results).build());
             });
@@ -201,9 +201,9 @@ final class EventualReads {
    *     registers
    */
   static Level level(EventualContext context) {
-    Level asked = context.header().getLevel();
-    Level usual = context.keyspace().getOptions().getDefaultLevel();
-    Level level = asked == Level.LEVEL_UNSPECIFIED ? usual : asked;
+    Level requested = context.header().getLevel();
+    Level defaultLevel = context.keyspace().getOptions().getDefaultLevel();
+    Level level = requested == Level.LEVEL_UNSPECIFIED ? defaultLevel : requested;
     if (level == Level.LEVEL_STRONG && !context.keyspace().getLinearizableRegister()) {
       throw CapstanException.of(
           Failure.LEVEL_UNSUPPORTED,
@@ -235,8 +235,8 @@ final class EventualReads {
         : needed;
   }
 
-  private static GetResult result(Seen seen, ClockSkew.Judge judge) {
-    Row row = seen.shown(judge).orElse(null);
+  private static GetResult result(Seen seen, ClockSkew.Judge expiry) {
+    Row row = seen.shown(expiry).orElse(null);
     return row == null
         ? GetResult.getDefaultInstance()
         : GetResult.newBuilder()

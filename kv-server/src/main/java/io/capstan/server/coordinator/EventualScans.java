@@ -88,12 +88,12 @@ final class EventualScans {
           Failure.INVALID_ARGUMENT, "a scan of an EVENTUAL keyspace must specify its slices");
     }
     SessionToken session = context.session();
-    boolean ofSession = level == Level.LEVEL_SESSION;
+    boolean sessionLevel = level == Level.LEVEL_SESSION;
     List<Need> needs = new ArrayList<>();
     for (int slice : scan.getSlicesList()) {
       List<String> replicas = context.replicas(slice);
       int count =
-          ofSession && session.hasKeyIn(context.incarnation(), slice)
+          sessionLevel && session.hasKeyIn(context.incarnation(), slice)
               ? replicas.size()
               : EventualReads.needed(context, level, session, replicas.size());
       needs.add(new Need(replicas, count));
@@ -115,10 +115,10 @@ final class EventualScans {
   }
 
   private ScanResult result(RowPage page, ScanOrder order) {
-    ClockSkew.Judge judge = skew.expiryCheck();
+    ClockSkew.Judge expiry = skew.expiryCheck();
     var result = ScanResult.newBuilder();
     for (RowPage.Entry entry : page.rows()) {
-      if (judge.isLive(entry.row())) {
+      if (expiry.isLive(entry.row())) {
         result
             .addRowsBuilder()
             .setKey(entry.key())

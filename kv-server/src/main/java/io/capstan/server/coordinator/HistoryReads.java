@@ -104,10 +104,10 @@ record HistoryReads(
       return ChangeReads.page(view, request);
     }
     Watched watched = new Watched(lineage, keyspace, request.getKeys(), request.getWantBefore());
-    ChangesResult known = recent.from(watched, from);
-    if (known != null) {
-      return known.toBuilder()
-          .setRevision(Math.max(known.getRevision(), view.head().getRevision()))
+    ChangesResult cached = recent.from(watched, from);
+    if (cached != null) {
+      return cached.toBuilder()
+          .setRevision(Math.max(cached.getRevision(), view.head().getRevision()))
           .build();
     }
     ChangesResult page = ChangeReads.page(view, request);
@@ -127,15 +127,15 @@ record HistoryReads(
                     keyspace, view -> TransactionResults.withRows(transaction, outcome, view)),
             readers)
         .handle(
-            (whole, failure) -> {
-              Outcome.Builder told = response.outcome().toBuilder();
+            (result, failure) -> {
+              Outcome.Builder builder = response.outcome().toBuilder();
               if (failure == null) {
-                told.getHistoryWriteBuilder().setTransaction(whole);
+                builder.getHistoryWriteBuilder().setTransaction(result);
               } else {
                 String reason = CapstanException.from(failure).error().getMessage();
-                told.getHistoryWriteBuilder().getTransactionBuilder().setRowsMissing(reason);
+                builder.getHistoryWriteBuilder().getTransactionBuilder().setRowsMissing(reason);
               }
-              return new Response(response.header(), told.build());
+              return new Response(response.header(), builder.build());
             });
   }
 }

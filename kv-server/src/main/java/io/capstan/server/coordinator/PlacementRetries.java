@@ -55,22 +55,22 @@ final class PlacementRetries {
         .handle(
             (response, thrown) -> {
               CapstanException failure = thrown == null ? null : CapstanException.from(thrown);
-              boolean overtaken = isOvertaken(state, request.operation(), failure);
+              boolean placementChanged = isPlacementStale(state, request.operation(), failure);
               boolean refused = failure != null && placements.refusals() != refusals;
               boolean mayBeWritten =
                   written
                       || (isWrite(request.operation())
                           && (failure == null || !failure.failure().definite()));
-              if (!overtaken && !refused) {
+              if (!placementChanged && !refused) {
                 return failure == null
                     ? CompletableFuture.completedFuture(response)
                     : failed(failure, written);
               }
               if (request.deadlineNanos() - ticker.nanos() <= 0) {
-                return failed(failure == null ? late() : failure, mayBeWritten);
+                return failed(failure == null ? deadlinePassed() : failure, mayBeWritten);
               }
               return placements
-                  .after(overtaken ? state.epoch() : placements.now().epoch())
+                  .after(placementChanged ? state.epoch() : placements.now().epoch())
                   .thenComposeAsync(
                       later ->
                           run(
@@ -97,7 +97,7 @@ final class PlacementRetries {
             : failure);
   }
 
-  private static CapstanException late() {
+  private static CapstanException deadlinePassed() {
     return CapstanException.of(
         Failure.UNAVAILABLE,
         "the slice moved to other nodes, and the deadline passed before a retry; try again");
@@ -108,7 +108,7 @@ final class PlacementRetries {
   }
 
   /** Returns true if the attempt's quorums may not overlap those of the current placement. */
-  private boolean isOvertaken(
+  private boolean isPlacementStale(
       ClusterState state, Operation operation, @Nullable CapstanException failure) {
     ClusterState now = placements.now();
     return now.slicesChanged() != state.slicesChanged()

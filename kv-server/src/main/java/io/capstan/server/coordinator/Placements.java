@@ -20,7 +20,7 @@ public final class Placements {
 
   private final MembershipView view;
   private final Executor workers;
-  private final Executor late;
+  private final Executor afterTimeout;
   private final AtomicLong refusals = new AtomicLong();
 
   /** Times out on the JDK's shared timer, and resumes waiting operations on {@code workers}. */
@@ -41,10 +41,10 @@ public final class Placements {
         });
   }
 
-  private Placements(MembershipView view, Executor workers, Executor late) {
+  private Placements(MembershipView view, Executor workers, Executor afterTimeout) {
     this.view = view;
     this.workers = workers;
-    this.late = late;
+    this.afterTimeout = afterTimeout;
   }
 
   /** Records that a replica rejected a request because it knows a newer placement. */
@@ -63,19 +63,19 @@ public final class Placements {
   /** Returns a state newer than the given epoch, or the current state after a short timeout. */
   CompletionStage<ClusterState> after(long epoch) {
     var unused = view.fetched(epoch + 1);
-    return inTime(view.reached(epoch + 1));
+    return withTimeout(view.reached(epoch + 1));
   }
 
   /** Fetches the epoch from other members, or returns the current state after a short timeout. */
   CompletionStage<ClusterState> fetched(long epoch) {
-    return inTime(view.fetched(epoch));
+    return withTimeout(view.fetched(epoch));
   }
 
-  private CompletionStage<ClusterState> inTime(CompletionStage<ClusterState> later) {
-    CompletableFuture<ClusterState> known = later.toCompletableFuture().copy();
-    if (!known.isDone()) {
-      late.execute(() -> known.complete(view.get()));
+  private CompletionStage<ClusterState> withTimeout(CompletionStage<ClusterState> later) {
+    CompletableFuture<ClusterState> result = later.toCompletableFuture().copy();
+    if (!result.isDone()) {
+      afterTimeout.execute(() -> result.complete(view.get()));
     }
-    return known.thenApplyAsync(state -> state, workers);
+    return result.thenApplyAsync(state -> state, workers);
   }
 }

@@ -105,8 +105,8 @@ final class Registers {
               read.row()
                   .map(LastWriteWins::stamp)
                   .ifPresent(latest -> header.setSession(context.seenTime(latest)));
-              GetResult nothing = GetResult.getDefaultInstance();
-              return new Response(header.build(), Outcome.newBuilder().setGet(nothing).build());
+              GetResult empty = GetResult.getDefaultInstance();
+              return new Response(header.build(), Outcome.newBuilder().setGet(empty).build());
             });
   }
 
@@ -126,18 +126,18 @@ final class Registers {
     Row row = read.row().get();
     boolean expired = !row.isDeleted() && !skew.expiryCheck().isLive(row);
     if (!read.settled() || (expired && !skew.hasExpiredForAll(row))) {
-      return stored(context, key, expired ? ExpiryMark.of(row) : row, read);
+      return writeBack(context, key, expired ? ExpiryMark.of(row) : row, read);
     }
-    return CompletableFuture.completedFuture(expired ? nothing(row, read) : read);
+    return CompletableFuture.completedFuture(expired ? asTombstone(row, read) : read);
   }
 
   /** Returns a tombstone for a row expired everywhere, with its stamp for the session token. */
-  private static ReadResult nothing(Row expired, ReadResult read) {
-    Row gone = Row.tombstone(LastWriteWins.stamp(expired));
-    return new ReadResult(Optional.of(gone), read.answered(), true);
+  private static ReadResult asTombstone(Row expired, ReadResult read) {
+    Row tombstone = Row.tombstone(LastWriteWins.stamp(expired));
+    return new ReadResult(Optional.of(tombstone), read.answered(), true);
   }
 
-  private CompletionStage<ReadResult> stored(
+  private CompletionStage<ReadResult> writeBack(
       EventualContext context, ReplicaKey key, Row row, ReadResult read) {
     SliceQuorums traced = quorum.under(context.request().span());
     CompletionStage<ReadResult> stored =

@@ -22,7 +22,7 @@ public final class RequestRates {
   private static final int RETRY_AFTER_MILLIS = 100;
 
   private final int keyRate;
-  private final Map<String, RateLimit> ofKeyspaces = new HashMap<>();
+  private final Map<String, RateLimit> keyspaceLimits = new HashMap<>();
   private final Ticker ticker;
   private final HotKeys hotKeys;
   private final LongAdder refused = new LongAdder();
@@ -36,7 +36,7 @@ public final class RequestRates {
     this.ticker = ticker;
     this.hotKeys = new HotKeys(ticker.nanos());
     keyspaceRates.forEach(
-        (name, rate) -> ofKeyspaces.put(name, new RateLimit(rate, ticker.nanos())));
+        (name, rate) -> keyspaceLimits.put(name, new RateLimit(rate, ticker.nanos())));
   }
 
   /** Counts a request, and throws OVERLOADED if its key or keyspace is over the limit. */
@@ -56,7 +56,7 @@ public final class RequestRates {
               + " admin hot");
     }
     require(
-        ofKeyspaces.get(keyspace),
+        keyspaceLimits.get(keyspace),
         "this keyspace is limited to %d requests per second per node (limit-keyspace-rates)");
   }
 

@@ -40,11 +40,11 @@ final class Routing {
    * shard's session id, which this shard may have issued to a different client.
    */
   static void checkShard(OperationHeader header, Keyspace keyspace, Shard shard) {
-    boolean known =
+    boolean matches =
         header.hasShard()
             ? header.getShard() == shard.getId()
             : header.getRequestId().getSession() == 0 || !keyspace.getHashTags();
-    if (!known) {
+    if (!matches) {
       throw CapstanException.of(
           Failure.EPOCH_STALE,
           "keyspace '%s' has hash tags, and the key is in shard %d; refresh the view of the cluster, or use a client that supports hash tags"

@@ -36,7 +36,7 @@ public final class SlowRequests {
 
   /** Logs a completed request if it was slow. Both times must come from the same ticker. */
   void note(Request request, Response response, long began, long ended) {
-    if (ended - began < slowNanos || !hasRoom(ended)) {
+    if (ended - began < slowNanos || !tryAcquire(ended)) {
       return;
     }
     OperationHeader header = request.header();
@@ -61,7 +61,7 @@ public final class SlowRequests {
   }
 
   /** Rate-limits the log so that a generally slow cluster does not fill its disks. */
-  private boolean hasRoom(long now) {
+  private boolean tryAcquire(long now) {
     long current = now / SECOND;
     if (second.getAndSet(current) != current) {
       inSecond.set(0);

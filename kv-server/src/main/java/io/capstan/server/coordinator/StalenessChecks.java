@@ -74,8 +74,8 @@ public final class StalenessChecks {
     this.dueNanos = new AtomicLong(ticker.nanos());
   }
 
-  public void setListener(Listener told) {
-    listener = told;
+  public void setListener(Listener newListener) {
+    listener = newListener;
   }
 
   /** Returns the current time if the get that is starting should be sampled, or else empty. */
@@ -123,14 +123,14 @@ public final class StalenessChecks {
             .whenComplete(
                 (latest, failure) -> {
                   if (failure == null) {
-                    judge(shown, latest.row());
+                    report(shown, latest.row());
                   } else {
-                    keep(shown);
+                    queueRetry(shown);
                   }
                 });
   }
 
-  private void judge(Shown shown, Optional<Row> latest) {
+  private void report(Shown shown, Optional<Row> latest) {
     Stamp stamp = latest.map(LastWriteWins::stamp).orElse(null);
     boolean sawDeletion = shown.stamp() == null && latest.map(Row::isDeleted).orElse(true);
     if (stamp == null || stamp.equals(shown.stamp()) || sawDeletion) {
@@ -148,7 +148,7 @@ public final class StalenessChecks {
   }
 
   /** Queues a retry. On overflow, drops every other sample, so the rest span the whole period. */
-  private synchronized void keep(Shown shown) {
+  private synchronized void queueRetry(Shown shown) {
     waiting.add(shown);
     if (waiting.size() > WAITING_MAX) {
       List<Shown> all = new ArrayList<>(waiting);

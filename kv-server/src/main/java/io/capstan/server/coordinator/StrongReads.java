@@ -61,9 +61,9 @@ public final class StrongReads {
       ClusterState state, ShardReplica replica, Keyspace keyspace, Request request, Ticker ticker) {
     OperationHeader header = request.header();
     Level level = level(header, keyspace);
-    boolean floorIsOfTheShard =
+    boolean floorMatchesShard =
         header.hasShard() || Scans.isScan(request.operation()) || !keyspace.getHashTags();
-    if (level == Level.LEVEL_SESSION && !floorIsOfTheShard) {
+    if (level == Level.LEVEL_SESSION && !floorMatchesShard) {
       level = Level.LEVEL_STRONG; // the client does not support hash tags
     }
     long floor = 0;
@@ -85,7 +85,7 @@ public final class StrongReads {
     return point.toCompletableFuture().isDone()
         ? point.thenCompose(read)
         : point.thenComposeAsync(
-            read, isOfOneRow(request.operation()) ? Flushes.hereOr(readers) : readers);
+            read, isSingleRow(request.operation()) ? Flushes.hereOr(readers) : readers);
   }
 
   /** Returns the number of gets that reused another get's lookup. */
@@ -93,7 +93,7 @@ public final class StrongReads {
     return gets.coalesced();
   }
 
-  private static boolean isOfOneRow(Operation read) {
+  private static boolean isSingleRow(Operation read) {
     return read.hasGet() || KeyRanges.isOne(read.getHistoryRead().getRange().getKeys());
   }
 
@@ -112,14 +112,14 @@ public final class StrongReads {
       Operation operation,
       Receipts receipts,
       Response response) {
-    CompareAndSet asked = operation.getCompareAndSet();
+    CompareAndSet compareAndSet = operation.getCompareAndSet();
     CompareAndSetResult result = response.outcome().getCompareAndSet();
-    if (!asked.getWantPresent() || result.getApplied() || result.getVersion().isEmpty()) {
+    if (!compareAndSet.getWantPresent() || result.getApplied() || result.getVersion().isEmpty()) {
       return CompletableFuture.completedFuture(response);
     }
     return CompletableFuture.supplyAsync(
         () -> {
-          Row row = replica.rows().get(incarnation, asked.getKey());
+          Row row = replica.rows().get(incarnation, compareAndSet.getKey());
           if (row == null || !row.isLiveAt(clock.millis())) {
             return response;
           }
@@ -145,8 +145,8 @@ public final class StrongReads {
     if (header.getLevel() != Level.LEVEL_UNSPECIFIED) {
       return header.getLevel();
     }
-    Level usual = keyspace.getOptions().getDefaultLevel();
-    return usual == Level.LEVEL_UNSPECIFIED ? Level.LEVEL_SESSION : usual;
+    Level defaultLevel = keyspace.getOptions().getDefaultLevel();
+    return defaultLevel == Level.LEVEL_UNSPECIFIED ? Level.LEVEL_SESSION : defaultLevel;
   }
 
   private static long floor(ClusterState state, ShardReplica replica, ByteString token) {
@@ -160,7 +160,7 @@ public final class StrongReads {
     private final Request request;
     private final Level given;
     private final Receipts receipts;
-    private boolean overdue;
+    private boolean sawExpiredRow;
 
     Answer(
         ClusterState state, ShardReplica replica, int incarnation, Request request, Level given) {
@@ -173,7 +173,7 @@ public final class StrongReads {
 
     CompletionStage<Response> at(ReadPoint point) {
       Response response = read(point);
-      return overdue
+      return sawExpiredRow
           ? replica.log().tick(request.deadlineNanos()).thenApplyAsync(this::read, readers)
           : CompletableFuture.completedFuture(response);
     }
@@ -254,7 +254,7 @@ public final class StrongReads {
     }
 
     private void noteExpiry(Row row) {
-      overdue |= row.expiryMillis() != 0 && !row.isLiveAt(clock.millis());
+      sawExpiredRow |= row.expiryMillis() != 0 && !row.isLiveAt(clock.millis());
     }
 
     private static ByteString wrapped(Row row) {

@@ -215,8 +215,8 @@ final class StrongWrites {
 
   private static BatchWriteResult batched(BatchWrite request, WriteOutcome done) {
     var result = BatchWriteResult.newBuilder().setApplied(done.getApplied());
-    int known = Math.min(done.getPartsCount(), request.getWritesCount());
-    for (int i = 0; i < known; i++) {
+    int parts = Math.min(done.getPartsCount(), request.getWritesCount());
+    for (int i = 0; i < parts; i++) {
       WriteOutcome part = done.getParts(i);
       var written = BatchWriteResult.WriteResult.newBuilder();
       switch (request.getWrites(i).getKindCase()) {

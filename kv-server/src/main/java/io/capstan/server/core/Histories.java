@@ -135,14 +135,18 @@ final class Histories {
   }
 
   /** Converts effects to history writes. Only an increment keeps the row's lease. */
-  private static List<History.Write> writes(List<Write> asked, Map<ByteString, Effect> effects) {
-    Set<ByteString> sums =
-        asked.stream().filter(Write::hasIncrement).map(Write::getKey).collect(Collectors.toSet());
+  private static List<History.Write> writes(
+      List<Write> requested, Map<ByteString, Effect> effects) {
+    Set<ByteString> incremented =
+        requested.stream()
+            .filter(Write::hasIncrement)
+            .map(Write::getKey)
+            .collect(Collectors.toSet());
     List<History.Write> writes = new ArrayList<>(effects.size());
     effects.forEach(
         (key, effect) -> {
           if (effect instanceof Effect.Store store) {
-            writes.add(new History.Write(key, store.row().payload(), sums.contains(key)));
+            writes.add(new History.Write(key, store.row().payload(), incremented.contains(key)));
           } else if (effect instanceof Effect.Remove) {
             writes.add(new History.Write(key, null, false));
           }

@@ -37,8 +37,8 @@ public final class SessionMemory {
   }
 
   /** Returns true for the owner, and for the administrator, who may look up a write's outcome. */
-  boolean isFor(String asking) {
-    return user.isEmpty() || user.equals(asking) || asking.equals(ADMINISTRATOR);
+  boolean isFor(String caller) {
+    return user.isEmpty() || user.equals(caller) || caller.equals(ADMINISTRATOR);
   }
 
   public static SessionMemory fromRecord(SessionRecord row) {

@@ -96,14 +96,14 @@ public final class ShardState {
    */
   public ShardEntry skipTo(
       long lastIndex, long nextIndex, Collection<Integer> historyKeyspaces, long wallMillis) {
-    long known = Math.max(lastIndex + versionOffset, histories.highestRevision());
+    long highest = Math.max(lastIndex + versionOffset, histories.highestRevision());
     versionOffset -= nextIndex - lastIndex - 1;
     // The recovering machine's clock is unchecked, so it must not advance shard time.
     ShardEntry.Builder entry = ShardEntry.newBuilder();
     entry
         .addCommandsBuilder()
         .getRaiseVersionsBuilder()
-        .setFloor(VersionFloor.above(known, wallMillis))
+        .setFloor(VersionFloor.above(highest, wallMillis))
         .addAllHistories(historyKeyspaces);
     return entry.build();
   }

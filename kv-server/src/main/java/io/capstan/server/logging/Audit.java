@@ -17,7 +17,8 @@ public final class Audit {
 
   /** Records an authorized action. {@code address} is empty if unknown. */
   public static void allowed(String who, String address, String action) {
-    LOG.info("{}", plain("allowed: %s from %s: %s".formatted(who, place(address), action)));
+    LOG.info(
+        "{}", sanitize("allowed: %s from %s: %s".formatted(who, describeAddress(address), action)));
   }
 
   /**
@@ -26,17 +27,19 @@ public final class Audit {
    */
   public static void refused(String who, String address, String action, String because) {
     String line =
-        plain("refused: %s from %s: %s: %s".formatted(who, place(address), action, because));
+        sanitize(
+            "refused: %s from %s: %s: %s"
+                .formatted(who, describeAddress(address), action, because));
     REFUSALS.note(line).ifPresent(noted -> LOG.warn("{}", noted));
   }
 
   /** Replaces control characters and truncates the text, so that it is one bounded line. */
-  private static String plain(String text) {
+  private static String sanitize(String text) {
     String line = text.replaceAll("\\p{Cntrl}", " ");
     return line.length() > LINE_MAX ? line.substring(0, LINE_MAX) + "…" : line;
   }
 
-  private static String place(String address) {
+  private static String describeAddress(String address) {
     return address.isEmpty() ? "an unknown address" : address;
   }
 }

@@ -15,16 +15,16 @@ final class RepeatedLines {
   private static final long MINUTE = Duration.ofMinutes(1).toNanos();
 
   private final Ticker ticker;
-  private final Map<String, Integer> repeated = new LinkedHashMap<>();
+  private final Map<String, Integer> counts = new LinkedHashMap<>();
 
   /** The number of occurrences of each line in the previous window. */
-  private Map<String, Integer> before = Map.of();
+  private Map<String, Integer> previousCounts = Map.of();
 
-  private long begun;
+  private long windowStartNanos;
 
   RepeatedLines(Ticker ticker) {
     this.ticker = ticker;
-    this.begun = ticker.nanos();
+    this.windowStartNanos = ticker.nanos();
   }
 
   /**
@@ -33,19 +33,19 @@ final class RepeatedLines {
    */
   synchronized Optional<String> note(String line) {
     long now = ticker.nanos();
-    if (now - begun > MINUTE) {
-      before = Map.copyOf(repeated);
-      repeated.clear();
-      begun = now;
+    if (now - windowStartNanos > MINUTE) {
+      previousCounts = Map.copyOf(counts);
+      counts.clear();
+      windowStartNanos = now;
     }
-    int times = repeated.getOrDefault(line, 0);
-    if (times > 0 || repeated.size() < LINES_MAX) {
-      repeated.put(line, times + 1);
+    int times = counts.getOrDefault(line, 0);
+    if (times > 0 || counts.size() < LINES_MAX) {
+      counts.put(line, times + 1);
     }
-    if (times > 0 || !repeated.containsKey(line)) {
+    if (times > 0 || !counts.containsKey(line)) {
       return Optional.empty();
     }
-    int earlier = before.getOrDefault(line, 0);
+    int earlier = previousCounts.getOrDefault(line, 0);
     return Optional.of(earlier > 1 ? line + " (" + earlier + " times in the minute before)" : line);
   }
 }

@@ -46,10 +46,10 @@ public final class AddressChanges {
   private final Consumer<CapstanException> stop;
 
   /** The IDs of members whose old address is being probed. */
-  private final Set<String> asked = ConcurrentHashMap.newKeySet();
+  private final Set<String> probesInFlight = ConcurrentHashMap.newKeySet();
 
   /** The addresses of clones, with the time at which the original member was found running. */
-  private final Map<String, Long> copies = new ConcurrentHashMap<>();
+  private final Map<String, Long> clones = new ConcurrentHashMap<>();
 
   private final AtomicBoolean claiming = new AtomicBoolean();
   private long triedNanos;
@@ -80,60 +80,60 @@ public final class AddressChanges {
    *     NODE_ID_TAKEN if the member still responds there
    */
   public void arrived(Node caller) {
-    Optional<Node> known = elsewhere(caller);
-    if (known.isEmpty() || caller.getId().equals(self.getId())) {
+    Optional<Node> member = memberAtOtherAddress(caller);
+    if (member.isEmpty() || caller.getId().equals(self.getId())) {
       // A clone of this node must get a response, so that it detects the conflict and stops.
       return;
     }
-    Long refused = copies.get(caller.getAddress());
+    Long refused = clones.get(caller.getAddress());
     if (refused != null && ticker.nanos() - refused < PAUSE.toNanos()) {
-      throw copied(known.get(), caller);
+      throw cloneError(member.get(), caller);
     }
-    if (asked.add(caller.getId())) {
+    if (probesInFlight.add(caller.getId())) {
       var unused =
-          answers(known.get(), caller)
+          respondsAtOldAddress(member.get(), caller)
               .thenAccept(runs -> decide(caller, runs))
-              .whenComplete((done, failure) -> asked.remove(caller.getId()));
+              .whenComplete((done, failure) -> probesInFlight.remove(caller.getId()));
     }
-    if (elsewhere(caller).isPresent()) {
+    if (memberAtOtherAddress(caller).isPresent()) {
       throw CapstanException.of(
           Failure.UNAVAILABLE,
           "node '%s' was at %s; checking whether it is still running there; try again"
-              .formatted(caller.getId(), known.get().getAddress()));
+              .formatted(caller.getId(), member.get().getAddress()));
     }
   }
 
   /** Returns the member with the caller's ID if it is known at different addresses. */
-  private Optional<Node> elsewhere(Node caller) {
+  private Optional<Node> memberAtOtherAddress(Node caller) {
     return view.members().stream()
         .filter(node -> node.getId().equals(caller.getId()))
         .filter(node -> !IdentityChecks.sameAddresses(node, caller))
         .findFirst();
   }
 
-  private void decide(Node caller, boolean runsWhereItWas) {
-    if (runsWhereItWas) {
-      copies.put(caller.getAddress(), ticker.nanos());
+  private void decide(Node caller, boolean runsAtOldAddress) {
+    if (runsAtOldAddress) {
+      clones.put(caller.getAddress(), ticker.nanos());
     } else {
       LOG.info("Node {} is now at {}", caller.getId(), caller.getAddress());
       view.moved(caller);
     }
   }
 
-  private static CapstanException copied(Node known, Node caller) {
+  private static CapstanException cloneError(Node member, Node caller) {
     return CapstanException.of(
         Failure.NODE_ID_TAKEN,
         "node '%s' runs at %s, so the one at %s has a copy of its disk; stop it"
-            .formatted(caller.getId(), known.getAddress(), caller.getAddress()));
+            .formatted(caller.getId(), member.getAddress(), caller.getAddress()));
   }
 
   /**
    * Returns whether another process responds as the member at its old address. The old address may
    * also route to the caller itself, which does not count.
    */
-  private CompletionStage<Boolean> answers(Node known, Node caller) {
+  private CompletionStage<Boolean> respondsAtOldAddress(Node member, Node caller) {
     return peers
-        .hello(known.getAddress())
+        .hello(member.getAddress())
         .handle(
             (answer, failure) ->
                 answer != null
@@ -148,44 +148,45 @@ public final class AddressChanges {
    */
   public void run() {
     ClusterState state = view.get();
-    Optional<Node> known = state.node(self.getId());
-    if (known.isEmpty() || ticker.nanos() - triedNanos < PAUSE.toNanos()) {
+    Optional<Node> member = state.node(self.getId());
+    if (member.isEmpty() || ticker.nanos() - triedNanos < PAUSE.toNanos()) {
       return;
     }
     triedNanos = ticker.nanos();
-    if (!IdentityChecks.sameAddresses(known.get(), self)) {
-      claim(state, known.get());
+    if (!IdentityChecks.sameAddresses(member.get(), self)) {
+      claim(state, member.get());
     }
     List<String> addresses = view.members().stream().map(Node::getAddress).toList();
     for (String address : configured) {
       if (!addresses.contains(address) && !address.equals(self.getAddress())) {
-        var unused = peers.hello(address).thenAccept(this::met).exceptionally(silent -> null);
+        var unused = peers.hello(address).thenAccept(this::onHello).exceptionally(failure -> null);
       }
     }
   }
 
-  private void met(HelloResponse answer) {
+  private void onHello(HelloResponse answer) {
     try {
       if (view.get().refusal(answer.getNode()).isEmpty()) {
         arrived(answer.getNode());
       }
-    } catch (CapstanException notYet) {
-      LOG.debug("The new address of {} is not confirmed yet", answer.getNode().getId(), notYet);
+    } catch (CapstanException unconfirmed) {
+      LOG.debug(
+          "The new address of {} is not confirmed yet", answer.getNode().getId(), unconfirmed);
     }
   }
 
   /** Records this node's addresses in the metadata, or stops it if it clones a running member. */
-  private void claim(ClusterState state, Node known) {
+  private void claim(ClusterState state, Node member) {
     if (!claiming.compareAndSet(false, true)) {
       return;
     }
     MetadataCommand command = MetadataCommand.newBuilder().setMoveNode(self).build();
     var unused =
-        answers(known, self)
+        respondsAtOldAddress(member, self)
             .thenCompose(
                 runs -> {
                   if (runs) {
-                    stop.accept(copied(known, self));
+                    stop.accept(cloneError(member, self));
                     return CompletableFuture.completedFuture(null);
                   }
                   return Hellos.of(peers, view.members())

@@ -35,7 +35,7 @@ public final class Formation {
   private static final int ATTEMPTS_BETWEEN_REPORTS = 100;
 
   private final Node self;
-  private final List<Node> first;
+  private final List<Node> initialNodes;
   private final PeerClient peers;
   private final ScheduledExecutorService scheduler;
   private final Map<String, Node> answered = new ConcurrentHashMap<>();
@@ -45,9 +45,9 @@ public final class Formation {
 
   /** Creates the discovery step. The initial members (ID and address only) include this node. */
   public Formation(
-      Node self, List<Node> first, PeerClient peers, ScheduledExecutorService scheduler) {
+      Node self, List<Node> initialNodes, PeerClient peers, ScheduledExecutorService scheduler) {
     this.self = self;
-    this.first = List.copyOf(first);
+    this.initialNodes = List.copyOf(initialNodes);
     this.peers = peers;
     this.scheduler = scheduler;
     answered.put(self.getId(), self);
@@ -74,9 +74,9 @@ public final class Formation {
       return;
     }
     List<Node> missing =
-        first.stream().filter(node -> !answered.containsKey(node.getId())).toList();
+        initialNodes.stream().filter(node -> !answered.containsKey(node.getId())).toList();
     if (missing.isEmpty()) {
-      formed.complete(first.stream().map(node -> known(node.getId())).toList());
+      formed.complete(initialNodes.stream().map(node -> responder(node.getId())).toList());
       return;
     }
     if (attempts.incrementAndGet() % ATTEMPTS_BETWEEN_REPORTS == 0) {
@@ -90,7 +90,7 @@ public final class Formation {
   }
 
   private void attemptLater() {
-    long pause = answered.size() == first.size() ? 0 : PAUSE.toMillis();
+    long pause = answered.size() == initialNodes.size() ? 0 : PAUSE.toMillis();
     var unused = scheduler.schedule(this::attempt, pause, TimeUnit.MILLISECONDS);
   }
 
@@ -103,7 +103,7 @@ public final class Formation {
                 if (failure == null) {
                   accept(node, response);
                 } else {
-                  judge(node, failure);
+                  throwIfPermanent(node, failure);
                 }
               } catch (CapstanException refusal) {
                 formed.completeExceptionally(refusal);
@@ -121,7 +121,7 @@ public final class Formation {
               .formatted(node.getId(), node.getAddress(), answer.getId()));
     }
     IdentityChecks.checkKnown(response.getMembersList(), self);
-    checkNotWithoutThisNode(node, response.getMembersList());
+    checkNotInOtherCluster(node, response.getMembersList());
     if (Joining.hasRejoined(response.getMembersList(), self)) {
       throw CapstanException.of(
           Failure.DISK_REPLACED, "this node was stopped while it was rejoining");
@@ -134,7 +134,7 @@ public final class Formation {
    * Throws if the peer already belongs to a cluster without this node. Bootstrapping would take
    * over that cluster and lose its data.
    */
-  private void checkNotWithoutThisNode(Node node, List<Node> members) {
+  private void checkNotInOtherCluster(Node node, List<Node> members) {
     if (members.isEmpty()
         || members.stream().anyMatch(member -> member.getId().equals(self.getId()))) {
       return;
@@ -146,7 +146,7 @@ public final class Formation {
                 node.getId(), members.stream().map(Node::getId).toList(), node.getAddress()));
   }
 
-  private static void judge(Node node, Throwable failure) {
+  private static void throwIfPermanent(Node node, Throwable failure) {
     Throwable cause = failure.getCause() == null ? failure : failure.getCause();
     if (cause instanceof CapstanException refusal && !refusal.failure().retryable()) {
       throw refusal;
@@ -154,7 +154,7 @@ public final class Formation {
     LOG.debug("{} at {} is not responding yet", node.getId(), node.getAddress(), cause);
   }
 
-  private Node known(String id) {
+  private Node responder(String id) {
     Node node = answered.get(id);
     if (node == null) {
       throw new AssertionError(id);

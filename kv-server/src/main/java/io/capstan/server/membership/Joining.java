@@ -59,7 +59,7 @@ public final class Joining {
    *     every seed would repeat
    */
   public CompletionStage<List<Node>> run(List<String> seeds) {
-    return ask(seeds, 0);
+    return trySeed(seeds, 0);
   }
 
   /** Retries transient failures indefinitely, because the whole cluster may be starting. */
@@ -99,7 +99,7 @@ public final class Joining {
                 });
   }
 
-  private CompletionStage<List<Node>> ask(List<String> seeds, int at) {
+  private CompletionStage<List<Node>> trySeed(List<String> seeds, int at) {
     String seed = seeds.get(at);
     return peers
         .join(seed, request)
@@ -115,15 +115,15 @@ public final class Joining {
     }
     CapstanException refusal = CapstanException.from(failure);
     LOG.debug("seed {} did not add this node: {}", seeds.get(at), refusal.getMessage());
-    boolean hopeless = !isTransient(refusal.failure()) && refusal.failure() != Failure.INTERNAL;
-    if (hopeless || at + 1 == seeds.size()) {
+    boolean permanent = !isTransient(refusal.failure()) && refusal.failure() != Failure.INTERNAL;
+    if (permanent || at + 1 == seeds.size()) {
       return CompletableFuture.failedFuture(
           CapstanException.of(
               refusal.failure(),
               "seed %s did not add this node: %s"
                   .formatted(seeds.get(at), refusal.error().getMessage())));
     }
-    return ask(seeds, at + 1);
+    return trySeed(seeds, at + 1);
   }
 
   /** Returns true if a retry may help. Joining is idempotent, so unknown outcomes qualify. */

@@ -39,13 +39,13 @@ public final class MemberChanges {
    *     majority, or with VERSION_UNSUPPORTED if a member runs an earlier release
    */
   public CompletionStage<ChangeNodesResponse> change(ChangeNodesRequest request) {
-    ClusterState known = formed();
-    return reachable(known)
+    ClusterState local = formed();
+    return reachable(local)
         .thenCompose(
             reachable ->
                 // The local state may be stale: this node may have been paused or partitioned.
                 (request.getPlanOnly()
-                        ? CompletableFuture.completedFuture(known)
+                        ? CompletableFuture.completedFuture(local)
                         : metadata.latest())
                     .thenCompose(latest -> change(request, latest, reachable)));
   }

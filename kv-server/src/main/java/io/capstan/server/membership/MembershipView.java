@@ -67,8 +67,8 @@ public final class MembershipView implements Supplier<ClusterState> {
   }
 
   /** Sets the function that fetches the metadata of a given epoch from other members. */
-  public void fetchBy(LongFunction<CompletionStage<?>> question) {
-    fetch = question;
+  public void fetchBy(LongFunction<CompletionStage<?>> fetcher) {
+    fetch = fetcher;
   }
 
   /** Sets the single listener that is called when a member's addresses change. */
@@ -97,7 +97,7 @@ public final class MembershipView implements Supplier<ClusterState> {
       }
       current = next;
     }
-    boolean elsewhere = false;
+    boolean anyMoved = false;
     for (Node node : next.state().nodes()) {
       boolean changed =
           before
@@ -107,10 +107,10 @@ public final class MembershipView implements Supplier<ClusterState> {
               .isPresent();
       if (changed) {
         moved.remove(node.getId());
-        elsewhere = true;
+        anyMoved = true;
       }
     }
-    if (elsewhere) {
+    if (anyMoved) {
       addressesChanged.run();
     }
     before.next().complete(next);

@@ -68,7 +68,7 @@ public final class MetadataApplier implements LogApplier {
       new RowKey(RowKey.Kind.METADATA, 0, 0, ByteString.EMPTY).toBytes();
 
   /** Key of the cluster state last received from a peer rather than applied from the log. */
-  private static final byte[] TOLD =
+  private static final byte[] RECEIVED =
       new RowKey(RowKey.Kind.METADATA, 0, 0, ByteString.copyFromUtf8("told")).toBytes();
 
   private final RowStore store;
@@ -89,7 +89,7 @@ public final class MetadataApplier implements LogApplier {
 
   @Override
   public LogPosition restore() {
-    publish(read(store, TOLD));
+    publish(read(store, RECEIVED));
     MetadataRecord record = read(store, ROW);
     // A record without a log index was received from a peer before this node had a replica.
     if (record.getIndex() >= 0) {
@@ -118,7 +118,7 @@ public final class MetadataApplier implements LogApplier {
     byte format = format(entry, position);
     MetadataCommand command;
     try {
-      command = known(format, withKnownKinds(format, MetadataCommand.parseFrom(entry)));
+      command = withKnownOptions(format, withKnownKinds(format, MetadataCommand.parseFrom(entry)));
     } catch (InvalidProtocolBufferException e) {
       throw new IllegalStateException("metadata entry " + position + " is corrupt", e);
     }
@@ -154,7 +154,7 @@ public final class MetadataApplier implements LogApplier {
   /** Removes the local replica's state, retaining it as if it had been received from a peer. */
   public static void leave(RowStore store) {
     MetadataRecord record = read(store, ROW);
-    if (record.getMetadata().getEpoch() > read(store, TOLD).getMetadata().getEpoch()) {
+    if (record.getMetadata().getEpoch() > read(store, RECEIVED).getMetadata().getEpoch()) {
       storeReceived(store, record.getMetadata());
     }
     store.write(new RowStore.Batch().delete(ROW));
@@ -168,7 +168,7 @@ public final class MetadataApplier implements LogApplier {
 
   /** Durably stores a state received from a peer. */
   static void storeReceived(RowStore store, ClusterMetadata metadata) {
-    keep(store, TOLD, LogPosition.NOTHING, metadata);
+    keep(store, RECEIVED, LogPosition.NOTHING, metadata);
   }
 
   private static void keep(
@@ -194,7 +194,7 @@ public final class MetadataApplier implements LogApplier {
     return format;
   }
 
-  private static MetadataCommand known(byte format, MetadataCommand command) {
+  private static MetadataCommand withKnownOptions(byte format, MetadataCommand command) {
     if (format < FORMAT_OF_CONFLICTS && command.getAlterKeyspace().hasConflictJournal()) {
       AlterKeyspaceRequest without =
           command.getAlterKeyspace().toBuilder().clearConflictJournal().build();

@@ -30,7 +30,7 @@ import org.slf4j.LoggerFactory;
  */
 public final class MetadataFollower {
   /** Minimum interval between fetches of the same epoch. */
-  private static final long ASK_AGAIN_MILLIS = 100;
+  private static final long REFETCH_MILLIS = 100;
 
   private static final Logger LOG = LoggerFactory.getLogger(MetadataFollower.class);
 
@@ -41,13 +41,13 @@ public final class MetadataFollower {
   private final Supplier<RowStore> store;
   private final RandomGenerator random;
   private final Executor background;
-  private final AtomicReference<@Nullable Question> question = new AtomicReference<>();
+  private final AtomicReference<@Nullable Fetch> lastFetch = new AtomicReference<>();
 
   /**
    * The most recent fetch, which completes when the epoch is known or all replicas have been
    * queried. The epoch comes from a caller and may not exist.
    */
-  private record Question(long epoch, CompletableFuture<Void> answered) {}
+  private record Fetch(long epoch, CompletableFuture<Void> answered) {}
 
   /**
    * Creates a follower and registers it as the view's fetcher.
@@ -88,31 +88,31 @@ public final class MetadataFollower {
 
   /** Queries all metadata replicas. Concurrent callers for the same epoch share one fetch. */
   private CompletionStage<?> fetch(long epoch) {
-    Question last = question.get();
+    Fetch last = lastFetch.get();
     if (last != null && last.epoch() >= epoch) {
       return last.answered();
     }
-    Question next = new Question(epoch, new CompletableFuture<>());
-    if (!question.compareAndSet(last, next)) {
+    Fetch next = new Fetch(epoch, new CompletableFuture<>());
+    if (!lastFetch.compareAndSet(last, next)) {
       return fetch(epoch);
     }
     List<CompletableFuture<?>> answers = new ArrayList<>();
     for (String holder : view.get().metadataGroup().getReplicasList()) {
       if (!holder.equals(self.getId())) {
-        answers.add(ask(holder).thenRun(() -> end(next, false)).toCompletableFuture());
+        answers.add(fetchFrom(holder).thenRun(() -> end(next, false)).toCompletableFuture());
       }
     }
     var unused =
         CompletableFuture.allOf(answers.toArray(CompletableFuture<?>[]::new))
             .thenRun(() -> end(next, true));
-    CompletableFuture.delayedExecutor(ASK_AGAIN_MILLIS, TimeUnit.MILLISECONDS)
-        .execute(() -> question.compareAndSet(next, null));
+    CompletableFuture.delayedExecutor(REFETCH_MILLIS, TimeUnit.MILLISECONDS)
+        .execute(() -> lastFetch.compareAndSet(next, null));
     return next.answered();
   }
 
-  private void end(Question asked, boolean allAnswered) {
-    if (allAnswered || view.get().epoch() >= asked.epoch()) {
-      asked.answered().complete(null);
+  private void end(Fetch pending, boolean allAnswered) {
+    if (allAnswered || view.get().epoch() >= pending.epoch()) {
+      pending.answered().complete(null);
     }
   }
 
@@ -135,14 +135,14 @@ public final class MetadataFollower {
     if (others.isEmpty()) {
       return;
     }
-    var unused = ask(others.get(random.nextInt(others.size())).getId());
+    var unused = fetchFrom(others.get(random.nextInt(others.size())).getId());
   }
 
   /** Fetches and adopts a member's state. The stage never fails. */
-  private CompletionStage<Void> ask(String member) {
-    ProposeRequest nothing = ProposeRequest.newBuilder().setClusterId(clusterId).build();
+  private CompletionStage<Void> fetchFrom(String member) {
+    ProposeRequest emptyProposal = ProposeRequest.newBuilder().setClusterId(clusterId).build();
     return peers
-        .propose(member, nothing)
+        .propose(member, emptyProposal)
         .thenAcceptAsync(answer -> accept(metadata(answer.getResult())), background)
         .exceptionally(
             failure -> {

@@ -44,8 +44,8 @@ public final class MetadataGroup {
   private final PeerClient peers;
   private final Duration timeout;
   private volatile @Nullable Log local;
-  private volatile Consumer<ClusterMetadata> told = metadata -> {};
-  private volatile Supplier<Optional<CapstanException>> newRefused = Optional::empty;
+  private volatile Consumer<ClusterMetadata> stateListener = metadata -> {};
+  private volatile Supplier<Optional<CapstanException>> downgradeRefusal = Optional::empty;
 
   /** Creates the client, which waits up to {@code timeout} for a committed change to arrive. */
   public MetadataGroup(MembershipView view, PeerClient peers, Duration timeout) {
@@ -56,12 +56,12 @@ public final class MetadataGroup {
 
   /** Sets the listener for the state in each response from the leader. */
   public void setListener(Consumer<ClusterMetadata> listener) {
-    told = listener;
+    stateListener = listener;
   }
 
   /** Sets the supplier of the error, if any, for commands that release 1 cannot apply. */
   public void refuseNew(Supplier<Optional<CapstanException>> refusal) {
-    newRefused = refusal;
+    downgradeRefusal = refusal;
   }
 
   /**
@@ -85,7 +85,7 @@ public final class MetadataGroup {
    *     or with OUTCOME_UNKNOWN
    */
   public CompletionStage<MetadataResult> propose(MetadataCommand command) {
-    return submit(command).thenCompose(MetadataGroup::refuse).thenCompose(this::known);
+    return submit(command).thenCompose(MetadataGroup::refuse).thenCompose(this::awaitEpoch);
   }
 
   /**
@@ -93,10 +93,10 @@ public final class MetadataGroup {
    * them does not respond or runs a release that lacks the change.
    */
   public CompletionStage<MetadataResult> proposeTo(List<Node> members, MetadataCommand command) {
-    return knownTo(members, command).thenCompose(known -> propose(command));
+    return requireSupport(members, command).thenCompose(supported -> propose(command));
   }
 
-  private CompletionStage<Void> knownTo(List<Node> members, MetadataCommand command) {
+  private CompletionStage<Void> requireSupport(List<Node> members, MetadataCommand command) {
     return Hellos.of(peers, members)
         .thenAccept(
             hellos ->
@@ -107,7 +107,7 @@ public final class MetadataGroup {
   }
 
   /** Returns true if every member must support the change as soon as it is committed. */
-  private static boolean concernsAll(MetadataCommand command) {
+  private static boolean needsAllMembers(MetadataCommand command) {
     return command.getCreateKeyspace().getLinearizableRegister()
         || command.getCreateKeyspace().getSiblings()
         || command.getCreateKeyspace().hasHistory()
@@ -117,23 +117,23 @@ public final class MetadataGroup {
   /** Reads the latest state through the log, bypassing the local view. */
   public CompletionStage<ClusterState> latest() {
     // Altering an unnamed keyspace is a no-op: every release can apply the command and rejects it.
-    MetadataCommand nothing =
+    MetadataCommand noOp =
         MetadataCommand.newBuilder()
             .setAlterKeyspace(AlterKeyspaceRequest.getDefaultInstance())
             .build();
-    return submit(nothing).thenApply(answer -> new ClusterState(answer.getMetadata()));
+    return submit(noOp).thenApply(answer -> new ClusterState(answer.getMetadata()));
   }
 
-  private CompletionStage<MetadataResult> known(MetadataResult done) {
+  private CompletionStage<MetadataResult> awaitEpoch(MetadataResult done) {
     long epoch = done.getMetadata().getEpoch();
     return view.reached(epoch)
         .toCompletableFuture()
         .orTimeout(timeout.toNanos(), TimeUnit.NANOSECONDS)
         .thenApply(state -> done)
-        .exceptionallyCompose(late -> CompletableFuture.failedFuture(unheard(epoch)));
+        .exceptionallyCompose(late -> CompletableFuture.failedFuture(notReceived(epoch)));
   }
 
-  private CapstanException unheard(long epoch) {
+  private CapstanException notReceived(long epoch) {
     return CapstanException.of(
         Failure.OUTCOME_UNKNOWN,
         "the change was committed in epoch "
@@ -151,8 +151,8 @@ public final class MetadataGroup {
   public CompletionStage<MetadataResult> proposeHere(MetadataCommand command) {
     // Every node that handles the change checks, because the originating node may predate the
     // check.
-    return concernsAll(command)
-        ? knownTo(view.members(), command).thenCompose(known -> append(command))
+    return needsAllMembers(command)
+        ? requireSupport(view.members(), command).thenCompose(supported -> append(command))
         : append(command);
   }
 
@@ -167,7 +167,7 @@ public final class MetadataGroup {
     Optional<CapstanException> refusal =
         entry[0] == MetadataApplier.FORMAT || command.hasRaiseFormat()
             ? Optional.empty()
-            : newRefused.get();
+            : downgradeRefusal.get();
     return refusal.isPresent()
         ? CompletableFuture.failedFuture(refusal.get())
         : log.submit(entry).thenApply(MetadataResult.class::cast);
@@ -179,17 +179,17 @@ public final class MetadataGroup {
             (done, failure) ->
                 failure == null
                     ? CompletableFuture.completedFuture(done)
-                    : elsewhere(command, failure))
+                    : forward(command, failure))
         .thenCompose(Function.identity())
         .thenApply(
             done -> {
-              told.accept(done.getMetadata());
+              stateListener.accept(done.getMetadata());
               return done;
             });
   }
 
   /** Forwards a locally rejected change to the leader or, if it is unknown, to each member. */
-  private CompletionStage<MetadataResult> elsewhere(MetadataCommand command, Throwable failure) {
+  private CompletionStage<MetadataResult> forward(MetadataCommand command, Throwable failure) {
     CapstanException refusal = CapstanException.from(failure);
     if (refusal.failure() != Failure.NOT_LEADER && refusal.failure() != Failure.NOT_A_REPLICA) {
       return CompletableFuture.failedFuture(refusal);
@@ -198,11 +198,11 @@ public final class MetadataGroup {
     String leader = log == null ? "" : log.leader();
     // A replica that knows no leader may have been replaced while this node was down.
     return leader.isEmpty() || refusal.failure() == Failure.NOT_A_REPLICA
-        ? anyOf(command, 0)
+        ? tryMembers(command, 0)
         : remote(leader, command);
   }
 
-  private CompletionStage<MetadataResult> anyOf(MetadataCommand command, int at) {
+  private CompletionStage<MetadataResult> tryMembers(MetadataCommand command, int at) {
     if (at >= view.get().nodes().size()) {
       return CompletableFuture.failedFuture(
           CapstanException.of(
@@ -213,15 +213,15 @@ public final class MetadataGroup {
             (done, failure) ->
                 failure == null
                     ? CompletableFuture.completedFuture(done)
-                    : orElse(CapstanException.from(failure), () -> anyOf(command, at + 1)))
+                    : orElse(CapstanException.from(failure), () -> tryMembers(command, at + 1)))
         .thenCompose(Function.identity());
   }
 
   /** Tries another node only after a definite, retryable failure. */
   private static CompletionStage<MetadataResult> orElse(
-      CapstanException refusal, Supplier<CompletionStage<MetadataResult>> elsewhere) {
+      CapstanException refusal, Supplier<CompletionStage<MetadataResult>> nextAttempt) {
     return refusal.failure().definite() && refusal.failure().retryable()
-        ? elsewhere.get()
+        ? nextAttempt.get()
         : CompletableFuture.failedFuture(refusal);
   }
 

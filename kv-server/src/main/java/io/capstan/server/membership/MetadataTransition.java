@@ -169,14 +169,14 @@ public final class MetadataTransition {
           "keyspace '" + name + "' already exists; choose another name");
     }
     boolean registers = request.getLinearizableRegister();
-    Optional<String> contradiction =
+    Optional<String> problem =
         RegisterOptions.contradiction(
             registers,
             request.getMode(),
             request.getOptions(),
             options -> contradiction(state, request.getMode(), options));
-    if (contradiction.isPresent()) {
-      return refused(state, Failure.INVALID_ARGUMENT, contradiction.get());
+    if (problem.isPresent()) {
+      return refused(state, Failure.INVALID_ARGUMENT, problem.get());
     }
     if (request.getHashTags() && request.getMode() != Mode.MODE_STRONG) {
       return refused(
@@ -232,11 +232,11 @@ public final class MetadataTransition {
     alterQuorums(request, options);
     Mode mode = state.getKeyspaces(index).getMode();
     boolean registers = state.getKeyspaces(index).getLinearizableRegister();
-    Optional<String> contradiction =
+    Optional<String> problem =
         RegisterOptions.contradiction(
             registers, mode, options.build(), others -> contradiction(state, mode, others));
-    if (contradiction.isPresent()) {
-      return refused(state, Failure.INVALID_ARGUMENT, contradiction.get());
+    if (problem.isPresent()) {
+      return refused(state, Failure.INVALID_ARGUMENT, problem.get());
     }
     Keyspace altered = state.getKeyspaces(index).toBuilder().setOptions(options).build();
     ClusterMetadata after = nextEpoch(state).setKeyspaces(index, altered).build();

@@ -196,14 +196,14 @@ public record MovePlan(
 
   private static List<ReplicaMove> moves(
       ReplicaMove what, List<String> present, List<String> planned) {
-    List<String> going = present.stream().filter(not(planned)).toList();
-    List<String> coming = planned.stream().filter(not(present)).toList();
+    List<String> removed = present.stream().filter(not(planned)).toList();
+    List<String> added = planned.stream().filter(not(present)).toList();
     List<ReplicaMove> moves = new ArrayList<>();
-    for (int i = 0; i < Math.max(going.size(), coming.size()); i++) {
+    for (int i = 0; i < Math.max(removed.size(), added.size()); i++) {
       moves.add(
           what.toBuilder()
-              .setFrom(i < going.size() ? going.get(i) : "")
-              .setTo(i < coming.size() ? coming.get(i) : "")
+              .setFrom(i < removed.size() ? removed.get(i) : "")
+              .setTo(i < added.size() ? added.get(i) : "")
               .build());
     }
     return moves;
@@ -228,12 +228,12 @@ public record MovePlan(
   private static void requireMajorities(
       String name, Shard present, PreferenceList planned, Predicate<String> reachable) {
     for (List<String> nodes : List.of(present.getReplicasList(), planned.nodes())) {
-      List<String> silent = nodes.stream().filter(reachable.negate()).toList();
-      if (2 * silent.size() >= nodes.size()) {
+      List<String> unreachable = nodes.stream().filter(reachable.negate()).toList();
+      if (2 * unreachable.size() >= nodes.size()) {
         throw CapstanException.of(
             Failure.UNAVAILABLE,
             "%s would have no majority: of its replicas on %s, %s cannot be reached. Start or replace those nodes"
-                .formatted(name, nodes, silent));
+                .formatted(name, nodes, unreachable));
       }
     }
   }

@@ -41,11 +41,11 @@ final class PurgeTransition {
   private static ClusterMetadata decide(ClusterMetadata state, int keyspace, PurgeDeleted command) {
     int index = indexOf(state, keyspace);
     Purge before = index < 0 ? Purge.getDefaultInstance() : state.getPurges(index);
-    long known =
+    long decidedMillis =
         command.getAbandon()
             ? before.getAbandonedMillis()
             : Math.max(before.getAbandonedMillis(), before.getThroughMillis());
-    if (command.getThroughMillis() <= known) {
+    if (command.getThroughMillis() <= decidedMillis) {
       return state;
     }
     Purge.Builder after = before.toBuilder().setKeyspaceIncarnation(keyspace);

@@ -55,7 +55,7 @@ final class SliceTransition {
     if (!slice.getNextAreRead() && !planned.containsAll(newcomers(slice))) {
       // The plan has changed, and reads have not switched yet, so cancel the step.
       slice.clearNextReplicas();
-      return clearIfThere(slice, planned);
+      return clearPlanIfReached(slice, planned);
     }
     if (!slice.getNextAreRead()) {
       slice.setNextAreRead(true);
@@ -63,10 +63,10 @@ final class SliceTransition {
     }
     List<String> replicas = List.copyOf(slice.getNextReplicasList());
     slice.clearReplicas().addAllReplicas(replicas).clearNextReplicas().clearNextAreRead();
-    return clearIfThere(slice, planned);
+    return clearPlanIfReached(slice, planned);
   }
 
-  private static boolean clearIfThere(Slice.Builder slice, List<String> planned) {
+  private static boolean clearPlanIfReached(Slice.Builder slice, List<String> planned) {
     if (GroupTransition.isSame(slice.getReplicasList(), planned)) {
       slice.clearReplicas().addAllReplicas(planned).clearPlannedReplicas();
     }
@@ -86,14 +86,14 @@ final class SliceTransition {
       return List.of();
     }
     List<String> next = new ArrayList<>(replicas);
-    List<String> coming = planned.stream().filter(node -> !replicas.contains(node)).toList();
-    List<String> going = replicas.stream().filter(node -> !planned.contains(node)).toList();
-    if (going.isEmpty()) {
-      next.add(coming.get(0));
-    } else if (coming.isEmpty()) {
-      next.remove(going.get(0));
+    List<String> added = planned.stream().filter(node -> !replicas.contains(node)).toList();
+    List<String> removed = replicas.stream().filter(node -> !planned.contains(node)).toList();
+    if (removed.isEmpty()) {
+      next.add(added.get(0));
+    } else if (added.isEmpty()) {
+      next.remove(removed.get(0));
     } else {
-      next.set(next.indexOf(going.get(0)), coming.get(0));
+      next.set(next.indexOf(removed.get(0)), added.get(0));
     }
     return next;
   }

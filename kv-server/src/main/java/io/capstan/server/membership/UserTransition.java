@@ -15,14 +15,14 @@ final class UserTransition {
 
   /** Creates a user, or updates the fields that the command sets. */
   static MetadataResult change(ClusterMetadata state, UserChange change) {
-    Optional<UserRecord> known =
+    Optional<UserRecord> existing =
         state.getUsersList().stream()
             .filter(user -> user.getUser().getName().equals(change.getName()))
             .findFirst();
-    if (known.isEmpty() && !change.hasGrants()) {
+    if (existing.isEmpty() && !change.hasGrants()) {
       return unknown(state, change.getName()); // The user may have just been removed.
     }
-    UserRecord.Builder user = known.orElse(UserRecord.getDefaultInstance()).toBuilder();
+    UserRecord.Builder user = existing.orElse(UserRecord.getDefaultInstance()).toBuilder();
     user.getUserBuilder().setName(change.getName());
     if (change.hasGrants()) {
       user.getUserBuilder().clearGrants().addAllGrants(change.getGrants().getGrantsList());

@@ -22,10 +22,10 @@ public final class VoterSteps {
    * Returns the next step, or empty if the plan is reached or only the leader remains to be
    * removed.
    *
-   * @param silent unresponsive voters, which are removed first to shrink the quorum
+   * @param unresponsive unresponsive voters, which are removed first to shrink the quorum
    */
   public static Optional<Step> next(
-      Set<String> voters, List<String> planned, String leader, Set<String> silent) {
+      Set<String> voters, List<String> planned, String leader, Set<String> unresponsive) {
     Optional<Step> addition =
         planned.stream()
             .filter(peer -> !voters.contains(peer))
@@ -35,7 +35,7 @@ public final class VoterSteps {
         voters.stream()
             .filter(peer -> !planned.contains(peer) && !peer.equals(leader))
             .min(
-                Comparator.comparing((String peer) -> !silent.contains(peer))
+                Comparator.comparing((String peer) -> !unresponsive.contains(peer))
                     .thenComparing(peer -> peer))
             .map(peer -> new Step(false, peer));
     return voters.size() > planned.size() ? removal.or(() -> addition) : addition;

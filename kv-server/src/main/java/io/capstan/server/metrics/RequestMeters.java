@@ -57,8 +57,8 @@ final class RequestMeters {
 
   OfRequest of(KindCase operation, Level level, String keyspace) {
     Request request = new Request(operation, level, labels.of(keyspace));
-    OfRequest known = meters.get(request);
-    return known == null ? meters.computeIfAbsent(request, this::register) : known;
+    OfRequest existing = meters.get(request);
+    return existing == null ? meters.computeIfAbsent(request, this::register) : existing;
   }
 
   /** Returns the totals so far, by keyspace. */

@@ -18,10 +18,10 @@ public final class WorkerLagProbe {
   private static final long CALM_NANOS = Duration.ofSeconds(5).toNanos();
 
   /** Ratio of a pause to the work before it. */
-  private static final int REST = 3;
+  private static final int PAUSE_RATIO = 3;
 
   /** Maximum ratio of pause to work under sustained load, so that small jobs finish quickly. */
-  private static final int REST_MAX = 20;
+  private static final int PAUSE_RATIO_MAX = 20;
 
   private static final Duration STEP = Duration.ofMillis(5);
   private static final long NOT_WAITING = Long.MIN_VALUE;
@@ -73,11 +73,11 @@ public final class WorkerLagProbe {
 
     long end = ticker.nanos();
     long worked = end - startedNanos;
-    long rest = REST * worked;
-    Duration longest = Duration.ofNanos(Math.min(limit.toNanos(), REST_MAX * worked));
+    long pauseNanos = PAUSE_RATIO * worked;
+    Duration longest = Duration.ofNanos(Math.min(limit.toNanos(), PAUSE_RATIO_MAX * worked));
     var unused =
         new Poll(ticker, STEP)
-            .until(longest, () -> isCalm() || (!isHigh() && ticker.nanos() - end >= rest));
+            .until(longest, () -> isCalm() || (!isHigh() && ticker.nanos() - end >= pauseNanos));
     return !Thread.currentThread().isInterrupted();
   }
 

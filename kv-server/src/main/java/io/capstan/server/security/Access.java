@@ -38,11 +38,11 @@ public final class Access {
   }
 
   private void checkToken(Optional<UserRecord> user, Caller caller) {
-    boolean known =
+    boolean valid =
         user.filter(found -> found.getUser().getHasToken())
             .filter(found -> Tokens.areEqual(found.getTokenHash(), caller.tokenHash()))
             .isPresent();
-    if (!known) {
+    if (!valid) {
       throw CapstanException.of(
           Failure.UNAUTHENTICATED, "unknown token; it may have been replaced");
     }
@@ -80,9 +80,9 @@ public final class Access {
   }
 
   private void checkNow(Caller caller, Need need) {
-    boolean nodeLooks = caller.proof() == Proof.NODE && need.role() == Role.ROLE_UNSPECIFIED;
+    boolean nodeNeedsNoRole = caller.proof() == Proof.NODE && need.role() == Role.ROLE_UNSPECIFIED;
     if (caller.proof() == Proof.NOT_NEEDED
-        || nodeLooks
+        || nodeNeedsNoRole
         || (caller.proof() == Proof.CERTIFICATE && caller.name().equals(ADMIN))) {
       return;
     }

@@ -24,7 +24,7 @@ public final class AuditedTrust extends X509ExtendedTrustManager {
     void run() throws CertificateException;
   }
 
-  private static void noted(X509Certificate[] chain, Check check) throws CertificateException {
+  private static void audited(X509Certificate[] chain, Check check) throws CertificateException {
     try {
       check.run();
     } catch (CertificateException e) {
@@ -40,19 +40,19 @@ public final class AuditedTrust extends X509ExtendedTrustManager {
   @Override
   public void checkClientTrusted(X509Certificate[] chain, String authType)
       throws CertificateException {
-    noted(chain, () -> trust.checkClientTrusted(chain, authType));
+    audited(chain, () -> trust.checkClientTrusted(chain, authType));
   }
 
   @Override
   public void checkClientTrusted(X509Certificate[] chain, String authType, Socket socket)
       throws CertificateException {
-    noted(chain, () -> trust.checkClientTrusted(chain, authType, socket));
+    audited(chain, () -> trust.checkClientTrusted(chain, authType, socket));
   }
 
   @Override
   public void checkClientTrusted(X509Certificate[] chain, String authType, SSLEngine engine)
       throws CertificateException {
-    noted(chain, () -> trust.checkClientTrusted(chain, authType, engine));
+    audited(chain, () -> trust.checkClientTrusted(chain, authType, engine));
   }
 
   @Override

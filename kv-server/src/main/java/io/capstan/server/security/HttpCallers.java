@@ -31,14 +31,14 @@ public final class HttpCallers {
     if (!users) {
       return Caller.ANYBODY;
     }
-    Caller stranger = new Caller("", Proof.NONE, ByteString.EMPTY, address);
+    Caller anonymous = new Caller("", Proof.NONE, ByteString.EMPTY, address);
     if (authorization.isEmpty()) {
-      return stranger;
+      return anonymous;
     }
     try {
       return access.holder(Tokens.ofHeader(authorization), address);
     } catch (CapstanException refusal) {
-      access.noteRefusal(stranger, action, refusal);
+      access.noteRefusal(anonymous, action, refusal);
       throw refusal;
     }
   }

@@ -79,10 +79,10 @@ public final class UserAccounts {
     }
     String token = request.getNewToken() ? Tokens.create(name) : "";
     if (request.getNewToken()) {
-      long lasts = request.getTokenTtlMillis();
+      long ttlMillis = request.getTokenTtlMillis();
       change.setSalt(Tokens.salt());
       change.setTokenHash(Tokens.hash(change.getSalt(), token));
-      change.setTokenExpiresMillis(lasts == 0 ? 0 : Math.addExact(clock.millis(), lasts));
+      change.setTokenExpiresMillis(ttlMillis == 0 ? 0 : Math.addExact(clock.millis(), ttlMillis));
     }
     return propose(state, MetadataCommand.newBuilder().setChangeUser(change).build())
         .thenApply(

@@ -199,9 +199,9 @@ public final class GrpcPeerClient implements PeerClient {
   private @Nullable PeerConnection connection(String nodeId) {
     Map<String, String> now = addresses.get();
     String address = now.get(nodeId);
-    PeerConnection known = members.get(nodeId);
-    if (address != null && known != null && known.address().equals(address)) {
-      return known;
+    PeerConnection cached = members.get(nodeId);
+    if (address != null && cached != null && cached.address().equals(address)) {
+      return cached;
     }
     members.forEach((id, each) -> closeIfMoved(id, each, now));
     return address == null ? null : members.computeIfAbsent(nodeId, id -> connect(address));

@@ -63,11 +63,11 @@ final class PeerConnection implements AutoCloseable {
   private final AtomicLong reconnectedAtNanos;
 
   /** The pending, completed or rejected handshake; null at first and after a disconnect. */
-  private final AtomicReference<@Nullable CompletableFuture<HelloResponse>> greeted =
+  private final AtomicReference<@Nullable CompletableFuture<HelloResponse>> cachedHandshake =
       new AtomicReference<>();
 
   /** Whether the last handshake succeeded. A failure is logged only after a success. */
-  private final AtomicBoolean answers = new AtomicBoolean();
+  private final AtomicBoolean reachable = new AtomicBoolean();
 
   private final AtomicBoolean lost = new AtomicBoolean();
   private final AtomicBoolean diskRefused = new AtomicBoolean();
@@ -102,16 +102,16 @@ final class PeerConnection implements AutoCloseable {
 
   /** Performs the handshake unless it is cached. Fails with a definite {@link CapstanException}. */
   CompletionStage<HelloResponse> greet(Duration timeout) {
-    CompletableFuture<HelloResponse> mine = new CompletableFuture<>();
-    CompletableFuture<HelloResponse> known = greeted.compareAndExchange(null, mine);
-    if (known != null) {
-      return known;
+    CompletableFuture<HelloResponse> handshake = new CompletableFuture<>();
+    CompletableFuture<HelloResponse> existing = cachedHandshake.compareAndExchange(null, handshake);
+    if (existing != null) {
+      return existing;
     }
     reconnectSoon();
     Deadline deadline = Deadline.after(timeout.toNanos(), TimeUnit.NANOSECONDS);
     send(PeerGrpc.getHelloMethod(), greeting.request(), deadline)
-        .whenComplete((response, thrown) -> settle(mine, response, thrown));
-    return mine;
+        .whenComplete((response, thrown) -> settle(handshake, response, thrown));
+    return handshake;
   }
 
   /** Sends a unary call without a handshake. Fails with {@link CapstanException}. */
@@ -124,9 +124,9 @@ final class PeerConnection implements AutoCloseable {
   }
 
   /** Opens a bidirectional stream. The handshake must have succeeded. */
-  <Q, R> void stream(MethodDescriptor<Q, R> method, StreamObserver<R> answers) {
+  <Q, R> void stream(MethodDescriptor<Q, R> method, StreamObserver<R> reachable) {
     var unused =
-        ClientCalls.asyncBidiStreamingCall(channel.newCall(method, CallOptions.DEFAULT), answers);
+        ClientCalls.asyncBidiStreamingCall(channel.newCall(method, CallOptions.DEFAULT), reachable);
   }
 
   /** Drops an unresponsive connection, so that the next call reconnects. */
@@ -140,36 +140,36 @@ final class PeerConnection implements AutoCloseable {
   }
 
   private void settle(
-      CompletableFuture<HelloResponse> mine,
+      CompletableFuture<HelloResponse> handshake,
       @Nullable HelloResponse response,
       @Nullable Throwable thrown) {
     Optional<CapstanException> refusal =
         response != null ? greeting.refusal(response) : refusedByPeer(thrown);
     if (refusal.isPresent()) {
-      boolean mayPass = refusal.get().failure() == Failure.DISK_REPLACED;
-      if (!mayPass || !diskRefused.getAndSet(true)) {
+      boolean isTransient = refusal.get().failure() == Failure.DISK_REPLACED;
+      if (!isTransient || !diskRefused.getAndSet(true)) {
         LOG.error("Handshake with {} was rejected: {}", address, refusal.get().getMessage());
       }
-      if (mayPass) {
+      if (isTransient) {
         CompletableFuture.delayedExecutor(1, TimeUnit.SECONDS)
-            .execute(() -> greeted.compareAndSet(mine, null));
+            .execute(() -> cachedHandshake.compareAndSet(handshake, null));
       }
       helloFailed.run();
-      mine.completeExceptionally(refusal.get());
+      handshake.completeExceptionally(refusal.get());
     } else if (response != null) {
-      answers.set(true);
+      reachable.set(true);
       if (lost.getAndSet(false) && logged) {
         LOG.info("The node at {} is reachable again", address);
       }
-      mine.complete(response);
+      handshake.complete(response);
     } else {
-      greeted.compareAndSet(mine, null);
-      if (answers.getAndSet(false) && logged && !channel.isShutdown()) {
+      cachedHandshake.compareAndSet(handshake, null);
+      if (reachable.getAndSet(false) && logged && !channel.isShutdown()) {
         lost.set(true);
         LOG.warn("The node at {} is no longer reachable: {}", address, reason(thrown));
       }
       helloFailed.run();
-      mine.completeExceptionally(unreachable(thrown));
+      handshake.completeExceptionally(unreachable(thrown));
     }
   }
 
@@ -201,7 +201,7 @@ final class PeerConnection implements AutoCloseable {
         () -> {
           ConnectivityState now = channel.getState(false);
           if (seen == ConnectivityState.READY || now == ConnectivityState.IDLE) {
-            greeted.set(null);
+            cachedHandshake.set(null);
           }
           watch(now);
         });

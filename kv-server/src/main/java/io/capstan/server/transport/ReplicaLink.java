@@ -26,7 +26,7 @@ final class ReplicaLink {
   private static final long UNANSWERED_BYTES_MAX = 32L << 20;
 
   private final PeerConnection connection;
-  private final ReplicaFrame introduction;
+  private final ReplicaFrame template;
   private final LongSupplier epoch;
   private final Duration helloTimeout;
   private final long timeoutNanos;
@@ -40,18 +40,18 @@ final class ReplicaLink {
   /**
    * Creates a link, which opens its stream on the first call to {@link #tend}.
    *
-   * @param introduction the frame template, without requests or epoch
+   * @param template the frame template, without requests or epoch
    * @param timeout how long the peer may send no response while requests are in flight
    */
   ReplicaLink(
       PeerConnection connection,
-      ReplicaFrame introduction,
+      ReplicaFrame template,
       LongSupplier epoch,
       Duration helloTimeout,
       Duration timeout,
       Ticker ticker) {
     this.connection = connection;
-    this.introduction = introduction;
+    this.template = template;
     this.epoch = epoch;
     this.helloTimeout = helloTimeout;
     this.timeoutNanos = timeout.toNanos();
@@ -82,7 +82,7 @@ final class ReplicaLink {
     ReplicaStream now = stream;
     if (now == null || now.isBroken()) {
       open();
-    } else if (!progresses(now)) {
+    } else if (!isProgressing(now)) {
       now.abort(
           CapstanException.of(
               Failure.UNAVAILABLE,
@@ -98,7 +98,7 @@ final class ReplicaLink {
     }
   }
 
-  private synchronized boolean progresses(ReplicaStream now) {
+  private synchronized boolean isProgressing(ReplicaStream now) {
     long answers = now.answers();
     if (!now.isWaiting() || answers != progressSeen) {
       progressSeen = answers;
@@ -130,7 +130,7 @@ final class ReplicaLink {
   private synchronized void begin() {
     ReplicaStream opened =
         new ReplicaStream(
-            introduction.toBuilder().setEpoch(epoch.getAsLong()).build(), UNANSWERED_BYTES_MAX);
+            template.toBuilder().setEpoch(epoch.getAsLong()).build(), UNANSWERED_BYTES_MAX);
     progressSeen = 0;
     progressAtNanos = ticker.nanos();
     connection.stream(PeerGrpc.getReplicateMethod(), opened);

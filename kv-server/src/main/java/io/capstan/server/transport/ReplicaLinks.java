@@ -113,14 +113,14 @@ public final class ReplicaLinks implements ReplicaPeers {
   private ReplicaLink connect(String address) {
     PeerConnection connection =
         new PeerConnection(address, channels.open(address), greeting, ticker, false, () -> {});
-    ReplicaFrame introduction =
+    ReplicaFrame template =
         ReplicaFrame.newBuilder()
             .setFormat(ReplicaStream.FORMAT)
             .setClusterId(greeting.clusterId())
             .setFrom(greeting.self().getId())
             .build();
     return new ReplicaLink(
-        connection, introduction, epoch, timeouts.peerHello(), timeouts.peerCall(), ticker);
+        connection, template, epoch, timeouts.peerHello(), timeouts.peerCall(), ticker);
   }
 
   private static void close(ReplicaLink link) {

@@ -37,11 +37,11 @@ final class ReplicaStream implements ClientResponseObserver<ReplicaFrame, Replic
   private static final int REQUESTS_PER_FRAME = 256;
   private static final int BYTES_PER_FRAME = 512 << 10;
 
-  private final ReplicaFrame introduction;
-  private final long unansweredBytesMax;
+  private final ReplicaFrame template;
+  private final long inFlightBytesMax;
   private final Queue<Pending> queue = new ConcurrentLinkedQueue<>();
-  private final Map<Long, Pending> unanswered = new ConcurrentHashMap<>();
-  private final AtomicLong unansweredBytes = new AtomicLong();
+  private final Map<Long, Pending> inFlight = new ConcurrentHashMap<>();
+  private final AtomicLong inFlightBytes = new AtomicLong();
   private final AtomicLong lastId = new AtomicLong();
   private final AtomicInteger work = new AtomicInteger();
   private final Runnable flush = this::drain;
@@ -59,26 +59,26 @@ final class ReplicaStream implements ClientResponseObserver<ReplicaFrame, Replic
   /**
    * Creates a stream, which starts sending when gRPC starts the call.
    *
-   * @param introduction the frame template, which identifies the sender and has no requests
-   * @param unansweredBytesMax maximum size of the requests in flight; further requests are rejected
+   * @param template the frame template, which identifies the sender and has no requests
+   * @param inFlightBytesMax maximum size of the requests in flight; further requests are rejected
    */
-  ReplicaStream(ReplicaFrame introduction, long unansweredBytesMax) {
-    this.introduction = introduction;
-    this.unansweredBytesMax = unansweredBytesMax;
+  ReplicaStream(ReplicaFrame template, long inFlightBytesMax) {
+    this.template = template;
+    this.inFlightBytesMax = inFlightBytesMax;
   }
 
   /** Queues a request for the next flush, or fails with UNAVAILABLE or OVERLOADED. */
   CompletionStage<ReplicaAnswer> send(ReplicaRequest.Builder builder) {
     ReplicaRequest request = builder.setId(lastId.incrementAndGet()).build();
     Pending pending = new Pending(request, request.getSerializedSize(), new CompletableFuture<>());
-    if (unansweredBytes.addAndGet(pending.bytes()) > unansweredBytesMax) {
-      unansweredBytes.addAndGet(-pending.bytes());
+    if (inFlightBytes.addAndGet(pending.bytes()) > inFlightBytesMax) {
+      inFlightBytes.addAndGet(-pending.bytes());
       return CompletableFuture.failedFuture(
           CapstanException.of(
               Failure.OVERLOADED,
-              "%d bytes of requests to the replica are unanswered".formatted(unansweredBytesMax)));
+              "%d bytes of requests to the replica are unanswered".formatted(inFlightBytesMax)));
     }
-    unanswered.put(request.getId(), pending);
+    inFlight.put(request.getId(), pending);
     queue.add(pending);
     Flushes.soon(flush);
     if (broken != null) {
@@ -98,7 +98,7 @@ final class ReplicaStream implements ClientResponseObserver<ReplicaFrame, Replic
 
   /** Returns true if any request is in flight. */
   boolean isWaiting() {
-    return !unanswered.isEmpty();
+    return !inFlight.isEmpty();
   }
 
   /** Aborts the stream and fails all requests in flight. */
@@ -123,11 +123,11 @@ final class ReplicaStream implements ClientResponseObserver<ReplicaFrame, Replic
   }
 
   private void settle(ReplicaAnswer answer) {
-    Pending pending = unanswered.remove(answer.getId());
+    Pending pending = inFlight.remove(answer.getId());
     if (pending == null) {
       return;
     }
-    unansweredBytes.addAndGet(-pending.bytes());
+    inFlightBytes.addAndGet(-pending.bytes());
     if (answer.hasError()) {
       pending.promise().completeExceptionally(CapstanException.from(answer.getError()));
     } else {
@@ -150,10 +150,10 @@ final class ReplicaStream implements ClientResponseObserver<ReplicaFrame, Replic
     if (cause == null) {
       return;
     }
-    for (Long id : List.copyOf(unanswered.keySet())) {
-      Pending pending = unanswered.remove(id);
+    for (Long id : List.copyOf(inFlight.keySet())) {
+      Pending pending = inFlight.remove(id);
       if (pending != null) {
-        unansweredBytes.addAndGet(-pending.bytes());
+        inFlightBytes.addAndGet(-pending.bytes());
         pending.promise().completeExceptionally(cause);
       }
     }
@@ -183,7 +183,7 @@ final class ReplicaStream implements ClientResponseObserver<ReplicaFrame, Replic
   }
 
   private ReplicaFrame nextFrame() {
-    ReplicaFrame.Builder frame = introduction.toBuilder();
+    ReplicaFrame.Builder frame = template.toBuilder();
     int bytes = 0;
     while (frame.getRequestsCount() < REQUESTS_PER_FRAME && bytes < BYTES_PER_FRAME) {
       Pending pending = queue.poll();

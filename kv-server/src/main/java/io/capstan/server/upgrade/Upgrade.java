@@ -133,8 +133,8 @@ public final class Upgrade {
 
     @Override
     public CompletionStage<ReadPoint> readPoint(
-        Level asked, long floorIndex, long boundMillis, long deadlineNanos) {
-      return own.readPoint(asked, floorIndex, boundMillis, deadlineNanos);
+        Level level, long floorIndex, long boundMillis, long deadlineNanos) {
+      return own.readPoint(level, floorIndex, boundMillis, deadlineNanos);
     }
 
     @Override

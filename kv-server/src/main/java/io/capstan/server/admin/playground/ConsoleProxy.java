@@ -39,8 +39,8 @@ final class ConsoleProxy {
 
   /** Returns the HTTP client, which is created lazily because it starts a thread. */
   private synchronized HttpClient http() {
-    HttpClient made = http;
-    if (made == null) {
+    HttpClient client = http;
+    if (client == null) {
       HttpClient.Builder builder =
           HttpClient.newBuilder()
               .version(HttpClient.Version.HTTP_1_1)
@@ -48,20 +48,20 @@ final class ConsoleProxy {
               .connectTimeout(TIMEOUT)
               .executor(workers);
       tls.ifPresent(builder::sslContext);
-      made = builder.build();
-      http = made;
+      client = builder.build();
+      http = client;
     }
-    return made;
+    return client;
   }
 
   /** Forwards a row request to another node. */
-  CompletionStage<Reply> ask(String node, HostPort address, PostRequest asked) {
+  CompletionStage<Reply> ask(String node, HostPort address, PostRequest posted) {
     HttpRequest.Builder request =
         request(tls.isPresent() ? "https" : "http", address, Playground.ROWS)
-            .header("Content-Type", asked.contentType())
-            .POST(BodyPublishers.ofByteArray(asked.body().toByteArray()));
-    if (!asked.authorization().isEmpty()) {
-      request.header("Authorization", asked.authorization());
+            .header("Content-Type", posted.contentType())
+            .POST(BodyPublishers.ofByteArray(posted.body().toByteArray()));
+    if (!posted.authorization().isEmpty()) {
+      request.header("Authorization", posted.authorization());
     }
     return send(node, request);
   }
@@ -78,25 +78,25 @@ final class ConsoleProxy {
   }
 
   /** Converts an HTTP failure to an error, which is definite only if the connection failed. */
-  private static CapstanException silence(String who, Throwable failure) {
+  private static CapstanException toError(String target, Throwable failure) {
     Throwable cause = failure instanceof CompletionException ? failure.getCause() : failure;
-    boolean called = !(cause instanceof ConnectException);
+    boolean connected = !(cause instanceof ConnectException);
     return CapstanException.of(
-        called ? Failure.DEADLINE_EXCEEDED : Failure.UNAVAILABLE,
-        who + (called ? " did not respond in time" : " cannot be reached"));
+        connected ? Failure.DEADLINE_EXCEEDED : Failure.UNAVAILABLE,
+        target + (connected ? " did not respond in time" : " cannot be reached"));
   }
 
   private static HttpRequest.Builder request(String scheme, HostPort address, String path) {
     return HttpRequest.newBuilder(URI.create(scheme + "://" + address + path)).timeout(TIMEOUT);
   }
 
-  private CompletionStage<Reply> send(String who, HttpRequest.Builder request) {
+  private CompletionStage<Reply> send(String target, HttpRequest.Builder request) {
     return http()
         .sendAsync(request.build(), BodyHandlers.ofString(UTF_8))
         .handle(
             (answer, failure) -> {
               if (failure != null) {
-                throw silence(who, failure);
+                throw toError(target, failure);
               }
               return new Reply(answer.statusCode(), answer.body());
             });

@@ -49,9 +49,9 @@ record Links(
     TextFields fields = TextFields.parse(body, FIELDS);
     Action action = fields.choice("action", "", Action.HEAL);
     String node = fields.text("node");
-    boolean known = cluster.get().node(node).isPresent();
+    boolean isMember = cluster.get().node(node).isPresent();
     TextFields.require(
-        action == Action.HEAL ? node.isEmpty() : known, "\"node\" cannot be \"" + node + "\"");
+        action == Action.HEAL ? node.isEmpty() : isMember, "\"node\" cannot be \"" + node + "\"");
     TextFields.require(
         action != Action.PAUSE || !node.equals(self),
         "a paused node cannot resume itself; pause it from another node's console");

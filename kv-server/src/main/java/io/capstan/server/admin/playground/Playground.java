@@ -49,9 +49,9 @@ public final class Playground {
   private final ConsoleConfig config;
   private final Supplier<ClusterState> cluster;
   private final HttpCallers callers;
-  private final SameOriginGuard ownPages;
+  private final SameOriginGuard sameOrigin;
   private final Rows rows;
-  private final ConsoleProxy neighbours;
+  private final ConsoleProxy proxy;
   private final Links links;
   private final Executor workers;
 
@@ -74,10 +74,10 @@ public final class Playground {
     this.config = config.console();
     this.cluster = cluster;
     this.callers = new HttpCallers(access, config.security().users());
-    this.ownPages = SameOriginGuard.of(config.listen().host(), config.listen().advertisedHost());
+    this.sameOrigin = SameOriginGuard.of(config.listen().host(), config.listen().advertisedHost());
     this.rows = new Rows(self, cluster, operations, ticker);
-    this.neighbours = new ConsoleProxy(tls, workers);
-    this.links = new Links(self, config.console().links(), neighbours, cluster, access);
+    this.proxy = new ConsoleProxy(tls, workers);
+    this.links = new Links(self, config.console().links(), proxy, cluster, access);
     this.workers = workers;
   }
 
@@ -89,19 +89,19 @@ public final class Playground {
   /** Handles a GET request, or returns empty if the path is unknown. */
   public Optional<CompletionStage<Reply>> get(String path) {
     return switch (path) {
-      case ROWS -> Optional.of(CompletableFuture.completedFuture(Reply.of(this::offer)));
-      case LINKS -> Optional.of(answered(links::state));
+      case ROWS -> Optional.of(CompletableFuture.completedFuture(Reply.of(this::writeFeatures)));
+      case LINKS -> Optional.of(respond(links::state));
       default -> Optional.empty();
     };
   }
 
   /** Handles a POST request. The returned stage never fails: errors become error responses. */
   public CompletionStage<Reply> post(PostRequest posted) {
-    return answered(
+    return respond(
         () -> {
           check(posted);
           if (posted.path().startsWith(NODES)) {
-            return neighbour(posted.path().substring(NODES.length()), posted);
+            return forward(posted.path().substring(NODES.length()), posted);
           }
           Caller caller = callers.of(posted.authorization(), posted.address(), posted.path());
           return posted.path().equals(LINKS)
@@ -117,10 +117,10 @@ public final class Playground {
           "the playground is disabled on this node; enable it with playground=true");
     }
     posted.checkForm();
-    ownPages.check(posted);
+    sameOrigin.check(posted);
   }
 
-  private CompletionStage<Reply> neighbour(String node, PostRequest posted) {
+  private CompletionStage<Reply> forward(String node, PostRequest posted) {
     HostPort address = config.nodes().get(node);
     if (address == null) {
       throw CapstanException.of(
@@ -128,10 +128,10 @@ public final class Playground {
           "the console address of \"%s\" is unknown; known nodes are %s"
               .formatted(node, config.nodes().keySet()));
     }
-    return neighbours.ask(node, address, posted);
+    return proxy.ask(node, address, posted);
   }
 
-  private CompletionStage<Reply> answered(Supplier<CompletionStage<Reply>> work) {
+  private CompletionStage<Reply> respond(Supplier<CompletionStage<Reply>> work) {
     return CompletableFuture.supplyAsync(work, workers)
         .thenCompose(Function.identity())
         .exceptionally(
@@ -144,7 +144,7 @@ public final class Playground {
             });
   }
 
-  private void offer(JsonGenerator json) throws IOException {
+  private void writeFeatures(JsonGenerator json) throws IOException {
     json.writeBooleanField("on", config.playground());
     if (!config.playground()) {
       return;

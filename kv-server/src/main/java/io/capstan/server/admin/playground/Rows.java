@@ -35,9 +35,9 @@ record Rows(
   private static final Duration DEADLINE = Duration.ofSeconds(3);
 
   /** Executes a request, or throws if it is malformed or not permitted. */
-  CompletionStage<Reply> answer(Caller caller, RowRequest asked) {
+  CompletionStage<Reply> answer(Caller caller, RowRequest rowRequest) {
     ClusterState state = cluster.get();
-    SessionToken seen = state.session(asked.session());
+    SessionToken seen = state.session(rowRequest.session());
     CheckedOperations serving =
         operations
             .get()
@@ -47,25 +47,27 @@ record Rows(
     Request request =
         new Request(
             RequestContext.getDefaultInstance(),
-            asked.header(),
-            asked.operation(),
+            rowRequest.header(),
+            rowRequest.operation(),
             caller.name(),
             began + DEADLINE.toNanos());
     return serving
         .execute(caller, request)
-        .thenApply(done -> Reply.of(answer(state, asked, seen, began, done)::write));
+        .thenApply(done -> Reply.of(answer(state, rowRequest, seen, began, done)::write));
   }
 
   private RowAnswer answer(
-      ClusterState state, RowRequest asked, SessionToken seen, long began, Response done) {
+      ClusterState state, RowRequest rowRequest, SessionToken seen, long began, Response done) {
     Optional<Keyspace> keyspace =
-        Optional.of(asked.header().getKeyspace())
+        Optional.of(rowRequest.header().getKeyspace())
             .filter(state::hasKeyspace)
             .map(name -> state.keyspace(name, 0));
     return new RowAnswer(
         self,
         keyspace.map(found -> RowAnswer.word(found.getMode(), "MODE_")).orElse(""),
-        keyspace.map(found -> holders(state, found, asked.key().toByteArray())).orElse(List.of()),
+        keyspace
+            .map(found -> holders(state, found, rowRequest.key().toByteArray()))
+            .orElse(List.of()),
         (ticker.nanos() - began) / 1_000,
         ByteString.copyFrom(seen.merge(state.session(done.header().getSession())).toBytes()),
         done);

@@ -20,15 +20,15 @@ record TextFields(Map<String, String> fields) {
   private static final JsonFactory JSON = new JsonFactory();
 
   /** Parses an object. Throws INVALID_ARGUMENT if it is malformed or has an unknown field. */
-  static TextFields parse(ByteString body, Set<String> known) {
+  static TextFields parse(ByteString body, Set<String> allowed) {
     Map<String, String> fields = new HashMap<>();
     try (JsonParser json = JSON.createParser(body.newInput())) {
       require(json.nextToken() == JsonToken.START_OBJECT, "expected a JSON object");
       while (json.nextToken() == JsonToken.FIELD_NAME) {
         String name = json.currentName();
         require(
-            known.contains(name),
-            "unknown field \"%s\"; expected one of %s".formatted(name, known));
+            allowed.contains(name),
+            "unknown field \"%s\"; expected one of %s".formatted(name, allowed));
         require(json.nextToken() == JsonToken.VALUE_STRING, "\"" + name + "\" must be a string");
         require(fields.put(name, json.getText()) == null, "\"" + name + "\" appears twice");
       }
@@ -64,9 +64,9 @@ record TextFields(Map<String, String> fields) {
         .orElseThrow(() -> invalid("\"%s\" cannot be \"%s\"".formatted(name, text)));
   }
 
-  static void require(boolean holds, String otherwise) {
-    if (!holds) {
-      throw invalid(otherwise);
+  static void require(boolean condition, String message) {
+    if (!condition) {
+      throw invalid(message);
     }
   }
 

@@ -14,8 +14,8 @@ public final class Budget {
   /** The key bytes that count as one extra row, because a change stores its key several times. */
   private static final int KEY_BYTES = 128;
 
-  private int left = 2 * Limits.TRANSACTION_ROWS_MAX;
-  private int ofCommand;
+  private int remaining = 2 * Limits.TRANSACTION_ROWS_MAX;
+  private int spentByCommand;
 
   public Budget() {}
 
@@ -24,7 +24,7 @@ public final class Budget {
   }
 
   void beginCommand() {
-    ofCommand = 0;
+    spentByCommand = 0;
   }
 
   /**
@@ -34,8 +34,8 @@ public final class Budget {
    *     entry
    */
   void spend(int rows) {
-    ofCommand += rows;
-    Limits.checkTransactionRows(ofCommand);
+    spentByCommand += rows;
+    Limits.checkTransactionRows(spentByCommand);
     if (!take(rows)) {
       throw usedUp();
     }
@@ -43,8 +43,8 @@ public final class Budget {
 
   /** Charges rows for deferrable work. Returns false, and charges nothing, if they do not fit. */
   boolean take(int rows) {
-    boolean fits = rows <= left;
-    left -= fits ? rows : 0;
+    boolean fits = rows <= remaining;
+    remaining -= fits ? rows : 0;
     return fits;
   }
 

@@ -14,7 +14,7 @@ import java.util.List;
 /** Reads of a history's changes in revision order. */
 public final class ChangeReads {
   /** The maximum number of changes examined per page, including those outside the key range. */
-  private static final int LOOKED_AT_MAX = 10_000;
+  private static final int EXAMINED_MAX = 10_000;
 
   private static final int STEP = 256;
 
@@ -31,11 +31,11 @@ public final class ChangeReads {
     }
     List<Change> changes = new ArrayList<>();
     long bytes = 0;
-    int lookedAt = 0;
+    int examined = 0;
     for (Keyed<ChangeRecord> stored : from(view, from)) {
       if (changes.size() == Limits.SCAN_ROWS_MAX
           || bytes >= Limits.SCAN_BYTES_MAX
-          || lookedAt++ == LOOKED_AT_MAX) {
+          || examined++ == EXAMINED_MAX) {
         end = endOfPage(from, HistoryKeys.positionOfChange(stored.key()), changes);
         break;
       }
@@ -67,16 +67,16 @@ public final class ChangeReads {
 
   private static Change toChange(HistoryView view, Keyed<ChangeRecord> stored, boolean wantBefore) {
     ChangeRecord change = stored.value();
-    Change.Builder told =
+    Change.Builder builder =
         Change.newBuilder()
             .setRevision(HistoryKeys.positionOfChange(stored.key()).getRevision())
             .setKey(change.getKey());
     if (change.hasAfter()) {
-      told.setAfter(view.row(change.getKey(), change.getAfter(), true));
+      builder.setAfter(view.row(change.getKey(), change.getAfter(), true));
     }
     if (wantBefore && change.hasBefore()) {
-      told.setBefore(view.row(change.getKey(), change.getBefore(), true));
+      builder.setBefore(view.row(change.getKey(), change.getBefore(), true));
     }
-    return told.build();
+    return builder.build();
   }
 }

@@ -38,8 +38,8 @@ public final class RangeReads {
     this.range = range;
     this.at = at;
     this.bytesMax = bytesMax;
-    int usual = range.getCountOnly() ? KEYS_MAX : Limits.SCAN_ROWS_MAX;
-    this.rowsMax = range.getLimit() == 0 ? usual : range.getLimit();
+    int defaultLimit = range.getCountOnly() ? KEYS_MAX : Limits.SCAN_ROWS_MAX;
+    this.rowsMax = range.getLimit() == 0 ? defaultLimit : range.getLimit();
   }
 
   /** Returns one page of a range. May throw REVISION_COMPACTED or REVISION_AHEAD. */
@@ -85,12 +85,12 @@ public final class RangeReads {
   private RangeResult read() {
     KeyRange wanted = range.getKeys();
     if (KeyRanges.isOne(wanted)) {
-      var unused = take(wanted.getStart(), rowThen(wanted.getStart()));
+      var unused = take(wanted.getStart(), rowAtPosition(wanted.getStart()));
     } else if (isNow()) {
       readNow(wanted);
     } else {
       ByteString key = firstKey(wanted.getStart());
-      while (key != null && take(key, rowThen(key))) {
+      while (key != null && take(key, rowAtPosition(key))) {
         key = firstKey(KeyRanges.successor(key));
       }
     }
@@ -148,7 +148,7 @@ public final class RangeReads {
     return change == null ? present : HistoryKeys.keyOfChange(change.key());
   }
 
-  private @Nullable RowState rowThen(ByteString key) {
+  private @Nullable RowState rowAtPosition(ByteString key) {
     Keyed<ChangeRecord> change =
         isNow()
             ? null

@@ -68,7 +68,7 @@ final class TransactionPlan {
     ByteString key = put.getKey();
     if (edits.containsKey(key)
         || deleted.stream().anyMatch(keys -> KeyRanges.contains(keys, key))) {
-      throw twice();
+      throw duplicateWrite();
     }
     RowState before = view.latest(key);
     if (before == null && (put.getKeepValue() || put.getKeepLease())) {
@@ -86,7 +86,7 @@ final class TransactionPlan {
   private void delete(KeyRange keys) {
     if (edits.values().stream()
         .anyMatch(edit -> !edit.deletes() && KeyRanges.contains(keys, edit.key()))) {
-      throw twice();
+      throw duplicateWrite();
     }
     deleted.add(keys);
     int before = edits.size();
@@ -96,7 +96,7 @@ final class TransactionPlan {
     outcome.addChanges(edits.size() - before);
   }
 
-  private static CapstanException twice() {
+  private static CapstanException duplicateWrite() {
     return CapstanException.of(
         Failure.INVALID_ARGUMENT,
         "a key that a transaction puts may not be written by another step");

@@ -66,12 +66,12 @@ public final class TransactionResults {
     TransactionResult.Builder result = TransactionResult.newBuilder().setSucceeded(succeeded);
     for (Transaction.Step step :
         succeeded ? transaction.getThenList() : transaction.getOtherwiseList()) {
-      TransactionResult.Step.Builder told = result.addStepsBuilder();
+      TransactionResult.Step.Builder stepResult = result.addStepsBuilder();
       switch (step.getKindCase()) {
-        case RANGE -> told.setRange(read(step.getRange()));
-        case PUT -> told.setWritten(written(step.getPut().getWantBefore()));
-        case DELETE -> told.setWritten(written(step.getDelete().getWantBefore()));
-        case NESTED -> told.setNested(of(step.getNested()));
+        case RANGE -> stepResult.setRange(read(step.getRange()));
+        case PUT -> stepResult.setWritten(written(step.getPut().getWantBefore()));
+        case DELETE -> stepResult.setWritten(written(step.getDelete().getWantBefore()));
+        case NESTED -> stepResult.setNested(of(step.getNested()));
         case KIND_NOT_SET -> throw new AssertionError("already validated");
       }
     }

@@ -90,13 +90,13 @@ public final class LastWriteWins {
   /** Returns a tombstone for only this row: no other write can have a stamp between the two. */
   public static Row deletionOf(Row row) {
     Stamp stamp = stamp(row);
-    Stamp behind =
+    Stamp successor =
         new Stamp(
             stamp.time(),
             stamp.writerHigh(),
             stamp.writerLow(),
             Math.addExact(stamp.sequence(), 1));
-    return Row.tombstone(behind);
+    return Row.tombstone(successor);
   }
 
   /** Returns true if {@code deletion} is the {@link #deletionOf} {@code row}. */

@@ -14,25 +14,25 @@ public final class Loser {
    * as a write.
    */
   public static Optional<Row> of(Row present, Row arriving) {
-    boolean arrivingHolds = LastWriteWins.merge(present, arriving).row().equals(arriving);
-    Row lost = arrivingHolds ? present : arriving;
-    Row holds = arrivingHolds ? arriving : present;
-    return isLost(lost, holds) ? Optional.of(lost) : Optional.empty();
+    boolean arrivingWins = LastWriteWins.merge(present, arriving).row().equals(arriving);
+    Row lost = arrivingWins ? present : arriving;
+    Row winner = arrivingWins ? arriving : present;
+    return isLost(lost, winner) ? Optional.of(lost) : Optional.empty();
   }
 
-  private static boolean isLost(Row lost, Row holds) {
+  private static boolean isLost(Row lost, Row winner) {
     if (lost.isDeleted()) {
-      return !holds.isDeleted() && !ExpiryMark.is(lost);
+      return !winner.isDeleted() && !ExpiryMark.is(lost);
     }
-    return lost.isLiveAt(LastWriteWins.stamp(holds).time().millis())
-        && !saysTheSame(holds, lost)
-        && !ExpiryMark.isOf(lost, holds);
+    return lost.isLiveAt(LastWriteWins.stamp(winner).time().millis())
+        && !subsumes(winner, lost)
+        && !ExpiryMark.isOf(lost, winner);
   }
 
-  private static boolean saysTheSame(Row holds, Row lost) {
+  private static boolean subsumes(Row winner, Row lost) {
     boolean lastsAsLong =
-        holds.expiryMillis() == 0
-            || (lost.expiryMillis() != 0 && lost.expiryMillis() <= holds.expiryMillis());
-    return lastsAsLong && !holds.isDeleted() && holds.payload().equals(lost.payload());
+        winner.expiryMillis() == 0
+            || (lost.expiryMillis() != 0 && lost.expiryMillis() <= winner.expiryMillis());
+    return lastsAsLong && !winner.isDeleted() && winner.payload().equals(lost.payload());
   }
 }

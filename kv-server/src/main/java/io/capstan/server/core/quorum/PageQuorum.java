@@ -17,12 +17,12 @@ import java.util.stream.Collectors;
  */
 public final class PageQuorum {
   private final Set<Need> needs;
-  private final Set<String> waitedFor = new LinkedHashSet<>();
+  private final Set<String> pending = new LinkedHashSet<>();
   private final Set<String> answered = new LinkedHashSet<>();
-  private final Set<String> silent = new LinkedHashSet<>();
+  private final Set<String> failedNodes = new LinkedHashSet<>();
   // Pending nodes that were hedged and no longer count toward the expected responses.
-  private final Set<String> slow = new LinkedHashSet<>();
-  private boolean over;
+  private final Set<String> hedged = new LinkedHashSet<>();
+  private boolean done;
 
   /**
    * The quorum requirement of one slice, or of several with the same replicas.
@@ -58,7 +58,7 @@ public final class PageQuorum {
   }
 
   public List<PageEffect> answered(String node) {
-    if (waitedFor.remove(node)) {
+    if (pending.remove(node)) {
       answered.add(node);
     }
     return decide();
@@ -66,42 +66,42 @@ public final class PageQuorum {
 
   /** Handles a node's failure by querying another replica, if there is one. */
   public List<PageEffect> lost(String node) {
-    if (waitedFor.remove(node)) {
-      silent.add(node);
+    if (pending.remove(node)) {
+      failedNodes.add(node);
     }
     return decide();
   }
 
   /** Sends hedged requests to one more replica per missing response. */
   public List<PageEffect> hedge() {
-    slow.addAll(waitedFor);
+    hedged.addAll(pending);
     return decide();
   }
 
   /** Handles the expiry of the request's deadline. */
   public List<PageEffect> expired() {
-    silent.addAll(waitedFor);
-    waitedFor.clear();
+    failedNodes.addAll(pending);
+    pending.clear();
     Optional<Need> unmet = needs.stream().filter(need -> !isMet(need)).findFirst();
-    return over || unmet.isEmpty() ? List.of() : refuse(unmet.get());
+    return done || unmet.isEmpty() ? List.of() : refuse(unmet.get());
   }
 
   /** Returns true if the request has succeeded or failed. */
   public boolean isOver() {
-    return over;
+    return done;
   }
 
   private List<PageEffect> decide() {
-    if (over) {
+    if (done) {
       return List.of();
     }
     if (needs.stream().allMatch(this::isMet)) {
-      over = true;
+      done = true;
       return List.of(new Answer(Set.copyOf(answered)));
     }
     List<PageEffect> effects = new ArrayList<>();
     for (Need need : needs) {
-      if (need.replicas().size() - need.of(silent) < need.count()) {
+      if (need.replicas().size() - need.of(failedNodes) < need.count()) {
         return refuse(need);
       }
       effects.addAll(ask(need));
@@ -117,23 +117,25 @@ public final class PageQuorum {
     if (isMet(need)) {
       return List.of();
     }
-    Set<String> hopeful = new LinkedHashSet<>(waitedFor);
-    hopeful.removeAll(slow);
-    int more = need.count() - need.of(answered) - need.of(hopeful);
+    Set<String> expected = new LinkedHashSet<>(pending);
+    expected.removeAll(hedged);
+    int more = need.count() - need.of(answered) - need.of(expected);
     List<String> next =
         need.replicas().stream()
-            .filter(node -> !answered.contains(node) && !silent.contains(node))
-            .filter(node -> !waitedFor.contains(node))
+            .filter(node -> !answered.contains(node) && !failedNodes.contains(node))
+            .filter(node -> !pending.contains(node))
             .limit(Math.max(0, more))
             .toList();
-    waitedFor.addAll(next);
+    pending.addAll(next);
     return next.stream().<PageEffect>map(Ask::new).toList();
   }
 
   private List<PageEffect> refuse(Need need) {
-    over = true;
+    done = true;
     Set<String> missing =
-        need.replicas().stream().filter(silent::contains).collect(Collectors.toUnmodifiableSet());
+        need.replicas().stream()
+            .filter(failedNodes::contains)
+            .collect(Collectors.toUnmodifiableSet());
     return List.of(new Refused(need, missing));
   }
 }

@@ -34,13 +34,13 @@ public final class QuorumRead {
   private final List<String> replicas;
   private final int needed;
   private final SessionFloor floor;
-  private final Deque<String> unasked;
-  private final Set<String> waitedFor = new HashSet<>();
-  private final Set<String> silent = new HashSet<>();
+  private final Deque<String> unqueried;
+  private final Set<String> pending = new HashSet<>();
+  private final Set<String> failedNodes = new HashSet<>();
   private final Map<String, Optional<Row>> answers = new LinkedHashMap<>();
   private final Map<String, Row> repairs = new HashMap<>();
   private final Set<String> unrepaired = new HashSet<>();
-  private boolean answered;
+  private boolean completed;
 
   /** Creates a read of R = {@code needed} out of N distinct replicas, given in preference order. */
   public QuorumRead(List<String> replicas, int needed, SessionFloor floor) {
@@ -50,7 +50,7 @@ public final class QuorumRead {
     this.replicas = List.copyOf(replicas);
     this.needed = needed;
     this.floor = floor;
-    this.unasked = new ArrayDeque<>(replicas);
+    this.unqueried = new ArrayDeque<>(replicas);
   }
 
   public int needed() {
@@ -69,11 +69,11 @@ public final class QuorumRead {
 
   /** Handles a replica's response, whose row is null if the replica has none. */
   public List<ReadEffect> answered(String node, @Nullable Row row) {
-    if (!waitedFor.remove(node)) {
+    if (!pending.remove(node)) {
       return List.of();
     }
     answers.put(node, shared(row));
-    return answered ? repair() : decide();
+    return completed ? repair() : decide();
   }
 
   /** Reuses an equal row from an earlier response, so that later comparisons can use identity. */
@@ -90,7 +90,7 @@ public final class QuorumRead {
 
   /** Handles a successful read repair: the replica has stored the row or a later one. */
   public List<ReadEffect> repaired(String node, Row row) {
-    if (answered) {
+    if (completed) {
       return List.of();
     }
     answers.put(node, Optional.of(row));
@@ -99,20 +99,20 @@ public final class QuorumRead {
 
   /** Handles a read repair that failed or has an unknown outcome. */
   public List<ReadEffect> notRepaired(String node) {
-    if (answered) {
+    if (completed) {
       return List.of();
     }
     unrepaired.add(node);
-    return unasked.isEmpty() ? decide() : ask(1); // another replica may have the row
+    return unqueried.isEmpty() ? decide() : ask(1); // another replica may have the row
   }
 
   /** Handles a replica's failure to respond. */
   public List<ReadEffect> lost(String node) {
-    if (!waitedFor.remove(node)) {
+    if (!pending.remove(node)) {
       return List.of();
     }
-    silent.add(node);
-    return answered ? List.of() : decide();
+    failedNodes.add(node);
+    return completed ? List.of() : decide();
   }
 
   /**
@@ -120,20 +120,20 @@ public final class QuorumRead {
    * is already met. Completes the read if it has enough responses and no replica is left to query.
    */
   public List<ReadEffect> hedge() {
-    if (answered) {
+    if (completed) {
       return List.of();
     }
-    return unasked.isEmpty() && isEnough()
+    return unqueried.isEmpty() && isEnough()
         ? answer(merged())
         : ask(Math.max(1, needed - answers.size()));
   }
 
   /** Handles the expiry of the request's deadline. */
   public List<ReadEffect> expired() {
-    silent.addAll(waitedFor);
-    waitedFor.clear();
-    unasked.clear();
-    if (answered) {
+    failedNodes.addAll(pending);
+    pending.clear();
+    unqueried.clear();
+    if (completed) {
       return List.of();
     }
     return isEnough() ? answer(merged()) : decide();
@@ -141,7 +141,7 @@ public final class QuorumRead {
 
   /** Returns true if the read has completed and no responses are pending. */
   public boolean isOver() {
-    return answered && waitedFor.isEmpty();
+    return completed && pending.isEmpty();
   }
 
   private List<ReadEffect> decide() {
@@ -149,14 +149,14 @@ public final class QuorumRead {
       Row merged = merged();
       return isSettled(merged) || !maySettle() ? answer(merged) : repair();
     }
-    if (answers.size() + waitedFor.size() < needed && !unasked.isEmpty()) {
-      return ask(needed - answers.size() - waitedFor.size());
+    if (answers.size() + pending.size() < needed && !unqueried.isEmpty()) {
+      return ask(needed - answers.size() - pending.size());
     }
-    if (waitedFor.isEmpty()) {
-      return unasked.isEmpty() ? refuse(answers.size() >= needed) : ask(unasked.size());
+    if (pending.isEmpty()) {
+      return unqueried.isEmpty() ? refuse(answers.size() >= needed) : ask(unqueried.size());
     }
-    boolean hopeless = answers.size() + waitedFor.size() + unasked.size() < needed;
-    return hopeless ? refuse(false) : List.of();
+    boolean quorumImpossible = answers.size() + pending.size() + unqueried.size() < needed;
+    return quorumImpossible ? refuse(false) : List.of();
   }
 
   /** Returns true if the responses meet both the quorum and the session's floor. */
@@ -165,7 +165,7 @@ public final class QuorumRead {
   }
 
   private List<ReadEffect> answer(@Nullable Row merged) {
-    answered = true;
+    completed = true;
     List<ReadEffect> effects = new ArrayList<>();
     effects.add(new Answer(merged, Set.copyOf(answers.keySet()), isSettled(merged)));
     effects.addAll(repair());
@@ -185,15 +185,15 @@ public final class QuorumRead {
   }
 
   private List<ReadEffect> refuse(boolean floorMissed) {
-    answered = true;
-    return List.of(new Refused(Set.copyOf(silent), floorMissed));
+    completed = true;
+    return List.of(new Refused(Set.copyOf(failedNodes), floorMissed));
   }
 
   private List<ReadEffect> ask(int count) {
     List<ReadEffect> effects = new ArrayList<>();
-    for (int i = 0; i < count && !unasked.isEmpty(); i++) {
-      String node = unasked.removeFirst();
-      waitedFor.add(node);
+    for (int i = 0; i < count && !unqueried.isEmpty(); i++) {
+      String node = unqueried.removeFirst();
+      pending.add(node);
       effects.add(new Ask(node));
     }
     return effects;

@@ -23,11 +23,11 @@ import java.util.Set;
 public final class QuorumWrite {
   private final List<String> replicas;
   private final int needed;
-  private final Set<String> waitedFor = new LinkedHashSet<>();
+  private final Set<String> pending = new LinkedHashSet<>();
   private final Set<String> stored = new LinkedHashSet<>();
   private boolean superseded;
   private boolean existed;
-  private boolean answered;
+  private boolean completed;
 
   /** Creates a write that needs W = {@code needed} out of N distinct replicas. */
   public QuorumWrite(List<String> replicas, int needed) {
@@ -49,43 +49,43 @@ public final class QuorumWrite {
 
   /** Starts the write, or rejects it if fewer than W replicas are believed to be reachable. */
   public List<WriteEffect> begin(Collection<String> reachable) {
-    replicas.stream().filter(reachable::contains).forEach(waitedFor::add);
-    if (waitedFor.size() < needed) {
-      answered = true;
-      Refused refused = new Refused(Set.copyOf(waitedFor));
-      waitedFor.clear();
+    replicas.stream().filter(reachable::contains).forEach(pending::add);
+    if (pending.size() < needed) {
+      completed = true;
+      Refused refused = new Refused(Set.copyOf(pending));
+      pending.clear();
       return List.of(refused);
     }
     List<WriteEffect> effects = new ArrayList<>();
     for (String node : replicas) {
-      effects.add(waitedFor.contains(node) ? new Send(node) : new Hint(node));
+      effects.add(pending.contains(node) ? new Send(node) : new Hint(node));
     }
     return effects;
   }
 
   /** Handles a replica's acknowledgment that it has stored the row or a later one. */
-  public List<WriteEffect> stored(String node, boolean laterWasThere, boolean valueWasThere) {
-    if (!waitedFor.remove(node)) {
+  public List<WriteEffect> stored(String node, boolean hadLaterRow, boolean hadValue) {
+    if (!pending.remove(node)) {
       return List.of();
     }
     stored.add(node);
-    superseded |= laterWasThere;
-    existed |= valueWasThere;
-    if (answered || stored.size() < needed) {
+    superseded |= hadLaterRow;
+    existed |= hadValue;
+    if (completed || stored.size() < needed) {
       return List.of();
     }
-    answered = true;
+    completed = true;
     return List.of(new Done(Set.copyOf(stored), superseded, existed));
   }
 
   /** Handles a replica's failure to respond. The replica may or may not have stored the row. */
   public List<WriteEffect> lost(String node) {
-    if (!waitedFor.remove(node)) {
+    if (!pending.remove(node)) {
       return List.of();
     }
     List<WriteEffect> effects = new ArrayList<>();
     effects.add(new Hint(node));
-    if (stored.size() + waitedFor.size() < needed) {
+    if (stored.size() + pending.size() < needed) {
       effects.addAll(unknown());
     }
     return effects;
@@ -94,22 +94,22 @@ public final class QuorumWrite {
   /** Handles the expiry of the request's deadline by storing hints for all pending replicas. */
   public List<WriteEffect> expired() {
     List<WriteEffect> effects = new ArrayList<>();
-    waitedFor.forEach(node -> effects.add(new Hint(node)));
-    waitedFor.clear();
+    pending.forEach(node -> effects.add(new Hint(node)));
+    pending.clear();
     effects.addAll(unknown());
     return effects;
   }
 
   /** Returns true if no responses are pending. */
   public boolean isOver() {
-    return waitedFor.isEmpty();
+    return pending.isEmpty();
   }
 
   private List<WriteEffect> unknown() {
-    if (answered) {
+    if (completed) {
       return List.of();
     }
-    answered = true;
+    completed = true;
     return List.of(new Unknown(Set.copyOf(stored)));
   }
 }

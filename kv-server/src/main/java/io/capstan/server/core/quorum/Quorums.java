@@ -9,9 +9,9 @@ public final class Quorums {
   private Quorums() {}
 
   /** Returns the size of the request's quorum, else the keyspace's default, else a majority. */
-  public static int needed(Quorum asked, Quorum usual, int replicas) {
-    Quorum meant = asked == Quorum.QUORUM_UNSPECIFIED ? usual : asked;
-    return switch (meant) {
+  public static int needed(Quorum requested, Quorum keyspaceDefault, int replicas) {
+    Quorum effective = requested == Quorum.QUORUM_UNSPECIFIED ? keyspaceDefault : requested;
+    return switch (effective) {
       case QUORUM_ONE -> 1;
       case QUORUM_ALL -> replicas;
       default -> majority(replicas);
