@@ -157,10 +157,7 @@ final class LeaseService extends LeaseGrpc.LeaseImplBase {
                     .build());
   }
 
-  /**
-   * One keep-alive stream. It applies backpressure by accepting requests only while the client
-   * reads the responses.
-   */
+  /** One keep-alive stream. It accepts requests only while the client reads the responses. */
   private final class Renewals implements StreamObserver<LeaseKeepAliveRequest> {
     private final ServerCallStreamObserver<LeaseKeepAliveResponse> answers;
 
@@ -183,10 +180,7 @@ final class LeaseService extends LeaseGrpc.LeaseImplBase {
       attempt(request.getID());
     }
 
-    /**
-     * Renews a lease and retries on overload. Failing the stream would also affect the client's
-     * other leases.
-     */
+    /** Renews a lease, retrying on overload: failing the stream would affect its other leases. */
     private synchronized void attempt(long id) {
       if (ended) {
         return;

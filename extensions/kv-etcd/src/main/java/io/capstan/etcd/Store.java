@@ -14,7 +14,6 @@ import java.util.zip.CRC32C;
  * @param local the shard with reads from this node's replica, if it has one
  */
 record Store(ShardHistory history, ShardHistory local, Keys keys, long clusterId, long memberId) {
-  /** Returns the etcd member id of a node. */
   static long memberId(String nodeId) {
     CRC32C hash = new CRC32C();
     hash.update(nodeId.getBytes(UTF_8));

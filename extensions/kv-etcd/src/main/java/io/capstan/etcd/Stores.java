@@ -21,11 +21,7 @@ import java.util.concurrent.CompletionStage;
 import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
 
-/**
- * The lookup of the keyspace behind the etcd API, which is created if it does not exist.
- *
- * <p>Thread safety: safe for concurrent use.
- */
+/** Looks up the keyspace behind the etcd API, and creates it if necessary. Thread-safe. */
 final class Stores {
   /** The hash tag that keeps all keys in one shard, in a keyspace with hash tags. */
   private static final ByteString TAG = ByteString.copyFromUtf8("{etcd}");

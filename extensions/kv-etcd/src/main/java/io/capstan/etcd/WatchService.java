@@ -25,11 +25,7 @@ final class WatchService extends WatchGrpc.WatchImplBase {
   private final Stores stores;
   private final Executor watching;
 
-  /**
-   * Creates the service.
-   *
-   * @param watching a single-threaded executor that handles all watches
-   */
+  /** Creates the service. {@code watching} handles all watches and must be single-threaded. */
   WatchService(Stores stores, Executor watching) {
     this.stores = stores;
     this.watching = watching;
@@ -45,10 +41,7 @@ final class WatchService extends WatchGrpc.WatchImplBase {
     return stream;
   }
 
-  /**
-   * Returns this service with an interceptor that reads whether each stream's client requires a
-   * leader.
-   */
+  /** Returns this service with an interceptor that reads whether a client requires a leader. */
   BindableService withHeaders() {
     ServerInterceptor headerReader =
         new ServerInterceptor() {

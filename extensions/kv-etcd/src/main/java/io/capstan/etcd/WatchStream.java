@@ -26,10 +26,7 @@ import java.util.concurrent.TimeUnit;
 final class WatchStream implements StreamObserver<WatchRequest> {
   private static final long NO_WATCHER = -1;
 
-  /**
-   * The field for a client-chosen watch id, which etcd has supported since 3.4 but jetcd's
-   * generated classes lack.
-   */
+  /** The field for a client-chosen watch id (etcd 3.4), which jetcd's generated classes lack. */
   private static final int FIELD_WATCH_ID = 7;
 
   private static final long PAUSE_MILLIS = 1_000;
@@ -98,10 +95,7 @@ final class WatchStream implements StreamObserver<WatchRequest> {
     return EtcdError.of(failure).getCode() == Status.Code.UNAVAILABLE;
   }
 
-  /**
-   * Returns true if a failed read should be retried, since failing it would end all watchers of the
-   * stream.
-   */
+  /** Returns true if a failed read should be retried rather than end all the stream's watchers. */
   boolean shouldRetry(Throwable failure) {
     return !ended && (isUnavailable(failure) || Calls.is(failure, Failure.OVERLOADED));
   }

@@ -20,17 +20,12 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * One watcher of a {@link WatchStream}. It never sends a partial revision, because a client that
- * reconnects resumes after the last revision that it has seen.
- *
- * <p>Thread safety: confined to the single watch thread.
+ * reconnects resumes after the last revision that it has seen. Confined to the single watch thread.
  */
 final class Watcher implements Flow.Subscriber<ChangesResult> {
   private static final long REVISION_BYTES_MAX = 64 << 20;
 
-  /**
-   * The number of pages without events between progress notifications. One such page arrives per
-   * second.
-   */
+  /** The number of pages without events (one per second) between progress notifications. */
   private static final int QUIET_PAGES = 5;
 
   private final WatchStream stream;
@@ -46,11 +41,7 @@ final class Watcher implements Flow.Subscriber<ChangesResult> {
   private Flow.@Nullable Subscription subscription;
   private Executor watching = Runnable::run;
 
-  /**
-   * Creates a watcher without starting it.
-   *
-   * @param now the latest revision
-   */
+  /** Creates a watcher without starting it. {@code now} is the latest revision. */
   Watcher(WatchStream stream, Store store, long id, WatchCreateRequest request, long now) {
     this.stream = stream;
     this.store = store;

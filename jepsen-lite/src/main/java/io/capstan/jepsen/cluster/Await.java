@@ -6,13 +6,7 @@ import java.time.Duration;
 import java.util.function.BooleanSupplier;
 import java.util.function.Supplier;
 
-/**
- * A wrapper around {@link Poll} that throws {@link IllegalStateException} on timeout or
- * interruption.
- *
- * @param ticker the clock that measures timeouts
- * @param every the interval between polls
- */
+/** A {@link Poll} that throws {@link IllegalStateException} on timeout or interruption. */
 public record Await(Ticker ticker, Duration every) {
   public static Await system() {
     return new Await(Ticker.system(), Duration.ofMillis(50));

@@ -48,7 +48,6 @@ public final class Ballast {
     }
   }
 
-  /** Writes the row with this number. */
   public static CompletionStage<?> put(AsyncKeyspace rows, long number) {
     byte[] value = new byte[ROW_BYTES];
     Randoms.seeded(number).nextBytes(value);

@@ -26,11 +26,7 @@ record Connections(Path process) {
   private static final int INODE = 9;
   private static final String ESTABLISHED = "01";
 
-  /**
-   * Returns true if the process has an established connection to the address.
-   *
-   * @param address a numeric IPv4 address
-   */
+  /** Returns true if the process has an established connection to the numeric IPv4 address. */
   boolean leadTo(String address) {
     try {
       Set<String> own = sockets();

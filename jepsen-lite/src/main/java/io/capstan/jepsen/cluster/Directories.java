@@ -7,9 +7,7 @@ import java.util.Comparator;
 import java.util.List;
 import java.util.stream.Stream;
 
-/**
- * Utilities for emptying and removing directory trees. Symbolic links inside them are not followed.
- */
+/** Utilities for emptying and removing directory trees, without following symbolic links. */
 public final class Directories {
   private Directories() {}
 

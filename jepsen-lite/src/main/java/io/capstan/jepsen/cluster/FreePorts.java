@@ -3,11 +3,7 @@ package io.capstan.jepsen.cluster;
 import io.capstan.transport.UnusedPorts;
 import java.util.random.RandomGenerator;
 
-/**
- * An allocator of node ports, backed by {@link UnusedPorts}.
- *
- * <p>Thread safety: not thread-safe.
- */
+/** An allocator of node ports, backed by {@link UnusedPorts}. Not thread-safe. */
 public final class FreePorts {
   private final RandomGenerator random;
 

@@ -13,8 +13,6 @@ import java.util.function.Supplier;
 /**
  * Keyspace creation with retries, for freshly started clusters. The metadata group may change
  * leader during the request, and a busy machine may miss the deadline.
- *
- * <p>Thread safety: stateless.
  */
 public final class Keyspaces {
   private static final Duration LONGEST = Duration.ofMinutes(1);

@@ -32,7 +32,7 @@ public final class LoadDriver {
   /** A sender of requests that does not wait for their responses. */
   @FunctionalInterface
   public interface Sender {
-    /** Sends the request with the given zero-based number, scheduled for the given ticker time. */
+    /** Sends the request with this zero-based number, which was due at the given ticker time. */
     void send(long number, long dueNanos);
   }
 
@@ -89,12 +89,10 @@ public final class LoadDriver {
         });
   }
 
-  /** Returns the number of clients started so far. */
   public int clients() {
     return threads.size();
   }
 
-  /** Returns true until {@link #stop} is called. */
   public boolean isRunning() {
     return running;
   }

@@ -12,12 +12,9 @@ import java.util.concurrent.TimeUnit;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A node that runs as a local process and is killed when this process exits for any reason.
- *
- * <p>Its output is appended to {@link NodePlan#console}.
- *
- * <p>Thread safety: safe for concurrent use, but a caller of {@link #start} must know that the node
- * is not running.
+ * A node that runs as a local process and is killed when this process exits for any reason. Its
+ * output is appended to {@link NodePlan#console}. Thread-safe, but a caller of {@link #start} must
+ * know that the node is not running.
  */
 public final class LocalProcess implements ServerProcess {
   private static final long SIGNAL_SECONDS_MAX = 10;
@@ -27,11 +24,7 @@ public final class LocalProcess implements ServerProcess {
   private volatile @Nullable Process process;
   private volatile boolean retired;
 
-  /**
-   * Creates a node without starting it.
-   *
-   * @param program the command, which is run through the plan's launcher
-   */
+  /** Creates a node, without starting it, that runs {@code program} through the plan's launcher. */
   public LocalProcess(NodePlan plan, List<String> program) {
     this.plan = plan;
     this.program = List.copyOf(program);

@@ -3,9 +3,7 @@ package io.capstan.jepsen.cluster;
 import io.capstan.transport.ChannelFactory;
 import io.capstan.transport.PlaintextChannels;
 
-/**
- * A network that uses the loopback interface directly, without proxies. Thread safety: stateless.
- */
+/** A network that uses the loopback interface directly, without proxies. */
 public final class LoopbackNetwork implements Network {
   @Override
   public NodePlan attach(NodePlan plan) {

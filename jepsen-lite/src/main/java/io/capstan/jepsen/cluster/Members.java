@@ -16,24 +16,15 @@ import java.util.concurrent.atomic.AtomicReference;
 import java.util.function.Supplier;
 import java.util.stream.Stream;
 
-/**
- * An admin client for membership and placement changes, which retries each one until it succeeds.
- *
- * <p>Thread safety: not thread-safe.
- */
+/** An admin client that retries membership changes until they succeed. Not thread-safe. */
 public final class Members {
-  /**
-   * The retry timeout. It allows for the 30 seconds until a node that is down is considered lost.
-   */
+  /** The retry timeout. It allows for the 30 seconds until a down node is considered lost. */
   private static final Duration LONGEST = Duration.ofMinutes(5);
 
-  /** The timeout for replica moves, which are paused most of the time on constantly busy nodes. */
+  /** The timeout for replica moves, which are mostly paused on constantly busy nodes. */
   private static final Duration MOVES_MAX = Duration.ofMinutes(15);
 
-  /**
-   * The polling interval. A cluster view costs as much as several requests, which affects lab
-   * measurements.
-   */
+  /** The polling interval. A cluster view costs several requests, which skews lab measurements. */
   private static final Duration LOOK_EVERY = Duration.ofMillis(500);
 
   private final CapstanClient client;
@@ -69,7 +60,7 @@ public final class Members {
     epoch = tried(what, () -> client.admin().changeNodes(request)).getEpoch();
   }
 
-  /** Drains one node and activates another in a single step. Returns once the moves are planned. */
+  /** Drains one node and activates another atomically. Returns once the moves are planned. */
   public void swap(String leaves, String holds) {
     change(leaves(leaves), holds(holds));
   }

@@ -3,10 +3,8 @@ package io.capstan.jepsen.cluster;
 import io.capstan.transport.ChannelFactory;
 
 /**
- * The connectivity between the nodes of a cluster, and between this process and the nodes.
- *
- * <p>Thread safety: {@link #channels} may be called from any thread; other methods must be called
- * from one thread.
+ * The connectivity between the nodes of a cluster, and between this process and the nodes. Confined
+ * to one thread, except for {@link #channels}.
  */
 public interface Network extends AutoCloseable {
   /**

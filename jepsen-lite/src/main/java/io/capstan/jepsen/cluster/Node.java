@@ -1,20 +1,14 @@
 package io.capstan.jepsen.cluster;
 
 /**
- * A member of the system under test, which can be restarted after it exits.
- *
- * <p>Thread safety: safe for concurrent use, but a caller of {@link #start} must know that the node
- * is not running.
+ * A member of the system under test, which can be restarted after it exits. Thread-safe, but a
+ * caller of {@link #start} must know that the node is not running.
  */
 public interface Node {
   /** Returns the node id, such as {@code n1}. */
   String id();
 
-  /**
-   * Returns true if the node's process has a TCP connection to the address.
-   *
-   * @param address a numeric IPv4 address
-   */
+  /** Returns true if the node's process has a TCP connection to the numeric IPv4 address. */
   default boolean isConnectedTo(String address) {
     return false;
   }
@@ -33,7 +27,6 @@ public interface Node {
   /** Suspends the node with SIGSTOP or an equivalent. Its connections stay open. */
   void pause();
 
-  /** Resumes a paused node. */
   void resume();
 
   /** Returns the last lines of the node's console output. */

@@ -10,8 +10,6 @@ import java.util.Optional;
 /**
  * The launch configuration of one server process.
  *
- * @param id the node id
- * @param ports the ports to listen on
  * @param directory the node's directory, which contains {@code data/} and {@code console.log}
  * @param settings additional server settings by key, such as {@code cluster-id}
  * @param hostsFile the process's only source of host names; if empty, the system resolver is used
@@ -28,10 +26,7 @@ public record NodePlan(
   /** The default listen address. */
   public static final String HOST = "127.0.0.1";
 
-  /**
-   * The setting for the etcd API port. When set for a whole cluster, each node is assigned a free
-   * port.
-   */
+  /** The etcd API port setting. If set for a whole cluster, each node is assigned a free port. */
   public static final String ETCD_PORT = "etcd-port";
 
   private static final String LISTEN = "listen";
@@ -43,7 +38,6 @@ public record NodePlan(
     launcher = List.copyOf(launcher);
   }
 
-  /** Creates a plan without a launcher. */
   public NodePlan(
       String id,
       Ports ports,
@@ -66,7 +60,6 @@ public record NodePlan(
     return settings.getOrDefault(ADVERTISE, HOST);
   }
 
-  /** Returns the server's data directory. */
   public Path data() {
     return directory.resolve("data");
   }
@@ -76,24 +69,17 @@ public record NodePlan(
     return directory.resolve("console.log");
   }
 
-  /** Returns a copy with one setting added or replaced. */
   public NodePlan with(String key, String value) {
     Map<String, String> changed = new LinkedHashMap<>(settings);
     changed.put(key, value);
     return new NodePlan(id, ports, directory, changed, hostsFile, launcher);
   }
 
-  /** Returns a copy with different ports. */
   public NodePlan with(Ports others) {
     return new NodePlan(id, others, directory, settings, hostsFile, launcher);
   }
 
-  /**
-   * Returns a copy that advertises a host name.
-   *
-   * @param host the name to advertise
-   * @param names the file, in {@code /etc/hosts} format, that the process resolves names with
-   */
+  /** Returns a copy that advertises {@code host} and resolves names with the given hosts file. */
   public NodePlan named(String host, Path names) {
     return new NodePlan(
         id, ports, directory, with(ADVERTISE, host).settings(), Optional.of(names), launcher);
@@ -110,7 +96,6 @@ public record NodePlan(
     return new NodePlan(id, ports, directory, there, hostsFile, startedBy);
   }
 
-  /** Returns the server's command-line arguments. */
   public List<String> arguments() {
     Map<String, String> all = new LinkedHashMap<>();
     all.put("node-id", id);

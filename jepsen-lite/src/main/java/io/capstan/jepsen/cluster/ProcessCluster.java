@@ -35,7 +35,6 @@ public final class ProcessCluster implements AutoCloseable {
    * Configures a cluster without starting it.
    *
    * @param directory the parent of the nodes' directories
-   * @param clusterId the cluster's name
    * @param nodes the number of initial members
    * @param settings settings for every node by key, in addition to the generated ones
    * @param network the network between the nodes; the caller closes it after the cluster
@@ -73,7 +72,6 @@ public final class ProcessCluster implements AutoCloseable {
     }
   }
 
-  /** Returns the node with the given id. */
   public ServerProcess node(String id) {
     return members.get(id);
   }
@@ -82,7 +80,6 @@ public final class ProcessCluster implements AutoCloseable {
     return members.all();
   }
 
-  /** Returns all nodes except the given one. */
   public List<ServerProcess> othersThan(String id) {
     return nodes().stream().filter(node -> !node.id().equals(id)).toList();
   }
@@ -97,9 +94,7 @@ public final class ProcessCluster implements AutoCloseable {
     return channels;
   }
 
-  /**
-   * Returns a plan for an additional node with this cluster's id and its own ports and directory.
-   */
+  /** Returns a plan for another node with this cluster's id and its own ports and directory. */
   public NodePlan plan(String id) {
     NodePlan plan =
         new NodePlan(id, ports.three(), directory.resolve(id), settings, Optional.empty());

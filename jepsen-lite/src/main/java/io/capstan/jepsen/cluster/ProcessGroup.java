@@ -43,7 +43,6 @@ public final class ProcessGroup implements AutoCloseable {
     return process;
   }
 
-  /** Returns the process with the given id. */
   public ServerProcess get(String id) {
     ServerProcess process = members.get(id);
     if (process == null) {

@@ -14,11 +14,7 @@ import java.util.List;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicReference;
 
-/**
- * A readiness probe that polls the status that nodes report.
- *
- * <p>Thread safety: safe for concurrent use.
- */
+/** A readiness probe that polls the status that nodes report. Thread-safe. */
 final class Readiness {
   private static final long CALL_SECONDS_MAX = 2;
   private static final int TAIL_LINES = 40;
@@ -48,7 +44,7 @@ final class Readiness {
     await(node, List.of());
   }
 
-  /** Blocks until a node is serving, and fails early if one of the {@code needed} nodes exits. */
+  /** Blocks until a node is serving. Fails early if one of the {@code needed} nodes exits. */
   void await(ServerProcess node, Collection<ServerProcess> needed) {
     ManagedChannel channel = channels.open(node.address());
     long begun = poll.ticker().nanos();
@@ -63,7 +59,8 @@ final class Readiness {
                 requireAlive(node);
                 String because = notReadyBecause(channel);
                 reason.set(because);
-                if (because.startsWith(NOT_READY)) { // Only now: each Docker query forks a process.
+                // Checked only here, because each Docker query forks a process.
+                if (because.startsWith(NOT_READY)) {
                   needed.forEach(Readiness::requireAlive);
                 }
                 return because.isEmpty();

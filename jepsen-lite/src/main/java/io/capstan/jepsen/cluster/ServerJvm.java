@@ -15,8 +15,6 @@ import java.util.stream.Stream;
  *
  * @param java the Java launcher, release 17 or later
  * @param feature the launcher's feature release number
- * @param classPath the server's class path
- * @param heapMebibytes the maximum heap size of a node
  * @param archiving JVM options that read or write a class-data archive, which covers only classes
  *     in jars; empty if there is no archive
  */
@@ -25,10 +23,7 @@ public record ServerJvm(
   /** The environment variable that names the directory for the servers' class-data archives. */
   public static final String ARCHIVES_VARIABLE = "KV_SERVER_ARCHIVES";
 
-  /**
-   * Selects Logback explicitly, because an application's test class path may have another SLF4J
-   * provider.
-   */
+  /** Selects Logback, because an application's test class path may have another SLF4J provider. */
   private static final List<String> LOGGING =
       List.of(
           "-Dslf4j.provider=ch.qos.logback.classic.spi.LogbackServiceProvider",
@@ -40,7 +35,6 @@ public record ServerJvm(
     archiving = List.copyOf(archiving);
   }
 
-  /** Creates a configuration without a class-data archive. */
   public ServerJvm(Path java, int feature, String classPath, int heapMebibytes) {
     this(java, feature, classPath, heapMebibytes, List.of());
   }
@@ -67,7 +61,6 @@ public record ServerJvm(
     return new ServerJvm(java, feature, classPath, heapMebibytes, List.of(switches));
   }
 
-  /** Returns a copy with the given maximum heap size. */
   public ServerJvm withHeap(int mebibytes) {
     return new ServerJvm(java, feature, classPath, mebibytes, archiving);
   }
@@ -96,7 +89,7 @@ public record ServerJvm(
     return command(switches, path, main, arguments);
   }
 
-  /** Returns the command for a program that resolves host names the same way as the given node. */
+  /** Returns the command for a program that resolves host names as the given node does. */
   List<String> commandBeside(NodePlan plan, String main, List<String> arguments) {
     return command(names(plan), classPath, main, arguments);
   }
@@ -112,9 +105,7 @@ public record ServerJvm(
         .toList();
   }
 
-  /**
-   * Returns the command for another main class on the class path, with the same base JVM options.
-   */
+  /** Returns the command for another main class, with the same class path and base JVM options. */
   public List<String> command(String main, List<String> arguments) {
     return command(List.of(), classPath, main, arguments);
   }

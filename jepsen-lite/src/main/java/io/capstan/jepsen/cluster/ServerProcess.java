@@ -2,13 +2,8 @@ package io.capstan.jepsen.cluster;
 
 import java.util.List;
 
-/**
- * A node that is started from a {@link NodePlan}.
- *
- * <p>Thread safety: see {@link Node}.
- */
+/** A node that is started from a {@link NodePlan}. As thread-safe as any {@link Node}. */
 public interface ServerProcess extends Node {
-  /** Returns the launch configuration. */
   NodePlan plan();
 
   @Override
@@ -38,17 +33,12 @@ public interface ServerProcess extends Node {
     awaitEnd();
   }
 
-  /**
-   * Sends SIGTERM and waits for the node to exit.
-   *
-   * @return the exit code
-   */
+  /** Sends SIGTERM, waits for the node to exit, and returns its exit code. */
   int stop();
 
   /**
-   * Waits up to 30 seconds for the node to exit.
+   * Waits up to 30 seconds for the node to exit, and returns its exit code.
    *
-   * @return the exit code
    * @throws IllegalStateException on timeout
    */
   int awaitEnd();

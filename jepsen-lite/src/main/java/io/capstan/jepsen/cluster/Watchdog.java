@@ -7,8 +7,7 @@ import java.lang.ProcessBuilder.Redirect;
 /**
  * A watchdog that kills a child process with SIGKILL when this process exits for any reason. A
  * helper shell reads the child's pid, then waits for EOF on a pipe that only this process holds
- * open. The shell is not the child's parent, so signals reach the child directly. Thread safety:
- * stateless.
+ * open. The shell is not the child's parent, so signals reach the child directly.
  */
 final class Watchdog {
   /** The shell ignores terminal signals, so that it outlives this process and can clean up. */
@@ -17,7 +16,6 @@ final class Watchdog {
 
   private Watchdog() {}
 
-  /** Starts a process under a watchdog. */
   static Process start(ProcessBuilder program) throws IOException {
     Process shell =
         new ProcessBuilder("sh", "-c", WAIT_AND_KILL)

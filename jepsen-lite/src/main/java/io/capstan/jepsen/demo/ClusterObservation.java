@@ -50,7 +50,6 @@ record ClusterObservation(
         Map.of("links", names(links), "open", names(open), "last_canary_millis", took.toMillis()));
   }
 
-  /** Creates an observation of whether the links have healed. */
   static ClusterObservation healing(
       Collection<Link> links, Collection<Link> silent, Duration took) {
     return of(
@@ -143,7 +142,6 @@ record ClusterObservation(
         Map.of("told", told.verdict().word(), "happened", happened));
   }
 
-  /** Creates an observation of whether the digests of all replicas became equal. */
   static ClusterObservation equality(boolean equal, Duration took) {
     return of(
         3,
@@ -155,7 +153,6 @@ record ClusterObservation(
         Map.of("equal", equal, "millis", took.toMillis()));
   }
 
-  /** Creates an observation of the verdict of the report card run. */
   static ClusterObservation card(String verdict, String reason, String report) {
     return of(
         4,

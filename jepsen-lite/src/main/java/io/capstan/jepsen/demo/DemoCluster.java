@@ -29,9 +29,8 @@ import java.util.stream.Collectors;
 
 /**
  * A cluster in a temporary directory whose links can be cut. The nodes and the directory are
- * removed however this process exits, except that the directory remains after SIGKILL.
- *
- * <p>Thread safety: confined to one thread.
+ * removed however this process exits, except that the directory remains after SIGKILL. Confined to
+ * one thread.
  */
 final class DemoCluster implements AutoCloseable {
   private static final int NODES = 3;
@@ -56,16 +55,11 @@ final class DemoCluster implements AutoCloseable {
     Runtime.getRuntime().addShutdownHook(atTheEnd);
   }
 
-  /** Starts three nodes and waits until they are ready. */
   static DemoCluster start(Terminal terminal) throws IOException {
     return start(terminal, NODES, Map.of());
   }
 
-  /**
-   * Starts the nodes and waits until they are ready.
-   *
-   * @param settings the settings of every node
-   */
+  /** Starts the nodes, each with the given settings, and waits until they are ready. */
   static DemoCluster start(Terminal terminal, int nodes, Map<String, String> settings)
       throws IOException {
     Path directory = Files.createTempDirectory("kv-demo-");
@@ -95,10 +89,7 @@ final class DemoCluster implements AutoCloseable {
     }
   }
 
-  /**
-   * Returns the {@code host:port} of each node's console. Link faults do not affect these
-   * addresses.
-   */
+  /** Returns the {@code host:port} of each node's console, which link faults do not affect. */
   Map<String, String> consoles() {
     Map<String, String> consoles = new TreeMap<>();
     for (ServerProcess node : cluster.nodes()) {

@@ -3,7 +3,7 @@ package io.capstan.jepsen.demo;
 import io.capstan.client.shell.KvCommand;
 import io.capstan.client.shell.Terminal;
 
-/** The provider of the {@code kv demo} command. Thread safety: stateless. */
+/** The provider of the {@code kv demo} command. */
 public final class DemoProvider implements KvCommand {
   @Override
   public String name() {

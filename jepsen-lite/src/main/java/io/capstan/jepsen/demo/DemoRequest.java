@@ -6,7 +6,7 @@ import io.capstan.client.Quorum;
 import java.time.Duration;
 import java.util.Optional;
 
-/** A request that is made on both sides of the partition. Each is a row of the summary table. */
+/** A request made on both sides of the partition, and a row of the summary table. */
 enum DemoRequest {
   STRONG_PUT("put", 2),
   STRONG_GET_STRONG("get STRONG", 2, Kind.STRONG),
@@ -80,7 +80,6 @@ enum DemoRequest {
     return key.equals(REGISTER);
   }
 
-  /** Returns the mode of the request's keyspace. */
   String mode() {
     return isStrong() ? "STRONG" : "EVENTUAL";
   }

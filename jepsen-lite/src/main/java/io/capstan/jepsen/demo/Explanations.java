@@ -6,10 +6,7 @@ import java.util.Arrays;
 import java.util.List;
 import java.util.Optional;
 
-/**
- * Explanations of the demo's results. A line is included only if the behavior that it explains was
- * observed. Has no side effects.
- */
+/** Explanations of the demo's results. Each is included only if its behavior was observed. */
 final class Explanations {
   private final Stage stage;
   private final Summary summary;

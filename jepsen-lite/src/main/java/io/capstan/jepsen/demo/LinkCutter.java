@@ -46,16 +46,11 @@ final class LinkCutter implements AutoCloseable {
     http = HttpServer.create(new InetSocketAddress(InetAddress.getLoopbackAddress(), 0), 0);
   }
 
-  /** Returns the address as {@code host:port}. */
   String address() {
     return http.getAddress().getAddress().getHostAddress() + ":" + http.getAddress().getPort();
   }
 
-  /**
-   * Starts handling requests.
-   *
-   * @param nodes all nodes of the network
-   */
+  /** Starts handling requests. {@code nodes} must contain all nodes of the network. */
   void serve(FaultyNetwork network, Collection<? extends Node> nodes) {
     http.createContext("/", exchange -> answer(exchange, network, nodes));
     http.start();

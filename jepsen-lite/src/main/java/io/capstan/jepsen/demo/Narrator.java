@@ -12,9 +12,7 @@ import java.util.Locale;
 
 /**
  * The demo's output. It prints each observation as it happens, as text or JSON lines, and finally
- * whether all expectations were met.
- *
- * <p>Thread safety: confined to one thread.
+ * whether all expectations were met. Confined to one thread.
  */
 final class Narrator {
   private final Terminal terminal;

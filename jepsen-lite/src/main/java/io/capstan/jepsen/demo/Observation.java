@@ -11,13 +11,11 @@ interface Observation {
   /** Returns the number of the act, starting at 1. */
   int act();
 
-  /** Returns a human-readable description. */
   String line();
 
-  /** Returns a description of the unmet expectation, or empty if the observation is as expected. */
+  /** Describes the unmet expectation, or returns empty if the observation is as expected. */
   Optional<String> contradiction();
 
-  /** Writes the observation as JSON fields. */
   void writeTo(JsonGenerator json) throws IOException;
 
   static String millis(Duration took) {

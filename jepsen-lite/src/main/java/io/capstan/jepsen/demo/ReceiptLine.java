@@ -2,9 +2,7 @@ package io.capstan.jepsen.demo;
 
 import io.capstan.v1.Receipt;
 
-/**
- * A one-line summary of a receipt: which node responded, and on what basis. Has no side effects.
- */
+/** A one-line summary of a receipt: which node responded, and on what basis. */
 final class ReceiptLine {
   private ReceiptLine() {}
 

@@ -9,11 +9,7 @@ import java.util.Optional;
 import java.util.Set;
 import java.util.TreeSet;
 
-/**
- * A request and its result.
- *
- * @param took the latency of the request
- */
+/** A request, its result and its latency. */
 record RequestObservation(Scene scene, DemoRequest question, Result result, Duration took)
     implements Observation {
   @Override

@@ -10,10 +10,7 @@ import java.util.regex.Pattern;
 
 /** The result of a request, as seen by the client. */
 sealed interface Result {
-  /**
-   * The outcome of a request. A write with an unknown outcome may have taken effect or may still do
-   * so.
-   */
+  /** The outcome of a request. An UNKNOWN write may have taken effect or may still do so. */
   enum Verdict {
     OK,
     REFUSED,
@@ -44,10 +41,7 @@ sealed interface Result {
             Failure.OUTCOME_UNKNOWN,
             Failure.DEADLINE_EXCEEDED);
 
-    /**
-     * Returns a short reason: the number of attempts for a timeout, or else the message's first
-     * sentence.
-     */
+    /** Returns the number of attempts for a timeout, or else the message's first sentence. */
     String reason() {
       Matcher timeIsUp = TIME_IS_UP.matcher(message);
       return timeIsUp.find()

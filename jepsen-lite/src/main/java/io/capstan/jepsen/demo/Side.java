@@ -17,11 +17,7 @@ import java.util.Optional;
 import java.util.Set;
 import java.util.concurrent.CompletionStage;
 
-/**
- * A client with its own session and the same connectivity as one node.
- *
- * <p>Thread safety: confined to one thread.
- */
+/** A client with its own session and the same connectivity as one node. Confined to one thread. */
 final class Side implements AutoCloseable {
   private final String beside;
   private final Set<String> others;
@@ -56,9 +52,7 @@ final class Side implements AutoCloseable {
     client.session().merge(other.client.session().token());
   }
 
-  /**
-   * Sends one request. A failure is reported in the result; the stage always completes normally.
-   */
+  /** Sends one request. The future always completes normally; a failure is in the result. */
   CompletionStage<RequestObservation> ask(Stage stage, DemoRequest question, Duration deadline) {
     boolean cut = stage == Stage.CUT_OFF || stage == Stage.OTHERS;
     Scene scene = new Scene(stage, beside, cut ? others : Set.of());

@@ -8,11 +8,7 @@ import java.util.Optional;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
 
-/**
- * An immutable record of all observations so far.
- *
- * @param observations the observations in order
- */
+/** All observations so far, in order. */
 record Summary(List<Observation> observations) {
   private static final String NOT_ASKED = "-";
 
@@ -20,7 +16,6 @@ record Summary(List<Observation> observations) {
     observations = List.copyOf(observations);
   }
 
-  /** Returns the unmet expectations in order. */
   List<String> contradictions() {
     return observations.stream().flatMap(seen -> seen.contradiction().stream()).toList();
   }

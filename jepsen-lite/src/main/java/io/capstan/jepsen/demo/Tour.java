@@ -15,9 +15,8 @@ import java.util.function.Predicate;
 
 /**
  * The first three acts of the demo: before, during and after the partition. The tour stops after an
- * act with an unexpected result, because each act depends on the previous ones.
- *
- * <p>Thread safety: confined to one thread.
+ * act with an unexpected result, because each act depends on the previous ones. Confined to one
+ * thread.
  */
 final class Tour implements AutoCloseable {
   private static final Duration SERVED = Duration.ofSeconds(10);
@@ -42,11 +41,7 @@ final class Tour implements AutoCloseable {
   private final LinkAction cut;
   private long cutNanos;
 
-  /**
-   * Creates the tour.
-   *
-   * @param cutting whether to cut the links; if false, the tour is expected to fail
-   */
+  /** Creates the tour. Unless {@code cutting} is true, no link is cut and the tour should fail. */
   Tour(DemoCluster cluster, Narrator telling, boolean cutting) {
     this.cluster = cluster;
     this.telling = telling;
@@ -77,7 +72,7 @@ final class Tour implements AutoCloseable {
   private void together() {
     telling.begin(1, "All nodes are connected; %s is the leader".formatted(leader));
     ask(there, Stage.TOGETHER, DemoRequest.STRONG_PUT::equals);
-    // second, so its session sees the other put
+    // This put goes second, so that its session sees the other put.
     ask(here, Stage.TOGETHER, DemoRequest.STRONG_PUT::equals);
     ask(there, Stage.TOGETHER, Tour::isForBothSides);
     telling.explain(Stage.TOGETHER);

@@ -26,9 +26,8 @@ import java.util.concurrent.ConcurrentLinkedQueue;
 
 /**
  * A three-node cluster in a temporary directory, with a constant write load on a STRONG keyspace.
- * Writes do not wait for responses, so a stall affects every write scheduled during it.
- *
- * <p>Thread safety: confined to one thread.
+ * Writes do not wait for responses, so a stall affects every write scheduled during it. Confined to
+ * one thread.
  */
 final class ClusterUnderLoad implements AutoCloseable {
   private static final int NODES = 3;
@@ -46,11 +45,7 @@ final class ClusterUnderLoad implements AutoCloseable {
   private final LoadDriver driver = new LoadDriver("steady-writes");
   private final Queue<Write> completed = new ConcurrentLinkedQueue<>();
 
-  /**
-   * A completed write, with times read from the ticker.
-   *
-   * @param failed whether the caller received an error
-   */
+  /** A completed write, with ticker times. It failed if the caller received an error. */
   record Write(long sentNanos, long endedNanos, boolean failed) {
     long nanos() {
       return endedNanos - sentNanos;
@@ -77,7 +72,7 @@ final class ClusterUnderLoad implements AutoCloseable {
     this.rows = cluster.client().keyspace("strong");
   }
 
-  /** Starts the nodes, waits until they are ready, starts the load and waits for the warm-up. */
+  /** Starts the nodes and the load, and returns after the warm-up. */
   static ClusterUnderLoad start(Duration warmUp) throws IOException {
     ClusterUnderLoad started = new ClusterUnderLoad(Files.createTempDirectory("kv-lab-failover-"));
     try {

@@ -20,9 +20,7 @@ public final class Commit {
     return installation.checkout().map(Commit::of).orElseGet(Commit::release);
   }
 
-  /**
-   * Returns the commit id, followed by {@value #DIRTY} if there are modified or untracked files.
-   */
+  /** Returns the commit id, plus {@value #DIRTY} if there are modified or untracked files. */
   private static String of(Path checkout) {
     String id = git(checkout, "rev-parse", "HEAD").strip();
     String changes = git(checkout, "status", "--porcelain");

@@ -41,7 +41,6 @@ public record Installation(Path lib) {
     return Optional.of(root).filter(path -> Files.exists(path.resolve(".git")));
   }
 
-  /** Returns the path of the {@code kv} launcher. */
   Path launcher() {
     Path launcher = checkout().orElseGet(() -> lib.resolveSibling("")).resolve(LAUNCHER);
     if (!Files.isExecutable(launcher)) {
@@ -52,11 +51,7 @@ public record Installation(Path lib) {
     return launcher;
   }
 
-  /**
-   * Copies this installation to a distribution that later builds do not affect.
-   *
-   * @param directory the destination, which is emptied first
-   */
+  /** Empties the directory and copies this installation there, out of reach of later builds. */
   Installation copyTo(Path directory) {
     try {
       Directories.makeEmpty(directory);

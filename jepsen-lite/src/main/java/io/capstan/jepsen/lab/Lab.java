@@ -5,26 +5,19 @@ import java.util.Collection;
 import java.util.List;
 
 /**
- * A seeded test that takes too long to run in every build.
- *
- * <p>Seeds are independent: they may run in any order, repeatedly, or in another process.
- *
- * <p>Thread safety: implementations are immutable.
+ * A seeded test that takes too long to run in every build. Seeds are independent: they may run in
+ * any order, repeatedly, or in another process. Implementations are immutable.
  */
 public interface Lab {
-  /**
-   * Returns the name: lowercase letters, digits and hyphens, and not that of a subcommand such as
-   * {@code status} or {@code stop}.
-   */
+  /** Returns the name: lowercase letters, digits and hyphens. Must not name a subcommand. */
   String name();
 
   /** Returns a one-line description of what the lab tests. */
   String description();
 
-  /** Returns the typical duration of one seed on a machine with a few CPUs. Informational only. */
+  /** Returns the typical duration of a seed on a machine with a few CPUs. Informational only. */
   Duration typicalDuration();
 
-  /** Returns the default seeds. */
   Seeds defaultSeeds();
 
   /**

@@ -33,16 +33,15 @@ import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A local cluster, of three nodes by default, with a client and measurement helpers.
- *
- * <p>Thread safety: not thread-safe, except for the client.
+ * A local cluster, of three nodes by default, with a client and measurement helpers. Constructors
+ * start the nodes and wait until they are ready. Not thread-safe, except for the client.
  */
 public final class LabCluster implements AutoCloseable {
   private static final int REPLICAS = 3;
   private static final Duration EQUAL_WITHIN = Duration.ofMinutes(5);
   private static final Duration DIGEST_MAX = Duration.ofSeconds(30);
 
-  /** The timeout for each step of collecting the nodes' digests. A timed-out attempt is retried. */
+  /** The timeout for each step of collecting digests. A timed-out attempt is retried. */
   private static final Duration LOOK_MAX = Duration.ofSeconds(5);
 
   private final Ticker ticker = Ticker.system();
@@ -50,28 +49,22 @@ public final class LabCluster implements AutoCloseable {
   private final ProcessCluster cluster;
   private final CapstanClient client;
 
-  /** Starts three nodes with the given settings and waits until they are ready. */
   public LabCluster(Path directory, String name, Map<String, String> settings) {
     this(directory, name, ServerJvm.ofThisProcess(), settings);
   }
 
-  /** Starts three nodes with the given JVM and settings and waits until they are ready. */
   public LabCluster(Path directory, String name, ServerJvm jvm, Map<String, String> settings) {
     this(directory, name, REPLICAS, jvm, settings, new LoopbackNetwork());
   }
 
   /**
-   * Starts nodes on the given network and waits until they are ready. Link faults do not affect the
-   * client.
-   *
-   * @param network the network, which the caller must close after closing this cluster
+   * Uses a network that the caller closes after this cluster. Link faults do not affect the client.
    */
   public LabCluster(
       Path directory, String name, int nodes, Map<String, String> settings, Network network) {
     this(directory, name, nodes, ServerJvm.ofThisProcess(), settings, network);
   }
 
-  /** Starts nodes on the given network with the given JVM and waits until they are ready. */
   public LabCluster(
       Path directory,
       String name,
@@ -85,8 +78,7 @@ public final class LabCluster implements AutoCloseable {
   }
 
   /**
-   * Takes ownership of the nodes, starts them and waits until they are ready. If that fails, the
-   * nodes are killed.
+   * Takes ownership of the nodes, and kills them if they fail to start.
    *
    * @param options the client's options, to which the seeds and channels are added
    */
@@ -126,7 +118,7 @@ public final class LabCluster implements AutoCloseable {
     awaitEqual(EQUAL_WITHIN, failure -> true);
   }
 
-  /** Like {@link #awaitEqual()}, but propagates failures to get digests that are not tolerated. */
+  /** Like {@link #awaitEqual()}, but rethrows digest failures that are not tolerated. */
   public void awaitEqual(Duration limit, Predicate<CapstanException> tolerated) {
     var unused =
         Await.system().until(() -> "all replicas are equal", limit, () -> areEqual(tolerated));
@@ -178,7 +170,6 @@ public final class LabCluster implements AutoCloseable {
     return bytes[0];
   }
 
-  /** Returns the current value of one of a node's metrics. */
   public long metric(ServerProcess node, String name) {
     URI page = URI.create("http://127.0.0.1:" + node.plan().ports().admin() + "/metrics");
     try {
@@ -223,10 +214,7 @@ public final class LabCluster implements AutoCloseable {
             });
   }
 
-  /**
-   * Returns a description of how many slices differ or why the check failed, or an empty string if
-   * the nodes agree.
-   */
+  /** Describes how many slices differ or why the check failed. Empty if the nodes agree. */
   private String differingRows() {
     try {
       List<NodeDigest> digests = client.admin().digest(LOOK_MAX).toCompletableFuture().join();
@@ -247,7 +235,6 @@ public final class LabCluster implements AutoCloseable {
     Directories.remove(eventualRows(id));
   }
 
-  /** Returns the directory of a node's EVENTUAL rows. */
   public Path eventualRows(String id) {
     return cluster.node(id).plan().data().resolve("eventual");
   }
@@ -261,7 +248,6 @@ public final class LabCluster implements AutoCloseable {
     awaitMetric(id, "capstan_eventual_incomplete_boolean", value -> value == 0, limit);
   }
 
-  /** Waits until a metric of a started node satisfies the predicate. */
   public void awaitMetric(String id, String name, LongPredicate wanted, Duration limit) {
     var unused =
         new Await(ticker, Duration.ofMillis(250))

@@ -45,7 +45,6 @@ public record LabFiles(String lab, Path results, Path work) {
     return work.resolve(lab + ".log");
   }
 
-  /** Returns the file that stores the {@link RunState}. */
   Path state() {
     return work.resolve(lab + ".run");
   }

@@ -9,9 +9,9 @@ import java.util.List;
 import java.util.Map;
 
 /**
- * A foreground run that executes seeds sequentially and saves each result as soon as its seed ends.
+ * A foreground run that executes seeds sequentially and saves each result when its seed ends.
  *
- * @param json whether to print results as JSON, as stored, instead of as human-readable summaries
+ * @param json whether to print results as stored, instead of as human-readable summaries
  */
 public record LabRun(SeedRunner attempt, LabFiles files, Terminal terminal, boolean json) {
 

@@ -79,7 +79,6 @@ public record ResultLine(
         stored.when());
   }
 
-  /** Returns a human-readable summary. */
   String summary() {
     return "%s seed %d: %s%s, %,d operations in %.1f s"
         .formatted(

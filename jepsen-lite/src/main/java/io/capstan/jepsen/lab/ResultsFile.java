@@ -22,7 +22,7 @@ import java.util.List;
  * must read through this object. Each line is synced to disk. A partial last line left by a killed
  * writer is ignored, and is truncated when the file is opened.
  *
- * <p>Thread safety: not thread-safe.
+ * <p>Not thread-safe.
  */
 public final class ResultsFile implements AutoCloseable {
   private final Path file;
@@ -66,10 +66,7 @@ public final class ResultsFile implements AutoCloseable {
     }
   }
 
-  /**
-   * Returns the complete lines of a file, or an empty list if it does not exist. This process must
-   * not have the file open.
-   */
+  /** Returns the complete lines of a file, if it exists. This process must not have it open. */
   public static List<ResultLine> read(Path file) {
     try {
       return Files.exists(file)
@@ -113,10 +110,7 @@ public final class ResultsFile implements AutoCloseable {
     }
   }
 
-  /**
-   * Ends the file at a line boundary by terminating a complete last line or truncating a partial
-   * one.
-   */
+  /** Terminates the last line if it is complete, or truncates it if it is partial. */
   private void repairLastLine() throws IOException {
     byte[] bytes = bytes();
     int end = bytes.length;

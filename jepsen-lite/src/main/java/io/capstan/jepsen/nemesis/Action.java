@@ -4,21 +4,15 @@ import java.util.List;
 import java.util.OptionalLong;
 import java.util.Set;
 
-/**
- * A fault that is ready to be injected, with its target nodes or links already chosen.
- *
- * <p>Thread safety: not thread-safe.
- */
+/** A fault that is ready to inject, with its target nodes or links chosen. Not thread-safe. */
 interface Action {
   /** Returns a human-readable description of what the fault affects. */
   String what();
 
-  /** Returns the affected links. */
   default Set<Link> links() {
     return Set.of();
   }
 
-  /** Returns the affected nodes. */
   default Set<String> nodes() {
     return Set.of();
   }
@@ -33,18 +27,12 @@ interface Action {
   /** Advances a fault that changes over time. Called repeatedly until the fault ends. */
   default void advance() {}
 
-  /**
-   * Returns when the fault took effect, in nanoseconds on the run's clock, or empty if it is not
-   * currently in effect.
-   */
+  /** Returns when the fault took effect on the run's clock (ns), or empty if not in effect now. */
   OptionalLong bitesSince();
 
   void end();
 
-  /**
-   * Returns when the fault healed, in nanoseconds on the run's clock, or empty if it has not healed
-   * yet.
-   */
+  /** Returns when the fault healed on the run's clock (ns), or empty if it has not healed yet. */
   OptionalLong healedSince();
 
   /** Returns a human-readable description of the evidence that the fault took effect. */

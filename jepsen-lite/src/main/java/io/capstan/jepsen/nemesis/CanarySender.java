@@ -16,8 +16,8 @@ import org.jspecify.annotations.Nullable;
  * <p>Once {@value #IN_FLIGHT_MAX} canaries are in flight, sending stops until one arrives or the
  * links heal. This bounds the number that a cut link buffers.
  *
- * <p>Thread safety: confined to the network's event loop, except for the constructor, {@link #link}
- * and {@link #close}.
+ * <p>Confined to the network's event loop, except for the constructor, {@link #link} and {@link
+ * #close}.
  */
 final class CanarySender extends ClientCall.Listener<byte[]> {
   private static final int IN_FLIGHT_MAX = 256;
@@ -30,9 +30,7 @@ final class CanarySender extends ClientCall.Listener<byte[]> {
   private long sent;
   private long arrived;
 
-  /**
-   * Creates a sender that takes ownership of {@code channel}, which must connect through the link.
-   */
+  /** Takes ownership of {@code channel}, which must connect through the link. */
   CanarySender(int number, Link link, ManagedChannel channel, Ticker ticker) {
     this.number = number;
     this.link = link;
@@ -60,7 +58,6 @@ final class CanarySender extends ClientCall.Listener<byte[]> {
     }
   }
 
-  /** Records the arrival of the canary with the given sequence number. */
   void arrived(long canary) {
     arrived = Math.max(arrived, canary);
   }

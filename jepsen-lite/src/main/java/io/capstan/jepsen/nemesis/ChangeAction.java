@@ -7,9 +7,7 @@ import java.util.Set;
 
 /**
  * A fault that applies a {@link NodeChange} and later reverts it. Replicas may still be moving when
- * the fault ends, so the next fault can overlap with those moves.
- *
- * <p>Thread safety: not thread-safe.
+ * the fault ends, so the next fault can overlap with those moves. Not thread-safe.
  */
 final class ChangeAction implements Action {
   private final Ticker ticker;
@@ -42,8 +40,8 @@ final class ChangeAction implements Action {
   }
 
   /**
-   * Returns the start of the change once the change is visible, because nodes are down and data is
-   * transferred from that moment on.
+   * Returns when the change began, once it is visible. Nodes are down and data is transferred from
+   * the beginning.
    */
   @Override
   public OptionalLong bitesSince() {

@@ -198,7 +198,6 @@ public final class ClientLinks implements AutoCloseable {
     return place;
   }
 
-  /** Returns all links between attached nodes. */
   public Set<Link> links() {
     return gates.keySet();
   }
@@ -244,7 +243,6 @@ public final class ClientLinks implements AutoCloseable {
     return eventLoop;
   }
 
-  /** Closes all connections and stops listening. */
   @Override
   public void close() {
     messageProxies.forEach(MessageProxy::close);
@@ -252,9 +250,7 @@ public final class ClientLinks implements AutoCloseable {
     var unused = eventLoop.shutdownGracefully(0, 0, TimeUnit.SECONDS);
   }
 
-  /**
-   * Runs a task on the event loop, to which the gates are confined, and blocks until it completes.
-   */
+  /** Runs a task on the event loop, to which the gates are confined, and waits for it. */
   private void run(Runnable task) {
     var unused = eventLoop.submit(task).syncUninterruptibly();
   }

@@ -8,9 +8,7 @@ import java.util.Set;
 
 /**
  * A fault that makes one node's wall clock jump or drift. It is verified through the clock skew
- * that the node reports.
- *
- * <p>Thread safety: not thread-safe.
+ * that the node reports. Not thread-safe.
  */
 final class ClockAction implements Action {
   private static final Duration DRIFT_STEP = Duration.ofMillis(100);
@@ -26,10 +24,7 @@ final class ClockAction implements Action {
   private OptionalLong bit = OptionalLong.empty();
   private OptionalLong healed = OptionalLong.empty();
 
-  /**
-   * Creates the fault. {@code jump} is the size of the jump, or the offset added per second if the
-   * clock drifts.
-   */
+  /** Creates a jump by {@code jump}, or a drift by {@code jump} per second. */
   ClockAction(Ticker ticker, String node, NodeClock clock, Duration jump, boolean drifts) {
     this.ticker = ticker;
     this.node = node;

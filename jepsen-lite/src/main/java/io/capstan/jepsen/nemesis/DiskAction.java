@@ -15,7 +15,7 @@ import java.util.function.Consumer;
  * <p>A node does not use a failed disk again until it restarts. After a failure the node is
  * therefore restarted once the disk is healthy, whether or not it is still running.
  *
- * <p>Thread safety: not thread-safe.
+ * <p>Not thread-safe.
  */
 final class DiskAction implements Action {
   private final Ticker ticker;

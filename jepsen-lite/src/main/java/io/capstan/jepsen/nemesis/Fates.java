@@ -8,9 +8,8 @@ import java.util.function.Supplier;
 import java.util.random.RandomGenerator;
 
 /**
- * A random source of the {@link Fate} of each message on one link.
- *
- * <p>Thread safety: confined to the network's event loop, except for the constructor.
+ * A random source of the {@link Fate} of each message on one link, which is {@code ONCE} until
+ * {@link #disturb} is called. Confined to the network's event loop, except for the constructor.
  */
 final class Fates implements Supplier<Fate> {
   private final RandomGenerator random;
@@ -19,7 +18,6 @@ final class Fates implements Supplier<Fate> {
   private double twice;
   private double later;
 
-  /** Creates an instance that returns {@code ONCE} until {@link #disturb} is called. */
   Fates(RandomGenerator random) {
     this.random = random;
   }
@@ -34,10 +32,7 @@ final class Fates implements Supplier<Fate> {
     return fate;
   }
 
-  /**
-   * Returns the number of counted messages whose fate was not {@code ONCE}. May be called from any
-   * thread.
-   */
+  /** Returns the number of counted messages whose fate was not {@code ONCE}. Thread-safe. */
   long hit() {
     return hit.get();
   }

@@ -15,12 +15,7 @@ import java.util.TreeMap;
 import java.util.random.RandomGenerator;
 import java.util.stream.Stream;
 
-/**
- * The catalog of named faults, and a factory that turns a name into an {@link Action} on a running
- * system.
- *
- * <p>Thread safety: not thread-safe.
- */
+/** The catalog of named faults, and a factory of their {@link Action}s. Not thread-safe. */
 public final class Faults {
   private static final int LEADER_LOOKS = 20;
   private static final Duration LEADER_PAUSE = Duration.ofMillis(250);
@@ -126,28 +121,21 @@ public final class Faults {
     }
   }
 
-  /** Returns the smallest number of nodes on which a fault can be injected. */
   public static int leastNodes(String fault) {
     return Topology.leastNodes(fault);
   }
 
-  /**
-   * Returns true if the fault acts on individual messages, which may require a message-aware
-   * network.
-   */
+  /** Returns true if the fault acts on single messages, so may need a message-aware network. */
   public static boolean isMessageFault(String fault) {
     return OF_MESSAGES.contains(fault);
   }
 
-  /**
-   * Returns true if the fault changes a wall clock, which may require fault injection in the
-   * server.
-   */
+  /** Returns true if the fault changes a wall clock, so may need server-side injection. */
   public static boolean isClockFault(String fault) {
     return NodeFaults.isClockFault(fault);
   }
 
-  /** Returns true if the fault affects a disk, which may require fault injection in the server. */
+  /** Returns true if the fault affects a disk, so may need server-side injection. */
   public static boolean isDiskFault(String fault) {
     return NodeFaults.isDiskFault(fault);
   }
@@ -157,9 +145,7 @@ public final class Faults {
     return NodeFaults.isDataLossFault(fault);
   }
 
-  /**
-   * Returns true if the fault destroys log data, which the server must then recover from its peers.
-   */
+  /** Returns true if the fault destroys log data, which the server must recover from its peers. */
   public static boolean isLogFault(String fault) {
     return NodeFaults.isLogFault(fault);
   }
@@ -169,15 +155,11 @@ public final class Faults {
     return NodeChange.Kind.of(fault).equals(Optional.of(NodeChange.Kind.SWITCH));
   }
 
-  /** Returns true if the fault needs a spare node. */
   public static boolean wantsSpare(String fault) {
     return NodeFaults.wantsSpare(fault);
   }
 
-  /**
-   * Returns true if the fault advances a monotonic clock, which may require fault injection in the
-   * server.
-   */
+  /** Returns true if the fault advances a monotonic clock, so may need server-side injection. */
   public static boolean isLongPauseFault(String fault) {
     return NodeFaults.isLongPauseFault(fault);
   }
@@ -204,7 +186,7 @@ public final class Faults {
     return fault.endsWith("-leader");
   }
 
-  /** Returns true if the fault's target depends on which node is the leader at injection time. */
+  /** Returns true if the fault's target depends on which node leads at injection time. */
   public static boolean followsLeader(String fault) {
     return hitsLeader(fault) || fault.equals("partition-one-way");
   }
@@ -285,10 +267,7 @@ public final class Faults {
     return random.nextBoolean() ? Link.outOf(victim, others) : Link.into(victim, others);
   }
 
-  /**
-   * Returns a topology with the requested nodes first and the remaining nodes in seeded random
-   * order.
-   */
+  /** Returns a topology with the requested nodes first and the rest in seeded random order. */
   private Topology around(List<String> on, String first) {
     List<String> order =
         new ArrayList<>(on.stream().filter(name -> everyone().contains(name)).toList());

@@ -18,7 +18,6 @@ public interface FaultyNetwork extends Network {
   /** Returns the backend name used on the command line, such as {@code proxy}. */
   String name();
 
-  /** Returns all links between nodes. */
   Set<Link> links();
 
   /**
@@ -63,7 +62,6 @@ public interface FaultyNetwork extends Network {
   /**
    * The latest canary received on a link.
    *
-   * @param arrivedNanos the arrival time
    * @param travelledNanos the time in transit
    * @param arrived the number of canaries received on the link, including duplicates
    */

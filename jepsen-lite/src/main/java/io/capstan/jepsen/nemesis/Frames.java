@@ -6,7 +6,7 @@ import java.io.IOException;
 import java.io.InputStream;
 import java.io.UncheckedIOException;
 
-/** A gRPC marshaller that passes messages through as raw bytes. Thread safety: stateless. */
+/** A gRPC marshaller that passes messages through as raw bytes. */
 enum Frames implements MethodDescriptor.Marshaller<byte[]> {
   RAW;
 
@@ -24,10 +24,7 @@ enum Frames implements MethodDescriptor.Marshaller<byte[]> {
     }
   }
 
-  /**
-   * Returns a descriptor that fits a method of any type: on the wire, all are bidirectional
-   * streams.
-   */
+  /** Returns a descriptor that fits any method: on the wire, all are bidirectional streams. */
   static MethodDescriptor<byte[], byte[]> method(String fullName) {
     return MethodDescriptor.<byte[], byte[]>newBuilder(RAW, RAW)
         .setType(MethodDescriptor.MethodType.BIDI_STREAMING)

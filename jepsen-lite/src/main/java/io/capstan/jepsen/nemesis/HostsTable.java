@@ -9,11 +9,7 @@ import java.util.Map;
 import java.util.TreeMap;
 import java.util.stream.Collectors;
 
-/**
- * The hosts file of one process.
- *
- * @param addresses IP addresses by host name
- */
+/** The hosts file of one process: IP addresses by host name. */
 record HostsTable(Map<String, String> addresses) {
   private static final Path MACHINE = Path.of("/proc/sys/kernel/hostname");
 

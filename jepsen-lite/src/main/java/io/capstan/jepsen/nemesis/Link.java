@@ -7,17 +7,13 @@ import java.util.Set;
 import java.util.stream.Collectors;
 
 /**
- * A directed link between two nodes. It carries everything that one node sends to the other,
- * regardless of which of them opened the connection.
- *
- * @param from the id of the sending node
- * @param to the id of the receiving node
+ * A directed link between two nodes, identified by their ids. It carries everything that one node
+ * sends to the other, regardless of which of them opened the connection.
  */
 public record Link(String from, String to) implements Comparable<Link> {
   private static final Comparator<Link> BY_NAME =
       Comparator.comparing(Link::from).thenComparing(Link::to);
 
-  /** Separates the two node ids in a link's string form. */
   static final String ARROW = "->";
 
   public Link {
@@ -26,12 +22,10 @@ public record Link(String from, String to) implements Comparable<Link> {
     }
   }
 
-  /** Returns the links from a node to the given other nodes. */
   public static Set<Link> outOf(String node, Collection<String> others) {
     return others.stream().map(other -> new Link(node, other)).collect(Collectors.toSet());
   }
 
-  /** Returns the links from the given other nodes to a node. */
   public static Set<Link> into(String node, Collection<String> others) {
     return others.stream().map(other -> new Link(other, node)).collect(Collectors.toSet());
   }
@@ -56,7 +50,6 @@ public record Link(String from, String to) implements Comparable<Link> {
     return new Link(text.substring(0, arrow), text.substring(arrow + ARROW.length()));
   }
 
-  /** Compares by sender id, then by receiver id. */
   @Override
   public int compareTo(Link other) {
     return BY_NAME.compare(this, other);

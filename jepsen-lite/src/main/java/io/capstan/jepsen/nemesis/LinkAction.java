@@ -10,14 +10,10 @@ import java.util.stream.Collectors;
 
 /**
  * A fault on a set of links. Cuts and delays are verified with canaries. Message loss, duplication
- * and reordering are verified with the network's count of affected messages.
- *
- * <p>Thread safety: not thread-safe.
+ * and reordering are verified with the network's count of affected messages. Not thread-safe.
  */
 public final class LinkAction implements Action {
-  /**
-   * A link counts as cut only after this many silent canary intervals, because senders may be slow.
-   */
+  /** A link counts as cut only after this many silent canary intervals, as senders may be slow. */
   private static final int SILENT_INTERVALS = 6;
 
   private static final long SILENCE_NANOS =

@@ -14,9 +14,8 @@ import java.util.random.RandomGenerator;
 
 /**
  * The fault state and delivery queue of one link. Bytes are delivered in order: immediately, after
- * a delay, or when the link heals. Message-level faults are decided by {@link Fates}.
- *
- * <p>Thread safety: confined to the network's event loop, except for the constructor.
+ * a delay, or when the link heals. Message-level faults are decided by {@link Fates}. Confined to
+ * the network's event loop, except for the constructor.
  */
 final class LinkGate {
   private static final Delay NONE = new Delay(Duration.ZERO, Duration.ZERO);
@@ -32,11 +31,7 @@ final class LinkGate {
 
   private record Piece(long dueNanos, Runnable delivery) {}
 
-  /**
-   * Creates an open gate.
-   *
-   * @param random the source of jitter and message fates; must not be shared
-   */
+  /** Creates an open gate. {@code random} draws jitter and fates, and must not be shared. */
   LinkGate(EventLoop eventLoop, Ticker ticker, RandomGenerator random) {
     this.eventLoop = eventLoop;
     this.ticker = ticker;

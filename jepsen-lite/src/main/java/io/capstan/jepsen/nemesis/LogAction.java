@@ -14,9 +14,8 @@ import java.util.function.Consumer;
 /**
  * A fault in which a node loses the tail of its logs. The lost data is written while the largest
  * possible minority of nodes is down, and those nodes restart together with the victim. They can
- * then form a majority that lacks the data, unless the victim waits until it has recovered it.
- *
- * <p>Thread safety: not thread-safe.
+ * then form a majority that lacks the data, unless the victim waits until it has recovered it. Not
+ * thread-safe.
  */
 final class LogAction implements Action {
   private final Ticker ticker;

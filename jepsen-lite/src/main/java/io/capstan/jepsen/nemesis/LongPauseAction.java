@@ -10,9 +10,7 @@ import java.util.function.Consumer;
 
 /**
  * A fault that simulates a long process pause. The node is suspended for a few seconds, and its
- * monotonic clock is advanced by 11 minutes before it resumes.
- *
- * <p>Thread safety: not thread-safe.
+ * monotonic clock is advanced by 11 minutes before it resumes. Not thread-safe.
  */
 final class LongPauseAction implements Action {
   private static final Duration LENGTH = Duration.ofMinutes(11);

@@ -7,9 +7,7 @@ import io.grpc.Status;
 
 /**
  * A proxied gRPC call between a client and a node. The next message is requested only when the
- * receiving side is ready, which propagates backpressure.
- *
- * <p>Thread safety: confined to one event loop.
+ * receiving side is ready, which propagates backpressure. Confined to one event loop.
  */
 final class MessageCall {
   private final ServerCall<byte[], byte[]> client;
@@ -19,12 +17,7 @@ final class MessageCall {
   private boolean nodeIsAwaited;
   private boolean clientIsAwaited;
 
-  /**
-   * Creates a proxied call.
-   *
-   * @param toNode the stream that writes to {@code node}
-   * @param toClient the stream that writes to {@code client}
-   */
+  /** Creates a call in which {@code toNode} and {@code toClient} write to those two sides. */
   MessageCall(
       ServerCall<byte[], byte[]> client,
       MessageStream toNode,
@@ -36,14 +29,12 @@ final class MessageCall {
     this.toClient = toClient;
   }
 
-  /** Starts the call to the node. */
   void start(Metadata headers) {
     node.start(new Answers(), headers);
     node.request(1);
     client.request(1);
   }
 
-  /** Returns the listener for the client's requests. */
   ServerCall.Listener<byte[]> requests() {
     return new Requests();
   }

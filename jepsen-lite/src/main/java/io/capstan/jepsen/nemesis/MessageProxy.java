@@ -25,11 +25,8 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * A gRPC proxy in front of one port of one node. It forwards each message as opaque bytes,
- * according to the {@link Treatment} of its method.
- *
- * <p>Calls fail while the node is down. Buffering is bounded by flow control on both sides.
- *
- * <p>Thread safety: safe for concurrent use.
+ * according to the {@link Treatment} of its method. Calls fail while the node is down. Buffering is
+ * bounded by flow control on both sides. Thread-safe.
  */
 final class MessageProxy implements AutoCloseable {
   static final int MESSAGE_BYTES_MAX = 64 << 20;
@@ -73,7 +70,6 @@ final class MessageProxy implements AutoCloseable {
     }
   }
 
-  /** Returns the listening address. */
   InetSocketAddress address() {
     return new InetSocketAddress(InetAddress.getLoopbackAddress(), server.getPort());
   }

@@ -17,7 +17,7 @@ import org.jspecify.annotations.Nullable;
  * consumer. If all messages were dropped, the end of the stream is dropped too, because it travels
  * with the last message.
  *
- * <p>Thread safety: confined to one event loop.
+ * <p>Confined to one event loop.
  */
 final class MessageStream {
   private static final int HELD_MILLIS = 50;
@@ -49,7 +49,6 @@ final class MessageStream {
     this.repeat = repeat;
   }
 
-  /** Handles the next incoming message. */
   void message(byte[] message) {
     came++;
     if (heldIsCopy) {
@@ -96,11 +95,7 @@ final class MessageStream {
     return late;
   }
 
-  /**
-   * Handles the end of the stream.
-   *
-   * @param end forwards the end of the stream
-   */
+  /** Handles the end of the stream, which {@code end} forwards. */
   void end(Runnable end) {
     if (heldIsCopy && came == 1) {
       byte[] copy = taken();

@@ -10,9 +10,7 @@ import java.util.function.Consumer;
 /**
  * A fault that makes a node's host name unresolvable. Running nodes keep using the address that
  * they have already resolved, so one peer is restarted. The fault is verified by inspecting that
- * peer's TCP connections.
- *
- * <p>Thread safety: not thread-safe.
+ * peer's TCP connections. Not thread-safe.
  */
 final class NameAction implements Action {
   private final Ticker ticker;

@@ -5,12 +5,7 @@ import io.capstan.transport.PlaintextChannels;
 import io.grpc.ManagedChannel;
 import java.util.function.UnaryOperator;
 
-/**
- * A channel factory that maps host names to addresses itself instead of relying on the system
- * resolver.
- *
- * <p>Thread safety: safe for concurrent use.
- */
+/** A channel factory that resolves host names without the system resolver. Thread-safe. */
 public final class NamedChannels implements ChannelFactory {
   private final ChannelFactory channels = new PlaintextChannels(1);
   private final UnaryOperator<String> addressOf;

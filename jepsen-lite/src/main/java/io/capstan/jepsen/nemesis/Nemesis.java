@@ -17,9 +17,7 @@ import java.util.function.Supplier;
 
 /**
  * The fault injector. It injects faults one at a time and verifies that each takes effect ("bites")
- * and heals.
- *
- * <p>Thread safety: not thread-safe.
+ * and heals. Not thread-safe.
  */
 public final class Nemesis {
   /** Timeout for healing. After a long outage, backoff can delay reconnection by seconds. */
@@ -41,12 +39,7 @@ public final class Nemesis {
   public record LinkTimes(
       int injection, Link link, OptionalLong bitNanos, OptionalLong healedNanos) {}
 
-  /**
-   * Creates a nemesis.
-   *
-   * @param ticker the run's clock
-   * @param progress receives progress messages, one line at a time
-   */
+  /** Creates a nemesis that uses the run's clock and reports progress one line at a time. */
   public Nemesis(Faults faults, Target target, Ticker ticker, Consumer<String> progress) {
     this.faults = faults;
     this.target = target;
@@ -121,10 +114,7 @@ public final class Nemesis {
       this.leaderBefore = target.leader().or(this::chosenLeader);
     }
 
-    /**
-     * Returns the node that this fault targets as the leader, for when no node currently reports
-     * being leader.
-     */
+    /** Returns the node that this fault targets as leader, in case no node claims leadership. */
     private Optional<String> chosenLeader() {
       List<Set<String>> sides = action.sides();
       Set<String> hit = sides.isEmpty() ? action.nodes() : sides.get(sides.size() - 1);

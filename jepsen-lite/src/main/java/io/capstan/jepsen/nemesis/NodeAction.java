@@ -10,11 +10,7 @@ import java.util.function.Consumer;
 import java.util.function.Predicate;
 import java.util.stream.Collectors;
 
-/**
- * A fault that kills or pauses nodes. It is verified through the operating system's process state.
- *
- * <p>Thread safety: not thread-safe.
- */
+/** A fault that kills or pauses nodes, verified through the OS process state. Not thread-safe. */
 final class NodeAction implements Action {
   private final Ticker ticker;
   private final List<Node> hit;
@@ -73,10 +69,7 @@ final class NodeAction implements Action {
     endedNanos = ticker.nanos();
   }
 
-  /**
-   * Applies an operation to every affected node, even if it fails for some, then throws the first
-   * failure.
-   */
+  /** Applies an operation to every affected node despite failures, then throws the first one. */
   private void each(Consumer<Node> what) {
     List<RuntimeException> failures = new ArrayList<>();
     for (Node node : hit) {

@@ -3,19 +3,14 @@ package io.capstan.jepsen.nemesis;
 import java.util.Optional;
 import java.util.stream.Stream;
 
-/**
- * A reversible change to one node, to which the cluster adapts while it serves requests.
- *
- * <p>Thread safety: not thread-safe.
- */
+/** A reversible change to one node, to which the serving cluster adapts. Not thread-safe. */
 public interface NodeChange {
-  /** The type of change. */
   enum Kind {
     /** The node's replicas move to a spare and back. */
     DRAIN("drain", true),
     /**
-     * The node loses its disk and is replaced by a spare, then joins as a new member and takes the
-     * replicas back.
+     * A spare replaces the node, which loses its disk, joins as a new member and takes its replicas
+     * back.
      */
     DISK_LOST("disk-lost", true),
     /** A drain of a large shard, during which a node is killed just as the voters change. */

@@ -1,12 +1,7 @@
 package io.capstan.jepsen.nemesis;
 
-/**
- * The disk of one node, into which faults can be injected.
- *
- * <p>Thread safety: safe for concurrent use.
- */
+/** The disk of one node, into which faults can be injected. Thread-safe. */
 public interface NodeDisk {
-  /** The simulated state of a disk. */
   enum Condition {
     WELL,
     /** No space is left, and writes fail. */

@@ -17,9 +17,7 @@ import java.util.random.RandomGenerator;
 
 /**
  * The factory for named faults that target a single node. Any other nodes involved are derived from
- * the target, so that the fault can be replayed.
- *
- * <p>Thread safety: not thread-safe.
+ * the target, so that the fault can be replayed. Not thread-safe.
  */
 record NodeFaults(FaultyNetwork network, Target target, Ticker ticker, RandomGenerator random) {
   private static final List<Duration> JUMPS =
@@ -53,7 +51,6 @@ record NodeFaults(FaultyNetwork network, Target target, Ticker ticker, RandomGen
     return DISKS.containsKey(fault);
   }
 
-  /** Returns true if the fault destroys data that may exist on only one replica. */
   static boolean isDataLossFault(String fault) {
     return fault.equals(LOG)
         || Kind.of(fault).filter(kind -> kind == Kind.DISK_LOST || kind == Kind.REJOIN).isPresent();
@@ -146,18 +143,14 @@ record NodeFaults(FaultyNetwork network, Target target, Ticker ticker, RandomGen
     return new DiskAction(ticker, node, disk, condition, target::awaitServing);
   }
 
-  /**
-   * Creates a log corruption fault, during which the largest possible minority of nodes is down.
-   */
+  /** Creates a log corruption fault, during which the largest possible minority is down. */
   private Action logs(Node node) {
     List<Node> away = behind(node).subList(0, (target.nodes().size() - 1) / 2);
     NodeLogs logs = possible(target::logs, node, "cannot corrupt the logs of %s");
     return new LogAction(ticker, node, away, logs, LOST, target::awaitServing);
   }
 
-  /**
-   * Creates a name resolution fault, in which the next node is restarted without the victim's name.
-   */
+  /** Creates a name resolution fault: the next node restarts unable to resolve the victim. */
   private Action name(Node node) {
     List<Node> others = behind(node);
     List<Node> rest = others.subList(1, others.size());

@@ -3,15 +3,9 @@ package io.capstan.jepsen.nemesis;
 import java.util.Map;
 import java.util.Optional;
 
-/**
- * The write-ahead logs of one node, whose tails can be corrupted while the node is down.
- *
- * <p>Thread safety: not thread-safe.
- */
+/** One node's write-ahead logs, whose tails can be corrupted while it is down. Not thread-safe. */
 public interface NodeLogs {
-  /**
-   * Returns the current length of each log in bytes, keyed by a name that {@link #corrupt} accepts.
-   */
+  /** Returns each log's length in bytes, keyed by a name that {@link #corrupt} accepts. */
   Map<String, Long> lengths();
 
   /**

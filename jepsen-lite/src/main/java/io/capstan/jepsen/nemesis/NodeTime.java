@@ -2,11 +2,7 @@ package io.capstan.jepsen.nemesis;
 
 import java.time.Duration;
 
-/**
- * The monotonic clock of one node, which can be advanced. The node's wall clock is not affected.
- *
- * <p>Thread safety: not thread-safe.
- */
+/** A node's monotonic clock, which can be advanced without its wall clock. Not thread-safe. */
 public interface NodeTime {
   /** Advances the clock by the given amount, effective when the node next reads it. */
   void skip(Duration length);

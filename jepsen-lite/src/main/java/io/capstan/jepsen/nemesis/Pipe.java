@@ -17,7 +17,7 @@ import io.grpc.netty.shaded.io.netty.channel.socket.SocketChannel;
  * slows the sender. Closing a connection also goes through the link, so the peer does not see the
  * close while the link is cut.
  *
- * <p>Thread safety: confined to the network's event loop.
+ * <p>Confined to the network's event loop.
  */
 final class Pipe extends ChannelInboundHandlerAdapter {
   private static final int TAKEN_BYTES_MAX = 256 << 10;
@@ -39,9 +39,7 @@ final class Pipe extends ChannelInboundHandlerAdapter {
     readOn(context.channel());
   }
 
-  /**
-   * Copies the bytes into an exactly sized buffer that needs no release, and releases the original.
-   */
+  /** Copies the bytes to an exactly sized buffer that needs no release, and releases the source. */
   private static ByteBuf exactly(ByteBuf bytes) {
     byte[] copy = ByteBufUtil.getBytes(bytes);
     bytes.release();

@@ -23,7 +23,7 @@ import java.net.InetSocketAddress;
  * is accepted: about {@value #BACKLOG} attempts wait in the kernel's backlog, and the rest must
  * retry.
  *
- * <p>Thread safety: confined to the network's event loop, except for the constructor.
+ * <p>Confined to the network's event loop, except for the constructor.
  */
 final class ProxiedPort {
   private static final int BACKLOG = 8;
@@ -35,14 +35,7 @@ final class ProxiedPort {
   private final LinkGate fromNode;
   private final Channel listener;
 
-  /**
-   * Starts listening.
-   *
-   * @param address the address to listen on
-   * @param target the address to forward to
-   * @param toNode the link towards the target
-   * @param fromNode the link from the target
-   */
+  /** Starts listening on {@code address}, and forwards connections to {@code target}. */
   ProxiedPort(
       EventLoopGroup eventLoop,
       InetSocketAddress address,
@@ -70,9 +63,7 @@ final class ProxiedPort {
             .channel();
   }
 
-  /**
-   * Accepts connections only while both links are open. Must be called when either link changes.
-   */
+  /** Accepts connections only while both links are open. Call whenever either link changes. */
   void followLinks() {
     listener.config().setAutoRead(toNode.isOpen() && fromNode.isOpen());
   }

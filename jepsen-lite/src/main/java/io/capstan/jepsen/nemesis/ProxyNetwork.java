@@ -189,7 +189,6 @@ public final class ProxyNetwork implements FaultyNetwork {
     return links.messagesHit();
   }
 
-  /** Closes all connections and stops listening. */
   @Override
   public void close() {
     canaries.close();

@@ -11,7 +11,7 @@ import java.util.Set;
 import java.util.TreeSet;
 
 /**
- * A node ordering from which the links to cut for each partition shape are computed. Immutable.
+ * Computes the links to cut for each partition shape.
  *
  * @param nodes node ids, in the order in which a partition assigns them
  */
@@ -37,7 +37,6 @@ record Topology(List<String> nodes) {
     nodes = List.copyOf(nodes);
   }
 
-  /** Returns the minimum number of nodes that a fault needs. */
   static int leastNodes(String fault) {
     return LEAST_NODES.getOrDefault(fault, 1);
   }
@@ -66,10 +65,7 @@ record Topology(List<String> nodes) {
     return between(nodes.subList(0, half), nodes.subList(half, nodes.size() - 1));
   }
 
-  /**
-   * Returns the links to cut so that each node in a ring sees a different majority that includes
-   * itself.
-   */
+  /** Returns the links to cut so that each node in a ring is part of a different majority. */
   Set<Link> ring() {
     int reach = (nodes.size() / 2 + 1) / 2;
     Set<Link> links = new HashSet<>();

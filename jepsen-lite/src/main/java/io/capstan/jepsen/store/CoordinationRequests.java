@@ -12,12 +12,7 @@ import java.time.Duration;
 import java.util.Set;
 import org.jspecify.annotations.Nullable;
 
-/**
- * The store-independent implementation of the {@link Coordination} workload's requests, for one
- * client process.
- *
- * <p>Thread safety: not thread-safe.
- */
+/** One process's {@link Coordination} requests, for any store. Not thread-safe. */
 public final class CoordinationRequests implements AutoCloseable {
   private static final Set<String> VERBS =
       Set.of(

@@ -8,9 +8,8 @@ import java.util.function.Consumer;
 
 /**
  * A store's coordination API (leases, locks and watches), as used by one client process through one
- * node. Methods block for the response, and throw the store's own exception if there is none.
- *
- * <p>Thread safety: not thread-safe.
+ * node. Methods block for the response, and throw the store's own exception if there is none. Not
+ * thread-safe.
  */
 public interface Coordinator {
   /** A row and the revision that last modified it. */

@@ -3,11 +3,7 @@ package io.capstan.jepsen.store;
 import io.capstan.jepsen.workload.Reply;
 import io.capstan.jepsen.workload.Request;
 
-/**
- * The store client of one logical process, with one session and at most one request in flight.
- *
- * <p>Thread safety: not thread-safe.
- */
+/** One logical process's client: one session, at most one request in flight. Not thread-safe. */
 public interface StoreClient extends AutoCloseable {
   /**
    * Sends a request and blocks for the reply, up to the client's timeout. If the request names a

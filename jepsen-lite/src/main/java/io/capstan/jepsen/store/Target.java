@@ -11,10 +11,8 @@ import java.util.List;
 import java.util.Optional;
 
 /**
- * A store under test, which provides its nodes and creates clients.
- *
- * <p>Thread safety: {@link #start} and {@link #close} must be called from one thread; other methods
- * may be called from any thread.
+ * A store under test, which provides its nodes and creates clients. Thread-safe, except that {@link
+ * #start} and {@link #close} must be called from one thread.
  */
 public interface Target extends AutoCloseable {
   /** Returns the name used on the command line, such as {@code capstan}. */
@@ -31,10 +29,7 @@ public interface Target extends AutoCloseable {
     return List.of();
   }
 
-  /**
-   * Returns the node that reports being leader. If several do, returns the one with the highest
-   * term.
-   */
+  /** Returns the node that claims leadership with the highest term. */
   Optional<String> leader();
 
   /** Returns the supported lanes, from the strongest consistency to the weakest. */
@@ -95,10 +90,7 @@ public interface Target extends AutoCloseable {
    */
   default void awaitMoved() {}
 
-  /**
-   * Returns the lane with only the guarantees that still hold if one replica loses unreplicated
-   * data.
-   */
+  /** Returns the lane with only the guarantees that survive data loss on one replica. */
   default Lane withReplicaDataLoss(Lane lane) {
     return lane;
   }
@@ -106,7 +98,6 @@ public interface Target extends AutoCloseable {
   /** Returns true if all replicas have converged, as far as this store can determine. */
   boolean isSettled();
 
-  /** Stops all nodes. */
   @Override
   void close();
 }

@@ -28,9 +28,7 @@ import java.util.concurrent.CompletionException;
 
 /**
  * A three-node cluster in which each node runs one of two releases, under constant load from
- * clients of the current release.
- *
- * <p>Thread safety: not thread-safe.
+ * clients of the current release. Not thread-safe.
  */
 final class MixedVersionCluster implements AutoCloseable {
   private static final int NODES = 3;
@@ -100,9 +98,7 @@ final class MixedVersionCluster implements AutoCloseable {
     Await.sleep(time);
   }
 
-  /**
-   * Stops a node with SIGTERM and restarts it on the same data with the current or earlier release.
-   */
+  /** Stops a node with SIGTERM and restarts it on its data with the current or earlier release. */
   void replace(NodePlan plan, boolean byPresent) {
     nodes.node(plan.id()).stop();
     ServerProcess next =
@@ -150,7 +146,6 @@ final class MixedVersionCluster implements AutoCloseable {
         .toList();
   }
 
-  /** Returns the number of acknowledged writes. */
   long rows() {
     return traffic.stream().mapToLong(each -> each.ledger().acknowledged()).sum();
   }

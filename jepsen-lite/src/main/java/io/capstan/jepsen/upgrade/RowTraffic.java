@@ -12,11 +12,7 @@ import java.util.Queue;
 import java.util.concurrent.CompletionException;
 import java.util.concurrent.ConcurrentLinkedQueue;
 
-/**
- * Clients that write each row of a keyspace once and then read it back.
- *
- * <p>Thread safety: not thread-safe.
- */
+/** Clients that write each row of a keyspace once and then read it back. Not thread-safe. */
 final class RowTraffic {
   private static final int CLIENTS = 2;
   private static final Duration PAUSE = Duration.ofMillis(50);
@@ -29,7 +25,6 @@ final class RowTraffic {
   private final LoadDriver driver;
   private final Queue<String> faults = new ConcurrentLinkedQueue<>();
 
-  /** Starts the clients. */
   RowTraffic(Keyspace rows) {
     this.rows = rows;
     this.ledger = new Ledger(rows.async()::put, PADDING_BYTES);
@@ -60,10 +55,7 @@ final class RowTraffic {
     return ledger;
   }
 
-  /**
-   * Stops the clients, and returns descriptions of failed requests and of rows that were missing
-   * right after being written.
-   */
+  /** Stops the clients, and describes failed requests and rows missing right after their write. */
   List<String> stop() {
     driver.stop();
     return List.copyOf(faults);

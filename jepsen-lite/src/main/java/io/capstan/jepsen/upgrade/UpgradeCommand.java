@@ -50,7 +50,11 @@ public final class UpgradeCommand implements Callable<Integer> {
   private static final int FAULTS_SHOWN = 20;
   private static final int FAULTY_EXIT = 1;
 
-  /** The errors expected from a node that can still be downgraded and from one not yet upgraded. */
+  /**
+   * The errors with which a cluster that started with release 1 may refuse {@link #touch}: an
+   * upgraded node refuses so that it can still be downgraded, and a release 1 node does not know
+   * the request.
+   */
   private static final Set<Failure> REFUSALS =
       Set.of(Failure.VERSION_UNSUPPORTED, Failure.INVALID_ARGUMENT);
 

@@ -9,9 +9,7 @@ import java.util.Optional;
 
 /**
  * A fault without an argument that violates one guarantee by replacing server components. A checker
- * must detect it from the responses that clients receive.
- *
- * <p>Thread safety: safe for concurrent use.
+ * must detect it from the responses that clients receive. Thread-safe.
  */
 interface BrokenMode extends FaultProvider, Substitutes {
   /** Returns the fault's name in the {@code faults} setting. */

@@ -3,15 +3,10 @@ package io.capstan.faults;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 
-/**
- * The injected condition of a disk.
- *
- * @param slowMillis the latency added to each sync
- */
+/** The injected condition of a disk. {@code slowMillis} is the latency added to each sync. */
 record DiskCondition(Kind kind, long slowMillis) {
   private static final Pattern SLOW = Pattern.compile("slow +([0-9]{1,6})");
 
-  /** The kind of disk fault. */
   enum Kind {
     WELL,
     FULL,

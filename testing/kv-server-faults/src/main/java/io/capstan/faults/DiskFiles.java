@@ -6,9 +6,7 @@ import java.nio.file.Path;
 import java.util.List;
 import java.util.Optional;
 
-/**
- * File operations on a disk that may be full, slow or failing. Thread-safe if its components are.
- */
+/** File operations on a {@link FaultyDisk}. Thread-safe if its components are. */
 record DiskFiles(FileOps own, FaultyDisk disk) implements FileOps {
   @Override
   public void createDirectories(Path directory) throws IOException {

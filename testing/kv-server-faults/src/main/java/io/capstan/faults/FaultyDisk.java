@@ -18,7 +18,7 @@ import java.util.function.LongConsumer;
  * 17}, {@code well 0}. That file is written when the condition changes, on the first hit, and then
  * at most once per second.
  *
- * <p>Thread safety: safe for concurrent use. {@link #sync} blocks on a slow disk.
+ * <p>Thread-safe. {@link #sync} blocks on a slow disk.
  */
 final class FaultyDisk {
   private static final long TELL_NANOS = Duration.ofSeconds(1).toNanos();
@@ -77,9 +77,7 @@ final class FaultyDisk {
     }
   }
 
-  /**
-   * Returns the free space to report, given the actual free space. This does not count as a hit.
-   */
+  /** Returns the free space to report, given the actual one. This does not count as a hit. */
   long usable(long bytes) {
     return condition().kind() == DiskCondition.Kind.FULL ? 0 : bytes;
   }

@@ -7,9 +7,7 @@ import io.capstan.server.replication.log.Written;
 import io.capstan.v1.Level;
 import java.util.concurrent.CompletionStage;
 
-/**
- * A shard log that forwards all calls to the real one. Subclasses override methods to inject a bug.
- */
+/** A shard log that forwards all calls to the real one. Subclasses inject bugs. */
 abstract class ForwardingShardLog implements ShardLog {
   private final ShardLog own;
 

@@ -14,18 +14,10 @@ import java.util.List;
 import java.util.Map;
 import java.util.concurrent.CompletionStage;
 
-/**
- * A coordinator of EVENTUAL slices that forwards all calls to the real one. Subclasses override
- * methods to inject a bug.
- */
+/** An EVENTUAL coordinator that forwards all calls to the real one. Subclasses inject bugs. */
 public abstract class ForwardingSliceQuorums implements SliceQuorums {
   private final SliceQuorums own;
 
-  /**
-   * Creates a forwarding coordinator.
-   *
-   * @param own the server's real coordinator
-   */
   protected ForwardingSliceQuorums(SliceQuorums own) {
     this.own = own;
   }

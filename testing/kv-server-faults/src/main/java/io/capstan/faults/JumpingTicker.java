@@ -16,7 +16,7 @@ import java.time.Duration;
  * <p>The offset is written to a sibling file with the suffix {@code .seen} once a caller has
  * observed it.
  *
- * <p>Thread safety: safe for concurrent use.
+ * <p>Thread-safe.
  */
 final class JumpingTicker implements Ticker {
   private final Ticker machine;

@@ -9,10 +9,11 @@ import java.time.Duration;
 import java.util.Optional;
 
 /**
- * The fault {@code long-pause=MILLIS}, which closes the Raft server if the process is suspended for
- * longer than MILLIS ({@code SIGSTOP}, a paused container). Ratis normally does this only after
- * many minutes and reads the clock itself, so the fault lets a test trigger it within seconds. Use
- * at least one second, because Ratis measures its own 300 ms sleep.
+ * The fault {@code long-pause=MILLIS}, which lowers Ratis's pause limit to MILLIS. Ratis closes the
+ * Raft server when it detects that the process was suspended ({@code SIGSTOP}, a paused container)
+ * for longer than that limit, normally many minutes. Ratis reads the system clock directly, so a
+ * test cannot simulate such a pause and lowers the limit instead. Use at least one second, because
+ * Ratis detects a pause by timing its own 300 ms sleep.
  */
 public final class LongPause implements FaultProvider {
   private static final String NAME = "long-pause";

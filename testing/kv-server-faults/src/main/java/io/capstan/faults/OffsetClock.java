@@ -12,9 +12,7 @@ import java.time.InstantSource;
 /**
  * A wall clock that is offset by the number of milliseconds in a file. A positive offset puts the
  * clock ahead, and a missing file means no offset. The file is reread every {@value
- * WatchedFile#LOOK_MILLIS} ms.
- *
- * <p>Thread safety: safe for concurrent use.
+ * WatchedFile#LOOK_MILLIS} ms. Thread-safe.
  */
 public final class OffsetClock implements InstantSource {
   private final InstantSource machine;
@@ -32,10 +30,7 @@ public final class OffsetClock implements InstantSource {
         new WatchedFile<>(ticker, file, text -> text.isEmpty() ? 0 : Long.parseLong(text));
   }
 
-  /**
-   * Atomically writes an offset to the file. Every clock that uses the file jumps when it next
-   * reads it.
-   */
+  /** Writes an offset to the file atomically. Clocks that use it jump when they next read it. */
   public static void set(Path file, Duration offset) throws IOException {
     Path written = Files.createTempFile(file.toAbsolutePath().getParent(), "offset", ".tmp");
     Files.writeString(written, Long.toString(offset.toMillis()));

@@ -8,11 +8,7 @@ import java.nio.file.Path;
 import java.time.Duration;
 import java.util.function.Function;
 
-/**
- * The parsed content of a file, which is reread every {@value #LOOK_MILLIS} ms.
- *
- * <p>Thread safety: safe for concurrent use.
- */
+/** The parsed content of a file, which is reread every {@value #LOOK_MILLIS} ms. Thread-safe. */
 final class WatchedFile<T> {
   static final long LOOK_MILLIS = 20;
 

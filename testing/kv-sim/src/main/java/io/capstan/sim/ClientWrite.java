@@ -86,17 +86,13 @@ final class ClientWrite {
     return fate == Fate.STORED && answer <= answers && !lostBy.containsAll(storedBy);
   }
 
-  /**
-   * Returns true if tombstone GC up to the given time may have removed this write from all disks.
-   */
+  /** Returns true if tombstone GC up to this time may have removed the write from all disks. */
   boolean mayBeGone(long purgedMillis) {
     long from = value.isEmpty() ? stamp.time().millis() : expiryMillis;
     return !isRefused() && from < purgedMillis;
   }
 
-  /**
-   * Returns true if the read result is consistent with this write. An empty result means not found.
-   */
+  /** Returns true if a read result, empty for not found, is consistent with this write. */
   boolean reads(Optional<ByteString> found, ClockSpan clock) {
     return found.isPresent()
         ? found.equals(value) && clock.fromMillis() < expiryMillis

@@ -4,9 +4,7 @@ import java.util.HashSet;
 import java.util.Set;
 import java.util.function.Supplier;
 
-/**
- * A record of the mechanisms that a run exercised, and of the faults that were active at the time.
- */
+/** The mechanisms that a run exercised, and the faults that were active at the time. */
 final class Coverage {
   private final Supplier<Set<Fault>> faults;
   private final Set<Cell> cells = new HashSet<>();
@@ -14,11 +12,7 @@ final class Coverage {
   /** A mechanism that ran while a fault was active, whether or not the fault triggered it. */
   record Cell(Fault fault, Mechanism mechanism) {}
 
-  /**
-   * Creates an empty record.
-   *
-   * @param faults supplies the currently active faults
-   */
+  /** Creates an empty record. {@code faults} supplies the currently active faults. */
   Coverage(Supplier<Set<Fault>> faults) {
     this.faults = faults;
   }

@@ -94,10 +94,7 @@ final class DiskWatch {
     }
   }
 
-  /**
-   * Reports the rows that are lost when the disk's content changes from {@code before} to {@code
-   * after}.
-   */
+  /** Reports the rows lost when the disk's content changes from {@code before} to {@code after}. */
   void loses(RowStore before, RowStore after) {
     for (int key = 0; key < keys.size(); key++) {
       Stamp latest = stamp(before, keys.get(key));

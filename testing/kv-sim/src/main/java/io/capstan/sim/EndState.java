@@ -26,10 +26,7 @@ final class EndState {
     this.nodes = nodes;
   }
 
-  /**
-   * Returns true if the cluster has converged: all replicas are identical and on their planned
-   * nodes.
-   */
+  /** Returns true if all replicas are identical and on their planned nodes. */
   boolean isSettled() {
     return nodes.stream().allMatch(node -> node.isReady() && node.hints().isEmpty())
         && !areMoving()

@@ -2,11 +2,7 @@ package io.capstan.sim;
 
 import java.util.PriorityQueue;
 
-/**
- * A discrete-event queue with simulated time.
- *
- * <p>Not thread-safe; each run uses a single thread.
- */
+/** A discrete-event queue with simulated time. Not thread-safe; each run uses a single thread. */
 final class Events {
   private final PriorityQueue<Event> queue = new PriorityQueue<>();
   private long nowNanos;
@@ -37,12 +33,7 @@ final class Events {
     queue.add(new Event(at < 0 ? Long.MAX_VALUE : at, number++, task));
   }
 
-  /**
-   * Runs the next event.
-   *
-   * @param untilNanos the time limit; if no event is due by then, time advances to this limit
-   * @return true if an event ran
-   */
+  /** Runs the next event, or advances to the limit and returns false if none is due by then. */
   boolean runNext(long untilNanos) {
     Event next = queue.peek();
     if (next == null || next.atNanos() > untilNanos) {

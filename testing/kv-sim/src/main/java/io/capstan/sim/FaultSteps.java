@@ -93,7 +93,6 @@ final class FaultSteps {
     return faults.get(random.nextInt(faults.size()));
   }
 
-  /** Adds the steps that start and end a fault. */
   private void add(Fault fault, long at) {
     long end = at + lastsMillis();
     String node = anyNode();
@@ -115,9 +114,7 @@ final class FaultSteps {
     }
   }
 
-  /**
-   * Returns a random duration. Some faults last long enough for a complete rebuild or slice move.
-   */
+  /** Returns a random duration. Some faults outlast a complete rebuild or slice move. */
   private int lastsMillis() {
     return random.nextInt(LONG_EVERY) == 0
         ? random.nextInt(FAULT_MILLIS_MAX, LONG_MILLIS_MAX)
@@ -156,10 +153,7 @@ final class FaultSteps {
     add(new Step.Cut(at, group), new Step.Heal(end));
   }
 
-  /**
-   * Adds a partition in which clients reach only one node until {@code turn}, and then only the
-   * others.
-   */
+  /** Adds a partition in which clients reach only one node until {@code turn}, then the others. */
   private void addAlternatingCut(long turn) {
     String alone = anyNode();
     Set<String> others =

@@ -18,9 +18,7 @@ import java.util.stream.IntStream;
 
 /**
  * The initial cluster of a run, and the keys that its clients use. Runs of the same size share an
- * instance, because computing the placement takes longer than many runs do.
- *
- * <p>Thread safety: immutable.
+ * instance, because computing the placement takes longer than many runs do. Immutable.
  */
 final class Formation {
   static final String KEYSPACE = MetadataTransition.FIRST_EVENTUAL_KEYSPACE;
@@ -107,7 +105,6 @@ final class Formation {
     return Token.sliceOf(key.toByteArray());
   }
 
-  /** Returns the node ids. */
   List<String> nodes() {
     return nodes;
   }
@@ -128,7 +125,6 @@ final class Formation {
     return KEYS.get(number);
   }
 
-  /** Returns the slice of a key. */
   int slice(int number) {
     return slices[number];
   }

@@ -51,11 +51,7 @@ final class Judge {
    */
   record Floor(@Nullable Stamp least, @Nullable Stamp evicted, long answers) {}
 
-  /**
-   * Creates a checker.
-   *
-   * @param purgedMillis supplies the time up to which tombstones may have been removed
-   */
+  /** Creates a checker. {@code purgedMillis} supplies how far tombstone GC may have advanced. */
   Judge(LongSupplier purgedMillis) {
     this.purgedMillis = purgedMillis;
   }
@@ -65,14 +61,11 @@ final class Judge {
     purged++;
   }
 
-  /** Returns the number of tombstones removed. */
   long purgedRows() {
     return purged;
   }
 
-  /**
-   * Returns true if tombstone GC may have removed the key entirely, despite an acknowledged write.
-   */
+  /** Returns true if tombstone GC may have removed the key despite an acknowledged write. */
   private boolean mayBeGone(int key, Stamp least) {
     return ofKey(key).stream()
         .anyMatch(
@@ -91,7 +84,6 @@ final class Judge {
     }
   }
 
-  /** Records the start of a write. */
   ClientWrite begun(ClientWrite write) {
     ofKey(write.key()).add(write);
     byStamp.put(write.stamp(), write);
@@ -240,7 +232,6 @@ final class Judge {
     return latest;
   }
 
-  /** Returns the later of two stamps, either of which may be null. */
   private static @Nullable Stamp later(@Nullable Stamp a, @Nullable Stamp b) {
     if (a == null || b == null) {
       return a == null ? b : a;

@@ -54,7 +54,6 @@ final class Network {
     twicePerMille = twice;
   }
 
-  /** Returns true if there is a partition. */
   boolean isCut() {
     return !apart.isEmpty();
   }

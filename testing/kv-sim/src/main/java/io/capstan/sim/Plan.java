@@ -73,9 +73,7 @@ record Plan(
     return new Plan(seed, nodes, clients, keys, syncMillis, steps, last);
   }
 
-  /**
-   * Returns true if tombstone GC runs. It takes a while, so such plans are executed more slowly.
-   */
+  /** Returns true if tombstone GC runs. GC takes a while, so such plans run more slowly. */
   boolean purges() {
     return seed % PURGES_EVERY == 0;
   }
@@ -98,16 +96,11 @@ record Plan(
     return purges() ? SLOWER : 1;
   }
 
-  /** Returns a copy of this plan with different steps. */
   Plan with(List<Step> others) {
     return new Plan(seed, nodes, clients, keys, syncMillis, others, lastsMillis);
   }
 
-  /**
-   * Generates a client operation.
-   *
-   * @param hasty whether most operations wait for only one replica
-   */
+  /** Generates a client operation. If {@code hasty}, most wait for only one replica. */
   private static Step operation(SplittableRandom random, int clients, int keys, boolean hasty) {
     long at = random.nextInt(MILLIS);
     int client = random.nextInt(clients);

@@ -15,11 +15,7 @@ final class Shrinker {
     this.fails = fails;
   }
 
-  /**
-   * Returns a shorter plan that still fails, or the same plan if none is found.
-   *
-   * @param fails tests whether a plan violates a guarantee
-   */
+  /** Returns a shorter plan that still fails, or the same plan if none is found. */
   static Plan of(Plan plan, Predicate<Plan> fails) {
     Shrinker shrinking = new Shrinker(fails);
     Plan left = plan;
@@ -29,10 +25,7 @@ final class Shrinker {
     return left;
   }
 
-  /**
-   * Tries to remove {@code part} steps at a time, and keeps each removal after which the plan still
-   * fails.
-   */
+  /** Removes {@code part} steps at a time, wherever the plan still fails without them. */
   private Plan without(Plan plan, int part) {
     Plan left = plan;
     for (int from = 0; from < left.steps().size() && tries < TRIES_MAX; ) {

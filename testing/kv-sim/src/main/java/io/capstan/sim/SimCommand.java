@@ -20,10 +20,7 @@ import org.slf4j.LoggerFactory;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Option;
 
-/**
- * The {@code kv sim} command, which searches for a seed that violates a guarantee of EVENTUAL
- * keyspaces.
- */
+/** The {@code kv sim} command, which searches for seeds that violate EVENTUAL guarantees. */
 @Command(
     name = "sim",
     description = {
@@ -121,7 +118,6 @@ final class SimCommand implements Callable<Integer> {
     }
   }
 
-  /** The totals of all runs. */
   private static final class Totals {
     private int runs;
     private int broken;

@@ -3,7 +3,7 @@ package io.capstan.sim;
 import io.capstan.client.shell.KvCommand;
 import io.capstan.client.shell.Terminal;
 
-/** The provider of {@code kv sim}. Thread safety: stateless. */
+/** The provider of {@code kv sim}. */
 public final class SimProvider implements KvCommand {
   @Override
   public String name() {

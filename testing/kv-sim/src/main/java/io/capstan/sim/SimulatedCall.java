@@ -22,10 +22,7 @@ import org.jspecify.annotations.Nullable;
 final class SimulatedCall {
   private static final long LIMIT_NANOS = Duration.ofSeconds(2).toNanos();
 
-  /**
-   * The node's deadline. It is shorter than the attempt timeout, so that the node has time to
-   * respond.
-   */
+  /** The node's deadline, shorter than the attempt timeout so that the node has time to respond. */
   private static final long DEADLINE_NANOS = Duration.ofMillis(400).toNanos();
 
   private static final long ATTEMPT_NANOS = Duration.ofMillis(500).toNanos();
@@ -33,7 +30,7 @@ final class SimulatedCall {
   /** The time for which other nodes are preferred after a node has timed out. */
   private static final long AVOIDED_NANOS = Duration.ofSeconds(4).toNanos();
 
-  /** The maximum backoff after the first attempt. It grows linearly with the number of attempts. */
+  /** The maximum backoff after the first attempt. It grows linearly with each attempt. */
   private static final int PAUSE_NANOS = 50_000_000;
 
   private static final int PAUSES_MAX = 10;
@@ -54,7 +51,6 @@ final class SimulatedCall {
   /** A node's response, and the range of the node's clock during the attempt. */
   record Answer(Response response, ClockSpan clock) {}
 
-  /** The completion callback of a request. */
   interface End {
     /**
      * Called when the request completes.

@@ -19,7 +19,6 @@ final class SimulatedClock {
   /** A clock reading, with the number of jumps that preceded it. */
   record Reading(long millis, int jumps) {}
 
-  /** Creates a clock that shows the correct time. */
   SimulatedClock(Events events) {
     this.events = events;
   }

@@ -11,10 +11,7 @@ import java.util.Map;
 import java.util.Set;
 import java.util.SplittableRandom;
 
-/**
- * A simulated cluster and its clients, which run from the first step of a plan until all replicas
- * have converged.
- */
+/** A simulated cluster and its clients, which run a plan until all replicas have converged. */
 final class SimulatedCluster {
   private static final Duration SETTLES_WITHIN = Duration.ofMinutes(5);
   private static final long PURGED_AFTER_MILLIS = 100;
@@ -72,7 +69,6 @@ final class SimulatedCluster {
     return coverage;
   }
 
-  /** Creates the observer for a node's disk. */
   DiskWatch watchOf(String node) {
     return new DiskWatch(
         node,
@@ -96,7 +92,6 @@ final class SimulatedCluster {
     return rightClock.millis();
   }
 
-  /** Executes the plan and returns the outcome, including any violation. */
   Outcome run() {
     nodes.values().forEach(node -> node.start(false));
     carryOutFrom(0);
@@ -201,7 +196,6 @@ final class SimulatedCluster {
     }
   }
 
-  /** Returns the currently active faults. */
   private Set<Fault> faults() {
     Set<Fault> faults = EnumSet.noneOf(Fault.class);
     add(faults, Fault.CUT, network.isCut());

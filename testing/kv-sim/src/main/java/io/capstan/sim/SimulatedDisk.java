@@ -19,7 +19,6 @@ import org.jspecify.annotations.Nullable;
  * disk can fail temporarily or be replaced by an empty one.
  */
 final class SimulatedDisk implements RowStore, FileOps {
-  /** The node's data directory. */
   static final Path DIRECTORY = Path.of("node");
 
   private static final Path LOSS = DIRECTORY.resolve("eventual.lost");
@@ -35,11 +34,7 @@ final class SimulatedDisk implements RowStore, FileOps {
     this.watch = watch;
   }
 
-  /**
-   * Sets the callback that lets other events run during a sync.
-   *
-   * @param waiting called with the duration of the sync
-   */
+  /** Sets the callback that lets other events run for the duration of a sync. */
   void whileSyncing(Consumer<Duration> waiting) {
     whileSyncing = waiting;
   }
@@ -86,8 +81,6 @@ final class SimulatedDisk implements RowStore, FileOps {
     }
   }
 
-  // RowStore methods.
-
   @Override
   public byte @Nullable [] get(byte[] key) {
     return rows.get(key);
@@ -125,8 +118,6 @@ final class SimulatedDisk implements RowStore, FileOps {
   public void close() {
     rows.close();
   }
-
-  // FileOps methods.
 
   @Override
   public Optional<byte[]> read(Path file) {

@@ -32,10 +32,7 @@ import java.util.function.Consumer;
 import java.util.function.ToLongFunction;
 import org.jspecify.annotations.Nullable;
 
-/**
- * A simulated node: a disk, a clock and, while the node is up, a process that runs the real server
- * classes.
- */
+/** A simulated disk and clock and, while up, a process that runs the real server classes. */
 final class SimulatedNode {
   /** Configurations cached by node id, because parsing one takes longer than many requests do. */
   private static final Map<String, ServerConfig> CONFIGS = new ConcurrentHashMap<>();
@@ -66,10 +63,7 @@ final class SimulatedNode {
     this.clock = new SimulatedClock(cluster.events());
   }
 
-  /**
-   * Returns a configuration with short request deadlines, so that a node that has lost rows need
-   * not wait long.
-   */
+  /** Returns a configuration with short deadlines, so a node that lost rows need not wait long. */
   private static ServerConfig config(String id) {
     return ServerConfig.ofFlags(
         List.of(
@@ -179,15 +173,12 @@ final class SimulatedNode {
     return metadata.getEpoch();
   }
 
-  /**
-   * Returns true if, according to its own metadata, this node is an active replica of the slice.
-   */
+  /** Returns true if this node's own metadata makes it an active replica of the slice. */
   boolean holdsSlice(int slice) {
     SliceHolders holders = new SliceHolders(metadata.getSlices(slice));
     return holders.include(id) && !holders.awaitRowsAt(id);
   }
 
-  /** Performs the pending work for moving slices. */
   void moveSlices() {
     if (server != null) {
       server.moveSlices();
@@ -250,10 +241,7 @@ final class SimulatedNode {
         });
   }
 
-  /**
-   * Returns true if the request reads or writes a slice whose placement has changed since the
-   * sender's epoch.
-   */
+  /** Returns true if the request targets a slice whose placement changed after its epoch. */
   private boolean isByEarlierPlacement(ReplicaRequest request) {
     if (!request.hasRead() && !request.hasMutation()) {
       return false;

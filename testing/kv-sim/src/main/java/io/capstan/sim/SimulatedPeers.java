@@ -16,7 +16,6 @@ import java.util.concurrent.CompletionStage;
 
 /** One process's simulated connections to the replicas on other nodes. */
 final class SimulatedPeers implements ReplicaPeers {
-  /** The request timeout. */
   private static final long CALL_NANOS = Duration.ofSeconds(2).toNanos();
 
   private final String self;
@@ -28,7 +27,6 @@ final class SimulatedPeers implements ReplicaPeers {
 
   private boolean watched;
 
-  /** A pending request and its deadline. */
   private record Unanswered(
       long untilNanos, String nodeId, CompletableFuture<ReplicaAnswer> answer) {}
 

@@ -33,7 +33,6 @@ final class SimulatedProcess extends AbstractExecutorService
   enum Occasion {
     /** A request or internal work. */
     WORK,
-    /** A timer. */
     TIMER,
     /** Another node's response to a read. */
     READ,
@@ -50,7 +49,6 @@ final class SimulatedProcess extends AbstractExecutorService
     }
   }
 
-  /** The handle of a scheduled task. */
   private static final class Timer<V> extends CompletableFuture<V> implements ScheduledFuture<V> {
     @Override
     public long getDelay(TimeUnit unit) {
@@ -63,11 +61,7 @@ final class SimulatedProcess extends AbstractExecutorService
     }
   }
 
-  /**
-   * Creates an idle process.
-   *
-   * @param failures receives exceptions from tasks, which must never throw
-   */
+  /** Creates an idle process. Tasks must not throw; {@code failures} receives any exception. */
   SimulatedProcess(Events events, RandomGenerator random, Consumer<Throwable> failures) {
     this.events = events;
     this.random = random;
@@ -82,7 +76,6 @@ final class SimulatedProcess extends AbstractExecutorService
     alive = false;
   }
 
-  /** Returns the cause of the current task. */
   Occasion occasion() {
     return occasion;
   }
@@ -97,7 +90,6 @@ final class SimulatedProcess extends AbstractExecutorService
     run(Occasion.WORK, task);
   }
 
-  /** Runs a task with the given cause immediately if the process is alive. */
   void run(Occasion from, Runnable task) {
     if (!alive) {
       return;

@@ -17,7 +17,6 @@ sealed interface Step {
   record Write(long atMillis, int client, int key, boolean deletes, long ttlMillis, Quorum quorum)
       implements Step {}
 
-  /** A client read. */
   record Read(long atMillis, int client, int key, Level level, Quorum quorum) implements Step {}
 
   /** A network partition between these nodes and all others. */
@@ -59,9 +58,6 @@ sealed interface Step {
   /** Tombstone GC by age alone, which a real cluster must never do. */
   record PurgeByAge(long atMillis) implements Step {}
 
-  /**
-   * The handover of a session to another process, after the session has seen more keys than its
-   * token can list.
-   */
+  /** A session's move to another process, after it has seen more keys than its token can list. */
   record HandOver(long atMillis, int client) implements Step {}
 }

@@ -109,7 +109,6 @@ final class LabCommand implements Callable<Integer> {
     this.installation = installation;
   }
 
-  /** Creates the command with its subcommands. */
   static CommandLine create(Terminal terminal, Labs labs, Installation installation) {
     return new CommandLine(new LabCommand(terminal, labs, installation))
         .addSubcommand(new LabStatusCommand(terminal, labs, installation))

@@ -4,7 +4,7 @@ import io.capstan.client.shell.KvCommand;
 import io.capstan.client.shell.Terminal;
 import io.capstan.jepsen.lab.Installation;
 
-/** The provider of the {@code kv lab} command. Thread safety: stateless. */
+/** The provider of the {@code kv lab} command. */
 public final class LabProvider implements KvCommand {
   @Override
   public String name() {

@@ -14,7 +14,7 @@ import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Option;
 import picocli.CommandLine.Parameters;
 
-/** The {@code kv lab stop} command, which stops a run. */
+/** The {@code kv lab stop} command. */
 @Command(
     name = "stop",
     description = "Stops a running lab. The seed in progress is discarded; --resume reruns it.",

@@ -59,11 +59,7 @@ final class LabTableCommand implements Callable<Integer> {
     return Exit.OK.code();
   }
 
-  /**
-   * Returns the lines of the table.
-   *
-   * @param lines the results in the order saved; only the last result of each seed is used
-   */
+  /** Returns the table's lines. Uses the last result of each seed, so pass them in saved order. */
   static List<String> text(String by, List<ResultLine> lines) {
     Map<Long, ResultLine> newest = new TreeMap<>();
     lines.forEach(line -> newest.put(line.seed(), line));

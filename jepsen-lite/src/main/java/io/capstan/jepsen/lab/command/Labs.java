@@ -54,11 +54,6 @@ record Labs(List<Lab> each) {
             new SoakLab()));
   }
 
-  /**
-   * Returns the lab with the given name.
-   *
-   * @throws CommandFailed if there is no such lab
-   */
   Lab named(String name) {
     return each.stream()
         .filter(lab -> lab.name().equals(name))

@@ -13,9 +13,8 @@ import java.util.stream.IntStream;
 
 /**
  * Clients on one side of a partition that write unique values to a few keys at a fixed rate. Each
- * write uses a new session, so no writer has seen the row that it replaces (protocols.md Q11).
- *
- * <p>Thread safety: not thread-safe.
+ * write uses a new session, so no writer has seen the row that it replaces (protocols.md Q11). Not
+ * thread-safe.
  */
 public final class BlindWriters implements AutoCloseable {
   public static final List<String> KEYS = IntStream.range(0, 7).mapToObj(i -> "key-" + i).toList();

@@ -20,11 +20,7 @@ import org.jspecify.annotations.Nullable;
  * @param limit the time limit for all writes together
  */
 public record BulkLoader(int inFlight, Duration limit) {
-  /**
-   * Attempts each write once.
-   *
-   * @param writes starts the next write, or returns null if there are no more
-   */
+  /** Attempts each write once. {@code writes} starts the next, or returns null if none is left. */
   public void attempt(Supplier<@Nullable CompletionStage<?>> writes) throws InterruptedException {
     ClosedLoop loop = new ClosedLoop(writes, inFlight, Ticker.system());
     Tally tally = loop.newTally();

@@ -26,18 +26,13 @@ import java.util.stream.Stream;
 
 /**
  * Clients that put, delete and get keys of an EVENTUAL keyspace at quorum MAJORITY. Each client
- * owns its keys, so it knows which values a read may return.
- *
- * <p>Thread safety: not thread-safe.
+ * owns its keys, so it knows which values a read may return. Not thread-safe.
  */
 public final class DeletingClients {
   private static final int CLIENTS = 6;
   private static final int KEYS_EACH = 50;
 
-  /**
-   * The pause between requests, long enough for many tombstones to become eligible for GC before
-   * their key is rewritten.
-   */
+  /** The pause between requests. Many tombstones become eligible for GC before being rewritten. */
   private static final Duration BETWEEN = Duration.ofMillis(150);
 
   private static final int FAULTS_MAX = 1_000;
@@ -57,7 +52,6 @@ public final class DeletingClients {
   private final Queue<String> faults = new ConcurrentLinkedQueue<>();
   private final AtomicLong acknowledged = new AtomicLong();
 
-  /** Creates the clients, which are idle until {@link #start} is called. */
   public DeletingClients(CapstanClient client, long seed) {
     rows = client.keyspace("eventual").with(MAJORITY);
     for (int i = 0; i < CLIENTS; i++) {
@@ -166,12 +160,10 @@ public final class DeletingClients {
     return (Ticker.system().nanos() - begun) / 1e9;
   }
 
-  /** Returns the number of acknowledged writes. */
   public long acknowledged() {
     return acknowledged.get();
   }
 
-  /** Stops all clients and waits for them to exit. */
   public void stop() {
     driver.stop();
   }

@@ -8,9 +8,7 @@ import java.util.Set;
 
 /**
  * The model of a key with a single writer. A read must return the last acknowledged value or
- * delete, or a later write whose outcome is unknown.
- *
- * <p>Thread safety: not thread-safe.
+ * delete, or a later write whose outcome is unknown. Not thread-safe.
  */
 final class KnownKey {
   /** The value that represents an absent row. */
@@ -31,9 +29,7 @@ final class KnownKey {
     return name;
   }
 
-  /**
-   * Records an acknowledged write, which supersedes all earlier writes regardless of their outcome.
-   */
+  /** Records an acknowledged write, which supersedes all earlier writes, whatever their outcome. */
   void acknowledged(String value) {
     deleted.addAll(possible);
     possible.clear();
@@ -58,7 +54,7 @@ final class KnownKey {
     }
   }
 
-  /** Returns a description of the anomaly if the value read is impossible, or empty otherwise. */
+  /** Describes the anomaly if the value read is impossible. */
   Optional<String> fault(String read) {
     if (possible.contains(read)) {
       return Optional.empty();

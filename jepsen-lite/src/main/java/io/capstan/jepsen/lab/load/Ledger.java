@@ -17,9 +17,8 @@ import java.util.function.BiFunction;
 /**
  * A record of writes that detects the loss of acknowledged ones. Each write stores a version number
  * in a row. A row must then hold at least its last acknowledged version, and at most the last one
- * sent, since a failed write may still take effect. An absent row has version 0.
- *
- * <p>Thread safety: safe for concurrent use. Check for lost writes only after writing has stopped.
+ * sent, since a failed write may still take effect. An absent row has version 0. Thread-safe. Check
+ * for lost writes only after writing has stopped.
  */
 public final class Ledger {
   private static final int KEYS_AT_ONCE = 100;
@@ -55,7 +54,6 @@ public final class Ledger {
             });
   }
 
-  /** Returns the number of acknowledged writes so far. */
   public long acknowledged() {
     return acknowledgments.sum();
   }

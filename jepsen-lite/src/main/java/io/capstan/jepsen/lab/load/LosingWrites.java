@@ -5,13 +5,14 @@ import java.util.List;
 import java.util.Set;
 
 /**
- * The acknowledged writes that lost a conflict, checked against the conflict journals. Values must
- * be unique, and no writer may have seen the row that it replaced. Has no side effects.
+ * The acknowledged writes that lost a conflict, checked against the conflict journals. Every
+ * overwritten write counts as a conflict loser, so all writes must have unique values and be blind:
+ * no writer may have seen the row that it replaced.
  *
  * @param count the number of losing writes
  * @param missing the losing writes that are not in any journal, sorted by key and value
- * @param evicted the sum of the nodes' eviction counts; an upper bound, because a write evicted by
- *     several nodes counts once for each
+ * @param evicted the sum of the nodes' eviction counts; an upper bound on the number of evicted
+ *     writes, because a write evicted by several nodes counts once for each
  */
 public record LosingWrites(long count, List<Write> missing, long evicted) {
   public record Write(String key, String value) {}

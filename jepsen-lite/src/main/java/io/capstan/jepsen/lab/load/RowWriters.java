@@ -10,12 +10,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.concurrent.CompletionException;
 
-/**
- * Clients that each overwrite their own row with increasing numbers, to detect lost acknowledged
- * writes.
- *
- * <p>Thread safety: not thread-safe.
- */
+/** Clients that each overwrite one row with rising numbers to detect loss. Not thread-safe. */
 public final class RowWriters {
   private static final int PADDING_BYTES = 1_000;
 
@@ -40,7 +35,6 @@ public final class RowWriters {
     }
   }
 
-  /** Stops all clients and waits for them to exit. */
   public void stop() {
     driver.stop();
   }

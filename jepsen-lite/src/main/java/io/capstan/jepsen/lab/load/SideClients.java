@@ -13,8 +13,7 @@ import java.util.List;
 
 /**
  * Clients on one side of a partition, one per node, each with the same connectivity as its node.
- *
- * <p>Thread safety: any thread may use the clients; only one may close them.
+ * Any thread may use the clients; only one may close them.
  */
 public final class SideClients implements AutoCloseable {
   private static final RequestOptions ONE =

@@ -12,9 +12,7 @@ import java.util.Map;
 
 /**
  * A fixed-rate load of reads and writes at quorum ONE on an EVENTUAL keyspace, from one client per
- * node on one side of a partition.
- *
- * <p>Thread safety: not thread-safe.
+ * node on one side of a partition. Not thread-safe.
  */
 public final class SideLoad implements AutoCloseable {
   private static final int VALUE_BYTES = 200;
@@ -25,13 +23,7 @@ public final class SideLoad implements AutoCloseable {
   private final SteadyLoad reads;
   private final SteadyLoad writes;
 
-  /**
-   * Starts the load.
-   *
-   * @param nodes the nodes on this side
-   * @param rows the number of rows
-   * @param perSecond the rate of reads, and also of writes
-   */
+  /** Starts {@code perSecond} reads, and as many writes, per second. */
   public SideLoad(
       String name,
       List<String> nodes,

@@ -14,9 +14,8 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * An open-loop load generator that sends requests at a fixed rate regardless of response times.
- * Latency is measured from each request's scheduled time, which avoids coordinated omission.
- *
- * <p>Thread safety: not thread-safe.
+ * Latency is measured from each request's scheduled time, which avoids coordinated omission. Not
+ * thread-safe.
  */
 public final class SteadyLoad implements AutoCloseable {
   private final LongFunction<CompletionStage<?>> requests;
@@ -57,29 +56,18 @@ public final class SteadyLoad implements AutoCloseable {
       return firstFailure;
     }
 
-    /**
-     * Waits until all requests have completed. Those still in flight at the limit count as not
-     * served.
-     */
+    /** Waits for all requests to complete. Any still in flight at the limit count as not served. */
     public void awaitAnswers(Duration limit) {
       boolean unused = Poll.system().until(limit, () -> served.get() + failed.get() == due.get());
     }
   }
 
-  /**
-   * Starts the load.
-   *
-   * @param workloads the workloads, used round-robin
-   */
+  /** Starts a load that uses the workloads round-robin. */
   public SteadyLoad(List<Workload> workloads, double perSecond, Ticker ticker) {
     this(number -> workloads.get((int) (number % workloads.size())).next(), perSecond, ticker);
   }
 
-  /**
-   * Starts a load of arbitrary requests.
-   *
-   * @param requests starts the request with the given zero-based sequence number
-   */
+  /** Starts a load in which {@code requests} sends the request with a given zero-based number. */
   public SteadyLoad(LongFunction<CompletionStage<?>> requests, double perSecond, Ticker ticker) {
     this.requests = requests;
     this.ticker = ticker;
@@ -109,7 +97,6 @@ public final class SteadyLoad implements AutoCloseable {
     return begun;
   }
 
-  /** Returns the counters of the current measurement window. */
   public Stretch current() {
     return stretch;
   }

@@ -135,9 +135,7 @@ public final class BackupLab implements Lab {
     return new Noted(latencies.count(), stall);
   }
 
-  /**
-   * A tracker of the longest interval without an acknowledged write in one keyspace. Thread-safe.
-   */
+  /** Tracks the longest interval without an acknowledged write in one keyspace. Thread-safe. */
   private final class Stalls {
     private long lastNanos = ticker.nanos();
     private long longestNanos;

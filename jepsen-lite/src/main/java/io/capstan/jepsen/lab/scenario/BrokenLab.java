@@ -33,7 +33,6 @@ public final class BrokenLab implements Lab {
    * An injected bug and the test configuration that exposes it.
    *
    * @param name the name of the server fault
-   * @param lane the only lane that is used
    * @param processes the number of clients; high if a client must be at the right node at the right
    *     time
    * @param faults the faults that expose the bug; empty if none are needed

@@ -35,9 +35,7 @@ public final class CheckerLab implements Lab {
   private static final int AT_ONCE = 5;
   private static final int OPERATIONS = 40;
 
-  /**
-   * Limits for each search. There is no time limit, so a seed gives the same result on any machine.
-   */
+  /** Limits for each search. Time is unlimited, so a seed gives the same result on any machine. */
   private static final Bounds BOUNDS = new Bounds(200_000, 1 << 20, () -> 0, Duration.ofDays(1));
 
   /** At most one in this many histories may exceed the search limits. */

@@ -199,7 +199,7 @@ public final class ExpansionLab implements Lab {
               cluster
                   .nodes()
                   .node("n3")
-                  .kill(); // the node is shutting down and must not be queried for metrics
+                  .kill(); // The removed node shuts down, and must not be queried for metrics.
             }));
   }
 

@@ -92,7 +92,7 @@ public final class HonestLab extends HarnessLab {
         : List.of(fault, another);
   }
 
-  /** Returns the lanes of a seed; an empty list selects all lanes that the workload supports. */
+  /** Returns a seed's lanes. An empty list selects all lanes that the workload supports. */
   private static List<String> lanes(String workload, long seed) {
     if (!FOR_ALL.contains(workload)) {
       return List.of();

@@ -168,7 +168,7 @@ public final class JournalLab implements Lab {
           MissedDeleteFault.PAUSED.inject(
               new MissedDeleteFault.Place(cluster, network, plan.node(), plan.length()));
       case KILLED -> {
-        // Unlike Mishap.KILLED, do not wait for readiness: the node's side may lack a majority.
+        // MissedDeleteFault.KILLED would wait for readiness, but this side may lack a majority.
         ServerProcess node = cluster.nodes().node(plan.node());
         journals.kill(node);
         Await.sleep(plan.length());

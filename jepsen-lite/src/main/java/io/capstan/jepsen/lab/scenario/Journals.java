@@ -18,11 +18,7 @@ import java.util.HashSet;
 import java.util.List;
 import java.util.Set;
 
-/**
- * The conflict journals of the EVENTUAL keyspace on all nodes of a cluster.
- *
- * <p>Thread safety: not thread-safe.
- */
+/** The conflict journals of the EVENTUAL keyspace on all nodes of a cluster. Not thread-safe. */
 final class Journals {
   private static final String KEYSPACE = "eventual";
   private static final String EVICTED = "capstan_eventual_conflicts_evicted_total";

@@ -80,7 +80,6 @@ final class LabRuns {
         .toString();
   }
 
-  /** Returns the number of acknowledged requests. */
   static long acknowledged(RunResult result) {
     return result.lanes().stream()
         .flatMap(lane -> lane.operations().stream())

@@ -9,16 +9,14 @@ import java.util.TreeMap;
 /**
  * A leak detector based on periodic samples of a process's resource usage. It compares the maximum
  * of the last quarter of the samples with the maximum of the second quarter, because caches fill
- * during the first quarter and a single sample may fall just before or after a flush.
- *
- * <p>Thread safety: not thread-safe.
+ * during the first quarter and a single sample may fall just before or after a flush. Not
+ * thread-safe.
  */
 final class LeakDetector {
   private static final double FACTOR_MAX = 1.25;
 
   private final Map<String, List<Long>> samples = new TreeMap<>();
 
-  /** Adds one sample of each named quantity. */
   void add(Map<String, Long> sample) {
     sample.forEach(
         (name, value) -> samples.computeIfAbsent(name, any -> new ArrayList<>()).add(value));
@@ -29,7 +27,7 @@ final class LeakDetector {
     return samples.values().stream().anyMatch(series -> late(series) > FACTOR_MAX * early(series));
   }
 
-  /** Returns the two compared values for each quantity. */
+  /** Returns the maxima of the second and last quarters for each quantity. */
   Map<String, String> summary() {
     Map<String, String> summary = new TreeMap<>();
     samples.forEach((name, series) -> summary.put(name, early(series) + " to " + late(series)));

@@ -71,12 +71,7 @@ enum MissedDeleteFault {
   /** Injects the fault and returns when it has ended. */
   abstract void inject(Place place) throws IOException;
 
-  /**
-   * The target of a fault.
-   *
-   * @param node the id of the affected node
-   * @param length the duration of each phase of the fault
-   */
+  /** The target of a fault. {@code length} is the duration of each of the fault's phases. */
   record Place(LabCluster cluster, FaultyNetwork network, String node, Duration length) {
     private static final Duration STOPS_WITHIN = Duration.ofSeconds(10);
 

@@ -38,7 +38,7 @@ public final class SoakLab implements Lab {
 
   private static final int MINUTES_USUAL = 240;
 
-  /** In shorter runs caches are still filling, so growth is reported but does not fail the lab. */
+  /** Shorter runs report growth but do not fail on it, because caches are still filling. */
   private static final int MINUTES_JUDGED_MIN = 60;
 
   /**

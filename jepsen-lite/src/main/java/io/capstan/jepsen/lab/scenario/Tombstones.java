@@ -30,10 +30,7 @@ record Tombstones(LabCluster cluster) {
     return cluster.total(DELETED);
   }
 
-  /**
-   * Returns the total number of tombstones that the running nodes have collected since they
-   * started.
-   */
+  /** Returns the number of tombstones that the running nodes have collected since they started. */
   long purged() {
     return cluster.total(PURGED);
   }

@@ -119,10 +119,7 @@ public final class TombstonesLab implements Lab {
     return Duration.ofNanos(ticker.nanos() - nanos);
   }
 
-  /**
-   * Returns the remainder of a duration that started at {@code begunNanos}, or zero if it has
-   * elapsed.
-   */
+  /** Returns what remains of a duration that started at {@code begunNanos}, at least zero. */
   private Duration left(Duration whole, long begunNanos) {
     Duration left = whole.minus(since(begunNanos));
     return left.isNegative() ? Duration.ZERO : left;

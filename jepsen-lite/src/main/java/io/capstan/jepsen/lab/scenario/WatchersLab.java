@@ -231,9 +231,7 @@ public final class WatchersLab implements Lab {
     }
   }
 
-  /**
-   * A subscriber that expects every revision, since all writes to the keyspace match its prefix.
-   */
+  /** A subscriber that expects every revision, since all writes match its prefix. */
   private static final class Watcher implements Flow.Subscriber<Watches.Page> {
     private final PageCheck check;
     private volatile long revision;

@@ -22,9 +22,7 @@ import java.util.stream.Collectors;
 
 /**
  * The manager of the {@link CanaryAgent} processes, which tracks the latest canary of each link.
- *
- * <p>Thread safety: {@link #newest} and {@link #ended} may be called from any thread; other methods
- * must be called from one thread.
+ * Confined to one thread, except for {@link #newest} and {@link #ended}.
  */
 public final class CanaryAgents implements AutoCloseable {
   private static final String MAIN = CanaryAgent.class.getName();
@@ -100,7 +98,7 @@ public final class CanaryAgents implements AutoCloseable {
     return Map.copyOf(newest);
   }
 
-  /** Returns the nodes whose agents have exited. Silence on their links does not indicate a cut. */
+  /** Returns the nodes whose agents have exited. Silence on their links does not imply a cut. */
   public Set<String> ended() {
     return agents.entrySet().stream()
         .filter(agent -> !agent.getValue().process().isAlive())

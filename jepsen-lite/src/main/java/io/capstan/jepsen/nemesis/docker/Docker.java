@@ -13,16 +13,13 @@ final class Docker {
 
   private Docker() {}
 
-  /** Runs a command given as a list; see {@link #run(String...)}. */
   static String run(List<String> words) {
     return run(words.toArray(String[]::new));
   }
 
   /**
-   * Runs a command and waits for it to exit.
+   * Runs {@code docker} with these arguments and returns its stripped standard output.
    *
-   * @param words the arguments, such as {@code ps} and {@code -a}
-   * @return the standard output, stripped of surrounding whitespace
    * @throws DockerException if {@code docker} cannot be run or the command fails
    */
   static String run(String... words) {

@@ -3,12 +3,7 @@ package io.capstan.jepsen.nemesis.docker;
 import java.time.Instant;
 import java.util.Optional;
 
-/**
- * A local process that owns containers.
- *
- * @param pid the process id
- * @param startedMillis the start time in epoch milliseconds, which guards against pid reuse
- */
+/** A local process that owns containers. Its start time (epoch ms) guards against pid reuse. */
 record Owner(long pid, long startedMillis) {
   static Owner thisProcess() {
     return of(ProcessHandle.current());

@@ -6,7 +6,6 @@ import java.util.List;
 /**
  * The internal Docker network that connects the nodes, on which each has a static address.
  *
- * @param name the Docker network name
  * @param subnet the subnet in CIDR notation, such as {@code 172.20.0.0/16}
  */
 record PeersNetwork(String name, String subnet) {

@@ -6,11 +6,7 @@ import java.util.List;
 import java.util.Optional;
 import java.util.function.Predicate;
 
-/**
- * The Docker containers and networks of one run, identified by labels.
- *
- * @param run the run's tag
- */
+/** The Docker containers and networks of one run, labeled with the run's tag. */
 record RunResources(String run) {
   static final String RUN = "io.capstan.run";
   static final String OWNER = "io.capstan.owner";
@@ -26,7 +22,6 @@ record RunResources(String run) {
         "--label=" + RUN + "=" + run, "--label=" + OWNER + "=" + Owner.thisProcess().label());
   }
 
-  /** Removes all containers and networks of this run. */
   void remove() {
     removeThose(label(RUN), run::equals);
   }
@@ -45,10 +40,7 @@ record RunResources(String run) {
     return "{{.Label \"" + key + "\"}}";
   }
 
-  /**
-   * Removes matching containers, then matching networks, because a network in use cannot be
-   * removed.
-   */
+  /** Removes matching containers, then networks, because a network in use cannot be removed. */
   private static void removeThose(String label, Predicate<String> which) {
     remove(List.of("ps", "--all"), List.of("rm", "--force", "--volumes"), label, which);
     remove(List.of("network", "ls"), List.of("network", "rm"), label, which);

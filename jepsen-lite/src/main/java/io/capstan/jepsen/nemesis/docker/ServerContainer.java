@@ -10,12 +10,8 @@ import java.time.Duration;
 import java.util.Set;
 
 /**
- * A server in a Docker container, which keeps its files and console output across restarts.
- *
- * <p>Thread safety: safe for concurrent use; all state is kept by Docker.
- *
- * @param plan the plan that the container was created from
- * @param container the container's name
+ * A server in a named Docker container, which keeps its files and console output across restarts.
+ * Thread-safe, because Docker keeps all state.
  */
 record ServerContainer(NodePlan plan, String container) implements ServerProcess {
   private static final Duration END_MAX = Duration.ofSeconds(30);
@@ -41,9 +37,7 @@ record ServerContainer(NodePlan plan, String container) implements ServerProcess
     return state().equals(PAUSED);
   }
 
-  /**
-   * Returns the state that Docker reports, or an empty string if the container has been removed.
-   */
+  /** Returns the state that Docker reports, or an empty string if the container was removed. */
   private String state() {
     return Docker.run(
         "ps", "--all", "--filter", "name=^/?" + container + "$", "--format", "{{.State}}");
@@ -102,10 +96,7 @@ record ServerContainer(NodePlan plan, String container) implements ServerProcess
     return printed(Integer.toString(lines));
   }
 
-  /**
-   * Saves the console output to {@link NodePlan#console}, because removing the container deletes
-   * it.
-   */
+  /** Saves the console output to {@link NodePlan#console} before it is lost with the container. */
   void keepConsole() {
     try {
       Files.createDirectories(plan.directory());

@@ -9,9 +9,7 @@ import java.util.concurrent.TimeUnit;
 /**
  * An anonymous network namespace, kept alive by a holder process that exits when its standard input
  * closes. The namespace, its interfaces and its rules therefore disappear when this process exits
- * for any reason, unless other processes are still in it.
- *
- * <p>Thread safety: safe for concurrent use.
+ * for any reason, unless other processes are still in it. Thread-safe.
  */
 final class Namespace implements AutoCloseable {
   private static final long END_SECONDS_MAX = 10;
@@ -49,9 +47,7 @@ final class Namespace implements AutoCloseable {
     return holder.pid();
   }
 
-  /**
-   * Returns the command prefix that enters the namespace and then execs the rest of the command.
-   */
+  /** Returns the command prefix that enters the namespace and execs the rest of the command. */
   List<String> launcher() {
     return List.of("nsenter", "--net=/proc/" + pid() + "/ns/net");
   }

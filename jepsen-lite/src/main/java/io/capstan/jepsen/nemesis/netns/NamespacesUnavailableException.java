@@ -1,9 +1,6 @@
 package io.capstan.jepsen.nemesis.netns;
 
-/**
- * Thrown when network namespaces cannot be created or configured. The message states what failed
- * and lists the prerequisites.
- */
+/** Thrown when network namespaces cannot be set up. The message lists the prerequisites. */
 public final class NamespacesUnavailableException extends RuntimeException {
   private static final long serialVersionUID = 1;
 

@@ -48,7 +48,6 @@ public final class NetnsNetwork implements FaultyNetwork {
   private final ClientLinks clientLinks;
   private volatile Map<String, Member> members = Map.of();
 
-  /** An attached node. */
   private record Member(int number, Namespace namespace, Place place) {}
 
   /**

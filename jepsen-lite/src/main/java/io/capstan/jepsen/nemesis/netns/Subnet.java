@@ -47,10 +47,7 @@ record Subnet(int number) {
         .formatted(address >>> 24, address >> 16 & 0xff, address >> 8 & 0xff, address & 0xff);
   }
 
-  /**
-   * Returns the subnet address as it appears in the kernel's routing table: byte-reversed
-   * hexadecimal.
-   */
+  /** Returns the subnet address in the routing table's format: byte-reversed hexadecimal. */
   private String destination() {
     return "%08X".formatted(Integer.reverseBytes(FIRST_ADDRESS | number << 8));
   }

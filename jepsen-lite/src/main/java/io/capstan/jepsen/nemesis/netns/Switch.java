@@ -83,12 +83,7 @@ final class Switch implements AutoCloseable {
     namespace.nft(RULES);
   }
 
-  /**
-   * Connects a node's namespace to the bridge.
-   *
-   * @param number the node's number
-   * @return the node's address
-   */
+  /** Connects the namespace of the node with this number, and returns the node's address. */
   String plug(Namespace node, int number) {
     namespace.ip(
         """

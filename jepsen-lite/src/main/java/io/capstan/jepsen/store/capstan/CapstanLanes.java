@@ -153,10 +153,7 @@ final class CapstanLanes {
     return new Row(lane, HISTORY, Level.STRONG, Quorum.KEYSPACE_DEFAULT);
   }
 
-  /**
-   * Returns the register lane, which has all of a STRONG keyspace's guarantees for single-row
-   * writes.
-   */
+  /** Returns the register lane, with all STRONG guarantees for single-row writes. */
   private static Row registers() {
     String reads = "STRONG, linearizable registers";
     Lane lane =
@@ -172,10 +169,7 @@ final class CapstanLanes {
     return new Row(lane, REGISTERS, Level.STRONG, Quorum.KEYSPACE_DEFAULT);
   }
 
-  /**
-   * Returns a lane whose writes go to a single replica and are merged with concurrent writes
-   * without loss.
-   */
+  /** Returns a lane whose writes go to one replica and merge losslessly with concurrent ones. */
   private static Row merging(String name, String what) {
     String reads = "EVENTUAL, W = R = ONE, " + what;
     Lane lane =

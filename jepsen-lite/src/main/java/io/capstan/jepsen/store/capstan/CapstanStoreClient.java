@@ -35,16 +35,10 @@ import java.util.Optional;
 import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
 
-/**
- * The Capstan client of one logical process. Its session follows it from node to node through the
- * session token.
- *
- * <p>Thread safety: not thread-safe.
- */
+/** One logical process's client. Its session token follows it between nodes. Not thread-safe. */
 final class CapstanStoreClient implements StoreClient {
   private static final String ELEMENT = "/";
 
-  /** The minimum deadline of a request. */
   private static final long DEADLINE_MIN_NANOS = 1_000_000;
 
   private static final Map<String, Level> LEVELS =
@@ -66,10 +60,7 @@ final class CapstanStoreClient implements StoreClient {
     CapstanClient beside(String node, CapstanClient.Builder builder);
   }
 
-  /**
-   * Creates a client. {@code timeout} covers a whole request, including all store calls that it
-   * needs.
-   */
+  /** Creates a client. {@code timeout} covers a whole request, including all its store calls. */
   CapstanStoreClient(CapstanLanes.Row row, Duration timeout, Ticker ticker, Clients clients) {
     this.row = row;
     this.timeout = timeout;
@@ -159,10 +150,7 @@ final class CapstanStoreClient implements StoreClient {
     return List.of(bytes(key + "#1"), bytes(key + "#2"));
   }
 
-  /**
-   * Returns the row key of a set element. A set is stored as one row per element under the set's
-   * key prefix.
-   */
+  /** Returns the key of a set element's row. A set has one row per element under its prefix. */
   private static String elementKey(Request request) {
     return request.key() + ELEMENT + value(request);
   }
@@ -244,7 +232,7 @@ final class CapstanStoreClient implements StoreClient {
     return client.keyspace(row.keyspace()).with(options());
   }
 
-  /** Returns the options for one store call, with the request's remaining time as the deadline. */
+  /** Returns the options for one store call, with the request's remaining time as deadline. */
   private RequestOptions options() {
     Duration left = Duration.ofNanos(Math.max(DEADLINE_MIN_NANOS, endNanos - ticker.nanos()));
     return RequestOptions.DEFAULT

@@ -49,9 +49,8 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * A Capstan cluster as the store under test. Every node replicates all data, so the side of a
- * partition with a majority of nodes also has a majority of replicas.
- *
- * <p>Thread safety: see {@link Target}.
+ * partition with a majority of nodes also has a majority of replicas. See {@link Target} for thread
+ * safety.
  */
 public final class CapstanTarget implements Target {
   public static final String NAME = "capstan";
@@ -61,32 +60,23 @@ public final class CapstanTarget implements Target {
 
   private static final String CLOCK_FILE = "clock.millis";
 
-  /**
-   * The {@link #FAULTS} entry that enables clock faults. The path is relative to the node's
-   * directory.
-   */
+  /** The {@link #FAULTS} entry for clock faults. The path is relative to the node's directory. */
   public static final String CLOCK_FAULT = "clock=" + CLOCK_FILE;
 
   private static final String DISK_FILE = "disk.condition";
 
-  /**
-   * The {@link #FAULTS} entry that enables disk faults. The path is relative to the node's
-   * directory.
-   */
+  /** The {@link #FAULTS} entry for disk faults. The path is relative to the node's directory. */
   public static final String DISK_FAULT = "disk=" + DISK_FILE;
 
   private static final String TIME_FILE = "stop.millis";
 
-  /**
-   * The {@link #FAULTS} entry that enables simulated long pauses. The path is relative to the
-   * node's directory.
-   */
+  /** The {@link #FAULTS} entry for long pauses. The path is relative to the node's directory. */
   public static final String TIME_FAULT = "stop=" + TIME_FILE;
 
   /** The shard that holds all STRONG rows. Leader faults target the leader of its Raft group. */
   private static final int SHARD = 0;
 
-  /** Takes over a second to transfer; the log is purged every second. */
+  /** A shard of this size takes over a second to transfer, and the log is purged every second. */
   private static final long LARGE_SHARD_BYTES = 96 << 20;
 
   private static final Duration DIGEST_MAX = Duration.ofSeconds(10);
@@ -271,9 +261,7 @@ public final class CapstanTarget implements Target {
     }
   }
 
-  /**
-   * Creates a client that prefers the given node and reaches the others through that node's links.
-   */
+  /** Creates a client that prefers the node and reaches the others through that node's links. */
   private CapstanClient beside(String node, CapstanClient.Builder builder) {
     ChannelFactory channels =
         channelsBeside.computeIfAbsent(

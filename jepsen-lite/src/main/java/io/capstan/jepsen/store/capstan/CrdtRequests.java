@@ -26,9 +26,7 @@ import java.util.concurrent.CompletionStage;
 
 /**
  * The requests of one process on a keyspace that keeps siblings. They use either CRDT sets and
- * counters, or sets stored as plain values whose siblings the client merges.
- *
- * <p>Thread safety: not thread-safe.
+ * counters, or sets stored as plain values whose siblings the client merges. Not thread-safe.
  */
 final class CrdtRequests {
   static final String OF_SIBLINGS = "eventual-siblings";
@@ -77,9 +75,7 @@ final class CrdtRequests {
     return elements;
   }
 
-  /**
-   * Reads a key as a set and, if that is empty, as a counter, so the caller need not know its type.
-   */
+  /** Reads a key as a set and, if that is empty, as a counter, so its type need not be known. */
   private static Reply read(AsyncKeyspace rows, String lane, byte[] key) {
     List<Receipt> receipts = new ArrayList<>();
     Set<String> elements = new TreeSet<>();

@@ -6,13 +6,7 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.nio.file.StandardCopyOption;
 
-/**
- * A control file that tells a Capstan server which fault to simulate.
- *
- * <p>Thread safety: safe for concurrent use.
- *
- * @param path the file that the server reads
- */
+/** A control file that tells a Capstan server which fault to simulate. */
 record FaultFile(Path path) {
   /** Replaces the file's content atomically. */
   void write(String content) {

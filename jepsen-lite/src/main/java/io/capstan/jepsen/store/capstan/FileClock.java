@@ -11,10 +11,7 @@ import java.util.Optional;
 
 /**
  * The clock of a server that runs with the fault {@code clock=FILE}. The file contains the offset
- * in milliseconds.
- *
- * @param file the control file
- * @param metrics the server's metrics endpoint
+ * in milliseconds, and the server reports its skew at the {@code metrics} endpoint.
  */
 record FileClock(FaultFile file, URI metrics, HttpClient http) implements NodeClock {
   private static final String SKEW = "capstan_clock_skew_millis ";

@@ -16,9 +16,7 @@ import java.util.function.Supplier;
 /**
  * A drain during which one node is killed just as the shard's voters change. The moment is detected
  * from the nodes' log output. The moment and the victim vary with the drained node and from one
- * such fault to the next.
- *
- * <p>Thread safety: not thread-safe.
+ * such fault to the next. Not thread-safe.
  */
 final class KillAtSwitch implements NodeChange {
   private static final Duration MOMENT_MAX = Duration.ofSeconds(60);

@@ -9,9 +9,7 @@ import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 
-/**
- * A change that uses {@code kv} to back up the cluster and restore one keyspace under a new name.
- */
+/** A change that runs {@code kv} to take a backup and restore one keyspace under a new name. */
 final class RestoredCopy implements NodeChange {
   private static final String KEYSPACE = "strong";
   private static final String COPY = "restored";

@@ -58,7 +58,6 @@ abstract class SpareChange implements NodeChange {
     return "the cluster reports that replicas are moving to the spare";
   }
 
-  /** Creates a {@link NodeChange.Kind#DRAIN} change. */
   static NodeChange drain(CapstanClient client, Members members, String node) {
     return new SpareChange(client, members, node) {
       @Override
@@ -73,7 +72,6 @@ abstract class SpareChange implements NodeChange {
     };
   }
 
-  /** Creates a {@link NodeChange.Kind#WEIGHT} change. */
   static NodeChange weight(CapstanClient client, Members members, String node) {
     return new SpareChange(client, members, node) {
       @Override
@@ -88,7 +86,6 @@ abstract class SpareChange implements NodeChange {
     };
   }
 
-  /** Creates a {@link NodeChange.Kind#DISK_LOST} change. */
   static NodeChange diskLost(
       CapstanClient client, Members members, String node, ProcessCluster cluster) {
     return new SpareChange(client, members, node) {
@@ -104,10 +101,7 @@ abstract class SpareChange implements NodeChange {
         members.swap(node, SPARE);
       }
 
-      /**
-       * Removes the node once the spare has all of its replicas, then adds it as a new member and
-       * moves them back.
-       */
+      /** Removes the node once the spare has its replicas, re-adds it, and moves them back. */
       @Override
       public void end() {
         members.remove(node);

@@ -28,9 +28,7 @@ import org.jspecify.annotations.Nullable;
 /**
  * An etcd client that talks only to its colocated node; etcd forwards requests to the leader as
  * needed. Writes are sent once, and only a read-modify-write whose comparison failed is retried.
- * There is no session, because etcd has none.
- *
- * <p>Thread safety: not thread-safe.
+ * There is no session, because etcd has none. Not thread-safe.
  */
 final class EtcdClient implements StoreClient {
   private static final String MISSED = "false";
@@ -90,7 +88,6 @@ final class EtcdClient implements StoreClient {
     Optional.ofNullable(coordination).ifPresent(CoordinationRequests::close);
   }
 
-  /** The execution of one request. */
   private final class Call {
     private final String operation;
     private final ByteString key;
@@ -233,10 +230,7 @@ final class EtcdClient implements StoreClient {
     }
   }
 
-  /**
-   * Returns a comparison that the key was last modified at the given revision, or is absent if it
-   * is 0.
-   */
+  /** Returns a check that the key was last modified at the revision, or is absent if that is 0. */
   private static Compare.Builder writtenBy(long revision) {
     return Compare.newBuilder().setTarget(Compare.CompareTarget.MOD).setModRevision(revision);
   }

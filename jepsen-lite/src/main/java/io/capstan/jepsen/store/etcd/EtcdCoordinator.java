@@ -30,11 +30,7 @@ import java.util.OptionalLong;
 import java.util.function.Consumer;
 import java.util.function.Function;
 
-/**
- * A {@link Coordinator} that uses the etcd API of one node.
- *
- * @param limit the timeout of each call
- */
+/** A {@link Coordinator} on one node's etcd API. {@code limit} is the timeout of each call. */
 record EtcdCoordinator(EtcdNodes nodes, String node, Duration limit) implements Coordinator {
   @Override
   public Optional<Row> get(String key) {

@@ -21,11 +21,7 @@ import java.util.concurrent.TimeUnit;
 import java.util.function.Function;
 import java.util.function.UnaryOperator;
 
-/**
- * A pool with one gRPC channel for each node that serves the etcd API.
- *
- * <p>Thread safety: safe for concurrent use.
- */
+/** A pool with one gRPC channel for each node that serves the etcd API. Thread-safe. */
 public final class EtcdNodes implements AutoCloseable {
   private static final Duration CONNECT_MAX = Duration.ofSeconds(1);
 
@@ -43,11 +39,7 @@ public final class EtcdNodes implements AutoCloseable {
     this.addresses = addresses;
   }
 
-  /**
-   * Creates a client for one logical process.
-   *
-   * @param limit the request timeout
-   */
+  /** Creates a client for one logical process. {@code limit} is the request timeout. */
   public StoreClient client(Lane lane, Duration limit, Ticker ticker) {
     return new EtcdClient(this, lane.localReads(), limit, ticker);
   }

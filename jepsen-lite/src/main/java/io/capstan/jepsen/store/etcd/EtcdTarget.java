@@ -58,10 +58,7 @@ public final class EtcdTarget implements Target {
   private static final int TAIL_LINES = 20;
   private static final Duration SERVING_MAX = Duration.ofSeconds(60);
 
-  /**
-   * The time after which a restarted node that finds no leader is assumed to be in a leaderless
-   * cluster.
-   */
+  /** A restarted node that finds no leader for this long is taken to be in a leaderless cluster. */
   private static final Duration LEADERLESS_MAX = Duration.ofSeconds(10);
 
   private final FaultyNetwork network;
@@ -266,10 +263,7 @@ public final class EtcdTarget implements Target {
     return !health(place).isEmpty();
   }
 
-  /**
-   * Returns the response of {@code /health} at an address, or an empty string on failure or
-   * timeout.
-   */
+  /** Returns the response of {@code /health}, or an empty string on failure or timeout. */
   private String health(String place) {
     HttpRequest request =
         HttpRequest.newBuilder(URI.create("http://" + place + "/health"))
