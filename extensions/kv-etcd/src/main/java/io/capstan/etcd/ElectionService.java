@@ -41,11 +41,12 @@ final class ElectionService extends ElectionGrpc.ElectionImplBase {
 
   @Override
   public void campaign(CampaignRequest request, StreamObserver<CampaignResponse> answer) {
-    CompletionStage<?> gone = Calls.cancelled(answer);
+    CompletionStage<?> cancelled = Calls.cancelled(answer);
     stores.answer(
         answer,
         store ->
-            WaitQueues.await(store, request.getName(), request.getLease(), request.getValue(), gone)
+            WaitQueues.await(
+                    store, request.getName(), request.getLease(), request.getValue(), cancelled)
                 .thenApply(
                     members -> {
                       RowRevision own = members.first().orElseThrow();
@@ -119,13 +120,13 @@ final class ElectionService extends ElectionGrpc.ElectionImplBase {
                 .members()
                 .thenApply(
                     members ->
-                        told(
+                        leaderResponse(
                             store,
                             members.first().orElseThrow(EtcdError.NOBODY_ELECTED::exception),
                             members.revision())));
   }
 
-  private static LeaderResponse told(Store store, RowRevision leader, long revision) {
+  private static LeaderResponse leaderResponse(Store store, RowRevision leader, long revision) {
     return LeaderResponse.newBuilder()
         .setHeader(store.header(revision))
         .setKv(store.keys().toEtcd(leader))
@@ -134,7 +135,7 @@ final class ElectionService extends ElectionGrpc.ElectionImplBase {
 
   @Override
   public void observe(LeaderRequest request, StreamObserver<LeaderResponse> answers) {
-    CompletableFuture<?> gone = Calls.cancelled(answers);
+    CompletableFuture<?> cancelled = Calls.cancelled(answers);
     var unused =
         stores
             .with(
@@ -142,7 +143,10 @@ final class ElectionService extends ElectionGrpc.ElectionImplBase {
                   WaitQueue queue = WaitQueues.queue(store, request.getName());
                   var observer =
                       new Observer(
-                          store, queue, (ServerCallStreamObserver<LeaderResponse>) answers, gone);
+                          store,
+                          queue,
+                          (ServerCallStreamObserver<LeaderResponse>) answers,
+                          cancelled);
                   return queue.members().thenCompose(observer::begin);
                 })
             .exceptionally(
@@ -157,31 +161,31 @@ final class ElectionService extends ElectionGrpc.ElectionImplBase {
     private final Store store;
     private final WaitQueue queue;
     private final ServerCallStreamObserver<LeaderResponse> answers;
-    private final CompletableFuture<?> gone;
+    private final CompletableFuture<?> cancelled;
     private final CompletableFuture<Void> ended = new CompletableFuture<>();
     private final Map<ByteString, RowRevision> members = new HashMap<>();
-    private @Nullable RowRevision told;
+    private @Nullable RowRevision lastSent;
 
     Observer(
         Store store,
         WaitQueue queue,
         ServerCallStreamObserver<LeaderResponse> answers,
-        CompletableFuture<?> gone) {
+        CompletableFuture<?> cancelled) {
       this.store = store;
       this.queue = queue;
       this.answers = answers;
-      this.gone = gone;
+      this.cancelled = cancelled;
     }
 
     CompletionStage<Void> begin(WaitQueue.Members now) {
       now.rows().forEach(row -> members.put(row.getKey(), row));
-      tell(now.revision());
+      sendLeader(now.revision());
       read(Position.newBuilder().setRevision(now.revision() + 1).build());
       return ended;
     }
 
     private void read(Position from) {
-      if (gone.isDone()) {
+      if (cancelled.isDone()) {
         ended.complete(null);
         return;
       }
@@ -210,23 +214,23 @@ final class ElectionService extends ElectionGrpc.ElectionImplBase {
         }
         if (i + 1 < page.getChangesCount()
             && page.getChanges(i + 1).getRevision() > change.getRevision()) {
-          tell(change.getRevision());
+          sendLeader(change.getRevision());
         }
       }
       if (page.getNext().getChange() == 0) {
-        tell(page.getNext().getRevision() - 1);
+        sendLeader(page.getNext().getRevision() - 1);
       }
       read(page.getNext());
     }
 
-    private void tell(long revision) {
+    private void sendLeader(long revision) {
       members.values().stream()
           .min(Comparator.comparingLong(RowRevision::getCreated))
-          .filter(leader -> !leader.equals(told) && answers.isReady())
+          .filter(leader -> !leader.equals(lastSent) && answers.isReady())
           .ifPresent(
               leader -> {
-                told = leader;
-                answers.onNext(ElectionService.told(store, leader, revision));
+                lastSent = leader;
+                answers.onNext(ElectionService.leaderResponse(store, leader, revision));
               });
     }
   }

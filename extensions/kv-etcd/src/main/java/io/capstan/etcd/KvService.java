@@ -135,7 +135,8 @@ final class KvService extends KVGrpc.KVImplBase {
       RequestOp op = ops.get(i);
       TransactionResult.Step step = result.getSteps(i);
       response =
-          response.thenCompose(so -> response(store, header, op, step).thenApply(so::addResponses));
+          response.thenCompose(
+              builder -> response(store, header, op, step).thenApply(builder::addResponses));
     }
     return response.thenApply(TxnResponse.Builder::build);
   }

@@ -33,7 +33,7 @@ final class LeaseService extends LeaseGrpc.LeaseImplBase {
 
   private static final long MILLIS = 1_000;
   private static final long PAUSE_MILLIS = 100;
-  private static final int RENEWALS_AT_ONCE = 64;
+  private static final int RENEWALS_IN_FLIGHT_MAX = 64;
 
   private final Stores stores;
 
@@ -89,7 +89,7 @@ final class LeaseService extends LeaseGrpc.LeaseImplBase {
             timeToLive(store, request, ByteString.EMPTY, response)
                 .exceptionallyCompose(
                     failure ->
-                        orEnded(store, failure)
+                        recoverUnknownLease(store, failure)
                             .thenApply(
                                 now ->
                                     response
@@ -105,11 +105,11 @@ final class LeaseService extends LeaseGrpc.LeaseImplBase {
       LeaseTimeToLiveRequest request,
       ByteString start,
       LeaseTimeToLiveResponse.Builder response) {
-    var asked =
+    var query =
         HistoryRead.OneLease.newBuilder().setId(request.getID()).setWantKeys(request.getKeys());
     return store
         .history()
-        .lease(asked.setStart(start).build())
+        .lease(query.setStart(start).build())
         .thenCompose(
             found -> {
               Lease lease = found.getLease().getLease();
@@ -131,7 +131,8 @@ final class LeaseService extends LeaseGrpc.LeaseImplBase {
    * Recovers from an unknown lease, which etcd does not treat as an error here, with a result that
    * has only the revision.
    */
-  private static CompletionStage<HistoryResult> orEnded(Store store, Throwable failure) {
+  private static CompletionStage<HistoryResult> recoverUnknownLease(
+      Store store, Throwable failure) {
     return Calls.is(failure, Failure.LEASE_UNKNOWN)
         ? store.local().revisions()
         : failedFuture(failure);
@@ -147,7 +148,7 @@ final class LeaseService extends LeaseGrpc.LeaseImplBase {
     return store
         .history()
         .keepAlive(id)
-        .exceptionallyCompose(failure -> orEnded(store, failure))
+        .exceptionallyCompose(failure -> recoverUnknownLease(store, failure))
         .thenApply(
             done ->
                 LeaseKeepAliveResponse.newBuilder()
@@ -163,14 +164,14 @@ final class LeaseService extends LeaseGrpc.LeaseImplBase {
 
     // Guarded by this.
     private int inFlight;
-    private int notRequested = RENEWALS_AT_ONCE;
-    private boolean lastIsIn;
+    private int notRequested = RENEWALS_IN_FLIGHT_MAX;
+    private boolean halfClosed;
     private boolean ended;
 
     Renewals(ServerCallStreamObserver<LeaseKeepAliveResponse> answers) {
       this.answers = answers;
       answers.disableAutoRequest();
-      answers.setOnReadyHandler(this::goOn);
+      answers.setOnReadyHandler(this::requestMoreOrComplete);
       answers.setOnCancelHandler(this::cancelled);
     }
 
@@ -209,15 +210,15 @@ final class LeaseService extends LeaseGrpc.LeaseImplBase {
       }
       if (failure == null) {
         answers.onNext(response);
-        goOn();
+        requestMoreOrComplete();
       } else {
         ended = true;
         Calls.fail(answers, failure);
       }
     }
 
-    private synchronized void goOn() {
-      if (!ended && lastIsIn && inFlight == 0) {
+    private synchronized void requestMoreOrComplete() {
+      if (!ended && halfClosed && inFlight == 0) {
         ended = true;
         answers.onCompleted();
       } else if (!ended && notRequested > 0 && answers.isReady()) {
@@ -238,8 +239,8 @@ final class LeaseService extends LeaseGrpc.LeaseImplBase {
 
     @Override
     public synchronized void onCompleted() {
-      lastIsIn = true;
-      goOn();
+      halfClosed = true;
+      requestMoreOrComplete();
     }
   }
 }

@@ -21,11 +21,12 @@ final class LockService extends LockGrpc.LockImplBase {
 
   @Override
   public void lock(LockRequest request, StreamObserver<LockResponse> answer) {
-    CompletionStage<?> gone = Calls.cancelled(answer);
+    CompletionStage<?> cancelled = Calls.cancelled(answer);
     stores.answer(
         answer,
         store ->
-            WaitQueues.await(store, request.getName(), request.getLease(), ByteString.EMPTY, gone)
+            WaitQueues.await(
+                    store, request.getName(), request.getLease(), ByteString.EMPTY, cancelled)
                 .thenApply(
                     members ->
                         LockResponse.newBuilder()

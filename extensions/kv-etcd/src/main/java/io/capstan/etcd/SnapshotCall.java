@@ -80,8 +80,8 @@ final class SnapshotCall {
               return client
                   .await()
                   .thenCompose(
-                      there ->
-                          there
+                      ready ->
+                          ready
                               ? from(page.getNext())
                               : CompletableFuture.completedFuture(
                                   SnapshotResponse.getDefaultInstance()));

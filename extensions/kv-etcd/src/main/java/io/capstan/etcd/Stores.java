@@ -56,21 +56,21 @@ final class Stores {
   }
 
   private CompletionStage<Store> get() {
-    CompletableFuture<Store> known = found;
-    return known == null || known.isCompletedExceptionally() ? find() : known;
+    CompletableFuture<Store> cached = found;
+    return cached == null || cached.isCompletedExceptionally() ? find() : cached;
   }
 
   private synchronized CompletionStage<Store> find() {
-    CompletableFuture<Store> known = found;
-    if (known == null || known.isCompletedExceptionally()) {
-      known =
+    CompletableFuture<Store> cached = found;
+    if (cached == null || cached.isCompletedExceptionally()) {
+      cached =
           client
               .cluster()
               .thenCompose(view -> keyspace(view).thenCompose(keyspace -> open(view, keyspace)))
               .toCompletableFuture();
-      found = known;
+      found = cached;
     }
-    return known;
+    return cached;
   }
 
   private CompletionStage<Keyspace> keyspace(ClusterView view) {

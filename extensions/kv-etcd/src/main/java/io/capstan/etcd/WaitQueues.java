@@ -22,10 +22,10 @@ final class WaitQueues {
   /**
    * Joins a queue and completes when the caller is at its head.
    *
-   * @param gone completes when the client cancels the call
+   * @param cancelled completes when the client cancels the call
    */
   static CompletionStage<WaitQueue.Members> await(
-      Store store, ByteString name, long lease, ByteString value, CompletionStage<?> gone) {
+      Store store, ByteString name, long lease, ByteString value, CompletionStage<?> cancelled) {
     CompletionStage<Long> held =
         lease != 0
             ? completedFuture(lease)
@@ -33,7 +33,7 @@ final class WaitQueues {
     return held.thenCompose(
         id -> {
           CompletableFuture<WaitQueue.Members> turn = queue(store, name).awaitTurn(id, value);
-          var unused = gone.thenRun(() -> turn.cancel(false));
+          var unused = cancelled.thenRun(() -> turn.cancel(false));
           return turn;
         });
   }

@@ -37,7 +37,7 @@ final class WatchStream implements StreamObserver<WatchRequest> {
   private final Map<Long, Watcher> watchers = new HashMap<>();
   private final Queue<Runnable> untilReady = new ArrayDeque<>();
   private long nextId;
-  private boolean goingOn;
+  private boolean draining;
   private boolean ended;
 
   WatchStream(Stores stores, ServerCallStreamObserver<WatchResponse> answers, Executor watching) {
@@ -168,16 +168,16 @@ final class WatchStream implements StreamObserver<WatchRequest> {
   }
 
   private void drain() {
-    if (goingOn) {
+    if (draining) {
       return; // reentrant call from a running task
     }
-    goingOn = true;
+    draining = true;
     try {
       while (!ended && !untilReady.isEmpty() && answers.isReady()) {
         untilReady.remove().run();
       }
     } finally {
-      goingOn = false;
+      draining = false;
     }
   }
 

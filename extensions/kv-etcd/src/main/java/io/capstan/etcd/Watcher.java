@@ -90,10 +90,10 @@ final class Watcher implements Flow.Subscriber<ChangesResult> {
   @Override
   public void onSubscribe(Flow.Subscription given) {
     subscription = given;
-    askForMore();
+    requestNextPage();
   }
 
-  private void askForMore() {
+  private void requestNextPage() {
     Flow.Subscription own = subscription;
     if (own != null) {
       stream.whenReady(() -> own.request(1));
@@ -120,15 +120,15 @@ final class Watcher implements Flow.Subscriber<ChangesResult> {
       }
     }
     if (page.getNext().getChange() == 0) {
-      tell(page.getNext().getRevision() - 1, page.getRevision());
+      sendThrough(page.getNext().getRevision() - 1, page.getRevision());
     } else if (eventBytes > REVISION_BYTES_MAX) {
       cancel("capstan: one revision has more than 64 MiB of events; watch without prev_kv");
       return;
     }
-    askForMore();
+    requestNextPage();
   }
 
-  private void tell(long through, long latest) {
+  private void sendThrough(long through, long latest) {
     if (!events.isEmpty()) {
       stream.send(response(through).addAllEvents(events).build());
     }

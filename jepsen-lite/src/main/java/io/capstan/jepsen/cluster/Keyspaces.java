@@ -15,7 +15,7 @@ import java.util.function.Supplier;
  * leader during the request, and a busy machine may miss the deadline.
  */
 public final class Keyspaces {
-  private static final Duration LONGEST = Duration.ofMinutes(1);
+  private static final Duration TIMEOUT = Duration.ofMinutes(1);
 
   private Keyspaces() {}
 
@@ -32,14 +32,14 @@ public final class Keyspaces {
         Await.system()
             .until(
                 () -> "there is a keyspace " + name + ": " + last.get(),
-                LONGEST,
+                TIMEOUT,
                 () -> {
                   try {
-                    return isThere(client, name)
+                    return exists(client, name)
                         || create.get().toCompletableFuture().join().isInitialized();
                   } catch (CompletionException e) {
                     CapstanException refusal = CapstanException.from(e);
-                    if (isFinal(refusal.failure())) {
+                    if (isPermanent(refusal.failure())) {
                       throw refusal;
                     }
                     last.set(refusal.toString());
@@ -48,7 +48,7 @@ public final class Keyspaces {
                 });
   }
 
-  private static boolean isThere(CapstanClient client, String name) {
+  private static boolean exists(CapstanClient client, String name) {
     return client.admin().latestCluster().toCompletableFuture().join().keyspace(name).isPresent();
   }
 
@@ -56,7 +56,7 @@ public final class Keyspaces {
    * Returns true if retrying cannot help. {@code VERSION_UNSUPPORTED} is retried, because some
    * features are rejected until every member has responded.
    */
-  private static boolean isFinal(Failure failure) {
+  private static boolean isPermanent(Failure failure) {
     return failure.definite()
         && !failure.retryable()
         && failure != Failure.VERSION_UNSUPPORTED

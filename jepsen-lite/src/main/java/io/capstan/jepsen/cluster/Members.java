@@ -19,13 +19,13 @@ import java.util.stream.Stream;
 /** An admin client that retries membership changes until they succeed. Not thread-safe. */
 public final class Members {
   /** The retry timeout. It allows for the 30 seconds until a down node is considered lost. */
-  private static final Duration LONGEST = Duration.ofMinutes(5);
+  private static final Duration RETRY_TIMEOUT = Duration.ofMinutes(5);
 
   /** The timeout for replica moves, which are mostly paused on constantly busy nodes. */
   private static final Duration MOVES_MAX = Duration.ofMinutes(15);
 
   /** The polling interval. A cluster view costs several requests, which skews lab measurements. */
-  private static final Duration LOOK_EVERY = Duration.ofMillis(500);
+  private static final Duration POLL_INTERVAL = Duration.ofMillis(500);
 
   private final CapstanClient client;
   private long epoch;
@@ -57,7 +57,7 @@ public final class Members {
         Stream.of(changes)
             .map(TextFormat.printer().emittingSingleLine(true)::printToString)
             .collect(joining(", "));
-    epoch = tried(what, () -> client.admin().changeNodes(request)).getEpoch();
+    epoch = retry(what, () -> client.admin().changeNodes(request)).getEpoch();
   }
 
   /** Drains one node and activates another atomically. Returns once the moves are planned. */
@@ -79,12 +79,12 @@ public final class Members {
   public void awaitMoved() {
     AtomicReference<String> seen = new AtomicReference<>("nothing");
     var unused =
-        new Await(Ticker.system(), LOOK_EVERY)
+        new Await(Ticker.system(), POLL_INTERVAL)
             .until(
                 () -> "all replica moves have finished: " + seen.get(),
                 MOVES_MAX,
                 () -> {
-                  ClusterView view = tried("the cluster view is available", client::cluster);
+                  ClusterView view = retry("the cluster view is available", client::cluster);
                   seen.set(view.movesLeft().toString());
                   if (view.epoch() < epoch) {
                     return false;
@@ -112,10 +112,10 @@ public final class Members {
   /** Allows a node to rejoin with an empty disk. */
   public void allowRejoin(String node) {
     var unused =
-        tried(node + " may rejoin", () -> client.admin().allowRejoin(node).thenApply(done -> node));
+        retry(node + " may rejoin", () -> client.admin().allowRejoin(node).thenApply(done -> node));
   }
 
-  private static <T> T tried(String what, Supplier<CompletionStage<T>> call) {
-    return Retried.get(what, LONGEST, () -> call.get().toCompletableFuture().join());
+  private static <T> T retry(String what, Supplier<CompletionStage<T>> call) {
+    return Retried.get(what, RETRY_TIMEOUT, () -> call.get().toCompletableFuture().join());
   }
 }

@@ -91,9 +91,9 @@ public record NodePlan(
    * @param address the address that the process has when started through {@code startedBy}
    */
   public NodePlan at(String address, List<String> startedBy) {
-    Map<String, String> there =
+    Map<String, String> changed =
         with(LISTEN, address).with(ADVERTISE, address).with(INSECURE, "true").settings();
-    return new NodePlan(id, ports, directory, there, hostsFile, startedBy);
+    return new NodePlan(id, ports, directory, changed, hostsFile, startedBy);
   }
 
   public List<String> arguments() {

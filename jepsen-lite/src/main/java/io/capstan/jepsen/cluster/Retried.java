@@ -11,7 +11,7 @@ import org.jspecify.annotations.Nullable;
 
 /** A retry loop for requests, because nodes on a busy machine miss deadlines. */
 public final class Retried {
-  private static final Duration LONGEST = Duration.ofMinutes(1);
+  private static final Duration DEFAULT_TIMEOUT = Duration.ofMinutes(1);
 
   private Retried() {}
 
@@ -22,18 +22,18 @@ public final class Retried {
    * @throws IllegalStateException if the request does not succeed within a minute
    */
   public static <T> T get(String what, Supplier<T> request) {
-    return get(what, LONGEST, request);
+    return get(what, DEFAULT_TIMEOUT, request);
   }
 
   /** Retries a request until it succeeds or the given timeout expires. */
-  static <T> T get(String what, Duration longest, Supplier<T> request) {
+  static <T> T get(String what, Duration timeout, Supplier<T> request) {
     AtomicReference<String> failure = new AtomicReference<>("");
     AtomicReference<@Nullable T> answer = new AtomicReference<>();
     var unused =
         Await.system()
             .until(
                 () -> what + "; last seen: " + failure.get(),
-                longest,
+                timeout,
                 () -> {
                   try {
                     answer.set(request.get());

@@ -92,54 +92,55 @@ record ClusterObservation(
   }
 
   /** Creates an observation of how reads of one row differ between the two sides. */
-  static ClusterObservation difference(RequestObservation here, RequestObservation there) {
+  static ClusterObservation difference(RequestObservation minority, RequestObservation majority) {
     String both =
         "the row '%s' of the %s keyspace: %s beside %s (%s), %s beside %s (%s)"
             .formatted(
-                here.question().key(),
-                here.question().mode(),
-                here.shown(),
-                here.scene().beside(),
-                here.question().label(),
-                there.shown(),
-                there.scene().beside(),
-                there.question().label());
-    boolean differ = !here.shown().equals(there.shown());
+                minority.question().key(),
+                minority.question().mode(),
+                minority.shown(),
+                minority.scene().beside(),
+                minority.question().label(),
+                majority.shown(),
+                majority.scene().beside(),
+                majority.question().label());
+    boolean differ = !minority.shown().equals(majority.shown());
     return of(
         2,
         "difference",
         both,
         differ,
         "the two sides should have differed in " + both,
-        Map.of("row", here.question().key(), "here", here.shown(), "there", there.shown()));
+        Map.of(
+            "row", minority.question().key(), "here", minority.shown(), "there", majority.shown()));
   }
 
   /**
    * Creates an observation of whether the STRONG put on the minority side took effect.
    *
-   * @param told the put and the result that its client received
+   * @param put the put and the result that its client received
    * @param read a STRONG read of its row after the partition healed
    */
-  static ClusterObservation fate(RequestObservation told, Result read) {
-    String value = told.scene().stage().value();
+  static ClusterObservation fate(RequestObservation put, Result read) {
+    String value = put.scene().stage().value();
     Optional<String> found =
         read instanceof Result.Served served ? served.value() : Optional.of("(not served)");
     boolean happened = found.equals(Optional.of(value));
-    boolean known = happened || found.equals(Optional.of(Stage.TOGETHER.value()));
+    boolean isExpectedValue = happened || found.equals(Optional.of(Stage.TOGETHER.value()));
     return of(
         3,
         "fate",
         "the STRONG put of '%s' beside %s, which ended as %s, was %s: its row is %s"
             .formatted(
                 value,
-                told.scene().beside(),
-                told.verdict().word(),
+                put.scene().beside(),
+                put.verdict().word(),
                 happened ? "applied" : "not applied",
                 found.map(row -> "'" + row + "'").orElse("absent")),
-        known && !(happened && told.verdict() == Verdict.REFUSED),
+        isExpectedValue && !(happened && put.verdict() == Verdict.REFUSED),
         "after the put of '%s', which ended as %s, the row should not be %s"
-            .formatted(value, told.verdict().word(), found.orElse("missing")),
-        Map.of("told", told.verdict().word(), "happened", happened));
+            .formatted(value, put.verdict().word(), found.orElse("missing")),
+        Map.of("told", put.verdict().word(), "happened", happened));
   }
 
   static ClusterObservation equality(boolean equal, Duration took) {

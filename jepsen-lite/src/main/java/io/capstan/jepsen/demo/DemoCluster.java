@@ -42,7 +42,7 @@ final class DemoCluster implements AutoCloseable {
   private final ProxyNetwork network = new ProxyNetwork(Randoms.system(), Ticker.system(), false);
   private final ProcessCluster cluster;
   private final CapstanTarget target;
-  private final Thread atTheEnd = Threads.daemon("remove-demo", this::end);
+  private final Thread shutdownHook = Threads.daemon("remove-demo", this::end);
 
   private DemoCluster(Terminal terminal, Path directory, int nodes, Map<String, String> settings) {
     this.terminal = terminal;
@@ -52,7 +52,7 @@ final class DemoCluster implements AutoCloseable {
     this.cluster =
         new ProcessCluster(directory, "demo", nodes, ServerJvm.ofThisProcess(), all, network);
     this.target = new CapstanTarget(cluster, network, TIMEOUT, false);
-    Runtime.getRuntime().addShutdownHook(atTheEnd);
+    Runtime.getRuntime().addShutdownHook(shutdownHook);
   }
 
   static DemoCluster start(Terminal terminal) throws IOException {
@@ -151,7 +151,7 @@ final class DemoCluster implements AutoCloseable {
   @Override
   public void close() {
     try {
-      Runtime.getRuntime().removeShutdownHook(atTheEnd);
+      Runtime.getRuntime().removeShutdownHook(shutdownHook);
     } catch (IllegalStateException ending) {
       return; // the shutdown hook does the same cleanup
     }

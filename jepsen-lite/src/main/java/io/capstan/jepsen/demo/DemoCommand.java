@@ -81,10 +81,10 @@ final class DemoCommand implements Callable<Integer> {
       throw CommandFailed.usage(
           "--nodes requires --console: the demo has three nodes", "omit --nodes or add --console");
     }
-    return console ? open(nodes == null ? NODES_MIN : nodes) : tell();
+    return console ? runInteractive(nodes == null ? NODES_MIN : nodes) : runDemo();
   }
 
-  private int open(int count) {
+  private int runInteractive(int count) {
     if (count < NODES_MIN || count > NODES_MAX) {
       throw CommandFailed.usage(
           "--nodes %d is not between %d and %d".formatted(count, NODES_MIN, NODES_MAX),
@@ -98,26 +98,26 @@ final class DemoCommand implements Callable<Integer> {
     }
   }
 
-  private int tell() {
-    var telling = new Narrator(terminal, json);
+  private int runDemo() {
+    var narrator = new Narrator(terminal, json);
     try {
-      tour(telling);
-      if (!telling.isContradicted()) {
-        new Card(terminal, telling, out == null ? RUNS : out).show();
+      tour(narrator);
+      if (!narrator.isContradicted()) {
+        new Card(terminal, narrator, out == null ? RUNS : out).show();
       }
-      return telling.close().code();
+      return narrator.close().code();
     } catch (IOException e) {
       throw CommandFailed.usage("cannot write: " + e, "specify another --out, or free disk space");
     }
   }
 
-  private void tour(Narrator telling) throws IOException {
-    telling.note("Starting three nodes in a temporary directory, with links that can be cut.");
+  private void tour(Narrator narrator) throws IOException {
+    narrator.note("Starting three nodes in a temporary directory, with links that can be cut.");
     try (DemoCluster cluster = DemoCluster.start(terminal);
-        Tour tour = new Tour(cluster, telling, !noPartition)) {
-      telling.note("The nodes are ready, in " + cluster.directory() + ".");
+        Tour tour = new Tour(cluster, narrator, !noPartition)) {
+      narrator.note("The nodes are ready, in " + cluster.directory() + ".");
       tour.run();
     }
-    telling.table();
+    narrator.table();
   }
 }

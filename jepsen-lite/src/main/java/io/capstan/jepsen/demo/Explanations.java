@@ -73,16 +73,16 @@ final class Explanations {
     }
   }
 
-  private boolean served(DemoRequest... questions) {
-    return Arrays.stream(questions).allMatch(q -> verdict(q).equals(Optional.of(Verdict.OK)));
+  private boolean served(DemoRequest... requests) {
+    return Arrays.stream(requests).allMatch(q -> verdict(q).equals(Optional.of(Verdict.OK)));
   }
 
-  private boolean notServed(DemoRequest... questions) {
-    return Arrays.stream(questions).noneMatch(this::served)
-        && Arrays.stream(questions).allMatch(q -> verdict(q).isPresent());
+  private boolean notServed(DemoRequest... requests) {
+    return Arrays.stream(requests).noneMatch(this::served)
+        && Arrays.stream(requests).allMatch(q -> verdict(q).isPresent());
   }
 
-  private Optional<Verdict> verdict(DemoRequest question) {
-    return summary.last(stage, question).map(RequestObservation::verdict);
+  private Optional<Verdict> verdict(DemoRequest request) {
+    return summary.last(stage, request).map(RequestObservation::verdict);
   }
 }

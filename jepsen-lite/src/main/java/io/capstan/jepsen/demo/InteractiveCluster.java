@@ -17,7 +17,7 @@ final class InteractiveCluster {
 
   /** Runs until the process is terminated. */
   void run() throws IOException {
-    tell(nodes + " nodes are starting in a temporary directory.");
+    print(nodes + " nodes are starting in a temporary directory.");
     try (LinkCutter cutter = new LinkCutter();
         DemoCluster cluster =
             DemoCluster.start(
@@ -25,17 +25,17 @@ final class InteractiveCluster {
                 nodes,
                 Map.of("playground", "true", "playground-links", cutter.address()))) {
       cluster.serve(cutter);
-      tell("The nodes are ready. Open one of their consoles in a browser:");
-      cluster.consoles().forEach((id, address) -> tell("  %s  http://%s/".formatted(id, address)));
-      tell("Use its playground to put and get rows through any node, and to isolate nodes.");
-      tell("Press Ctrl-C to stop the cluster and remove its directory.");
+      print("The nodes are ready. Open one of their consoles in a browser:");
+      cluster.consoles().forEach((id, address) -> print("  %s  http://%s/".formatted(id, address)));
+      print("Use its playground to put and get rows through any node, and to isolate nodes.");
+      print("Press Ctrl-C to stop the cluster and remove its directory.");
       new CountDownLatch(1).await();
     } catch (InterruptedException e) {
       Thread.currentThread().interrupt();
     }
   }
 
-  private void tell(String line) {
+  private void print(String line) {
     terminal.out().println(line);
     terminal.out().flush();
   }

@@ -104,12 +104,12 @@ final class Narrator {
     }
     json.writeEndArray();
     json.writeArrayFieldStart("table");
-    for (DemoRequest question : DemoRequest.values()) {
+    for (DemoRequest request : DemoRequest.values()) {
       json.writeStartObject();
-      json.writeStringField("keyspace_mode", question.mode());
-      json.writeStringField("request", question.label());
+      json.writeStringField("keyspace_mode", request.mode());
+      json.writeStringField("request", request.label());
       for (Stage stage : Stage.values()) {
-        json.writeStringField(stage.column(), summary.cell(question, stage));
+        json.writeStringField(stage.column(), summary.cell(request, stage));
       }
       json.writeEndObject();
     }

@@ -6,19 +6,19 @@ import io.capstan.v1.Receipt;
 final class ReceiptLine {
   private ReceiptLine() {}
 
-  static String of(Receipt receipt, DemoRequest question) {
+  static String of(Receipt receipt, DemoRequest request) {
     return switch (receipt.getPath()) {
       case PATH_LOG -> by(receipt) + ": log entry in term " + receipt.getTerm();
       case PATH_TERM_CHECK -> by(receipt) + ": leadership confirmed by " + replicas(receipt);
       case PATH_LOCAL -> by(receipt) + ": local read, " + bound(receipt) + waited(receipt);
       case PATH_QUORUM ->
           receipt.getServedBy()
-              + (question.isPut() ? ": stored by " : ": read from ")
+              + (request.isPut() ? ": stored by " : ": read from ")
               + replicas(receipt)
               + ", "
               + receipt.getReplicasNeeded()
               + " needed"
-              + kept(receipt);
+              + hints(receipt);
       default -> by(receipt);
     };
   }
@@ -43,7 +43,7 @@ final class ReceiptLine {
     return millis == 0 ? "" : ", waited %,d ms to catch up".formatted(millis);
   }
 
-  private static String kept(Receipt receipt) {
+  private static String hints(Receipt receipt) {
     return receipt.getHintedCount() == 0
         ? ""
         : ", hint stored for " + String.join(" ", receipt.getHintedList());

@@ -80,7 +80,7 @@ record RequestObservation(Scene scene, DemoRequest question, Result result, Dura
     if (scene.stage().serves(question)) {
       return Optional.of(question + where + " should have been served, but was not: " + outcome());
     }
-    return failed.isOfPartition()
+    return failed.isCausedByPartition()
         ? Optional.empty()
         : Optional.of(
             question

@@ -30,9 +30,9 @@ sealed interface Result {
 
   /** A failure that remained after all of the client's retries. */
   record Failed(Failure failure, String message) implements Result {
-    private static final Pattern TIME_IS_UP =
+    private static final Pattern TIMED_OUT =
         Pattern.compile("not served within \\d+ ms, after (\\d+) attempts");
-    private static final Set<Failure> BY_PARTITION =
+    private static final Set<Failure> PARTITION_FAILURES =
         Set.of(
             Failure.UNAVAILABLE,
             Failure.NOT_LEADER,
@@ -43,15 +43,15 @@ sealed interface Result {
 
     /** Returns the number of attempts for a timeout, or else the message's first sentence. */
     String reason() {
-      Matcher timeIsUp = TIME_IS_UP.matcher(message);
-      return timeIsUp.find()
-          ? "not served in " + timeIsUp.group(1) + " attempts"
+      Matcher timedOut = TIMED_OUT.matcher(message);
+      return timedOut.find()
+          ? "not served in " + timedOut.group(1) + " attempts"
           : message.lines().findFirst().orElse("").replaceFirst("\\. .*", "");
     }
 
     /** Returns true if this failure is expected from a node that cannot reach enough peers. */
-    boolean isOfPartition() {
-      return BY_PARTITION.contains(failure);
+    boolean isCausedByPartition() {
+      return PARTITION_FAILURES.contains(failure);
     }
   }
 

@@ -53,25 +53,25 @@ final class Side implements AutoCloseable {
   }
 
   /** Sends one request. The future always completes normally; a failure is in the result. */
-  CompletionStage<RequestObservation> ask(Stage stage, DemoRequest question, Duration deadline) {
+  CompletionStage<RequestObservation> ask(Stage stage, DemoRequest request, Duration deadline) {
     boolean cut = stage == Stage.CUT_OFF || stage == Stage.OTHERS;
     Scene scene = new Scene(stage, beside, cut ? others : Set.of());
-    RequestOptions options = options(deadline).withQuorum(question.quorum());
-    AsyncKeyspace rows = client.keyspaceAsync(question.isStrong() ? "strong" : "eventual");
+    RequestOptions options = options(deadline).withQuorum(request.quorum());
+    AsyncKeyspace rows = client.keyspaceAsync(request.isStrong() ? "strong" : "eventual");
     long begun = ticker.nanos();
     CompletionStage<Result> result =
-        question
+        request
             .level()
-            .map(level -> get(rows.with(options.withLevel(level)), question.key()))
-            .orElseGet(() -> put(rows.with(options), key(question), stage.value()));
+            .map(level -> get(rows.with(options.withLevel(level)), request.key()))
+            .orElseGet(() -> put(rows.with(options), key(request), stage.value()));
     return result.thenApply(
-        told ->
+        outcome ->
             new RequestObservation(
-                scene, question, told, Duration.ofNanos(ticker.nanos() - begun)));
+                scene, request, outcome, Duration.ofNanos(ticker.nanos() - begun)));
   }
 
-  private String key(DemoRequest question) {
-    return question == DemoRequest.STRONG_PUT ? strongRow : question.key();
+  private String key(DemoRequest request) {
+    return request == DemoRequest.STRONG_PUT ? strongRow : request.key();
   }
 
   /** Reads the row that this side's STRONG puts write, at level STRONG. */

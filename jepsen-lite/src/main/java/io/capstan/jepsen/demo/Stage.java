@@ -40,26 +40,26 @@ enum Stage {
   }
 
   /** Returns true if enough of the three replicas are reachable to serve the request. */
-  boolean serves(DemoRequest question) {
-    return replicas >= question.needs();
+  boolean serves(DemoRequest request) {
+    return replicas >= request.needs();
   }
 
   /**
    * Returns the values that a read may return in this stage, where empty means no row. After the
    * partition heals, all replicas are equal.
    */
-  Set<Optional<String>> mayShow(DemoRequest question) {
-    Set<Optional<String>> values = new HashSet<>(Set.of(Optional.of(newest(question))));
-    if (question.mayLag() && this != HEALED) {
+  Set<Optional<String>> mayShow(DemoRequest request) {
+    Set<Optional<String>> values = new HashSet<>(Set.of(Optional.of(newest(request))));
+    if (request.mayLag() && this != HEALED) {
       values.addAll(Set.of(Optional.of(TOGETHER.value), Optional.empty()));
     }
     return values;
   }
 
-  private String newest(DemoRequest question) {
+  private String newest(DemoRequest request) {
     return switch (this) {
       case TOGETHER -> TOGETHER.value;
-      case CUT_OFF -> question.isStrong() ? TOGETHER.value : CUT_OFF.value;
+      case CUT_OFF -> request.isStrong() ? TOGETHER.value : CUT_OFF.value;
       case OTHERS, HEALED -> OTHERS.value; // the majority wrote last
     };
   }

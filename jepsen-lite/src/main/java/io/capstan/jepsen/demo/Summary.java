@@ -10,7 +10,7 @@ import java.util.stream.Stream;
 
 /** All observations so far, in order. */
 record Summary(List<Observation> observations) {
-  private static final String NOT_ASKED = "-";
+  private static final String NOT_SENT = "-";
 
   Summary {
     observations = List.copyOf(observations);
@@ -21,25 +21,27 @@ record Summary(List<Observation> observations) {
   }
 
   /** Returns the last result of a request in a stage, or empty if it was not made there. */
-  Optional<RequestObservation> last(Stage stage, DemoRequest question) {
-    return asked(stage, question).reduce((earlier, later) -> later);
+  Optional<RequestObservation> last(Stage stage, DemoRequest request) {
+    return observationsOf(stage, request).reduce((earlier, later) -> later);
   }
 
-  private Stream<RequestObservation> asked(Stage stage, DemoRequest question) {
+  private Stream<RequestObservation> observationsOf(Stage stage, DemoRequest request) {
     return observations.stream()
         .filter(RequestObservation.class::isInstance)
         .map(RequestObservation.class::cast)
-        .filter(asked -> asked.scene().stage() == stage && asked.question() == question);
+        .filter(
+            observation ->
+                observation.scene().stage() == stage && observation.question() == request);
   }
 
   /** Returns the table cell for a request in a stage, listing each distinct outcome. */
-  String cell(DemoRequest question, Stage stage) {
+  String cell(DemoRequest request, Stage stage) {
     String cells =
-        asked(stage, question)
+        observationsOf(stage, request)
             .map(RequestObservation::cell)
             .distinct()
             .collect(Collectors.joining(" / "));
-    return cells.isEmpty() ? NOT_ASKED : cells;
+    return cells.isEmpty() ? NOT_SENT : cells;
   }
 
   /** Returns a table with one row per request and one column per stage. */
@@ -47,10 +49,10 @@ record Summary(List<Observation> observations) {
     Stream<String> stages = Arrays.stream(Stage.values()).map(Stage::column);
     var table =
         new Table(Stream.concat(Stream.of("KEYSPACE", "REQUEST"), stages).toArray(String[]::new));
-    for (DemoRequest question : DemoRequest.values()) {
-      List<Object> cells = new ArrayList<>(List.of(question.mode(), question.label()));
+    for (DemoRequest request : DemoRequest.values()) {
+      List<Object> cells = new ArrayList<>(List.of(request.mode(), request.label()));
       for (Stage stage : Stage.values()) {
-        cells.add(cell(question, stage));
+        cells.add(cell(request, stage));
       }
       table.row(cells.toArray());
     }

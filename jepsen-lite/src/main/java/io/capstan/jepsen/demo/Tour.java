@@ -30,21 +30,21 @@ final class Tour implements AutoCloseable {
   private static final Duration EQUALITY_MAX = Duration.ofSeconds(60);
 
   private final DemoCluster cluster;
-  private final Narrator telling;
+  private final Narrator narrator;
   private final boolean cutting;
   private final Ticker ticker = Ticker.system();
   private final String leader;
   private final Set<String> others;
-  private final Side here;
-  private final Side there;
+  private final Side minority;
+  private final Side majority;
   private final Set<Link> links;
   private final LinkAction cut;
   private long cutNanos;
 
   /** Creates the tour. Unless {@code cutting} is true, no link is cut and the tour should fail. */
-  Tour(DemoCluster cluster, Narrator telling, boolean cutting) {
+  Tour(DemoCluster cluster, Narrator narrator, boolean cutting) {
     this.cluster = cluster;
-    this.telling = telling;
+    this.narrator = narrator;
     this.cutting = cutting;
     Await.system()
         .until(
@@ -52,8 +52,8 @@ final class Tour implements AutoCloseable {
     this.leader = cluster.target().leader().orElseThrow();
     this.others = cluster.nodes();
     others.remove(leader);
-    this.here = cluster.side(leader, others, "unsure");
-    this.there =
+    this.minority = cluster.side(leader, others, "unsure");
+    this.majority =
         cluster.side(others.iterator().next(), Set.of(leader), DemoRequest.STRONG_PUT.key());
     this.links = Link.around(leader, others);
     this.cut = cluster.cut(links);
@@ -61,21 +61,21 @@ final class Tour implements AutoCloseable {
 
   void run() {
     together();
-    if (!telling.isContradicted()) {
+    if (!narrator.isContradicted()) {
       apart();
     }
-    if (!telling.isContradicted()) {
+    if (!narrator.isContradicted()) {
       healed();
     }
   }
 
   private void together() {
-    telling.begin(1, "All nodes are connected; %s is the leader".formatted(leader));
-    ask(there, Stage.TOGETHER, DemoRequest.STRONG_PUT::equals);
+    narrator.begin(1, "All nodes are connected; %s is the leader".formatted(leader));
+    ask(majority, Stage.TOGETHER, DemoRequest.STRONG_PUT::equals);
     // This put goes second, so that its session sees the other put.
-    ask(here, Stage.TOGETHER, DemoRequest.STRONG_PUT::equals);
-    ask(there, Stage.TOGETHER, Tour::isForBothSides);
-    telling.explain(Stage.TOGETHER);
+    ask(minority, Stage.TOGETHER, DemoRequest.STRONG_PUT::equals);
+    ask(majority, Stage.TOGETHER, Tour::isForBothSides);
+    narrator.explain(Stage.TOGETHER);
   }
 
   private void apart() {
@@ -84,67 +84,68 @@ final class Tour implements AutoCloseable {
         cutting
             ? "The leader is cut off from the others, in both directions: "
             : "No link is cut: ";
-    telling.begin(2, done + sides);
+    narrator.begin(2, done + sides);
     if (cutting) {
       cut.inject();
     }
     cutNanos = ticker.nanos();
     CompletionStage<RequestObservation> successor =
-        there.ask(Stage.OTHERS, DemoRequest.STRONG_PUT, SERVICE_MAX);
-    RequestObservation unsure = get(here.ask(Stage.CUT_OFF, DemoRequest.STRONG_PUT, NOT_SERVED));
-    telling.saw(bite());
-    telling.saw(unsure);
-    ask(here, Stage.CUT_OFF, Tour::isForBothSides);
-    telling.saw(get(successor));
-    telling.saw(ClusterObservation.successor(leader, get(successor)));
-    ask(there, Stage.OTHERS, Tour::isForBothSides);
-    here.carryTokenOf(there);
-    ask(here, Stage.CUT_OFF, DemoRequest.STRONG_GET_CARRIED::equals);
+        majority.ask(Stage.OTHERS, DemoRequest.STRONG_PUT, SERVICE_MAX);
+    RequestObservation minorityPut =
+        get(minority.ask(Stage.CUT_OFF, DemoRequest.STRONG_PUT, NOT_SERVED));
+    narrator.saw(bite());
+    narrator.saw(minorityPut);
+    ask(minority, Stage.CUT_OFF, Tour::isForBothSides);
+    narrator.saw(get(successor));
+    narrator.saw(ClusterObservation.successor(leader, get(successor)));
+    ask(majority, Stage.OTHERS, Tour::isForBothSides);
+    minority.carryTokenOf(majority);
+    ask(minority, Stage.CUT_OFF, DemoRequest.STRONG_GET_CARRIED::equals);
     differ(DemoRequest.STRONG_GET_EVENTUAL, DemoRequest.STRONG_GET_STRONG);
     differ(DemoRequest.GET_ONE, DemoRequest.GET_ONE);
-    telling.explain(Stage.CUT_OFF);
-    telling.explain(Stage.OTHERS);
+    narrator.explain(Stage.CUT_OFF);
+    narrator.explain(Stage.OTHERS);
   }
 
   private void healed() {
-    telling.begin(3, "The partition heals");
+    narrator.begin(3, "The partition heals");
     if (cutting) {
       cut.end();
     }
     long healNanos = ticker.nanos();
     CompletionStage<RequestObservation> back =
-        here.ask(Stage.HEALED, DemoRequest.STRONG_GET_STRONG, SERVICE_MAX);
-    telling.saw(healing(healNanos));
-    telling.saw(get(back));
-    RequestObservation told =
-        telling.summary().last(Stage.CUT_OFF, DemoRequest.STRONG_PUT).orElseThrow();
-    telling.saw(ClusterObservation.fate(told, get(here.ownRow(SERVED))));
+        minority.ask(Stage.HEALED, DemoRequest.STRONG_GET_STRONG, SERVICE_MAX);
+    narrator.saw(healing(healNanos));
+    narrator.saw(get(back));
+    RequestObservation minorityPut =
+        narrator.summary().last(Stage.CUT_OFF, DemoRequest.STRONG_PUT).orElseThrow();
+    narrator.saw(ClusterObservation.fate(minorityPut, get(minority.ownRow(SERVED))));
     boolean equal = becomes(EQUALITY_MAX, cluster.target()::isSettled);
-    telling.saw(ClusterObservation.equality(equal, since(healNanos)));
-    ask(here, Stage.HEALED, q -> !q.isPut() && q != DemoRequest.STRONG_GET_STRONG);
-    ask(here, Stage.HEALED, DemoRequest::isPut);
+    narrator.saw(ClusterObservation.equality(equal, since(healNanos)));
+    ask(minority, Stage.HEALED, q -> !q.isPut() && q != DemoRequest.STRONG_GET_STRONG);
+    ask(minority, Stage.HEALED, DemoRequest::isPut);
   }
 
   private void ask(Side side, Stage stage, Predicate<DemoRequest> chosen) {
-    for (DemoRequest question : DemoRequest.values()) {
-      if (chosen.test(question)) {
-        Duration deadline = stage.serves(question) ? SERVED : NOT_SERVED;
-        telling.saw(get(side.ask(stage, question, deadline)));
+    for (DemoRequest request : DemoRequest.values()) {
+      if (chosen.test(request)) {
+        Duration deadline = stage.serves(request) ? SERVED : NOT_SERVED;
+        narrator.saw(get(side.ask(stage, request, deadline)));
       }
     }
   }
 
   /** Returns true for the requests that each side makes after its STRONG put. */
-  private static boolean isForBothSides(DemoRequest question) {
-    return question != DemoRequest.STRONG_PUT && question != DemoRequest.STRONG_GET_CARRIED;
+  private static boolean isForBothSides(DemoRequest request) {
+    return request != DemoRequest.STRONG_PUT && request != DemoRequest.STRONG_GET_CARRIED;
   }
 
-  private void differ(DemoRequest hereAsked, DemoRequest thereAsked) {
-    Summary summary = telling.summary();
-    telling.saw(
+  private void differ(DemoRequest minorityRequest, DemoRequest majorityRequest) {
+    Summary summary = narrator.summary();
+    narrator.saw(
         ClusterObservation.difference(
-            summary.last(Stage.CUT_OFF, hereAsked).orElseThrow(),
-            summary.last(Stage.OTHERS, thereAsked).orElseThrow()));
+            summary.last(Stage.CUT_OFF, minorityRequest).orElseThrow(),
+            summary.last(Stage.OTHERS, majorityRequest).orElseThrow()));
   }
 
   private ClusterObservation bite() {
@@ -187,7 +188,7 @@ final class Tour implements AutoCloseable {
 
   @Override
   public void close() {
-    here.close();
-    there.close();
+    minority.close();
+    majority.close();
   }
 }

@@ -131,10 +131,12 @@ final class ClusterUnderLoad implements AutoCloseable {
     await.until(() -> "a write is acknowledged", ANSWER_MAX, () -> firstAnswer(gone).isPresent());
     long first = firstAnswer(gone).orElseThrow();
     pause(SETTLING);
-    List<Write> met = writesSince(before);
+    List<Write> affected = writesSince(before);
     restart(node);
     return new Outage(
-        first - before, met.stream().mapToLong(Write::nanos).max().orElseThrow(), failed(met));
+        first - before,
+        affected.stream().mapToLong(Write::nanos).max().orElseThrow(),
+        failed(affected));
   }
 
   private OptionalLong firstAnswer(long since) {

@@ -33,25 +33,25 @@ public final class Commit {
             .orElse("development");
   }
 
-  private static String git(Path checkout, String... words) {
+  private static String git(Path checkout, String... arguments) {
     List<String> command = new ArrayList<>(List.of("git", "-C", checkout.toString()));
-    command.addAll(Arrays.asList(words));
+    command.addAll(Arrays.asList(arguments));
     try {
       Process git = new ProcessBuilder(command).redirectErrorStream(true).start();
-      String said = new String(git.getInputStream().readAllBytes(), StandardCharsets.UTF_8);
+      String output = new String(git.getInputStream().readAllBytes(), StandardCharsets.UTF_8);
       if (git.waitFor() == 0) {
-        return said;
+        return output;
       }
-      throw refusal(checkout, "git " + words[0] + ": " + said.strip());
+      throw usageError(checkout, "git " + arguments[0] + ": " + output.strip());
     } catch (IOException e) {
-      throw refusal(checkout, String.valueOf(e.getMessage()));
+      throw usageError(checkout, String.valueOf(e.getMessage()));
     } catch (InterruptedException e) {
       Thread.currentThread().interrupt();
       throw new IllegalStateException("interrupted while waiting for git", e);
     }
   }
 
-  private static CommandFailed refusal(Path checkout, String problem) {
+  private static CommandFailed usageError(Path checkout, String problem) {
     return CommandFailed.usage(
         "cannot determine the commit of " + checkout + ": " + problem.replace('\n', ' '),
         "results record the commit; make sure that git works in that directory");

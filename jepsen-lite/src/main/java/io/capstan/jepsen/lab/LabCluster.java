@@ -42,7 +42,7 @@ public final class LabCluster implements AutoCloseable {
   private static final Duration DIGEST_MAX = Duration.ofSeconds(30);
 
   /** The timeout for each step of collecting digests. A timed-out attempt is retried. */
-  private static final Duration LOOK_MAX = Duration.ofSeconds(5);
+  private static final Duration DIGEST_POLL_MAX = Duration.ofSeconds(5);
 
   private final Ticker ticker = Ticker.system();
   private final HttpClient http = HttpClient.newHttpClient();
@@ -217,7 +217,8 @@ public final class LabCluster implements AutoCloseable {
   /** Describes how many slices differ or why the check failed. Empty if the nodes agree. */
   private String differingRows() {
     try {
-      List<NodeDigest> digests = client.admin().digest(LOOK_MAX).toCompletableFuture().join();
+      List<NodeDigest> digests =
+          client.admin().digest(DIGEST_POLL_MAX).toCompletableFuture().join();
       long differing =
           digests.get(0).slices().stream()
               .filter(slice -> !digests.stream().allMatch(each -> each.slices().contains(slice)))
@@ -251,10 +252,13 @@ public final class LabCluster implements AutoCloseable {
   public void awaitMetric(String id, String name, LongPredicate wanted, Duration limit) {
     var unused =
         new Await(ticker, Duration.ofMillis(250))
-            .until(() -> name + " of " + id + " has changed", limit, () -> shows(id, name, wanted));
+            .until(
+                () -> name + " of " + id + " has changed",
+                limit,
+                () -> metricMatches(id, name, wanted));
   }
 
-  private boolean shows(String id, String name, LongPredicate wanted) {
+  private boolean metricMatches(String id, String name, LongPredicate wanted) {
     try {
       return wanted.test(metric(cluster.node(id), name));
     } catch (UncheckedIOException notYet) {

@@ -26,15 +26,16 @@ public record LabProcess(LabFiles files, Await await, Map<String, String> enviro
   private static final Duration END_MAX = Duration.ofSeconds(10);
 
   /** Returns the arguments of the equivalent foreground run. */
-  private static List<String> words(LabFiles files, Seeds seeds, boolean resume, String commit) {
-    List<String> words = new ArrayList<>(List.of("lab", files.lab(), "--foreground"));
-    words.addAll(List.of("--seeds", seeds.toString()));
-    words.addAll(List.of("--results", files.results().toString()));
-    words.addAll(List.of("--work", files.work().toString(), "--commit", commit));
+  private static List<String> arguments(
+      LabFiles files, Seeds seeds, boolean resume, String commit) {
+    List<String> arguments = new ArrayList<>(List.of("lab", files.lab(), "--foreground"));
+    arguments.addAll(List.of("--seeds", seeds.toString()));
+    arguments.addAll(List.of("--results", files.results().toString()));
+    arguments.addAll(List.of("--work", files.work().toString(), "--commit", commit));
     if (resume) {
-      words.add("--resume");
+      arguments.add("--resume");
     }
-    return words;
+    return arguments;
   }
 
   /**
@@ -47,15 +48,16 @@ public record LabProcess(LabFiles files, Await await, Map<String, String> enviro
   public long start(Installation installation, Seeds seeds, boolean resume, String commit) {
     if (ResultsFile.isOpen(files.results())) {
       throw CommandFailed.unavailable(
-          "a lab is writing to " + files.results() + " already" + who(),
+          "a lab is writing to " + files.results() + " already" + describeProcess(),
           "see: kv lab status   (kv lab stop " + files.lab() + " stops it)");
     }
     List<String> command = new ArrayList<>(Detacher.find(environment));
     command.add(installation.copyTo(files.copy()).launcher().toString());
-    command.addAll(words(files, seeds, resume, commit));
+    command.addAll(arguments(files, seeds, resume, commit));
     Process process = launch(command);
-    await.until(() -> "the lab has started", START_MAX, () -> begun(process) || !process.isAlive());
-    if (!begun(process)) {
+    await.until(
+        () -> "the lab has started", START_MAX, () -> hasStarted(process) || !process.isAlive());
+    if (!hasStarted(process)) {
       throw CommandFailed.unavailable(
           "the lab exited immediately with exit code " + process.exitValue(),
           "see its log: " + files.log());
@@ -63,7 +65,7 @@ public record LabProcess(LabFiles files, Await await, Map<String, String> enviro
     return process.pid();
   }
 
-  private boolean begun(Process process) {
+  private boolean hasStarted(Process process) {
     return RunState.read(files.state()).filter(run -> run.pid() == process.pid()).isPresent();
   }
 
@@ -82,7 +84,7 @@ public record LabProcess(LabFiles files, Await await, Map<String, String> enviro
     }
   }
 
-  private String who() {
+  private String describeProcess() {
     return RunState.read(files.state()).map(run -> ": process " + run.pid()).orElse("");
   }
 
@@ -95,19 +97,19 @@ public record LabProcess(LabFiles files, Await await, Map<String, String> enviro
     Optional<Long> pid =
         RunState.read(files.state())
             .map(RunState::pid)
-            .filter(known -> ResultsFile.isOpen(files.results()));
-    pid.flatMap(ProcessHandle::of).ifPresent(this::end);
+            .filter(recorded -> ResultsFile.isOpen(files.results()));
+    pid.flatMap(ProcessHandle::of).ifPresent(this::terminate);
     return pid;
   }
 
-  private void end(ProcessHandle lab) {
-    List<ProcessHandle> started = lab.descendants().toList();
+  private void terminate(ProcessHandle lab) {
+    List<ProcessHandle> descendants = lab.descendants().toList();
     lab.destroy();
     try {
       await.until(() -> "the lab has stopped", END_MAX, () -> !ResultsFile.isOpen(files.results()));
     } catch (IllegalStateException tooLong) {
       lab.destroyForcibly();
     }
-    started.forEach(ProcessHandle::destroyForcibly);
+    descendants.forEach(ProcessHandle::destroyForcibly);
   }
 }

@@ -117,7 +117,7 @@ public final class ResultsFile implements AutoCloseable {
     while (end > 0 && bytes[end - 1] != '\n') {
       end--;
     }
-    if (isWhole(new String(bytes, end, bytes.length - end, StandardCharsets.UTF_8))) {
+    if (isComplete(new String(bytes, end, bytes.length - end, StandardCharsets.UTF_8))) {
       write("\n");
     } else {
       channel.truncate(end);
@@ -151,7 +151,7 @@ public final class ResultsFile implements AutoCloseable {
       int end = text.indexOf('\n', from);
       String line = text.substring(from, end < 0 ? text.length() : end);
       number++;
-      if (end >= 0 || isWhole(line)) {
+      if (end >= 0 || isComplete(line)) {
         lines.add(line(file, number, line));
       }
       from = end < 0 ? text.length() : end + 1;
@@ -170,7 +170,7 @@ public final class ResultsFile implements AutoCloseable {
     }
   }
 
-  private static boolean isWhole(String line) {
+  private static boolean isComplete(String line) {
     try {
       ResultLine unused = ResultLine.parse(line);
       return true;

@@ -32,21 +32,21 @@ public record Seeds(long first, long last) {
   public static Seeds parse(String text) {
     Matcher matcher = FORM.matcher(text);
     if (!matcher.matches()) {
-      throw refusal("'" + text + "' is not a seed range");
+      throw usageError("'" + text + "' is not a seed range");
     }
     long first = Long.parseLong(matcher.group(1));
     long last = Long.parseLong(matcher.group(2));
     if (last < first) {
-      throw refusal("'" + text + "' ends before it begins");
+      throw usageError("'" + text + "' ends before it begins");
     }
     if (last - first >= COUNT_MAX) {
-      throw refusal(
+      throw usageError(
           "'%s' contains %d seeds; the maximum is %d".formatted(text, last - first + 1, COUNT_MAX));
     }
     return new Seeds(first, last);
   }
 
-  private static CommandFailed refusal(String problem) {
+  private static CommandFailed usageError(String problem) {
     return CommandFailed.usage(problem, "use A..B, for example 1..20 for seeds 1 to 20");
   }
 

@@ -36,7 +36,7 @@ public record ShortRun(SeedRunner attempt, Terminal terminal, boolean json, Dura
       if (!(e.getCause() instanceof TimeoutException)) {
         throw e;
       }
-      return giveUp(seed, directory);
+      return abortAfterTimeout(seed, directory);
     }
   }
 
@@ -44,7 +44,7 @@ public record ShortRun(SeedRunner attempt, Terminal terminal, boolean json, Dura
    * Kills the processes of a seed that timed out. Unlike the seed's thread, they would outlive this
    * process, which is about to exit.
    */
-  private boolean giveUp(long seed, Path directory) {
+  private boolean abortAfterTimeout(long seed, Path directory) {
     ProcessHandle.current().descendants().forEach(ProcessHandle::destroyForcibly);
     String lab = attempt.lab().name();
     terminal.say("%s seed %d: timed out after %d s".formatted(lab, seed, limit.toSeconds()));

@@ -102,20 +102,20 @@ public final class ClientLinks implements AutoCloseable {
 
   /** Starts proxies for additional ports of an attached node. */
   public void open(String node, Map<Integer, InetSocketAddress> ports) {
-    Place known = place(node);
-    Place more = new Place(node, known.number(), Map.copyOf(ports));
+    Place existing = place(node);
+    Place more = new Place(node, existing.number(), Map.copyOf(ports));
     for (Place other : places.values()) {
-      if (other.equals(known)) {
+      if (other.equals(existing)) {
         listen(more, more, newGate(), newGate());
       } else {
         String from = other.node();
         listen(other, more, gate(new Link(from, node)), gate(new Link(node, from)));
       }
     }
-    Map<Integer, InetSocketAddress> all = new LinkedHashMap<>(known.ports());
+    Map<Integer, InetSocketAddress> all = new LinkedHashMap<>(existing.ports());
     all.putAll(ports);
     Map<String, Place> others = new LinkedHashMap<>(places);
-    others.put(node, new Place(node, known.number(), Map.copyOf(all)));
+    others.put(node, new Place(node, existing.number(), Map.copyOf(all)));
     places = Map.copyOf(others);
   }
 
@@ -138,7 +138,8 @@ public final class ClientLinks implements AutoCloseable {
         .forEach(
             (port, target) -> {
               InetSocketAddress address = new InetSocketAddress(host(from, to), port);
-              InetSocketAddress next = messages ? byMessages(target, toNode, fromNode) : target;
+              InetSocketAddress next =
+                  messages ? startMessageProxy(target, toNode, fromNode) : target;
               ProxiedPort proxied = new ProxiedPort(eventLoop, address, next, toNode, fromNode);
               run(
                   () -> {
@@ -150,7 +151,7 @@ public final class ClientLinks implements AutoCloseable {
   }
 
   /** Starts a message-level proxy in front of {@code target} and returns the proxy's address. */
-  private InetSocketAddress byMessages(
+  private InetSocketAddress startMessageProxy(
       InetSocketAddress target, LinkGate toNode, LinkGate fromNode) {
     ManagedChannel channel = channelTo(target);
     channels.add(channel);

@@ -21,7 +21,7 @@ final class ClockAction implements Action {
   private final boolean drifts;
   private long injectedNanos;
   private Duration set = Duration.ZERO;
-  private OptionalLong bit = OptionalLong.empty();
+  private OptionalLong effectiveSince = OptionalLong.empty();
   private OptionalLong healed = OptionalLong.empty();
 
   /** Creates a jump by {@code jump}, or a drift by {@code jump} per second. */
@@ -58,19 +58,19 @@ final class ClockAction implements Action {
   /** Returns when the node first reported a skew of at least half the intended offset. */
   @Override
   public OptionalLong bitesSince() {
-    if (!observed().filter(this::isOff).isPresent()) {
+    if (!observed().filter(this::isSkewed).isPresent()) {
       return OptionalLong.empty();
-    } else if (bit.isEmpty()) {
-      bit = OptionalLong.of(ticker.nanos());
+    } else if (effectiveSince.isEmpty()) {
+      effectiveSince = OptionalLong.of(ticker.nanos());
     }
-    return bit;
+    return effectiveSince;
   }
 
   /**
    * Returns true if the reported skew is at least half the intended offset. For a drift, that
    * offset is at least {@code jump} and grows over time.
    */
-  private boolean isOff(Duration ahead) {
+  private boolean isSkewed(Duration ahead) {
     Duration wanted = set.abs().compareTo(jump.abs()) > 0 ? set : jump;
     return Long.signum(ahead.toMillis()) == Long.signum(jump.toMillis())
         && ahead.abs().compareTo(wanted.abs().dividedBy(2)) >= 0;
@@ -82,7 +82,7 @@ final class ClockAction implements Action {
    */
   private Optional<Duration> observed() {
     Optional<Duration> observed = clock.observed();
-    for (int more = 1; observed.isEmpty() && bit.isPresent() && more < TRIES; more++) {
+    for (int more = 1; observed.isEmpty() && effectiveSince.isPresent() && more < TRIES; more++) {
       observed = clock.observed();
     }
     return observed;
@@ -107,12 +107,12 @@ final class ClockAction implements Action {
 
   @Override
   public OptionalLong healedSince() {
-    boolean right =
+    boolean corrected =
         clock
             .observed()
             .filter(ahead -> ahead.abs().compareTo(jump.abs().dividedBy(2)) < 0)
             .isPresent();
-    if (right && healed.isEmpty()) {
+    if (corrected && healed.isEmpty()) {
       healed = OptionalLong.of(ticker.nanos());
     }
     return healed;

@@ -23,7 +23,7 @@ final class DiskAction implements Action {
   private final NodeDisk disk;
   private final Condition condition;
   private final Consumer<Node> awaitServing;
-  private OptionalLong bit = OptionalLong.empty();
+  private OptionalLong effectiveSince = OptionalLong.empty();
   private OptionalLong healed = OptionalLong.empty();
 
   /** Creates the fault. {@code awaitServing} blocks until a restarted node is serving. */
@@ -56,10 +56,10 @@ final class DiskAction implements Action {
   public OptionalLong bitesSince() {
     if (!disk.wasEncountered(condition)) {
       return OptionalLong.empty();
-    } else if (bit.isEmpty()) {
-      bit = OptionalLong.of(ticker.nanos());
+    } else if (effectiveSince.isEmpty()) {
+      effectiveSince = OptionalLong.of(ticker.nanos());
     }
-    return bit;
+    return effectiveSince;
   }
 
   @Override

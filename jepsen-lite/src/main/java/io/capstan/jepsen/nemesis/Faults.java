@@ -17,14 +17,14 @@ import java.util.stream.Stream;
 
 /** The catalog of named faults, and a factory of their {@link Action}s. Not thread-safe. */
 public final class Faults {
-  private static final int LEADER_LOOKS = 20;
+  private static final int LEADER_POLLS = 20;
   private static final Duration LEADER_PAUSE = Duration.ofMillis(250);
   private static final Duration DELAY = Duration.ofMillis(100);
   private static final Duration JITTER = Duration.ofMillis(50);
 
-  private static final Set<String> OF_SOME_LINKS =
+  private static final Set<String> PARTIAL_PARTITIONS =
       Set.of("partition-halves", "partition-ring", "partition-bridge", "partition-one-way");
-  private static final Set<String> OF_MESSAGES = Set.of("loss", "duplicate", "reorder");
+  private static final Set<String> MESSAGE_FAULTS = Set.of("loss", "duplicate", "reorder");
 
   /** The description of each fault, sorted by fault name. */
   public static final Map<String, String> DESCRIPTIONS =
@@ -113,7 +113,7 @@ public final class Faults {
     requireKnown(fault);
     boolean wantsProxy =
         isMessageFault(fault) || fault.equals("delay") || NodeFaults.isNameResolutionFault(fault);
-    boolean wantsNoContainer = OF_SOME_LINKS.contains(fault) || NodeFaults.knows(fault);
+    boolean wantsNoContainer = PARTIAL_PARTITIONS.contains(fault) || NodeFaults.knows(fault);
     if ((wantsProxy && !network.equals("proxy"))
         || (wantsNoContainer && network.equals("docker"))) {
       throw new UnsupportedFaultException(
@@ -127,7 +127,7 @@ public final class Faults {
 
   /** Returns true if the fault acts on single messages, so may need a message-aware network. */
   public static boolean isMessageFault(String fault) {
-    return OF_MESSAGES.contains(fault);
+    return MESSAGE_FAULTS.contains(fault);
   }
 
   /** Returns true if the fault changes a wall clock, so may need server-side injection. */
@@ -169,13 +169,13 @@ public final class Faults {
    * several nodes, one node or no nodes are accepted.
    */
   private static void requireKindOf(String fault, List<String> on) {
-    boolean ofLinks =
+    boolean isLinkFault =
         fault.startsWith("partition") || fault.equals("delay") || isMessageFault(fault);
     boolean named = on.stream().anyMatch(name -> name.contains(Link.ARROW));
     boolean nodes = on.stream().anyMatch(name -> !name.contains(Link.ARROW));
     boolean single = NodeFaults.knows(fault);
-    if ((named && (!ofLinks || nodes))
-        || (nodes && ofLinks && !fault.startsWith("partition"))
+    if ((named && (!isLinkFault || nodes))
+        || (nodes && isLinkFault && !fault.startsWith("partition"))
         || (single && on.size() > 1)) {
       throw new UnsupportedFaultException(fault + " cannot be applied to " + on);
     }
@@ -302,7 +302,7 @@ public final class Faults {
   private String leader() {
     String drawn = any();
     Optional<String> leader = target.leader();
-    for (int look = 0; leader.isEmpty() && look < LEADER_LOOKS; look++) {
+    for (int poll = 0; leader.isEmpty() && poll < LEADER_POLLS; poll++) {
       Await.sleep(LEADER_PAUSE);
       leader = target.leader();
     }

@@ -20,31 +20,31 @@ import java.util.function.Consumer;
 final class LogAction implements Action {
   private final Ticker ticker;
   private final Node victim;
-  private final List<Node> away;
+  private final List<Node> minority;
   private final NodeLogs logs;
   private final Duration writes;
   private final Consumer<Node> awaitServing;
-  private Optional<String> damaged = Optional.empty();
-  private long damagedNanos;
+  private Optional<String> corruption = Optional.empty();
+  private long corruptedNanos;
   private OptionalLong healed = OptionalLong.empty();
 
   /**
    * Creates the fault.
    *
-   * @param away the other nodes to kill, fewer than half of the cluster
+   * @param minority the other nodes to kill, fewer than half of the cluster
    * @param writes how long the victim runs without them, and thus how much is lost
    * @param awaitServing blocks until a restarted node is serving
    */
   LogAction(
       Ticker ticker,
       Node victim,
-      List<Node> away,
+      List<Node> minority,
       NodeLogs logs,
       Duration writes,
       Consumer<Node> awaitServing) {
     this.ticker = ticker;
     this.victim = victim;
-    this.away = List.copyOf(away);
+    this.minority = List.copyOf(minority);
     this.logs = logs;
     this.writes = writes;
     this.awaitServing = awaitServing;
@@ -53,7 +53,7 @@ final class LogAction implements Action {
   @Override
   public String what() {
     return "the logs of %s, written while %s were down"
-        .formatted(victim.id(), String.join(" ", away.stream().map(Node::id).toList()));
+        .formatted(victim.id(), String.join(" ", minority.stream().map(Node::id).toList()));
   }
 
   /** Returns only the victim, which determines the other nodes that are killed. */
@@ -64,25 +64,25 @@ final class LogAction implements Action {
 
   @Override
   public void inject() {
-    away.forEach(Node::kill);
+    minority.forEach(Node::kill);
     Map<String, Long> before = logs.lengths();
     Await.sleep(writes);
     victim.kill();
-    damaged = logs.corrupt(before);
-    damagedNanos = ticker.nanos();
+    corruption = logs.corrupt(before);
+    corruptedNanos = ticker.nanos();
     victim.start();
-    away.forEach(Node::start);
+    minority.forEach(Node::start);
   }
 
   @Override
   public OptionalLong bitesSince() {
-    return damaged.isPresent() ? OptionalLong.of(damagedNanos) : OptionalLong.empty();
+    return corruption.isPresent() ? OptionalLong.of(corruptedNanos) : OptionalLong.empty();
   }
 
   @Override
   public void end() {
     awaitServing.accept(victim);
-    away.forEach(awaitServing);
+    minority.forEach(awaitServing);
     healed = OptionalLong.of(ticker.nanos());
   }
 
@@ -93,6 +93,6 @@ final class LogAction implements Action {
 
   @Override
   public String evidence() {
-    return damaged.orElse("there was nothing to corrupt");
+    return corruption.orElse("there was nothing to corrupt");
   }
 }

@@ -20,7 +20,7 @@ final class LongPauseAction implements Action {
   private final NodeTime time;
   private final Duration stopped;
   private final Consumer<Node> awaitServing;
-  private OptionalLong bit = OptionalLong.empty();
+  private OptionalLong effectiveSince = OptionalLong.empty();
   private OptionalLong healed = OptionalLong.empty();
 
   /**
@@ -58,10 +58,10 @@ final class LongPauseAction implements Action {
 
   @Override
   public OptionalLong bitesSince() {
-    if (bit.isEmpty() && time.wasMeasured()) {
-      bit = OptionalLong.of(ticker.nanos());
+    if (effectiveSince.isEmpty() && time.wasMeasured()) {
+      effectiveSince = OptionalLong.of(ticker.nanos());
     }
-    return bit;
+    return effectiveSince;
   }
 
   @Override

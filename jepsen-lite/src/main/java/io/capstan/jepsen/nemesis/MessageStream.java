@@ -29,8 +29,8 @@ final class MessageStream {
   private byte @Nullable [] held;
   private boolean heldIsCopy;
   private @Nullable Future<?> timer;
-  private long came;
-  private long went;
+  private long received;
+  private long forwarded;
 
   /**
    * Creates a stream.
@@ -50,7 +50,7 @@ final class MessageStream {
   }
 
   void message(byte[] message) {
-    came++;
+    received++;
     if (heldIsCopy) {
       release();
     }
@@ -58,7 +58,7 @@ final class MessageStream {
     if (fate == Fate.LATER && held == null) {
       hold(message, false);
     } else if (fate != Fate.LOST) {
-      go(message);
+      forward(message);
       release();
       if (fate == Fate.TWICE) {
         hold(message, true);
@@ -66,8 +66,8 @@ final class MessageStream {
     }
   }
 
-  private void go(byte[] message) {
-    went++;
+  private void forward(byte[] message) {
+    forwarded++;
     target.accept(message);
   }
 
@@ -78,14 +78,14 @@ final class MessageStream {
   }
 
   private void release() {
-    byte[] late = taken();
+    byte[] late = takeHeld();
     if (late != null) {
-      go(late);
+      forward(late);
     }
   }
 
   /** Removes and returns the held message, or returns null if there is none. */
-  private byte @Nullable [] taken() {
+  private byte @Nullable [] takeHeld() {
     byte[] late = held;
     held = null;
     heldIsCopy = false;
@@ -97,20 +97,20 @@ final class MessageStream {
 
   /** Handles the end of the stream, which {@code end} forwards. */
   void end(Runnable end) {
-    if (heldIsCopy && came == 1) {
-      byte[] copy = taken();
+    if (heldIsCopy && received == 1) {
+      byte[] copy = takeHeld();
       if (copy != null) {
         repeat.accept(copy);
       }
     }
     release();
-    if (went > 0 || came == 0) {
+    if (forwarded > 0 || received == 0) {
       end.run();
     }
   }
 
   /** Discards the held message. */
   void cancel() {
-    var unused = taken();
+    var unused = takeHeld();
   }
 }

@@ -16,16 +16,16 @@ final class NameAction implements Action {
   private final Ticker ticker;
   private final FaultyNetwork network;
   private final Node victim;
-  private final Node asker;
+  private final Node peer;
   private final List<Node> rest;
   private final Consumer<Node> awaitServing;
-  private OptionalLong bit = OptionalLong.empty();
+  private OptionalLong effectiveSince = OptionalLong.empty();
   private OptionalLong healed = OptionalLong.empty();
 
   /**
    * Creates the fault.
    *
-   * @param asker the peer to restart
+   * @param peer the peer to restart
    * @param rest all remaining nodes
    * @param awaitServing blocks until a restarted node is serving
    */
@@ -33,20 +33,20 @@ final class NameAction implements Action {
       Ticker ticker,
       FaultyNetwork network,
       Node victim,
-      Node asker,
+      Node peer,
       List<Node> rest,
       Consumer<Node> awaitServing) {
     this.ticker = ticker;
     this.network = network;
     this.victim = victim;
-    this.asker = asker;
+    this.peer = peer;
     this.rest = List.copyOf(rest);
     this.awaitServing = awaitServing;
   }
 
   @Override
   public String what() {
-    return asker.id() + " was started while the name of " + victim.id() + " did not resolve";
+    return peer.id() + " was started while the name of " + victim.id() + " did not resolve";
   }
 
   /** Returns only the victim, which determines the peer that is restarted. */
@@ -58,23 +58,23 @@ final class NameAction implements Action {
   @Override
   public void inject() {
     network.forget(victim.id());
-    asker.kill();
-    asker.start();
-    awaitServing.accept(asker);
+    peer.kill();
+    peer.start();
+    awaitServing.accept(peer);
   }
 
   @Override
   public OptionalLong bitesSince() {
-    if (!rest.stream().allMatch(this::isAskerConnectedTo) || isAskerConnectedTo(victim)) {
+    if (!rest.stream().allMatch(this::isPeerConnectedTo) || isPeerConnectedTo(victim)) {
       return OptionalLong.empty();
-    } else if (bit.isEmpty()) {
-      bit = OptionalLong.of(ticker.nanos());
+    } else if (effectiveSince.isEmpty()) {
+      effectiveSince = OptionalLong.of(ticker.nanos());
     }
-    return bit;
+    return effectiveSince;
   }
 
-  private boolean isAskerConnectedTo(Node node) {
-    return asker.isConnectedTo(network.hostBeside(asker.id(), node.id()));
+  private boolean isPeerConnectedTo(Node node) {
+    return peer.isConnectedTo(network.hostBeside(peer.id(), node.id()));
   }
 
   @Override
@@ -84,7 +84,7 @@ final class NameAction implements Action {
 
   @Override
   public OptionalLong healedSince() {
-    if (healed.isEmpty() && isAskerConnectedTo(victim)) {
+    if (healed.isEmpty() && isPeerConnectedTo(victim)) {
       healed = OptionalLong.of(ticker.nanos());
     }
     return healed;
@@ -92,6 +92,6 @@ final class NameAction implements Action {
 
   @Override
   public String evidence() {
-    return "%s is connected to all nodes but %s".formatted(asker.id(), victim.id());
+    return "%s is connected to all nodes but %s".formatted(peer.id(), victim.id());
   }
 }

@@ -24,7 +24,7 @@ public final class Nemesis {
   private static final Duration HEALING_MAX = Duration.ofSeconds(30);
 
   private static final Duration PAUSE = Duration.ofMillis(20);
-  private static final int LOOKS_PER_LEADER = 10;
+  private static final int POLLS_PER_LEADER_CHECK = 10;
 
   private final Faults faults;
   private final Target target;
@@ -101,9 +101,9 @@ public final class Nemesis {
     private final Optional<String> leaderBefore;
     private Optional<String> leaderAfter = Optional.empty();
     private Map<Link, OptionalLong> bites = new TreeMap<>();
-    private OptionalLong bit = OptionalLong.empty();
+    private OptionalLong effectiveSince = OptionalLong.empty();
     private boolean done;
-    private boolean bitToTheEnd;
+    private boolean effectiveToTheEnd;
     private long injectedNanos;
     private long endedNanos;
 
@@ -131,7 +131,7 @@ public final class Nemesis {
      * Records the current leader. An isolated leader may still claim leadership, and is the only
      * claimant when its successor responds slowly. It must not overwrite the recorded successor.
      */
-    private void lookAtLeader() {
+    private void recordLeader() {
       Optional<String> leader = target.leader();
       boolean deposed = Faults.hitsLeader(fault) && hasSuccessor() && leader.equals(leaderBefore);
       if (leader.isPresent() && !deposed) {
@@ -167,26 +167,26 @@ public final class Nemesis {
 
     void watchUntil(long untilNanos, long latestNanos, BooleanSupplier enough) {
       int look = 0;
-      boolean shown;
+      boolean demonstrated;
       do {
         done = done && succeeds("continued", action::advance);
-        if (done && bit.isEmpty()) {
-          look();
+        if (done && effectiveSince.isEmpty()) {
+          checkEffect();
         }
-        if (look++ % LOOKS_PER_LEADER == 0) {
-          lookAtLeader();
+        if (look++ % POLLS_PER_LEADER_CHECK == 0) {
+          recordLeader();
         }
-        shown =
-            bit.isEmpty()
+        demonstrated =
+            effectiveSince.isEmpty()
                 || (enough.getAsBoolean() && (!Faults.hitsLeader(fault) || hasSuccessor()));
-        long left = (shown ? untilNanos : latestNanos) - ticker.nanos();
+        long left = (demonstrated ? untilNanos : latestNanos) - ticker.nanos();
         Await.sleep(PAUSE.toNanos() < left ? PAUSE : Duration.ofNanos(Math.max(1, left)));
-      } while (ticker.nanos() < (shown ? untilNanos : latestNanos));
-      bitToTheEnd = done && seen(action::bitesSince).isPresent();
+      } while (ticker.nanos() < (demonstrated ? untilNanos : latestNanos));
+      effectiveToTheEnd = done && probe(action::bitesSince).isPresent();
     }
 
     /** Returns the result of a probe, or empty if the probe throws. */
-    private OptionalLong seen(Supplier<OptionalLong> look) {
+    private OptionalLong probe(Supplier<OptionalLong> look) {
       try {
         return look.get();
       } catch (RuntimeException e) {
@@ -195,13 +195,14 @@ public final class Nemesis {
       }
     }
 
-    private void look() {
-      bit = seen(action::bitesSince);
-      if (bit.isPresent()) {
+    private void checkEffect() {
+      effectiveSince = probe(action::bitesSince);
+      if (effectiveSince.isPresent()) {
         bites = action instanceof LinkAction links ? links.bites() : Map.of();
         progress.accept(
             "%s took effect after %d ms: %s"
-                .formatted(fault, millis(bit.getAsLong() - injectedNanos), action.evidence()));
+                .formatted(
+                    fault, millis(effectiveSince.getAsLong() - injectedNanos), action.evidence()));
       }
     }
 
@@ -213,7 +214,7 @@ public final class Nemesis {
               ? "%s healed after %d ms".formatted(fault, millis(healed.getAsLong() - endedNanos))
               : fault + " did not heal");
       // A fault whose effect ended early does not count as having taken effect.
-      OptionalLong trulyBit = bitToTheEnd ? bit : OptionalLong.empty();
+      OptionalLong confirmedSince = effectiveToTheEnd ? effectiveSince : OptionalLong.empty();
       Injection injection =
           new Injection(
               fault,
@@ -222,7 +223,7 @@ public final class Nemesis {
               action.nodes(),
               action.sides(),
               injectedNanos,
-              trulyBit,
+              confirmedSince,
               endedNanos,
               healed,
               leaderBefore,
@@ -234,11 +235,11 @@ public final class Nemesis {
     private OptionalLong awaitHealing() {
       try {
         new Await(ticker, PAUSE)
-            .until(() -> "", HEALING_MAX, () -> seen(action::healedSince).isPresent());
+            .until(() -> "", HEALING_MAX, () -> probe(action::healedSince).isPresent());
       } catch (IllegalStateException tooLong) {
         return OptionalLong.empty();
       }
-      return seen(action::healedSince);
+      return probe(action::healedSince);
     }
 
     private List<LinkTimes> linkTimes() {

@@ -114,11 +114,11 @@ record NodeFaults(FaultyNetwork network, Target target, Ticker ticker, RandomGen
   void require(String fault) {
     Node first = target.nodes().get(0);
     if (isClockFault(fault)) {
-      var unused = possible(target::clock, first, "the clock of %s cannot be set");
+      var unused = requireSupported(target::clock, first, "the clock of %s cannot be set");
     } else if (isDiskFault(fault)) {
-      var unused = possible(target::disk, first, "cannot inject disk faults on %s");
+      var unused = requireSupported(target::disk, first, "cannot inject disk faults on %s");
     } else if (isLogFault(fault)) {
-      var unused = possible(target::logs, first, "cannot corrupt the logs of %s");
+      var unused = requireSupported(target::logs, first, "cannot corrupt the logs of %s");
     } else if (isLongPauseFault(fault)) {
       var unused = time(first);
     } else if (isNodeChangeFault(fault)) {
@@ -126,33 +126,34 @@ record NodeFaults(FaultyNetwork network, Target target, Ticker ticker, RandomGen
     }
   }
 
-  private static <T> T possible(Function<Node, Optional<T>> part, Node node, String refusal) {
+  private static <T> T requireSupported(
+      Function<Node, Optional<T>> part, Node node, String refusal) {
     return part.apply(node)
         .orElseThrow(() -> new UnsupportedFaultException(refusal.formatted(node.id())));
   }
 
   private Action clock(Node node, List<Duration> offsets, boolean drifts) {
     Duration offset = offsets.get(random.nextInt(offsets.size()));
-    NodeClock clock = possible(target::clock, node, "the clock of %s cannot be set");
+    NodeClock clock = requireSupported(target::clock, node, "the clock of %s cannot be set");
     return new ClockAction(ticker, node.id(), clock, offset, drifts);
   }
 
   private Action disk(Node node, String fault) {
     Condition condition = Objects.requireNonNull(DISKS.get(fault), fault);
-    NodeDisk disk = possible(target::disk, node, "cannot inject disk faults on %s");
+    NodeDisk disk = requireSupported(target::disk, node, "cannot inject disk faults on %s");
     return new DiskAction(ticker, node, disk, condition, target::awaitServing);
   }
 
   /** Creates a log corruption fault, during which the largest possible minority is down. */
   private Action logs(Node node) {
-    List<Node> away = behind(node).subList(0, (target.nodes().size() - 1) / 2);
-    NodeLogs logs = possible(target::logs, node, "cannot corrupt the logs of %s");
-    return new LogAction(ticker, node, away, logs, LOST, target::awaitServing);
+    List<Node> minority = nodesAfter(node).subList(0, (target.nodes().size() - 1) / 2);
+    NodeLogs logs = requireSupported(target::logs, node, "cannot corrupt the logs of %s");
+    return new LogAction(ticker, node, minority, logs, LOST, target::awaitServing);
   }
 
   /** Creates a name resolution fault: the next node restarts unable to resolve the victim. */
   private Action name(Node node) {
-    List<Node> others = behind(node);
+    List<Node> others = nodesAfter(node);
     List<Node> rest = others.subList(1, others.size());
     return new NameAction(ticker, network, node, others.get(0), rest, target::awaitServing);
   }
@@ -166,11 +167,11 @@ record NodeFaults(FaultyNetwork network, Target target, Ticker ticker, RandomGen
   }
 
   private NodeTime time(Node node) {
-    return possible(target::time, node, "cannot advance the monotonic clock of %s");
+    return requireSupported(target::time, node, "cannot advance the monotonic clock of %s");
   }
 
   /** Returns all other nodes in cyclic order, starting with the next one. */
-  private List<Node> behind(Node node) {
+  private List<Node> nodesAfter(Node node) {
     List<Node> nodes = new ArrayList<>(target.nodes());
     Collections.rotate(nodes, -nodes.indexOf(node));
     return nodes.subList(1, nodes.size());

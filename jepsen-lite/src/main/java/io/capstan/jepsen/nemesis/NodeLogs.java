@@ -12,9 +12,9 @@ public interface NodeLogs {
    * Corrupts the logs as a disk error or a crash might. The other replicas can repair the
    * corruption as long as only this node is affected.
    *
-   * @param whole the length of the prefix of each log that must stay intact; zero for a log that is
-   *     not in the map
+   * @param intactBytes the length of the prefix of each log that must stay intact; zero for a log
+   *     that is not in the map
    * @return a human-readable description, or empty if there was nothing to corrupt
    */
-  Optional<String> corrupt(Map<String, Long> whole);
+  Optional<String> corrupt(Map<String, Long> intactBytes);
 }

@@ -13,18 +13,18 @@ import io.grpc.netty.shaded.io.netty.channel.socket.SocketChannel;
  * One direction of a proxied connection, which copies bytes from one socket to the other through a
  * {@link LinkGate}.
  *
- * <p>At most about {@value #TAKEN_BYTES_MAX} bytes are buffered; beyond that, TCP backpressure
+ * <p>At most about {@value #BUFFERED_BYTES_MAX} bytes are buffered; beyond that, TCP backpressure
  * slows the sender. Closing a connection also goes through the link, so the peer does not see the
  * close while the link is cut.
  *
  * <p>Confined to the network's event loop.
  */
 final class Pipe extends ChannelInboundHandlerAdapter {
-  private static final int TAKEN_BYTES_MAX = 256 << 10;
+  private static final int BUFFERED_BYTES_MAX = 256 << 10;
 
   private final LinkGate link;
   private final SocketChannel target;
-  private int takenBytes;
+  private int bufferedBytes;
 
   Pipe(LinkGate link, SocketChannel target) {
     this.link = link;
@@ -33,21 +33,21 @@ final class Pipe extends ChannelInboundHandlerAdapter {
 
   @Override
   public void channelRead(ChannelHandlerContext context, Object message) {
-    ByteBuf piece = exactly((ByteBuf) message);
-    takenBytes += piece.readableBytes();
+    ByteBuf piece = copyAndRelease((ByteBuf) message);
+    bufferedBytes += piece.readableBytes();
     link.pass(() -> write(context.channel(), piece));
-    readOn(context.channel());
+    continueReading(context.channel());
   }
 
   /** Copies the bytes to an exactly sized buffer that needs no release, and releases the source. */
-  private static ByteBuf exactly(ByteBuf bytes) {
+  private static ByteBuf copyAndRelease(ByteBuf bytes) {
     byte[] copy = ByteBufUtil.getBytes(bytes);
     bytes.release();
     return Unpooled.wrappedBuffer(copy);
   }
 
-  private void readOn(Channel source) {
-    if (takenBytes < TAKEN_BYTES_MAX) {
+  private void continueReading(Channel source) {
+    if (bufferedBytes < BUFFERED_BYTES_MAX) {
       source.read();
     }
   }
@@ -61,9 +61,9 @@ final class Pipe extends ChannelInboundHandlerAdapter {
             .writeAndFlush(piece)
             .addListener(
                 written -> {
-                  takenBytes -= length;
+                  bufferedBytes -= length;
                   if (written.isSuccess()) {
-                    readOn(source);
+                    continueReading(source);
                   }
                 });
   }

@@ -30,7 +30,7 @@ public final class ProxyNetwork implements FaultyNetwork {
   private volatile Map<String, NodePlan> plans = Map.of();
 
   /** Nodes whose host names the other nodes cannot resolve. */
-  private volatile Set<String> forgotten = Set.of();
+  private volatile Set<String> unresolvable = Set.of();
 
   /**
    * Creates a network without nodes.
@@ -87,8 +87,8 @@ public final class ProxyNetwork implements FaultyNetwork {
     links.attach(
         plan.id(),
         Map.of(
-            plan.ports().client(), here(plan.ports().client()),
-            plan.ports().raft(), here(plan.ports().raft()),
+            plan.ports().client(), loopback(plan.ports().client()),
+            plan.ports().raft(), loopback(plan.ports().raft()),
             canaries.address().getPort(), canaries.address()));
     for (String other : plans.keySet()) {
       startCanaries(new Link(plan.id(), other));
@@ -104,11 +104,12 @@ public final class ProxyNetwork implements FaultyNetwork {
   @Override
   public NodePlan move(NodePlan plan, NodePlan.Ports ports) {
     links.open(
-        plan.id(), Map.of(ports.client(), here(ports.client()), ports.raft(), here(ports.raft())));
+        plan.id(),
+        Map.of(ports.client(), loopback(ports.client()), ports.raft(), loopback(ports.raft())));
     return plan.with(ports);
   }
 
-  private static InetSocketAddress here(int port) {
+  private static InetSocketAddress loopback(int port) {
     return new InetSocketAddress(InetAddress.getLoopbackAddress(), port);
   }
 
@@ -118,16 +119,16 @@ public final class ProxyNetwork implements FaultyNetwork {
   }
 
   private void writeTable(NodePlan plan) {
-    Map<String, String> known = new TreeMap<>(seenFrom(plan.id()).addresses());
+    Map<String, String> resolvable = new TreeMap<>(seenFrom(plan.id()).addresses());
     plans.values().stream()
-        .filter(other -> forgotten.contains(other.id()) && !other.id().equals(plan.id()))
-        .forEach(other -> known.remove(other.host()));
-    new HostsTable(known).write(plan.hostsFile().orElseThrow());
+        .filter(other -> unresolvable.contains(other.id()) && !other.id().equals(plan.id()))
+        .forEach(other -> resolvable.remove(other.host()));
+    new HostsTable(resolvable).write(plan.hostsFile().orElseThrow());
   }
 
   @Override
   public synchronized void forget(String node) {
-    forgotten = Set.of(node);
+    unresolvable = Set.of(node);
     plans.values().forEach(this::writeTable);
   }
 
@@ -173,8 +174,8 @@ public final class ProxyNetwork implements FaultyNetwork {
   public synchronized void heal() {
     links.heal();
     canaries.healed();
-    if (!forgotten.isEmpty()) {
-      forgotten = Set.of();
+    if (!unresolvable.isEmpty()) {
+      unresolvable = Set.of();
       plans.values().forEach(this::writeTable);
     }
   }

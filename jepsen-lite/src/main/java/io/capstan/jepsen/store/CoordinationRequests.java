@@ -57,13 +57,13 @@ public final class CoordinationRequests implements AutoCloseable {
   /** Sends the request and blocks for the reply. Exceptions from the store propagate unchanged. */
   public Reply call(Request request) {
     String key = request.key();
-    String told = null;
+    String result = null;
     switch (request.operation()) {
       case "publish" -> store.put(key, String.valueOf(request.value()), 0);
       case "read-watched" -> {
         return readWatched(request);
       }
-      case "lock" -> told = Long.toString(lock(key));
+      case "lock" -> result = Long.toString(lock(key));
       case "stall", "unlock" -> {
         if (lease == 0) {
           return Reply.fail("NOT_HELD: the client does not hold the lock");
@@ -74,16 +74,16 @@ public final class CoordinationRequests implements AutoCloseable {
         }
       }
       case "read-holder" ->
-          told = store.holder(key).stream().mapToObj(Long::toString).findFirst().orElse(null);
+          result = store.holder(key).stream().mapToObj(Long::toString).findFirst().orElse(null);
       case "grant" ->
           store.put(
               key, String.valueOf(request.value()), store.grant(leaseOf(key), Coordination.LEASE));
-      case "renew" -> told = store.renew(leaseOf(key)) ? null : "false";
+      case "renew" -> result = store.renew(leaseOf(key)) ? null : "false";
       case "revoke" -> store.revoke(leaseOf(key));
-      case "read-leased" -> told = store.get(key).map(Coordinator.Row::value).orElse(null);
+      case "read-leased" -> result = store.get(key).map(Coordinator.Row::value).orElse(null);
       default -> throw new IllegalArgumentException("no operation " + request.operation());
     }
-    return Reply.ok(told, request.node(), "");
+    return Reply.ok(result, request.node(), "");
   }
 
   /** Derives the lease id from the key, so that the client's next process uses the same id. */

@@ -47,7 +47,7 @@ public interface Coordinator {
   /**
    * Watches puts to keys with the given prefix.
    *
-   * @param told receives all puts of one or more revisions; never called concurrently
+   * @param listener receives all puts of one or more revisions; never called concurrently
    */
-  Watching watch(String prefix, long fromRevision, Consumer<List<Row>> told);
+  Watching watch(String prefix, long fromRevision, Consumer<List<Row>> listener);
 }

@@ -42,7 +42,7 @@ final class MixedVersionCluster implements AutoCloseable {
   private static final String LOG_FLUSH_BYTES = "16KiB";
 
   private final ServerJvm earlier;
-  private final ServerJvm present;
+  private final ServerJvm current;
   private final ProcessCluster nodes;
   private final LabCluster cluster;
   private final List<NodePlan> plans;
@@ -50,9 +50,9 @@ final class MixedVersionCluster implements AutoCloseable {
   private final boolean startedWithRelease1;
 
   /** Starts the nodes with the earlier release and waits until they are ready. */
-  MixedVersionCluster(Path directory, ServerJvm earlier, ServerJvm present) {
+  MixedVersionCluster(Path directory, ServerJvm earlier, ServerJvm current) {
     this.earlier = earlier;
-    this.present = present;
+    this.current = current;
     this.nodes =
         new ProcessCluster(directory, "upgrade", NODES, earlier, Map.of(), new LoopbackNetwork());
     this.cluster = new LabCluster(nodes, clientOptions());
@@ -99,11 +99,11 @@ final class MixedVersionCluster implements AutoCloseable {
   }
 
   /** Stops a node with SIGTERM and restarts it on its data with the current or earlier release. */
-  void replace(NodePlan plan, boolean byPresent) {
+  void replace(NodePlan plan, boolean useCurrent) {
     nodes.node(plan.id()).stop();
     ServerProcess next =
-        byPresent
-            ? nodes.add(plan.with("raft-log-flush-bytes", LOG_FLUSH_BYTES), present)
+        useCurrent
+            ? nodes.add(plan.with("raft-log-flush-bytes", LOG_FLUSH_BYTES), current)
             : nodes.add(plan, earlier);
     next.start();
     nodes.awaitReady();

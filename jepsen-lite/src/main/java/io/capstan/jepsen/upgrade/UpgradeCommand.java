@@ -75,11 +75,11 @@ public final class UpgradeCommand implements Callable<Integer> {
 
   @Override
   public Integer call() throws IOException, InterruptedException {
-    ServerJvm present = ServerJvm.ofThisProcess();
-    ServerJvm earlier = present.withClasses(jars());
+    ServerJvm current = ServerJvm.ofThisProcess();
+    ServerJvm earlier = current.withClasses(jars());
     Path directory = Files.createTempDirectory("kv-lab-upgrade-");
     List<String> faults = new ArrayList<>();
-    try (MixedVersionCluster cluster = new MixedVersionCluster(directory, earlier, present)) {
+    try (MixedVersionCluster cluster = new MixedVersionCluster(directory, earlier, current)) {
       terminal.say("three nodes of the other release are ready");
       cluster.startTraffic();
       cluster.use(BETWEEN);
@@ -114,15 +114,15 @@ public final class UpgradeCommand implements Callable<Integer> {
     }
   }
 
-  private void replaceAll(MixedVersionCluster cluster, boolean byPresent, List<String> faults) {
+  private void replaceAll(MixedVersionCluster cluster, boolean useCurrent, List<String> faults) {
     for (NodePlan plan : cluster.plans()) {
-      cluster.replace(plan, byPresent);
+      cluster.replace(plan, useCurrent);
       cluster.use(BETWEEN);
       readClusterState(cluster.client(), faults);
       touch(cluster, faults);
       terminal.say(
           "%s runs %s release, after %d rows"
-              .formatted(plan.id(), byPresent ? "this" : "the other", cluster.rows()));
+              .formatted(plan.id(), useCurrent ? "this" : "the other", cluster.rows()));
     }
   }
 

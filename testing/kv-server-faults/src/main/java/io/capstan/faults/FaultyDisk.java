@@ -21,7 +21,7 @@ import java.util.function.LongConsumer;
  * <p>Thread-safe. {@link #sync} blocks on a slow disk.
  */
 final class FaultyDisk {
-  private static final long TELL_NANOS = Duration.ofSeconds(1).toNanos();
+  private static final long REPORT_NANOS = Duration.ofSeconds(1).toNanos();
 
   private final Ticker ticker;
   private final WatchedFile<DiskCondition> file;
@@ -30,7 +30,7 @@ final class FaultyDisk {
   // Guarded by this.
   private DiskCondition last;
   private long hits;
-  private long toldAtNanos;
+  private long reportedAtNanos;
 
   /**
    * Creates a disk and reads its initial condition.
@@ -94,13 +94,13 @@ final class FaultyDisk {
 
   private synchronized void recordHit() {
     hits++;
-    if (hits == 1 || ticker.nanos() - toldAtNanos >= TELL_NANOS) {
+    if (hits == 1 || ticker.nanos() - reportedAtNanos >= REPORT_NANOS) {
       writeHits();
     }
   }
 
   private synchronized void writeHits() {
-    toldAtNanos = ticker.nanos();
+    reportedAtNanos = ticker.nanos();
     Path written = evidence.resolveSibling(evidence.getFileName() + ".tmp");
     try {
       Files.writeString(written, last + " " + hits);

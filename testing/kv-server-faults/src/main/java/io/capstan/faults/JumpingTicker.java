@@ -35,7 +35,7 @@ final class JumpingTicker implements Ticker {
     this.file = new WatchedFile<>(machine, file, text -> text.isEmpty() ? 0 : Long.parseLong(text));
     this.evidence = file.resolveSibling(file.getFileName() + ".seen");
     this.aheadMillis = this.file.value();
-    tell(aheadMillis);
+    writeSeen(aheadMillis);
   }
 
   @Override
@@ -47,12 +47,12 @@ final class JumpingTicker implements Ticker {
     long now = file.value();
     if (now > aheadMillis) {
       aheadMillis = now;
-      tell(now);
+      writeSeen(now);
     }
     return aheadMillis;
   }
 
-  private void tell(long millis) {
+  private void writeSeen(long millis) {
     Path written = evidence.resolveSibling(evidence.getFileName() + ".tmp");
     try {
       Files.writeString(written, Long.toString(millis));

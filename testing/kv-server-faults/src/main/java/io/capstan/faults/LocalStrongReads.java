@@ -33,7 +33,7 @@ public final class LocalStrongReads implements BrokenMode {
   }
 
   private static final class Log extends ForwardingShardLog {
-    private volatile boolean ledLast;
+    private volatile boolean wasLastLeader;
 
     Log(ShardLog own) {
       super(own);
@@ -46,13 +46,13 @@ public final class LocalStrongReads implements BrokenMode {
         return super.readPoint(asked, floorIndex, boundMillis, deadlineNanos);
       }
       return super.readPoint(Level.LEVEL_EVENTUAL, 0, 0, deadlineNanos)
-          .thenCompose(local -> believed(local, deadlineNanos));
+          .thenCompose(local -> unconfirmedRead(local, deadlineNanos));
     }
 
-    private CompletionStage<ReadPoint> believed(ReadPoint local, long deadlineNanos) {
+    private CompletionStage<ReadPoint> unconfirmedRead(ReadPoint local, long deadlineNanos) {
       if (local.byLeader()) {
-        ledLast = true;
-        return CompletableFuture.completedFuture(calledStrong(local));
+        wasLastLeader = true;
+        return CompletableFuture.completedFuture(labeledStrong(local));
       }
       return super.readPoint(Level.LEVEL_STRONG, 0, 0, deadlineNanos)
           .exceptionallyCompose(failure -> asIfLeading(local, CapstanException.from(failure)));
@@ -62,13 +62,13 @@ public final class LocalStrongReads implements BrokenMode {
       String leader = refusal.error().getTryNode();
       // A leader that has stepped down still reports itself as the leader until the next term.
       boolean another = !leader.isEmpty() && !local.replicas().contains(leader);
-      ledLast &= !another;
-      return ledLast && refusal.failure() == Failure.NOT_LEADER
-          ? CompletableFuture.completedFuture(calledStrong(local))
+      wasLastLeader &= !another;
+      return wasLastLeader && refusal.failure() == Failure.NOT_LEADER
+          ? CompletableFuture.completedFuture(labeledStrong(local))
           : CompletableFuture.failedFuture(refusal);
     }
 
-    private static ReadPoint calledStrong(ReadPoint local) {
+    private static ReadPoint labeledStrong(ReadPoint local) {
       return new ReadPoint(
           local.index(),
           local.term(),

@@ -21,7 +21,7 @@ import java.util.Optional;
 public final class LongStop implements FaultProvider {
   private static final String NAME = "stop";
   private static final Duration LENGTH = Duration.ofMinutes(11);
-  private static final Duration REALLY = Duration.ofSeconds(3);
+  private static final Duration SHORTENED_LIMIT = Duration.ofSeconds(3);
 
   /** Called by the service loader. */
   public LongStop() {}
@@ -49,7 +49,7 @@ public final class LongStop implements FaultProvider {
   private record Shortened() implements Substitutes {
     @Override
     public Duration pauseMax(Duration own) {
-      return own.compareTo(LENGTH) < 0 ? REALLY : own;
+      return own.compareTo(LENGTH) < 0 ? SHORTENED_LIMIT : own;
     }
   }
 }

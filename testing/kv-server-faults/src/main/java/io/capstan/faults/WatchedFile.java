@@ -14,39 +14,39 @@ final class WatchedFile<T> {
 
   private final Ticker ticker;
   private final Path file;
-  private final Function<String, T> meaning;
+  private final Function<String, T> parser;
   // Guarded by this.
-  private long lookedAtNanos;
+  private long readAtNanos;
   private T value;
 
   /**
    * Reads the file for the first time.
    *
-   * @param meaning parses the content without surrounding whitespace, or the empty string if the
+   * @param parser parses the content without surrounding whitespace, or the empty string if the
    *     file is missing; throws {@link IllegalArgumentException} for invalid content
    * @throws IllegalStateException if the content is invalid
    */
-  WatchedFile(Ticker ticker, Path file, Function<String, T> meaning) {
+  WatchedFile(Ticker ticker, Path file, Function<String, T> parser) {
     this.ticker = ticker;
     this.file = file;
-    this.meaning = meaning;
-    this.lookedAtNanos = ticker.nanos();
-    this.value = look();
+    this.parser = parser;
+    this.readAtNanos = ticker.nanos();
+    this.value = read();
   }
 
   /** Returns the current value, rereading the file if the interval has elapsed. */
   synchronized T value() {
     long now = ticker.nanos();
-    if (now - lookedAtNanos >= Duration.ofMillis(LOOK_MILLIS).toNanos()) {
-      lookedAtNanos = now;
-      value = look();
+    if (now - readAtNanos >= Duration.ofMillis(LOOK_MILLIS).toNanos()) {
+      readAtNanos = now;
+      value = read();
     }
     return value;
   }
 
-  private T look() {
+  private T read() {
     try {
-      return meaning.apply(Files.exists(file) ? Files.readString(file).strip() : "");
+      return parser.apply(Files.exists(file) ? Files.readString(file).strip() : "");
     } catch (IOException e) {
       throw new UncheckedIOException(e);
     } catch (IllegalArgumentException e) {

@@ -66,8 +66,8 @@ final class ClientWrite {
    * @param number the position of this response among the responses to all writes
    * @param replicas the replicas that had stored the write at that time
    */
-  void ended(Fate told, long number, Collection<String> replicas) {
-    fate = told;
+  void ended(Fate outcome, long number, Collection<String> replicas) {
+    fate = outcome;
     answer = number;
     storedBy.addAll(replicas);
   }

@@ -56,7 +56,7 @@ final class FaultSteps {
     for (int i = 0; i < count; i++) {
       Fault fault = anyFault();
       if (fault == Fault.LOST_DISK && random.nextBoolean()) {
-        addAwayInTurns();
+        addWipeBetweenCuts();
       } else {
         add(fault, random.nextInt(WELL_MILLIS, Plan.MILLIS));
       }
@@ -171,7 +171,7 @@ final class FaultSteps {
    * Wipes a node's disk just as a replica that missed writes returns and the replica that has them
    * is partitioned away.
    */
-  private void addAwayInTurns() {
+  private void addWipeBetweenCuts() {
     int number = random.nextInt(nodes);
     long at = random.nextInt(WELL_MILLIS, Plan.MILLIS / 2);
     long wipe = at + random.nextInt(FAULT_MILLIS_MIN, FAULT_MILLIS_MAX / 2);

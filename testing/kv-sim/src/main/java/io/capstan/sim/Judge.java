@@ -66,7 +66,7 @@ final class Judge {
   }
 
   /** Returns true if tombstone GC may have removed the key despite an acknowledged write. */
-  private boolean mayBeGone(int key, Stamp least) {
+  private boolean mayBePurged(int key, Stamp least) {
     return ofKey(key).stream()
         .anyMatch(
             write ->
@@ -179,7 +179,7 @@ final class Judge {
       Optional<ByteString> value) {
     Stamp least = least(read.key(), floor);
     if (version == null) {
-      return least == null || mayBeGone(read.key(), least)
+      return least == null || mayBePurged(read.key(), least)
           ? Optional.empty()
           : Optional.of("found no row, but expected at least " + least);
     }
@@ -255,7 +255,7 @@ final class Judge {
     Stamp found = row.map(LastWriteWins::stamp).orElse(null);
     Stamp stamp = isUndone(found) ? null : found;
     Stamp least = latestKept(key, answers);
-    boolean gone = stamp == null && least != null && mayBeGone(key, least);
+    boolean gone = stamp == null && least != null && mayBePurged(key, least);
     if (least != null && !gone && (stamp == null || stamp.compareTo(least) < 0)) {
       violated("key %d has lost the write %s: it has %s".formatted(key, least, stamp));
     } else if (stamp != null) {

@@ -28,7 +28,7 @@ final class Network {
   private final Events events;
   private final RandomGenerator random;
   private final Map<String, Long> changedNanos = new HashMap<>();
-  private Set<String> apart = Set.of();
+  private Set<String> partitioned = Set.of();
   private int lostPerMille;
   private int twicePerMille = TWICE_USUAL;
 
@@ -39,13 +39,13 @@ final class Network {
 
   /** Partitions the group from all other nodes. An empty group heals the network. */
   void cut(Set<String> group) {
-    for (String node : apart) {
+    for (String node : partitioned) {
       changedNanos.put(node, events.nowNanos());
     }
     for (String node : group) {
       changedNanos.put(node, events.nowNanos());
     }
-    apart = Set.copyOf(group);
+    partitioned = Set.copyOf(group);
   }
 
   /** Sets the loss and duplication rates, per thousand messages. */
@@ -55,7 +55,7 @@ final class Network {
   }
 
   boolean isCut() {
-    return !apart.isEmpty();
+    return !partitioned.isEmpty();
   }
 
   boolean isDisturbed() {
@@ -63,7 +63,7 @@ final class Network {
   }
 
   boolean isCut(String a, String b) {
-    return apart.contains(a) != apart.contains(b);
+    return partitioned.contains(a) != partitioned.contains(b);
   }
 
   /** Returns true if one node considers another reachable, allowing for detection delays. */

@@ -45,7 +45,7 @@ final class SimulatedCall {
   private final List<String> nodes;
   private final long endNanos;
   private int attempts;
-  private int waitedFor; // the attempt whose response is awaited, or 0 if none
+  private int awaitedAttempt; // the attempt whose response is awaited, or 0 if none
   private boolean mayHaveHappened;
 
   /** A node's response, and the range of the node's clock during the attempt. */
@@ -96,13 +96,13 @@ final class SimulatedCall {
   void attempt() {
     long now = cluster.events().nowNanos();
     if (now >= endNanos) {
-      waitedFor = 0;
+      awaitedAttempt = 0;
       end.with(null, mayHaveHappened);
       return;
     }
     String node = nodes.get(attempts % nodes.size());
     int attempt = ++attempts;
-    waitedFor = attempt;
+    awaitedAttempt = attempt;
     if (attempt > 1 && !operation.hasGet()) {
       cluster.coverage().saw(Mechanism.WRITE_RETRIED);
     }
@@ -122,11 +122,11 @@ final class SimulatedCall {
                     response ->
                         network.sendOnce(
                             node, client, () -> answered(attempt, node, sent, response))));
-    cluster.events().after(ATTEMPT_NANOS, () -> givenUp(attempt, node));
+    cluster.events().after(ATTEMPT_NANOS, () -> onTimeout(attempt, node));
   }
 
-  private void givenUp(int attempt, String node) {
-    if (attempt == waitedFor) {
+  private void onTimeout(int attempt, String node) {
+    if (attempt == awaitedAttempt) {
       avoided.put(node, cluster.events().nowNanos() + AVOIDED_NANOS);
       mayHaveHappened = true;
       attempt();
@@ -134,17 +134,17 @@ final class SimulatedCall {
   }
 
   private void answered(int attempt, String node, SimulatedClock.Reading sent, Response response) {
-    if (attempt != waitedFor) {
+    if (attempt != awaitedAttempt) {
       return;
     }
-    waitedFor = 0;
+    awaitedAttempt = 0;
     if (!response.outcome().hasError()) {
       Answer answer = new Answer(response, cluster.node(node).clock().since(sent));
       end.with(answer, mayHaveHappened);
       return;
     }
     Failure failure = CapstanException.from(response.outcome().getError()).failure();
-    note(node, failure, response);
+    recordFailure(node, failure, response);
     mayHaveHappened |= !failure.definite();
     String holder = response.outcome().getError().getTryNode();
     if (!holder.isEmpty() && !nodes.contains(holder)) {
@@ -158,7 +158,7 @@ final class SimulatedCall {
     }
   }
 
-  private void note(String node, Failure failure, Response response) {
+  private void recordFailure(String node, Failure failure, Response response) {
     switch (failure) {
       case INTERNAL ->
           cluster.judge().violated(node + " failed: " + response.outcome().getError().getMessage());

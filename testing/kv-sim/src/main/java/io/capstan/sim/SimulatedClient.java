@@ -40,7 +40,7 @@ final class SimulatedClient {
       BinaryOperator.maxBy(Comparator.naturalOrder());
 
   /** The average number of requests between placement refreshes. */
-  private static final int LOOKS_EVERY = 8;
+  private static final int REFRESH_EVERY = 8;
 
   private final String id;
   private final SimulatedCluster cluster;
@@ -121,7 +121,7 @@ final class SimulatedClient {
                 token.merge(answer.response().header());
               }
               end.with(answer, mayHaveHappened);
-              if (answer == null || random.nextInt(LOOKS_EVERY) == 0) {
+              if (answer == null || random.nextInt(REFRESH_EVERY) == 0) {
                 placed = cluster.metadata().state();
               }
               busy = false;

@@ -15,12 +15,12 @@ import java.util.SplittableRandom;
 final class SimulatedCluster {
   private static final Duration SETTLES_WITHIN = Duration.ofMinutes(5);
   private static final long PURGED_AFTER_MILLIS = 100;
-  private static final long LOOK_NANOS = Duration.ofSeconds(1).toNanos();
+  private static final long POLL_NANOS = Duration.ofSeconds(1).toNanos();
 
   private final Plan plan;
   private final Formation formation;
   private final Events events = new Events();
-  private final SimulatedClock rightClock = new SimulatedClock(events);
+  private final SimulatedClock referenceClock = new SimulatedClock(events);
   private final SimulatedMetadata metadata;
   private final Judge judge;
   private final Coverage coverage = new Coverage(this::faults);
@@ -89,17 +89,17 @@ final class SimulatedCluster {
 
   /** Returns the correct time in milliseconds since the Unix epoch. */
   long wallMillis() {
-    return rightClock.millis();
+    return referenceClock.millis();
   }
 
   Outcome run() {
     nodes.values().forEach(node -> node.start(false));
-    carryOutFrom(0);
+    scheduleFrom(0);
     runUntil(Duration.ofMillis(plan.slower() * plan.lastsMillis()).toNanos());
     healAll();
     long limit = events.nowNanos() + SETTLES_WITHIN.toNanos();
     while (judge.violation().isEmpty() && !isSettled() && events.nowNanos() < limit) {
-      runUntil(events.nowNanos() + LOOK_NANOS);
+      runUntil(events.nowNanos() + POLL_NANOS);
     }
     if (judge.violation().isEmpty()) {
       end.judge(judge);
@@ -121,19 +121,19 @@ final class SimulatedCluster {
   }
 
   /** Schedules the steps one at a time, because a large event queue is slower to keep in order. */
-  private void carryOutFrom(int next) {
+  private void scheduleFrom(int next) {
     if (next < plan.steps().size()) {
       Step step = plan.steps().get(next);
       events.after(
           Duration.ofMillis(plan.slower() * step.atMillis()).toNanos() - events.nowNanos(),
           () -> {
-            carryOut(step);
-            carryOutFrom(next + 1);
+            execute(step);
+            scheduleFrom(next + 1);
           });
     }
   }
 
-  private void carryOut(Step step) {
+  private void execute(Step step) {
     if (step instanceof Step.Write write) {
       clients.get(write.client()).take(write);
     } else if (step instanceof Step.Read read) {
@@ -210,8 +210,8 @@ final class SimulatedCluster {
     return faults;
   }
 
-  private static void add(Set<Fault> faults, Fault fault, boolean isThere) {
-    if (isThere) {
+  private static void add(Set<Fault> faults, Fault fault, boolean isActive) {
+    if (isActive) {
       faults.add(fault);
     }
   }

@@ -75,7 +75,7 @@ final class SimulatedDisk implements RowStore, FileOps {
     fails = always;
   }
 
-  private void requireWell() {
+  private void requireHealthy() {
     if (fails) {
       throw new StoreException("the disk has failed", new IOException("simulated"));
     }
@@ -88,7 +88,7 @@ final class SimulatedDisk implements RowStore, FileOps {
 
   @Override
   public void write(Batch batch) {
-    requireWell();
+    requireHealthy();
     batch.changes().forEach(change -> watch.changes(rows, change));
     rows.write(batch);
   }
@@ -100,7 +100,7 @@ final class SimulatedDisk implements RowStore, FileOps {
 
   @Override
   public void flush() {
-    requireWell();
+    requireHealthy();
     if (!syncTime.isZero()) {
       whileSyncing.accept(syncTime);
     }
@@ -109,7 +109,7 @@ final class SimulatedDisk implements RowStore, FileOps {
 
   @Override
   public void reopen() {
-    requireWell();
+    requireHealthy();
     watch.reopened();
     crash();
   }

@@ -21,7 +21,7 @@ record SimulatedEpochs(SimulatedProcess asking, Function<String, CompletionStage
 
   @Override
   public CompletionStage<Map<String, Long>> of(Collection<Node> members) {
-    Map<String, Long> known = new TreeMap<>();
+    Map<String, Long> epochs = new TreeMap<>();
     CompletableFuture<Map<String, Long>> answers = new CompletableFuture<>();
     for (Node member : members) {
       var unused =
@@ -29,16 +29,16 @@ record SimulatedEpochs(SimulatedProcess asking, Function<String, CompletionStage
               .apply(member.getId())
               .thenAccept(
                   epoch -> {
-                    known.put(member.getId(), epoch);
-                    if (known.size() == members.size()) {
-                      answers.complete(known);
+                    epochs.put(member.getId(), epoch);
+                    if (epochs.size() == members.size()) {
+                      answers.complete(epochs);
                     }
                   });
     }
     var unused =
         asking.schedule(
             () -> {
-              answers.complete(new TreeMap<>(known));
+              answers.complete(new TreeMap<>(epochs));
             },
             ANSWER_MILLIS,
             TimeUnit.MILLISECONDS);

@@ -25,10 +25,10 @@ import java.util.stream.IntStream;
  * network, so they learn of changes late or temporarily not at all.
  */
 final class SimulatedMetadata {
-  private static final String PLACE = "metadata";
-  private static final long LOOK_MILLIS = 1_000;
-  private static final int ASK_MILLIS_MIN = 200;
-  private static final int ASK_MILLIS_MAX = 5_000;
+  private static final String ADDRESS = "metadata";
+  private static final long MOVE_POLL_MILLIS = 1_000;
+  private static final int POLL_MILLIS_MIN = 200;
+  private static final int POLL_MILLIS_MAX = 5_000;
   private static final long LEADS_NANOS = Duration.ofSeconds(7).toNanos();
   private static final long ANSWER_NANOS = Duration.ofSeconds(2).toNanos();
 
@@ -104,10 +104,10 @@ final class SimulatedMetadata {
           () -> {
             var unused = tell(node, process);
           },
-          random.nextInt(ASK_MILLIS_MIN, ASK_MILLIS_MAX));
+          random.nextInt(POLL_MILLIS_MIN, POLL_MILLIS_MAX));
     }
     if (plan.moves()) {
-      repeat(process, () -> cluster.node(node).moveSlices(), LOOK_MILLIS);
+      repeat(process, () -> cluster.node(node).moveSlices(), MOVE_POLL_MILLIS);
     }
   }
 
@@ -118,24 +118,24 @@ final class SimulatedMetadata {
 
   /** Sends the latest state to a node, if the node is reachable. */
   CompletionStage<Void> tell(String node, SimulatedProcess process) {
-    CompletableFuture<Void> told = new CompletableFuture<>();
+    CompletableFuture<Void> delivered = new CompletableFuture<>();
     Network network = cluster.network();
     network.sendOnce(
         node,
-        PLACE,
+        ADDRESS,
         () -> {
           ClusterMetadata latest = state.metadata();
           network.sendOnce(
-              PLACE,
+              ADDRESS,
               node,
               () ->
                   process.run(
                       () -> {
                         cluster.node(node).know(latest);
-                        told.complete(null);
+                        delivered.complete(null);
                       }));
         });
-    return told;
+    return delivered;
   }
 
   /**
@@ -166,12 +166,12 @@ final class SimulatedMetadata {
         .network()
         .sendOnce(
             node,
-            PLACE,
+            ADDRESS,
             () -> {
               MetadataResult result = apply(command);
               cluster
                   .network()
-                  .sendOnce(PLACE, node, () -> process.run(() -> answered(node, answer, result)));
+                  .sendOnce(ADDRESS, node, () -> process.run(() -> answered(node, answer, result)));
             });
     cluster
         .events()

@@ -215,19 +215,19 @@ final class SimulatedNode {
   /** Executes a client request. Does nothing while the node is down. */
   void execute(Request request, Consumer<Response> answer) {
     inProcess(
-        (on, there) -> {
+        (on, target) -> {
           var unused =
-              there.execute(request).thenAccept(response -> on.run(() -> answer.accept(response)));
+              target.execute(request).thenAccept(response -> on.run(() -> answer.accept(response)));
         });
   }
 
   /** Executes a request from another node. */
   void answer(ReplicaRequest request, Consumer<ReplicaAnswer> answer) {
     inProcess(
-        (on, there) -> {
-          boolean isStale = isByEarlierPlacement(request);
+        (on, target) -> {
+          boolean isStale = hasStalePlacement(request);
           var unused =
-              there
+              target
                   .answer(request)
                   .thenAccept(
                       done -> {
@@ -242,7 +242,7 @@ final class SimulatedNode {
   }
 
   /** Returns true if the request targets a slice whose placement changed after its epoch. */
-  private boolean isByEarlierPlacement(ReplicaRequest request) {
+  private boolean hasStalePlacement(ReplicaRequest request) {
     if (!request.hasRead() && !request.hasMutation()) {
       return false;
     }
@@ -257,15 +257,15 @@ final class SimulatedNode {
 
   private void inProcess(Work work) {
     SimulatedProcess on = process;
-    EventualNode there = server;
-    if (on != null && there != null) {
-      on.run(() -> work.in(on, there));
+    EventualNode target = server;
+    if (on != null && target != null) {
+      on.run(() -> work.in(on, target));
     }
   }
 
   /** Queries another node for a number. The result never completes if that node is down. */
   private CompletionStage<Long> ask(
-      SimulatedProcess asking, String node, ToLongFunction<SimulatedNode> question) {
+      SimulatedProcess caller, String node, ToLongFunction<SimulatedNode> query) {
     CompletableFuture<Long> answer = new CompletableFuture<>();
     SimulatedNode other = cluster.node(node);
     Network network = cluster.network();
@@ -274,8 +274,8 @@ final class SimulatedNode {
         node,
         () -> {
           if (other.isUp()) {
-            long number = question.applyAsLong(other);
-            network.send(node, id, () -> asking.run(() -> answer.complete(number)));
+            long number = query.applyAsLong(other);
+            network.send(node, id, () -> caller.run(() -> answer.complete(number)));
           }
         });
     return answer;

@@ -19,20 +19,20 @@ final class SimulatedPeers implements ReplicaPeers {
   private static final long CALL_NANOS = Duration.ofSeconds(2).toNanos();
 
   private final String self;
-  private final SimulatedProcess asking;
+  private final SimulatedProcess process;
   private final SimulatedCluster cluster;
 
   /** The pending requests in deadline order. */
   private final Queue<Unanswered> unanswered = new ArrayDeque<>();
 
-  private boolean watched;
+  private boolean timeoutScheduled;
 
   private record Unanswered(
       long untilNanos, String nodeId, CompletableFuture<ReplicaAnswer> answer) {}
 
-  SimulatedPeers(String self, SimulatedProcess asking, SimulatedCluster cluster) {
+  SimulatedPeers(String self, SimulatedProcess process, SimulatedCluster cluster) {
     this.self = self;
-    this.asking = asking;
+    this.process = process;
     this.cluster = cluster;
   }
 
@@ -47,7 +47,7 @@ final class SimulatedPeers implements ReplicaPeers {
       return CompletableFuture.failedFuture(lost("no stream to the replicas of " + nodeId));
     }
     ReplicaRequest sent = request.build();
-    note(sent);
+    recordMechanism(sent);
     Occasion occasion = sent.hasRead() ? Occasion.READ : Occasion.WORK;
     CompletableFuture<ReplicaAnswer> answer = new CompletableFuture<>();
     Network network = cluster.network();
@@ -63,25 +63,25 @@ final class SimulatedPeers implements ReplicaPeers {
                         network.send(
                             nodeId,
                             self,
-                            () -> asking.run(occasion, () -> complete(answer, done)))));
+                            () -> process.run(occasion, () -> complete(answer, done)))));
     unanswered.add(new Unanswered(cluster.events().nowNanos() + CALL_NANOS, nodeId, answer));
-    watch();
+    scheduleTimeout();
     return answer;
   }
 
   /** Schedules a single timeout event for all pending requests, because most complete quickly. */
-  private void watch() {
+  private void scheduleTimeout() {
     Unanswered first = unanswered.peek();
-    if (first != null && !watched) {
-      watched = true;
+    if (first != null && !timeoutScheduled) {
+      timeoutScheduled = true;
       Events events = cluster.events();
       events.after(
-          first.untilNanos() - events.nowNanos(), () -> asking.run(this::giveUpUnanswered));
+          first.untilNanos() - events.nowNanos(), () -> process.run(this::expireUnanswered));
     }
   }
 
-  private void giveUpUnanswered() {
-    watched = false;
+  private void expireUnanswered() {
+    timeoutScheduled = false;
     List<Unanswered> over = new ArrayList<>();
     for (Unanswered first = unanswered.peek();
         first != null
@@ -89,30 +89,30 @@ final class SimulatedPeers implements ReplicaPeers {
         first = unanswered.peek()) {
       over.add(unanswered.remove());
     }
-    watch();
-    over.forEach(each -> giveUp(each.answer(), each.nodeId()));
+    scheduleTimeout();
+    over.forEach(each -> expire(each.answer(), each.nodeId()));
   }
 
   /**
    * Records the mechanism that sent a request. Anti-entropy requests tree parts or pages only after
    * it has found differing digests.
    */
-  private void note(ReplicaRequest sent) {
+  private void recordMechanism(ReplicaRequest sent) {
     Coverage coverage = cluster.coverage();
     switch (sent.getKindCase()) {
       case TREE, PAGE -> {
-        if (asking.occasion() == Occasion.COMPARISON) {
+        if (process.occasion() == Occasion.COMPARISON) {
           coverage.saw(Mechanism.COMPARISON);
         }
       }
       case REMOVABLE -> coverage.saw(Mechanism.PURGE_ROUND);
       case READ -> {
-        if (asking.occasion() == Occasion.TIMER) {
+        if (process.occasion() == Occasion.TIMER) {
           coverage.saw(Mechanism.READ_HEDGED);
         }
       }
       case MUTATION -> {
-        if (asking.occasion() == Occasion.READ) {
+        if (process.occasion() == Occasion.READ) {
           coverage.saw(Mechanism.READ_REPAIR);
         }
       }
@@ -128,7 +128,7 @@ final class SimulatedPeers implements ReplicaPeers {
     }
   }
 
-  private static void giveUp(CompletableFuture<ReplicaAnswer> answer, String nodeId) {
+  private static void expire(CompletableFuture<ReplicaAnswer> answer, String nodeId) {
     if (!answer.isDone()) {
       answer.completeExceptionally(lost(nodeId + " has stopped answering"));
     }

@@ -125,38 +125,38 @@ final class LabCommand implements Callable<Integer> {
       return list();
     }
     Lab lab = labs.named(name);
-    boolean well = true;
+    boolean passed = true;
     if (brief) {
       long chosen = seed == null ? Clocks.system().instant().getEpochSecond() : seed;
-      well = new ShortRun(attempt(lab), terminal, json, ShortRun.LIMIT).run(chosen);
+      passed = new ShortRun(runner(lab), terminal, json, ShortRun.LIMIT).run(chosen);
     } else if (foreground) {
-      well = new LabRun(attempt(lab), files(), terminal, json).run(seeds(lab), resume);
+      passed = new LabRun(runner(lab), files(), terminal, json).run(seeds(lab), resume);
     } else {
       detach(lab);
     }
-    return well ? Exit.OK.code() : UNEXPECTED_EXIT;
+    return passed ? Exit.OK.code() : UNEXPECTED_EXIT;
   }
 
   private void validateOptions() {
     boolean many = seeds != null || resume || foreground || results.isGiven();
     if (name == null && (many || brief || seed != null)) {
-      throw refusal("no lab specified", "specify a lab; see: kv lab");
+      throw usageError("no lab specified", "specify a lab; see: kv lab");
     }
     if (brief && many) {
-      throw refusal(
+      throw usageError(
           "--short runs one seed in the foreground and does not save the result",
           "omit --seeds, --resume, --foreground and --results");
     }
     if (seed != null && !brief) {
-      throw refusal(
+      throw usageError(
           "--seed requires --short", "to run one full seed, use --seeds " + seed + ".." + seed);
     }
     if (seed != null && seed < 0) {
-      throw refusal("seed " + seed + " is negative", "use a seed of 0 or more");
+      throw usageError("seed " + seed + " is negative", "use a seed of 0 or more");
     }
   }
 
-  private static CommandFailed refusal(String problem, String hint) {
+  private static CommandFailed usageError(String problem, String hint) {
     return CommandFailed.usage(problem, hint);
   }
 
@@ -173,7 +173,7 @@ final class LabCommand implements Callable<Integer> {
     return commit == null ? Commit.of(installation) : commit;
   }
 
-  private SeedRunner attempt(Lab lab) {
+  private SeedRunner runner(Lab lab) {
     return new SeedRunner(lab, commit(), Ticker.system(), Clocks.system(), terminal.err());
   }
 

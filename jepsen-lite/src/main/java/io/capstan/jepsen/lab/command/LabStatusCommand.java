@@ -51,32 +51,32 @@ final class LabStatusCommand implements Callable<Integer> {
   @Override
   public Integer call() {
     List<Lab> chosen = name == null ? labs.each() : List.of(labs.named(name));
-    List<LabStatus> standings =
+    List<LabStatus> statuses =
         chosen.stream()
             .map(lab -> LabStatus.of(lab, results.choose(lab.name(), installation)))
             .flatMap(Optional::stream)
             .toList();
     if (json) {
-      standings.forEach(standing -> Json.print(terminal.out(), standing::write));
-    } else if (standings.isEmpty()) {
+      statuses.forEach(status -> Json.print(terminal.out(), status::write));
+    } else if (statuses.isEmpty()) {
       terminal.out().println("no runs found");
     } else {
-      print(standings);
+      print(statuses);
     }
-    boolean well = standings.stream().allMatch(LabStatus::isHealthy);
-    return well ? Exit.OK.code() : LabCommand.UNEXPECTED_EXIT;
+    boolean healthy = statuses.stream().allMatch(LabStatus::isHealthy);
+    return healthy ? Exit.OK.code() : LabCommand.UNEXPECTED_EXIT;
   }
 
-  private void print(List<LabStatus> standings) {
+  private void print(List<LabStatus> statuses) {
     Table table = new Table("LAB", "STATE", "SEEDS", "DONE", "COMMIT", "VERDICTS");
-    for (LabStatus standing : standings) {
+    for (LabStatus status : statuses) {
       table.row(
-          standing.lab(),
-          standing.state(),
-          standing.run().seeds(),
-          standing.progress(),
-          brief(standing.run().commit()),
-          standing.verdicts());
+          status.lab(),
+          status.state(),
+          status.run().seeds(),
+          status.progress(),
+          brief(status.run().commit()),
+          status.verdicts());
     }
     table.print(terminal.out());
   }

@@ -59,10 +59,12 @@ record Labs(List<Lab> each) {
         .filter(lab -> lab.name().equals(name))
         .findFirst()
         .orElseThrow(
-            () -> CommandFailed.usage("unknown lab '" + name + "'", meant(name) + "see: kv lab"));
+            () ->
+                CommandFailed.usage(
+                    "unknown lab '" + name + "'", suggestion(name) + "see: kv lab"));
   }
 
-  private String meant(String name) {
+  private String suggestion(String name) {
     return Spelling.nearest(name, each.stream().map(Lab::name).toList())
         .map(near -> "did you mean '" + near + "'? ")
         .orElse("");

@@ -20,7 +20,7 @@ public final class BlindWriters implements AutoCloseable {
   public static final List<String> KEYS = IntStream.range(0, 7).mapToObj(i -> "key-" + i).toList();
 
   private static final double PER_SECOND = 15;
-  private static final Duration ANSWERED_WITHIN = Duration.ofSeconds(10);
+  private static final Duration RESPONSE_TIMEOUT = Duration.ofSeconds(10);
 
   private final SideClients clients;
   private final SteadyLoad load;
@@ -64,7 +64,7 @@ public final class BlindWriters implements AutoCloseable {
   @Override
   public void close() {
     load.close();
-    load.current().awaitAnswers(ANSWERED_WITHIN);
+    load.current().awaitAnswers(RESPONSE_TIMEOUT);
     clients.close();
   }
 }

@@ -20,7 +20,7 @@ public record Canary(Sides sides, LabCluster cluster, ProxyNetwork network) {
 
   /** Writes the row. Call after the partition has started. */
   public void write() {
-    try (SideClients clients = beside(sides.two())) {
+    try (SideClients clients = clientsOn(sides.two())) {
       Keyspace rows = rows(clients, Quorum.ONE);
       var unused = Retried.get("the canary is written", () -> rows.put(KEY, KEY));
     }
@@ -41,13 +41,13 @@ public record Canary(Sides sides, LabCluster cluster, ProxyNetwork network) {
   }
 
   private boolean isSeenByLargerSide() {
-    try (SideClients clients = beside(sides.three())) {
+    try (SideClients clients = clientsOn(sides.three())) {
       Keyspace rows = rows(clients, Quorum.MAJORITY);
       return Retried.get("the canary is read", () -> rows.get(KEY)).value().isPresent();
     }
   }
 
-  private SideClients beside(List<String> side) {
+  private SideClients clientsOn(List<String> side) {
     return new SideClients(side.subList(0, 1), cluster, network);
   }
 

@@ -33,7 +33,7 @@ public final class DeletingClients {
   private static final int KEYS_EACH = 50;
 
   /** The pause between requests. Many tombstones become eligible for GC before being rewritten. */
-  private static final Duration BETWEEN = Duration.ofMillis(150);
+  private static final Duration REQUEST_PAUSE = Duration.ofMillis(150);
 
   private static final int FAULTS_MAX = 1_000;
   private static final String FIRST = "first value";
@@ -70,7 +70,7 @@ public final class DeletingClients {
   }
 
   public void start() {
-    clients.forEach(client -> driver.startClosedLoop(BETWEEN, number -> client.request()));
+    clients.forEach(client -> driver.startClosedLoop(REQUEST_PAUSE, number -> client.request()));
   }
 
   private Stream<KnownKey> keys() {
@@ -109,9 +109,9 @@ public final class DeletingClients {
               : rows.put(name, value.getBytes(UTF_8)).value().superseded();
       key.acknowledged(value);
       acknowledged.incrementAndGet();
-      tell(key, at, value, "acknowledged");
+      logEvent(key, at, value, "acknowledged");
       if (superseded) {
-        note(
+        recordAnomaly(
             "%s: write of '%s' was superseded, although the key has only one writer"
                 .formatted(key.name(), value));
       }
@@ -119,38 +119,38 @@ public final class DeletingClients {
       if (!e.failure().definite()) {
         key.unknown(value);
       }
-      tell(key, at, value, e.failure().name());
+      logEvent(key, at, value, e.failure().name());
     }
   }
 
   private void read(KnownKey key) {
     double at = seconds();
     try {
-      check(key, at, held(key));
+      check(key, at, readValue(key));
     } catch (CapstanException e) {
-      tell(key, at, "read", e.failure().name());
+      logEvent(key, at, "read", e.failure().name());
     }
   }
 
   private void check(KnownKey key, double at, String read) {
-    tell(key, at, read, "read");
-    key.fault(read).ifPresent(this::note);
+    logEvent(key, at, read, "read");
+    key.fault(read).ifPresent(this::recordAnomaly);
   }
 
-  private String held(KnownKey key) {
+  private String readValue(KnownKey key) {
     return rows.get(key.name().getBytes(UTF_8))
         .value()
         .map(value -> new String(value.bytes(), UTF_8))
         .orElse(KnownKey.NONE);
   }
 
-  private void note(String fault) {
+  private void recordAnomaly(String fault) {
     if (faults.size() < FAULTS_MAX) {
       faults.add(String.format(Locale.ROOT, "%.3f s: %s", seconds(), fault));
     }
   }
 
-  private void tell(KnownKey key, double at, String value, String outcome) {
+  private void logEvent(KnownKey key, double at, String value, String outcome) {
     key.logEvent(
         String.format(Locale.ROOT, "%.3f to %.3f s: %s %s", at, seconds(), value, outcome));
   }
@@ -176,7 +176,8 @@ public final class DeletingClients {
   public void readAll() {
     keys()
         .forEach(
-            key -> check(key, seconds(), Retried.get(key.name() + " is read", () -> held(key))));
+            key ->
+                check(key, seconds(), Retried.get(key.name() + " is read", () -> readValue(key))));
   }
 
   /** Returns the number of keys that are definitely deleted. Call after {@link #stop}. */
@@ -191,12 +192,12 @@ public final class DeletingClients {
 
   /** Returns the recent history of each key that has an anomaly. */
   public String keyHistories() {
-    StringBuilder stories = new StringBuilder();
+    StringBuilder histories = new StringBuilder();
     for (Client client : clients) {
       client.keys.stream()
           .filter(key -> faults.stream().anyMatch(fault -> fault.contains(key.name() + ":")))
-          .forEach(key -> stories.append(key.history()));
+          .forEach(key -> histories.append(key.history()));
     }
-    return stories.toString();
+    return histories.toString();
   }
 }

@@ -14,7 +14,7 @@ final class KnownKey {
   /** The value that represents an absent row. */
   static final String NONE = "no row";
 
-  private static final int REMEMBERED = 40;
+  private static final int HISTORY_MAX = 40;
 
   private final String name;
   private final Set<String> possible = new LinkedHashSet<>(Set.of(NONE));
@@ -49,7 +49,7 @@ final class KnownKey {
   /** Appends an event to the key's bounded history, which is kept for diagnostics. */
   void logEvent(String event) {
     history.add(event);
-    if (history.size() > REMEMBERED) {
+    if (history.size() > HISTORY_MAX) {
       history.remove();
     }
   }

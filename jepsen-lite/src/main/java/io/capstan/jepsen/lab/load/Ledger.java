@@ -21,7 +21,7 @@ import java.util.function.BiFunction;
  * for lost writes only after writing has stopped.
  */
 public final class Ledger {
-  private static final int KEYS_AT_ONCE = 100;
+  private static final int BATCH_KEYS = 100;
 
   /** Long enough to outlast a stall and an election, because a failed read aborts the lab. */
   private static final Duration CHECK_DEADLINE = Duration.ofMinutes(1);
@@ -67,8 +67,8 @@ public final class Ledger {
     Keyspace checked = rows.with(rows.async().options().withDeadline(CHECK_DEADLINE));
     List<String> keys = List.copyOf(sent.keySet());
     Map<String, byte[]> found = new HashMap<>();
-    for (int from = 0; from < keys.size(); from += KEYS_AT_ONCE) {
-      List<String> batch = keys.subList(from, Math.min(keys.size(), from + KEYS_AT_ONCE));
+    for (int from = 0; from < keys.size(); from += BATCH_KEYS) {
+      List<String> batch = keys.subList(from, Math.min(keys.size(), from + BATCH_KEYS));
       var values =
           checked.batchGet(batch.stream().map(key -> key.getBytes(UTF_8)).toList()).value();
       for (int i = 0; i < batch.size(); i++) {
@@ -84,12 +84,14 @@ public final class Ledger {
     List<String> lost = new ArrayList<>();
     new TreeMap<>(sent)
         .forEach(
-            (key, most) -> {
+            (key, lastSent) -> {
               byte[] value = found.get(key);
-              long held = value == null ? 0 : Long.parseLong(new String(value, UTF_8).strip());
-              long least = acknowledged.getOrDefault(key, 0L);
-              if (held < least || held > most) {
-                lost.add("%s has %d, acknowledged %d of %d".formatted(key, held, least, most));
+              long stored = value == null ? 0 : Long.parseLong(new String(value, UTF_8).strip());
+              long lastAcknowledged = acknowledged.getOrDefault(key, 0L);
+              if (stored < lastAcknowledged || stored > lastSent) {
+                lost.add(
+                    "%s has %d, acknowledged %d of %d"
+                        .formatted(key, stored, lastAcknowledged, lastSent));
               }
             });
     return lost;

@@ -16,7 +16,7 @@ import java.util.Map;
  */
 public final class SideLoad implements AutoCloseable {
   private static final int VALUE_BYTES = 200;
-  private static final Duration ANSWERED_WITHIN = Duration.ofSeconds(10);
+  private static final Duration RESPONSE_TIMEOUT = Duration.ofSeconds(10);
 
   private final String name;
   private final SideClients clients;
@@ -86,8 +86,8 @@ public final class SideLoad implements AutoCloseable {
   public void close() {
     reads.close();
     writes.close();
-    reads.current().awaitAnswers(ANSWERED_WITHIN);
-    writes.current().awaitAnswers(ANSWERED_WITHIN);
+    reads.current().awaitAnswers(RESPONSE_TIMEOUT);
+    writes.current().awaitAnswers(RESPONSE_TIMEOUT);
     clients.close();
   }
 }

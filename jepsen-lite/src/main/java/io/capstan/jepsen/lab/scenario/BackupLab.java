@@ -85,11 +85,11 @@ public final class BackupLab implements Lab {
       long writes = 0;
       try (SteadyLoad load = new SteadyLoad(timed, WRITES_PER_SECOND, ticker)) {
         pause(brief ? 3 : 45);
-        var unused = note("warm-up", load, stalls, new HashMap<>(), context);
+        var unused = recordWindow("warm-up", load, stalls, new HashMap<>(), context);
         String backups = context.directory().resolve("backups").toAbsolutePath().toString();
         for (String backup : List.of("first", "second", "third")) {
           pause(brief ? 1 : 8);
-          var unusedToo = note("before-" + backup, load, stalls, results, context);
+          var unusedToo = recordWindow("before-" + backup, load, stalls, results, context);
           cluster
               .nodes()
               .kv(
@@ -102,7 +102,7 @@ public final class BackupLab implements Lab {
                       "30s",
                       "--server",
                       cluster.nodes().node("n1").address()));
-          Noted during = note(backup, load, stalls, results, context);
+          Noted during = recordWindow(backup, load, stalls, results, context);
           longest = Math.max(longest, during.stallMillis());
           writes += during.writes();
         }
@@ -116,7 +116,7 @@ public final class BackupLab implements Lab {
   private record Noted(long writes, long stallMillis) {}
 
   /** Records and returns the measurements taken since the previous call. */
-  private static Noted note(
+  private static Noted recordWindow(
       String when,
       SteadyLoad load,
       List<Stalls> stalls,

@@ -32,14 +32,14 @@ public final class CheckerLab implements Lab {
   private static final int ROUNDS = 1_500;
   private static final int ROUNDS_BRIEF = 300;
   private static final int ROUNDS_PER_LINE = 500;
-  private static final int AT_ONCE = 5;
+  private static final int CONCURRENCY = 5;
   private static final int OPERATIONS = 40;
 
   /** Limits for each search. Time is unlimited, so a seed gives the same result on any machine. */
   private static final Bounds BOUNDS = new Bounds(200_000, 1 << 20, () -> 0, Duration.ofDays(1));
 
   /** At most one in this many histories may exceed the search limits. */
-  private static final int HISTORIES_PER_GIVEN_UP = 100;
+  private static final int HISTORIES_PER_UNKNOWN = 100;
 
   /** A history length small enough for a brute-force check of every order. */
   private static final int OPERATIONS_SMALL = 7;
@@ -103,7 +103,7 @@ public final class CheckerLab implements Lab {
     private long operations;
     private long histories;
     private long invalid;
-    private long gaveUp;
+    private long inconclusive;
     private long wrong;
 
     Run(RandomGenerator random, Path directory) {
@@ -118,23 +118,23 @@ public final class CheckerLab implements Lab {
       }
     }
 
-    private void judge(Kind kind, int length, boolean orders) throws IOException {
-      History right =
-          SimulatedStore.history(random, kind.behaviour(), kind.held(), length, AT_ONCE);
-      judge(kind, right, orders, false);
-      judge(kind, HistoryMutations.spoilt(right, random), orders, true);
+    private void judge(Kind kind, int length, boolean bruteForce) throws IOException {
+      History intact =
+          SimulatedStore.history(random, kind.behaviour(), kind.held(), length, CONCURRENCY);
+      judge(kind, intact, bruteForce, false);
+      judge(kind, HistoryMutations.spoilt(intact, random), bruteForce, true);
     }
 
-    private void judge(Kind kind, History history, boolean orders, boolean spoilt)
+    private void judge(Kind kind, History history, boolean bruteForce, boolean mutated)
         throws IOException {
       histories++;
       operations += history.operations().size();
       var spec = Specs.named(kind.model(), kind.judged());
-      for (CrossCheck found : CrossCheck.of(history, spec, BOUNDS, orders)) {
-        boolean accused = !spoilt && found.verdicts().containsValue(Verdict.Kind.INVALID);
-        gaveUp += found.verdicts().containsValue(Verdict.Kind.UNKNOWN) ? 1 : 0;
+      for (CrossCheck found : CrossCheck.of(history, spec, BOUNDS, bruteForce)) {
+        boolean falselyRejected = !mutated && found.verdicts().containsValue(Verdict.Kind.INVALID);
+        inconclusive += found.verdicts().containsValue(Verdict.Kind.UNKNOWN) ? 1 : 0;
         invalid += found.agreed() == Verdict.Kind.INVALID ? 1 : 0;
-        if (accused || !found.agrees()) {
+        if (falselyRejected || !found.agrees()) {
           wrong++;
           keep(kind.model() + "-" + histories + "-" + found.verdicts(), history);
         }
@@ -151,13 +151,13 @@ public final class CheckerLab implements Lab {
     }
 
     Outcome outcome() {
-      boolean known = gaveUp * HISTORIES_PER_GIVEN_UP <= histories;
-      String verdict = wrong > 0 ? "DISAGREE" : known ? "AGREE" : "UNKNOWN";
+      boolean conclusive = inconclusive * HISTORIES_PER_UNKNOWN <= histories;
+      String verdict = wrong > 0 ? "DISAGREE" : conclusive ? "AGREE" : "UNKNOWN";
       Map<String, String> details =
           Map.of(
               "histories", Long.toString(histories),
               "invalid", Long.toString(invalid),
-              "gave_up", Long.toString(gaveUp),
+              "gave_up", Long.toString(inconclusive),
               "wrong", Long.toString(wrong));
       return new Outcome(operations, verdict, verdict.equals("AGREE"), details);
     }

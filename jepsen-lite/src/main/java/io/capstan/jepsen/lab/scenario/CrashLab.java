@@ -23,7 +23,7 @@ public final class CrashLab implements Lab {
   private static final int CLIENTS = 16;
 
   /** A downtime long enough for the other nodes to purge log entries that the killed node needs. */
-  private static final int AWAY_MILLIS = 4_000;
+  private static final int DOWN_MILLIS = 4_000;
 
   private static final int UP_MILLIS = 3_000;
 
@@ -73,7 +73,7 @@ public final class CrashLab implements Lab {
   private static void killOne(LabCluster cluster, RandomGenerator random) {
     String id = "n" + (1 + random.nextInt(3));
     cluster.nodes().node(id).kill();
-    Await.sleep(Duration.ofMillis(AWAY_MILLIS));
+    Await.sleep(Duration.ofMillis(DOWN_MILLIS));
     cluster.nodes().node(id).start();
     Await.sleep(Duration.ofMillis(random.nextInt(2 * UP_MILLIS)));
     cluster.nodes().node(id).kill();

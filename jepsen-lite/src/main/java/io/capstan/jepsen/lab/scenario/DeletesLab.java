@@ -29,9 +29,9 @@ import java.util.random.RandomGenerator;
  * either.
  */
 public final class DeletesLab implements Lab {
-  private static final List<MissedDeleteFault> MISHAPS = List.of(MissedDeleteFault.values());
+  private static final List<MissedDeleteFault> FAULTS = List.of(MissedDeleteFault.values());
   private static final String FIRST_COPY = "first";
-  private static final Duration SAME_WITHIN = Duration.ofMinutes(5);
+  private static final Duration CONVERGED_WITHIN = Duration.ofMinutes(5);
   private static final Duration PURGED_WITHIN = Duration.ofMinutes(5);
 
   @Override
@@ -58,7 +58,7 @@ public final class DeletesLab implements Lab {
   public Outcome run(long seed, boolean brief, LabContext context)
       throws IOException, InterruptedException {
     RandomGenerator random = Randoms.seeded(seed);
-    Course course = new Course(new ArrayList<>(), context);
+    EventLog log = new EventLog(new ArrayList<>(), context);
     try (ProxyNetwork network = new ProxyNetwork(Randoms.system(), Ticker.system(), false);
         LabCluster cluster =
             new LabCluster(context.directory(), name(), 3, Tombstones.PURGED_SOON, network)) {
@@ -71,33 +71,28 @@ public final class DeletesLab implements Lab {
       clients.start();
       try {
         // each fault once, in an order chosen by the seed
-        List<MissedDeleteFault> left = new ArrayList<>(MISHAPS);
-        for (int i = 0; i < (brief ? 1 : MISHAPS.size()); i++) {
-          MissedDeleteFault mishap = left.remove(random.nextInt(left.size()));
+        List<MissedDeleteFault> left = new ArrayList<>(FAULTS);
+        for (int i = 0; i < (brief ? 1 : FAULTS.size()); i++) {
+          MissedDeleteFault fault = left.remove(random.nextInt(left.size()));
           String node = "n" + (1 + random.nextInt(3));
           Duration length = Duration.ofMillis(1_000 + random.nextInt(brief ? 3_000 : 15_000));
-          disturb(
-              new MissedDeleteFault.Place(cluster, network, node, length), mishap, clients, course);
+          disturb(new MissedDeleteFault.Place(cluster, network, node, length), fault, clients, log);
           // The pause is sometimes long enough for tombstone GC.
           Await.sleep(Duration.ofMillis(random.nextInt(brief ? 3_000 : 20_000)));
         }
       } finally {
         clients.stop();
       }
-      return judge(restored, clients, course);
+      return judge(restored, clients, log);
     }
   }
 
   private static void disturb(
-      MissedDeleteFault.Place place,
-      MissedDeleteFault mishap,
-      DeletingClients clients,
-      Course course)
+      MissedDeleteFault.Place place, MissedDeleteFault fault, DeletingClients clients, EventLog log)
       throws IOException {
-    course.tell(
-        clients, "%s: %s, %d ms".formatted(place.node(), mishap, place.length().toMillis()));
-    mishap.inject(place);
-    course.tell(clients, place.node() + " has recovered");
+    log.add(clients, "%s: %s, %d ms".formatted(place.node(), fault, place.length().toMillis()));
+    fault.inject(place);
+    log.add(clients, place.node() + " has recovered");
   }
 
   /**
@@ -105,43 +100,43 @@ public final class DeletesLab implements Lab {
    * node from its old copy and verifies all keys again.
    */
   private static Outcome judge(
-      MissedDeleteFault.Place restored, DeletingClients clients, Course course) throws IOException {
+      MissedDeleteFault.Place restored, DeletingClients clients, EventLog log) throws IOException {
     LabCluster cluster = restored.cluster();
-    String gets = restored.node();
-    course.tell(clients, "the clients have stopped");
-    readAllOnceSame(cluster, clients);
-    course.tell(clients, "all replicas have converged");
+    String restoredNode = restored.node();
+    log.add(clients, "the clients have stopped");
+    readAllAfterConvergence(cluster, clients);
+    log.add(clients, "all replicas have converged");
 
     Tombstones tombstones = new Tombstones(cluster);
     long begun = Ticker.system().nanos();
     boolean purged = tombstones.awaitGone(PURGED_WITHIN);
     double seconds = (Ticker.system().nanos() - begun) / 1e9;
     long rows = tombstones.purged();
-    course.tell(clients, "%d tombstones remain".formatted(tombstones.left()));
+    log.add(clients, "%d tombstones remain".formatted(tombstones.left()));
 
-    cluster.nodes().node(gets).kill();
+    cluster.nodes().node(restoredNode).kill();
     restored.putCopyBack(FIRST_COPY);
-    var unused = cluster.start(gets);
-    readAllOnceSame(cluster, clients);
-    course.tell(clients, gets + " restarted from an old copy of its data");
+    var unused = cluster.start(restoredNode);
+    readAllAfterConvergence(cluster, clients);
+    log.add(clients, restoredNode + " restarted from an old copy of its data");
     Map<String, String> results = new TreeMap<>();
     results.put("purged_rows", Long.toString(rows));
     results.put("purged_after_seconds", String.format(Locale.ROOT, "%.1f", seconds));
     results.put("deleted_keys_in_old_copy", Long.toString(clients.deletedKeys()));
-    return outcome(clients, purged && rows > 0 && clients.deletedKeys() > 0, course, results);
+    return outcome(clients, purged && rows > 0 && clients.deletedKeys() > 0, log, results);
   }
 
-  private static void readAllOnceSame(LabCluster cluster, DeletingClients clients) {
-    var unused = cluster.awaitSameRows(SAME_WITHIN);
+  private static void readAllAfterConvergence(LabCluster cluster, DeletingClients clients) {
+    var unused = cluster.awaitSameRows(CONVERGED_WITHIN);
     clients.readAll();
   }
 
   private static Outcome outcome(
-      DeletingClients clients, boolean purged, Course course, Map<String, String> results)
+      DeletingClients clients, boolean purged, EventLog log, Map<String, String> results)
       throws IOException {
     Collection<String> faults = clients.faults();
     if (!faults.isEmpty()) {
-      course.write(faults, clients.keyHistories());
+      log.write(faults, clients.keyHistories());
     }
     results.put("faults", Integer.toString(faults.size()));
     results.put("first_fault", faults.stream().findFirst().orElse(""));
@@ -150,17 +145,17 @@ public final class DeletesLab implements Lab {
   }
 
   /** The event log of a run, for diagnosing failures. */
-  private record Course(List<String> events, LabContext context) {
-    void tell(DeletingClients clients, String event) {
+  private record EventLog(List<String> events, LabContext context) {
+    void add(DeletingClients clients, String event) {
       String line = String.format(Locale.ROOT, "%.3f s: %s", clients.seconds(), event);
       events.add(line);
       context.progress().accept(line);
     }
 
-    void write(Collection<String> faults, String stories) throws IOException {
+    void write(Collection<String> faults, String histories) throws IOException {
       List<String> lines = new ArrayList<>(events);
       lines.addAll(faults);
-      lines.add(stories);
+      lines.add(histories);
       var unused = Files.write(context.directory().resolve("course.txt"), lines);
     }
   }

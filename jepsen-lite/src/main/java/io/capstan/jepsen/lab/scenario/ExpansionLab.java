@@ -55,7 +55,7 @@ public final class ExpansionLab implements Lab {
   private static final double MILLIS = 1e6;
 
   /** The latency limit. It exceeds the failover time, since a request may wait for a new leader. */
-  private static final long REFUSED_MILLIS_MAX = 5_000;
+  private static final long LATENCY_MILLIS_MAX = 5_000;
 
   private final Ticker ticker = Ticker.system();
 
@@ -102,10 +102,10 @@ public final class ExpansionLab implements Lab {
       double highest = Double.MAX_VALUE;
       if (!brief) {
         highest = rehearse(new Members(cluster.client()), workloads, measured);
-        noteRate("five", highest, results, context);
+        recordRate("five", highest, results, context);
       }
       double ofThree = highestRate(workloads, measured, measured);
-      noteRate("three", ofThree, results, context);
+      recordRate("three", ofThree, results, context);
       highest = Math.min(highest, ofThree);
       results.put("highest_rate", rounded(highest));
       long longest = 0;
@@ -115,14 +115,14 @@ public final class ExpansionLab implements Lab {
         var unused = load.take();
         Await.sleep(measured);
         LatencyRecorder before = load.take();
-        note("before", before, results, context);
+        recordLatencies("before", before, results, context);
         for (Step step : steps(cluster).subList(0, brief ? 1 : 5)) {
           Map<String, Long> copied = copiedBytes(cluster);
           long begun = ticker.nanos();
           step.run().run();
           results.put(step.name() + "_seconds", rounded((ticker.nanos() - begun) / 1e9));
           LatencyRecorder during = load.take();
-          note(step.name(), during, results, context);
+          recordLatencies(step.name(), during, results, context);
           double ideal = (double) keys * VALUE_BYTES * workloads.size() * REPLICAS / step.holders();
           String moved = String.format(Locale.ROOT, "%.2f", copiedSince(copied, cluster) / ideal);
           results.put(step.name() + "_moved", moved);
@@ -131,7 +131,7 @@ public final class ExpansionLab implements Lab {
           requests += during.count();
           Await.sleep(measured);
           LatencyRecorder after = load.take();
-          note("after-" + step.name(), after, results, context);
+          recordLatencies("after-" + step.name(), after, results, context);
           before.add(after);
           String factor = String.format(Locale.ROOT, "%.2f", p99(during) / p99(before));
           results.put(step.name() + "_p99_factor", factor);
@@ -140,7 +140,7 @@ public final class ExpansionLab implements Lab {
         }
         results.put("failures", Long.toString(load.failures()));
       }
-      boolean served = longest / MILLIS < REFUSED_MILLIS_MAX;
+      boolean served = longest / MILLIS < LATENCY_MILLIS_MAX;
       return new Outcome(requests, served ? "served" : "interrupted", served, results);
     }
   }
@@ -261,7 +261,7 @@ public final class ExpansionLab implements Lab {
     return latencies.percentileNanos(PERCENTILE) / MILLIS;
   }
 
-  private static void note(
+  private static void recordLatencies(
       String when, LatencyRecorder latencies, Map<String, String> results, LabContext context) {
     double p99 = p99(latencies);
     double max = latencies.maxNanos() / MILLIS;
@@ -274,7 +274,7 @@ public final class ExpansionLab implements Lab {
                 .formatted(when, rounded(p99), rounded(max), latencies.count()));
   }
 
-  private static void noteRate(
+  private static void recordRate(
       String nodes, double rate, Map<String, String> results, LabContext context) {
     results.put("highest_rate_of_" + nodes, rounded(rate));
     context.progress().accept(nodes + " nodes: " + rounded(rate) + " requests per second at most");

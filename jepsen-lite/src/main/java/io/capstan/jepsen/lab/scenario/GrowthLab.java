@@ -30,10 +30,10 @@ public final class GrowthLab implements Lab {
   private static final long LIVE_BYTES = (long) KEYS * VALUE_BYTES;
   private static final int DISK_FACTOR = 10;
   private static final int IN_FLIGHT = 256;
-  private static final long LOOK_MILLIS = 1_000;
+  private static final long POLL_MILLIS = 1_000;
   private static final Duration START_MAX = Duration.ofSeconds(10);
   private static final String HEAP = "capstan_jvm_heap_used_bytes";
-  private static final String AWAY = "n3";
+  private static final String KILLED = "n3";
   private static final String RESTARTED = "n2";
 
   @Override
@@ -64,7 +64,7 @@ public final class GrowthLab implements Lab {
       AsyncKeyspace rows = cluster.client().keyspaceAsync("strong");
       overwrite(rows, KEYS, cluster, context);
       Duration before = restart(cluster);
-      cluster.nodes().node(AWAY).kill();
+      cluster.nodes().node(KILLED).kill();
 
       Peaks peaks = overwrite(rows, writes, cluster, context);
       Duration after = restart(cluster);
@@ -72,7 +72,7 @@ public final class GrowthLab implements Lab {
       ClosedLoop serving = loop(rows, Long.MAX_VALUE, more);
       Tally meanwhile = serving.newTally();
       serving.start();
-      Duration back = cluster.start(AWAY);
+      Duration rejoinTime = cluster.start(KILLED);
       serving.stop();
       var unused = serving.awaitIdle(Duration.ofMinutes(1).toMillis());
       cluster.awaitEqual();
@@ -80,7 +80,7 @@ public final class GrowthLab implements Lab {
       measured.put("disk_mib", mebibytes(peaks.disk));
       measured.put("heap_floor_mib", mebibytes(peaks.early) + " then " + mebibytes(peaks.late));
       measured.put("restart_ms", before.toMillis() + " then " + after.toMillis());
-      measured.put("return_ms", Long.toString(back.toMillis()));
+      measured.put("return_ms", Long.toString(rejoinTime.toMillis()));
       measured.put("served_meanwhile", Long.toString(meanwhile.latencies().count()));
       boolean bounded =
           peaks.disk < DISK_FACTOR * LIVE_BYTES
@@ -111,9 +111,9 @@ public final class GrowthLab implements Lab {
     AtomicLong next = new AtomicLong();
     ClosedLoop loop = loop(rows, writes, next);
     Peaks peaks = new Peaks();
-    long told = 0;
+    long reported = 0;
     loop.start();
-    while (!loop.awaitIdle(LOOK_MILLIS)) {
+    while (!loop.awaitIdle(POLL_MILLIS)) {
       long done = next.get();
       for (ServerProcess node : cluster.nodes().nodes()) {
         if (node.isAlive()) {
@@ -123,8 +123,8 @@ public final class GrowthLab implements Lab {
           peaks.late = done > writes - writes / 4 ? Math.min(peaks.late, heap) : peaks.late;
         }
       }
-      if (done - told >= 500_000) {
-        told = done;
+      if (done - reported >= 500_000) {
+        reported = done;
         context
             .progress()
             .accept(

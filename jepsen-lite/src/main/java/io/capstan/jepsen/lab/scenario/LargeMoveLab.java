@@ -60,7 +60,7 @@ public final class LargeMoveLab implements Lab {
       cluster.nodes().awaitReady(receiver.id());
       String leader =
           client.admin().nodeStatus("n1").toCompletableFuture().join().getShards(0).getLeader();
-      String giver = seed % 2 == 0 ? leader : cluster.nodes().othersThan(leader).get(0).id();
+      String source = seed % 2 == 0 ? leader : cluster.nodes().othersThan(leader).get(0).id();
 
       AsyncKeyspace rows = client.keyspaceAsync(Ballast.KEYSPACE);
       Members members = new Members(client);
@@ -73,7 +73,7 @@ public final class LargeMoveLab implements Lab {
               (double) WRITTEN_BYTES_PER_SECOND / Ballast.ROW_BYTES,
               ticker)) {
         writes = load.begin();
-        members.swap(giver, receiver.id());
+        members.swap(source, receiver.id());
         members.awaitMoved();
       }
       long seconds = Duration.ofNanos(ticker.nanos() - start).toSeconds();

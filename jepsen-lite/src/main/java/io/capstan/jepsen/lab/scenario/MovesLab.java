@@ -62,19 +62,19 @@ public final class MovesLab implements Lab {
       String spare = fourth.id();
       int moves = brief ? 1 : 5;
       for (int move = 0; move < moves; move++) {
-        String giver = "n" + (1 + random.nextInt(3));
-        giver = giver.equals(spare) ? fourth.id() : giver;
-        members.swap(giver, spare);
+        String source = "n" + (1 + random.nextInt(3));
+        source = source.equals(spare) ? fourth.id() : source;
+        members.swap(source, spare);
         Await.sleep(Duration.ofMillis(random.nextInt(MOVE_MILLIS)));
-        String killed = participant(random.nextInt(3), giver, spare, cluster.client());
+        String killed = participant(random.nextInt(3), source, spare, cluster.client());
         killAndStart(cluster.nodes(), killed);
         members.awaitMoved();
         context
             .progress()
             .accept(
                 "move %d of %d, from %s to %s, completed; %s was killed during it"
-                    .formatted(move + 1, moves, giver, spare, killed));
-        spare = giver;
+                    .formatted(move + 1, moves, source, spare, killed));
+        spare = source;
       }
       writers.stop();
       cluster.awaitEqual();
@@ -83,11 +83,11 @@ public final class MovesLab implements Lab {
   }
 
   private static String participant(
-      int which, String giver, String receiver, CapstanClient client) {
+      int which, String source, String receiver, CapstanClient client) {
     return switch (which) {
-      case 0 -> giver;
+      case 0 -> source;
       case 1 -> receiver;
-      default -> coordinator(client).orElse(giver);
+      default -> coordinator(client).orElse(source);
     };
   }
 

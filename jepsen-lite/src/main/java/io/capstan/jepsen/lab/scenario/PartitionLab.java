@@ -35,7 +35,7 @@ public final class PartitionLab implements Lab {
   private static final int VALUE_BYTES = 200;
   private static final int IN_FLIGHT = 64;
   private static final Duration LONGEST = Duration.ofMinutes(5);
-  private static final Duration SAME_WITHIN_BRIEFLY = Duration.ofSeconds(35);
+  private static final Duration BRIEF_CONVERGENCE_MAX = Duration.ofSeconds(35);
 
   /** The grace period after the start of the partition, after which both sides must serve. */
   private static final Duration SERVED_AFTER = Duration.ofSeconds(2);
@@ -63,7 +63,7 @@ public final class PartitionLab implements Lab {
     }
   }
 
-  private static final List<Repair> WITHOUT_START = List.of(Repair.HINTS, Repair.COMPARISONS);
+  private static final List<Repair> WITHOUT_RESTART = List.of(Repair.HINTS, Repair.COMPARISONS);
 
   @Override
   public String name() {
@@ -88,7 +88,7 @@ public final class PartitionLab implements Lab {
   @Override
   public Outcome run(long seed, boolean brief, LabContext context)
       throws IOException, InterruptedException {
-    List<Repair> repairs = brief ? WITHOUT_START : List.of(Repair.values());
+    List<Repair> repairs = brief ? WITHOUT_RESTART : List.of(Repair.values());
     Repair repair = repairs.get((int) (seed % repairs.size()));
     Sides nodes = Sides.chosen(Randoms.seeded(seed));
     int rows = brief ? 1_000 : 5_000;
@@ -101,7 +101,7 @@ public final class PartitionLab implements Lab {
       sides.forEach(side -> side.note(results, context));
       Canary canary = new Canary(nodes, cluster, network);
       canary.requireCutOff();
-      Duration limit = brief ? SAME_WITHIN_BRIEFLY : LONGEST;
+      Duration limit = brief ? BRIEF_CONVERGENCE_MAX : LONGEST;
       Duration same = heal(cluster, network, repair, nodes.three().get(0), limit);
       canary.requireArrived();
       String seconds = String.format(Locale.ROOT, "%.1f", same.toMillis() / 1e3);
@@ -155,17 +155,17 @@ public final class PartitionLab implements Lab {
 
   /** Heals the partition and returns the time until all nodes have the same rows. */
   private static Duration heal(
-      LabCluster cluster, ProxyNetwork network, Repair repair, String loses, Duration limit)
+      LabCluster cluster, ProxyNetwork network, Repair repair, String wipedNode, Duration limit)
       throws IOException {
     if (repair == Repair.REBUILD) {
-      cluster.nodes().node(loses).kill();
-      cluster.loseRows(loses);
+      cluster.nodes().node(wipedNode).kill();
+      cluster.loseRows(wipedNode);
     }
     network.heal();
     long healed = Ticker.system().nanos();
     if (repair == Repair.REBUILD) {
-      cluster.nodes().node(loses).start();
-      cluster.awaitComplete(loses, limit);
+      cluster.nodes().node(wipedNode).start();
+      cluster.awaitComplete(wipedNode, limit);
     }
     var unused = cluster.awaitSameRows(limit);
     return Duration.ofNanos(Ticker.system().nanos() - healed);

@@ -37,7 +37,7 @@ public final class RebuildLab implements Lab {
   private static final double PERCENTILE = 99;
   private static final double MILLIS = 1e6;
   private static final Duration LONGEST = Duration.ofMinutes(30);
-  private static final Duration ANSWERED_WITHIN = Duration.ofSeconds(10);
+  private static final Duration RESPONSE_TIMEOUT = Duration.ofSeconds(10);
 
   private static final String COMPARED = "capstan_eventual_compared_bytes_total";
 
@@ -77,10 +77,10 @@ public final class RebuildLab implements Lab {
       ServerJvm jvm = ServerJvm.ofThisProcess();
       Duration interval = Duration.ofSeconds(5);
       // applied up front to avoid a restart
-      Map<String, String> atOnce = new TreeMap<>(comparing(interval));
-      atOnce.put("timeout-request-max", "3s");
+      Map<String, String> briefSettings = new TreeMap<>(comparing(interval));
+      briefSettings.put("timeout-request-max", "3s");
       return brief
-          ? new Size(20_000, 2_000, 50, Duration.ofSeconds(3), interval, jvm, atOnce)
+          ? new Size(20_000, 2_000, 50, Duration.ofSeconds(3), interval, jvm, briefSettings)
           : new Size(
               1_000_000,
               10_000,
@@ -143,14 +143,14 @@ public final class RebuildLab implements Lab {
       Workload rows = new Workload(keyspace, size.rows(), PUT_PERCENT, VALUE_BYTES);
       write(rows, size.rows());
       context.progress().accept("%,d rows written".formatted(size.rows()));
-      String away = "n" + (1 + Randoms.seeded(seed).nextInt(3));
+      String victim = "n" + (1 + Randoms.seeded(seed).nextInt(3));
       Verdict verdict = Verdict.REBUILT;
       if (!brief || seed % 2 == 1) {
-        verdict = rebuild(cluster, away, rows, size, results, context);
+        verdict = rebuild(cluster, victim, rows, size, results, context);
         cluster.awaitEqual();
       }
       if (!brief || seed % 2 == 0) {
-        boolean cheap = compare(cluster, away, keyspace, size, results, context);
+        boolean cheap = compare(cluster, victim, keyspace, size, results, context);
         verdict = verdict == Verdict.REBUILT && !cheap ? Verdict.EXPENSIVE : verdict;
       }
       String word = verdict.name().toLowerCase(Locale.ROOT);
@@ -180,7 +180,7 @@ public final class RebuildLab implements Lab {
       Await.sleep(size.measured()); // JIT warm-up
       var unused = load.take();
       Await.sleep(size.measured());
-      note("before", load.take(), results, context);
+      recordLatencies("before", load.take(), results, context);
       during = load.begin();
       cluster.nodes().node(lost).kill();
       cluster.loseRows(lost);
@@ -188,7 +188,7 @@ public final class RebuildLab implements Lab {
       cluster.nodes().node(lost).start();
       double copying = copySeconds(cluster, lost);
       double seconds = (ticker.nanos() - begun) / 1e9;
-      note("during", load.take(), results, context);
+      recordLatencies("during", load.take(), results, context);
       long bytes = cluster.metric(cluster.nodes().node(lost), COMPARED);
       results.put("rebuild_seconds", rounded(seconds));
       results.put("copy_seconds", rounded(copying));
@@ -209,7 +209,7 @@ public final class RebuildLab implements Lab {
   /** Returns true if no request failed, including those in flight when the rebuild ended. */
   private static boolean allServed(
       SteadyLoad.Stretch during, Map<String, String> results, LabContext context) {
-    during.awaitAnswers(ANSWERED_WITHIN);
+    during.awaitAnswers(RESPONSE_TIMEOUT);
     long failed = during.due() - during.served();
     results.put("rebuild_failures", Long.toString(failed));
     String why = during.firstFailure();
@@ -232,7 +232,7 @@ public final class RebuildLab implements Lab {
   /** Measures anti-entropy traffic and returns true if it is within the limits. */
   private boolean compare(
       LabCluster cluster,
-      String away,
+      String victim,
       AsyncKeyspace keyspace,
       Size size,
       Map<String, String> results,
@@ -252,10 +252,10 @@ public final class RebuildLab implements Lab {
         .accept("one anti-entropy round over identical rows transfers %,d bytes".formatted(equal));
 
     int differing = size.differing();
-    cluster.nodes().node(away).kill();
+    cluster.nodes().node(victim).kill();
     before = cluster.total(COMPARED);
     write(new Workload(keyspace, size.rows(), PUT_PERCENT, VALUE_BYTES), differing);
-    var unused = cluster.start(away);
+    var unused = cluster.start(victim);
     cluster.awaitEqual();
     // Includes the anti-entropy traffic for identical rows during the same period.
     double factor = (double) (cluster.total(COMPARED) - before) / ((long) differing * ROW_BYTES);
@@ -268,7 +268,7 @@ public final class RebuildLab implements Lab {
     return equal > 0 && equal <= EQUAL_BYTES_MAX && factor <= DIFFERING_FACTOR_MAX;
   }
 
-  private static void note(
+  private static void recordLatencies(
       String when, LatencyRecorder latencies, Map<String, String> results, LabContext context) {
     String p99 = rounded(latencies.percentileNanos(PERCENTILE) / MILLIS);
     results.put(when + "_p99_ms", p99);

@@ -36,7 +36,7 @@ public final class SoakLab implements Lab {
   /** The environment variable that sets the duration. */
   private static final String MINUTES = "KV_SOAK_MINUTES";
 
-  private static final int MINUTES_USUAL = 240;
+  private static final int MINUTES_DEFAULT = 240;
 
   /** Shorter runs report growth but do not fail on it, because caches are still filling. */
   private static final int MINUTES_JUDGED_MIN = 60;
@@ -75,7 +75,7 @@ public final class SoakLab implements Lab {
 
   @Override
   public Duration typicalDuration() {
-    return Duration.ofMinutes(MINUTES_USUAL);
+    return Duration.ofMinutes(MINUTES_DEFAULT);
   }
 
   @Override
@@ -87,7 +87,7 @@ public final class SoakLab implements Lab {
   public Outcome run(long seed, boolean brief, LabContext context)
       throws IOException, InterruptedException {
     int minutes =
-        brief ? 1 : Integer.parseInt(System.getenv().getOrDefault(MINUTES, "" + MINUTES_USUAL));
+        brief ? 1 : Integer.parseInt(System.getenv().getOrDefault(MINUTES, "" + MINUTES_DEFAULT));
     if (minutes < 1) {
       throw new IllegalArgumentException(MINUTES + " must be at least 1");
     }
@@ -123,7 +123,7 @@ public final class SoakLab implements Lab {
         acknowledged += ledgers.get(i).acknowledged();
         lost += ledgers.get(i).lost(keyspaces.get(i)).size();
       }
-      Map<String, Long> now = new TreeMap<>(held(cluster));
+      Map<String, Long> now = new TreeMap<>(resourceUsage(cluster));
       growth.add(now);
       context
           .progress()
@@ -181,7 +181,7 @@ public final class SoakLab implements Lab {
   }
 
   /** Returns the resource usage of n1 after a full garbage collection. */
-  private static Map<String, Long> held(LabCluster cluster)
+  private static Map<String, Long> resourceUsage(LabCluster cluster)
       throws IOException, InterruptedException {
     ServerProcess node = cluster.nodes().node("n1");
     ProcessHandle process = ((LocalProcess) node).handle();

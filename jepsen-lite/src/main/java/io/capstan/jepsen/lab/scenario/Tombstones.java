@@ -23,7 +23,7 @@ record Tombstones(LabCluster cluster) {
 
   private static final String DELETED = "capstan_eventual_deleted_rows";
   private static final String PURGED = "capstan_eventual_purged_rows_total";
-  private static final Duration BETWEEN_LOOKS = Duration.ofMillis(250);
+  private static final Duration POLL_INTERVAL = Duration.ofMillis(250);
 
   /** Returns the total number of tombstones on the running nodes. */
   long left() {
@@ -65,7 +65,7 @@ record Tombstones(LabCluster cluster) {
 
   private static boolean await(Duration limit, BooleanSupplier condition) {
     try {
-      var unused = new Await(Ticker.system(), BETWEEN_LOOKS).until(() -> DELETED, limit, condition);
+      var unused = new Await(Ticker.system(), POLL_INTERVAL).until(() -> DELETED, limit, condition);
       return true;
     } catch (IllegalStateException late) {
       return false;

@@ -120,8 +120,8 @@ public final class TombstonesLab implements Lab {
   }
 
   /** Returns what remains of a duration that started at {@code begunNanos}, at least zero. */
-  private Duration left(Duration whole, long begunNanos) {
-    Duration left = whole.minus(since(begunNanos));
+  private Duration left(Duration total, long begunNanos) {
+    Duration left = total.minus(since(begunNanos));
     return left.isNegative() ? Duration.ZERO : left;
   }
 

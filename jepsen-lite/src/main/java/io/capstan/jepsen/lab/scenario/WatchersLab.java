@@ -213,10 +213,10 @@ public final class WatchersLab implements Lab {
    * client.
    */
   private static final class PageCheck {
-    private final Set<List<Change>> inARow = Collections.newSetFromMap(new IdentityHashMap<>());
+    private final Set<List<Change>> verified = Collections.newSetFromMap(new IdentityHashMap<>());
 
-    boolean isInARow(List<Change> changes) {
-      if (inARow.contains(changes)) {
+    boolean isConsecutive(List<Change> changes) {
+      if (verified.contains(changes)) {
         return true;
       }
       for (int i = 1; i < changes.size(); i++) {
@@ -224,10 +224,10 @@ public final class WatchersLab implements Lab {
           return false;
         }
       }
-      if (inARow.size() == CLIENTS) {
-        inARow.clear();
+      if (verified.size() == CLIENTS) {
+        verified.clear();
       }
-      return inARow.add(changes);
+      return verified.add(changes);
     }
   }
 
@@ -253,7 +253,7 @@ public final class WatchersLab implements Lab {
       if (changes.isEmpty()) {
         return;
       }
-      if (changes.get(0).getRevision() != revision + 1 || !check.isInARow(changes)) {
+      if (changes.get(0).getRevision() != revision + 1 || !check.isConsecutive(changes)) {
         wrong = true;
       }
       revision = changes.get(changes.size() - 1).getRevision();

@@ -73,11 +73,11 @@ public final class CanaryAgents implements AutoCloseable {
     } catch (IOException e) {
       throw new UncheckedIOException("cannot start the canary agent of " + node, e);
     }
-    tellAll();
+    sendPeerLists();
   }
 
   /** Sends each agent the addresses of its peers. */
-  private void tellAll() {
+  private void sendPeerLists() {
     for (Agent agent : agents.values()) {
       String others =
           agents.values().stream()

@@ -55,10 +55,10 @@ final class Docker {
     }
   }
 
-  private static void requireSuccess(Process process, String[] words, String said) {
+  private static void requireSuccess(Process process, String[] words, String errorOutput) {
     try {
       if (process.waitFor() != 0) {
-        throw new DockerException("docker %s: %s".formatted(String.join(" ", words), said));
+        throw new DockerException("docker %s: %s".formatted(String.join(" ", words), errorOutput));
       }
     } catch (InterruptedException e) {
       Thread.currentThread().interrupt();

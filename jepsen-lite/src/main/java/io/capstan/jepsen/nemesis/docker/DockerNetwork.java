@@ -53,7 +53,7 @@ public final class DockerNetwork implements FaultyNetwork {
 
   private static final int TAG_SPACE = 1 << 24;
 
-  private final RunResources belongings;
+  private final RunResources resources;
   private final PeersNetwork peers;
   private final CanaryAgents agents;
   private final ClientLinks clientLinks;
@@ -78,25 +78,25 @@ public final class DockerNetwork implements FaultyNetwork {
               throw new DockerException(reason);
             });
     RunResources.removeAbandoned();
-    belongings = new RunResources("%06x".formatted(random.nextInt(TAG_SPACE)));
-    atExit = Threads.daemon("remove-containers", belongings::remove);
+    resources = new RunResources("%06x".formatted(random.nextInt(TAG_SPACE)));
+    atExit = Threads.daemon("remove-containers", resources::remove);
     Runtime.getRuntime().addShutdownHook(atExit);
     createOuter();
-    peers = PeersNetwork.create(belongings);
+    peers = PeersNetwork.create(resources);
     agents = new CanaryAgents(ticker, CANARY_PORT);
     clientLinks = new ClientLinks(random, ticker);
   }
 
   private void createOuter() {
     List<String> command = new ArrayList<>(List.of("network", "create"));
-    command.addAll(belongings.labels());
+    command.addAll(resources.labels());
     command.add(outer());
     String unused = Docker.run(command);
   }
 
   /** Returns the name of the Docker network that publishes ports. */
   private String outer() {
-    return belongings.name("outer");
+    return resources.name("outer");
   }
 
   /** Returns why this backend is unavailable and how to fix that, or empty if it is available. */
@@ -139,40 +139,41 @@ public final class DockerNetwork implements FaultyNetwork {
       throw new IllegalStateException(node + " is already attached");
     }
     String host = peers.host(hosts.size() + 1);
-    startPlace(node, host, ports);
+    startPlaceholder(node, host, ports);
     Map<String, String> more = new LinkedHashMap<>(hosts);
     more.put(node, host);
     hosts = Map.copyOf(more);
     agents.add(node, host, agentCommand(node));
-    InetAddress here = InetAddress.getLoopbackAddress();
+    InetAddress loopback = InetAddress.getLoopbackAddress();
     clientLinks.attach(
         node,
         ports.stream()
-            .collect(Collectors.toMap(port -> port, port -> new InetSocketAddress(here, port))));
+            .collect(
+                Collectors.toMap(port -> port, port -> new InetSocketAddress(loopback, port))));
     return host;
   }
 
-  private void startPlace(String node, String host, Set<Integer> ports) {
-    List<String> command = new ArrayList<>(List.of("create", "--name", place(node)));
-    command.addAll(belongings.labels());
+  private void startPlaceholder(String node, String host, Set<Integer> ports) {
+    List<String> command = new ArrayList<>(List.of("create", "--name", placeholder(node)));
+    command.addAll(resources.labels());
     command.addAll(List.of("--network", outer(), "--entrypoint", "sleep"));
     for (int port : ports) {
       command.add("--publish=%s:%d:%d".formatted(NodePlan.HOST, port, port));
     }
     command.addAll(List.of(IMAGE, "infinity"));
     String unused = Docker.run(command);
-    peers.connect(place(node), host);
-    unused = Docker.run("start", place(node));
+    peers.connect(placeholder(node), host);
+    unused = Docker.run("start", placeholder(node));
   }
 
   /** Returns the name of the placeholder container that owns the node's network interfaces. */
-  private String place(String node) {
-    return belongings.name(node + "-place");
+  private String placeholder(String node) {
+    return resources.name(node + "-place");
   }
 
   private List<String> agentCommand(String node) {
     List<String> command = new ArrayList<>();
-    command.addAll(List.of(Docker.PROGRAM, "exec", "--interactive", place(node)));
+    command.addAll(List.of(Docker.PROGRAM, "exec", "--interactive", placeholder(node)));
     command.addAll(List.of("java", "-Xmx8m", "-XX:+UseSerialGC", "-XX:TieredStopAtLevel=1"));
     command.addAll(List.of("-cp", "/opt/capstan/lib/*"));
     command.addAll(agents.program(node));
@@ -195,10 +196,10 @@ public final class DockerNetwork implements FaultyNetwork {
               + " cannot run with faults="
               + plan.settings().get("faults"));
     }
-    String container = belongings.name(plan.id());
+    String container = resources.name(plan.id());
     List<String> command = new ArrayList<>(List.of("create", "--name", container));
-    command.addAll(belongings.labels());
-    command.addAll(List.of("--network", "container:" + place(plan.id())));
+    command.addAll(resources.labels());
+    command.addAll(List.of("--network", "container:" + placeholder(plan.id())));
     command.addAll(List.of("--env", "JDK_JAVA_OPTIONS=" + String.join(" ", jvm.sizing()), IMAGE));
     command.addAll(plan.arguments());
     String unused = Docker.run(command);
@@ -230,7 +231,7 @@ public final class DockerNetwork implements FaultyNetwork {
     cut.addAll(links);
     for (String node : wanted) {
       if (isolated.add(node)) {
-        peers.disconnect(place(node));
+        peers.disconnect(placeholder(node));
       }
     }
   }
@@ -238,7 +239,7 @@ public final class DockerNetwork implements FaultyNetwork {
   @Override
   public synchronized void heal() {
     for (String node : List.copyOf(isolated)) {
-      peers.connect(place(node), host(node));
+      peers.connect(placeholder(node), host(node));
       isolated.remove(node);
     }
     clientLinks.heal();
@@ -270,7 +271,7 @@ public final class DockerNetwork implements FaultyNetwork {
     agents.close();
     containers.forEach(ServerContainer::keepConsole);
     containers.clear();
-    belongings.remove();
+    resources.remove();
     try {
       Runtime.getRuntime().removeShutdownHook(atExit);
     } catch (IllegalStateException shuttingDown) {

@@ -14,16 +14,16 @@ record PeersNetwork(String name, String subnet) {
   private static final int ATTEMPTS_MAX = 5;
 
   /** Creates the network on a subnet that is unused on this machine. */
-  static PeersNetwork create(RunResources belongings) {
-    String name = belongings.name("peers");
+  static PeersNetwork create(RunResources resources) {
+    String name = resources.name("peers");
     for (int attempt = 1; ; attempt++) {
       // Static addresses require an explicit subnet, so first let Docker pick a free one.
-      create(belongings, name, List.of());
+      create(resources, name, List.of());
       String subnet =
           Docker.run("network", "inspect", "--format", "{{(index .IPAM.Config 0).Subnet}}", name);
       String unused = Docker.run("network", "rm", name);
       try {
-        create(belongings, name, List.of("--subnet", subnet));
+        create(resources, name, List.of("--subnet", subnet));
         return new PeersNetwork(name, subnet);
       } catch (DockerException taken) {
         if (attempt == ATTEMPTS_MAX) {
@@ -33,9 +33,9 @@ record PeersNetwork(String name, String subnet) {
     }
   }
 
-  private static void create(RunResources belongings, String name, List<String> options) {
+  private static void create(RunResources resources, String name, List<String> options) {
     List<String> command = new ArrayList<>(List.of("network", "create", "--internal"));
-    command.addAll(belongings.labels());
+    command.addAll(resources.labels());
     command.addAll(options);
     command.add(name);
     String unused = Docker.run(command);

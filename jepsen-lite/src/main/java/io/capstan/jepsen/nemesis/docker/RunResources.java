@@ -23,12 +23,12 @@ record RunResources(String run) {
   }
 
   void remove() {
-    removeThose(label(RUN), run::equals);
+    removeMatching(label(RUN), run::equals);
   }
 
   /** Removes containers and networks whose owning process has exited. */
   static void removeAbandoned() {
-    removeThose(
+    removeMatching(
         label(OWNER),
         label -> {
           Optional<Owner> owner = Owner.parse(label);
@@ -41,7 +41,7 @@ record RunResources(String run) {
   }
 
   /** Removes matching containers, then networks, because a network in use cannot be removed. */
-  private static void removeThose(String label, Predicate<String> which) {
+  private static void removeMatching(String label, Predicate<String> which) {
     remove(List.of("ps", "--all"), List.of("rm", "--force", "--volumes"), label, which);
     remove(List.of("network", "ls"), List.of("network", "rm"), label, which);
   }

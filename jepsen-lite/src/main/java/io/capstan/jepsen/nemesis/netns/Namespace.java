@@ -32,9 +32,9 @@ final class Namespace implements AutoCloseable {
     try {
       Process holder = Program.of(HOLDER).redirectErrorStream(true).start();
       BufferedReader lines = holder.inputReader(StandardCharsets.UTF_8);
-      String said = lines.readLine();
-      if (!MADE.equals(said)) {
-        throw new NamespacesUnavailableException(String.join(" ", HOLDER) + ": " + said);
+      String firstLine = lines.readLine();
+      if (!MADE.equals(firstLine)) {
+        throw new NamespacesUnavailableException(String.join(" ", HOLDER) + ": " + firstLine);
       }
       return new Namespace(holder);
     } catch (IOException e) {

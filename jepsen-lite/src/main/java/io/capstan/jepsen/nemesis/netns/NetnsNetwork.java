@@ -168,14 +168,14 @@ public final class NetnsNetwork implements FaultyNetwork {
       throw new UnsupportedFaultException(
           "the netns back-end can only cut links: it cannot inject %s".formatted(how));
     }
-    List<Switch.Way> ways = links.stream().map(this::way).toList();
-    if (!ways.isEmpty()) {
-      bridge.cut(ways);
+    List<Switch.Way> switchLinks = links.stream().map(this::switchLink).toList();
+    if (!switchLinks.isEmpty()) {
+      bridge.cut(switchLinks);
       clientLinks.disturb(links, how);
     }
   }
 
-  private Switch.Way way(Link link) {
+  private Switch.Way switchLink(Link link) {
     return new Switch.Way(member(link.from()).number(), member(link.to()).number());
   }
 

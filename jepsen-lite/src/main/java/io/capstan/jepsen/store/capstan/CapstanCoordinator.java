@@ -95,21 +95,21 @@ record CapstanCoordinator(ShardHistory shard, Duration limit) implements Coordin
   }
 
   @Override
-  public Watching watch(String prefix, long fromRevision, Consumer<List<Row>> told) {
+  public Watching watch(String prefix, long fromRevision, Consumer<List<Row>> listener) {
     ReadChanges.Builder first = ReadChanges.newBuilder().setKeys(KeyRanges.prefix(bytes(prefix)));
     first.getFromBuilder().setRevision(fromRevision);
-    Watcher watcher = new Watcher(told);
+    Watcher watcher = new Watcher(listener);
     shard.watch(first.build(), Runnable::run).subscribe(watcher);
     return watcher;
   }
 
   private static final class Watcher implements Flow.Subscriber<ChangesResult>, Watching {
-    private final Consumer<List<Row>> told;
+    private final Consumer<List<Row>> listener;
     private volatile Flow.@Nullable Subscription subscription;
     private volatile boolean failed;
 
-    Watcher(Consumer<List<Row>> told) {
-      this.told = told;
+    Watcher(Consumer<List<Row>> listener) {
+      this.listener = listener;
     }
 
     @Override
@@ -120,7 +120,7 @@ record CapstanCoordinator(ShardHistory shard, Duration limit) implements Coordin
 
     @Override
     public void onNext(ChangesResult page) {
-      told.accept(
+      listener.accept(
           page.getChangesList().stream()
               .map(Change::getAfter)
               .map(CapstanCoordinator::row)

@@ -88,11 +88,11 @@ public final class CapstanTarget implements Target {
   private final boolean spare;
   private final boolean large;
   private final AtomicInteger switches = new AtomicInteger();
-  private final CapstanClient everywhere;
+  private final CapstanClient adminClient;
   private final Members members;
 
   /** Guarded by this. */
-  private final Set<String> made = new HashSet<>();
+  private final Set<String> createdKeyspaces = new HashSet<>();
 
   /** Guarded by this. */
   private @Nullable EtcdNodes etcdApi;
@@ -119,13 +119,13 @@ public final class CapstanTarget implements Target {
     this.cluster = cluster;
     this.network = network;
     this.timeout = timeout;
-    this.everywhere =
+    this.adminClient =
         CapstanClient.builder()
             .seeds(cluster.addresses())
             .clientChannels(cluster.channels())
             .build();
     this.spare = spare;
-    this.members = new Members(everywhere);
+    this.members = new Members(adminClient);
   }
 
   /** Takes ownership of a cluster that needs no large shard. */
@@ -149,7 +149,7 @@ public final class CapstanTarget implements Target {
       cluster.awaitReady(SpareChange.SPARE);
     }
     if (large) {
-      Ballast.load(everywhere, LARGE_SHARD_BYTES);
+      Ballast.load(adminClient, LARGE_SHARD_BYTES);
     }
   }
 
@@ -239,25 +239,25 @@ public final class CapstanTarget implements Target {
       return etcdApi().client(lane, timeout, Ticker.system());
     }
     CapstanLanes.Row row = CapstanLanes.of(lane);
-    make(row.keyspace());
+    ensureKeyspace(row.keyspace());
     return new CapstanStoreClient(row, timeout, Ticker.system(), this::beside);
   }
 
   /** Creates a keyspace on first use, unless servers have it by default. */
-  private synchronized void make(String keyspace) {
+  private synchronized void ensureKeyspace(String keyspace) {
     KeyspaceOptions usual = KeyspaceOptions.getDefaultInstance();
-    if (keyspace.equals(CapstanLanes.REGISTERS) && made.add(keyspace)) {
+    if (keyspace.equals(CapstanLanes.REGISTERS) && createdKeyspaces.add(keyspace)) {
       Keyspaces.ensure(
-          everywhere, keyspace, () -> everywhere.admin().createRegisterKeyspace(keyspace, usual));
-    } else if (keyspace.equals(CapstanLanes.SIBLINGS) && made.add(keyspace)) {
+          adminClient, keyspace, () -> adminClient.admin().createRegisterKeyspace(keyspace, usual));
+    } else if (keyspace.equals(CapstanLanes.SIBLINGS) && createdKeyspaces.add(keyspace)) {
       Keyspaces.ensure(
-          everywhere, keyspace, () -> everywhere.admin().createSiblingsKeyspace(keyspace, usual));
-    } else if (keyspace.equals(CapstanLanes.HISTORY) && made.add(keyspace)) {
+          adminClient, keyspace, () -> adminClient.admin().createSiblingsKeyspace(keyspace, usual));
+    } else if (keyspace.equals(CapstanLanes.HISTORY) && createdKeyspaces.add(keyspace)) {
       Retention all = Retention.getDefaultInstance();
       Keyspaces.ensure(
-          everywhere,
+          adminClient,
           keyspace,
-          () -> everywhere.admin().createHistoryKeyspace(keyspace, all, false, usual));
+          () -> adminClient.admin().createHistoryKeyspace(keyspace, all, false, usual));
     }
   }
 
@@ -334,17 +334,17 @@ public final class CapstanTarget implements Target {
   public Optional<NodeChange> change(NodeChange.Kind kind, Node node) {
     String id = node.id();
     return switch (kind) {
-      case ADDRESS -> Optional.of(new AddressChange(everywhere, cluster, id));
-      case RESTORE -> Optional.of(new RestoredCopy(everywhere, cluster, id));
-      case REJOIN -> Optional.of(new Rejoin(everywhere, cluster, id));
+      case ADDRESS -> Optional.of(new AddressChange(adminClient, cluster, id));
+      case RESTORE -> Optional.of(new RestoredCopy(adminClient, cluster, id));
+      case REJOIN -> Optional.of(new Rejoin(adminClient, cluster, id));
       case SWITCH ->
           withSpare(
               () ->
                   new KillAtSwitch(
-                      everywhere, members, cluster, id, this::leader, switches.getAndIncrement()));
-      case DRAIN -> withSpare(() -> SpareChange.drain(everywhere, members, id));
-      case WEIGHT -> withSpare(() -> SpareChange.weight(everywhere, members, id));
-      case DISK_LOST -> withSpare(() -> SpareChange.diskLost(everywhere, members, id, cluster));
+                      adminClient, members, cluster, id, this::leader, switches.getAndIncrement()));
+      case DRAIN -> withSpare(() -> SpareChange.drain(adminClient, members, id));
+      case WEIGHT -> withSpare(() -> SpareChange.weight(adminClient, members, id));
+      case DISK_LOST -> withSpare(() -> SpareChange.diskLost(adminClient, members, id, cluster));
     };
   }
 
@@ -373,7 +373,7 @@ public final class CapstanTarget implements Target {
   public boolean isSettled() {
     try {
       List<NodeDigest> digests =
-          everywhere.admin().digest(DIGEST_MAX).toCompletableFuture().join().stream()
+          adminClient.admin().digest(DIGEST_MAX).toCompletableFuture().join().stream()
               .filter(digest -> !digest.nodeId().equals(SpareChange.SPARE))
               .toList();
       return digests.size() == nodes().size()
@@ -389,7 +389,7 @@ public final class CapstanTarget implements Target {
     if (etcdApi != null) {
       etcdApi.close();
     }
-    everywhere.close();
+    adminClient.close();
     channelsBeside.values().forEach(ChannelFactory::close);
     cluster.close();
   }

@@ -32,7 +32,7 @@ record FileClock(FaultFile file, URI metrics, HttpClient http) implements NodeCl
           .map(line -> (long) Double.parseDouble(line.substring(SKEW.length())))
           .map(Duration::ofMillis)
           .findFirst();
-    } catch (IOException silent) {
+    } catch (IOException unreachable) {
       return Optional.empty();
     } catch (InterruptedException e) {
       Thread.currentThread().interrupt();

@@ -22,13 +22,13 @@ record FileDisk(FaultFile file) implements NodeDisk {
 
   @Override
   public boolean wasEncountered(Condition condition) {
-    String met = met();
+    String hitReport = readHitReport();
     String word = word(condition) + " ";
-    return met.startsWith(word)
-        && (condition == Condition.WELL || !met.substring(word.length()).equals("0"));
+    return hitReport.startsWith(word)
+        && (condition == Condition.WELL || !hitReport.substring(word.length()).equals("0"));
   }
 
-  private String met() {
+  private String readHitReport() {
     Path hits = file.path().resolveSibling(file.path().getFileName() + ".hits");
     try {
       return Files.readString(hits);

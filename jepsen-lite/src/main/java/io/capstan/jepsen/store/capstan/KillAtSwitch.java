@@ -20,7 +20,7 @@ import java.util.function.Supplier;
  */
 final class KillAtSwitch implements NodeChange {
   private static final Duration MOMENT_MAX = Duration.ofSeconds(60);
-  private static final Duration LOOK_EVERY = Duration.ofMillis(5);
+  private static final Duration POLL_INTERVAL = Duration.ofMillis(5);
 
   /**
    * Log messages that trigger the kill: the spare has installed its snapshot and is about to become
@@ -67,7 +67,7 @@ final class KillAtSwitch implements NodeChange {
                 () -> leader.get().filter(id -> !id.equals(node)).isPresent());
     String victim = victim();
     unused =
-        new Await(Ticker.system(), LOOK_EVERY)
+        new Await(Ticker.system(), POLL_INTERVAL)
             .until(() -> "a node logs: " + moment, MOMENT_MAX, () -> occurrences(moment) > before);
     cluster.node(victim).kill();
     killed = victim;

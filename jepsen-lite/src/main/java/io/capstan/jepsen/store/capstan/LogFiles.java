@@ -35,22 +35,22 @@ record LogFiles(Path data) implements NodeLogs {
   }
 
   @Override
-  public Optional<String> corrupt(Map<String, Long> whole) {
-    List<String> damaged = new ArrayList<>();
+  public Optional<String> corrupt(Map<String, Long> intactBytes) {
+    List<String> corruptions = new ArrayList<>();
     newestRowLog()
-        .flatMap(log -> corrupt(log, whole.getOrDefault(log.toString(), 0L)))
-        .ifPresent(damaged::add);
+        .flatMap(log -> corrupt(log, intactBytes.getOrDefault(log.toString(), 0L)))
+        .ifPresent(corruptions::add);
     for (Path segment : files(data.resolve("raft"), "log_inprogress_")) {
       if (RaftSegment.tear(segment)) {
-        damaged.add("a torn record at the end of " + name(segment));
+        corruptions.add("a torn record at the end of " + name(segment));
       }
     }
-    return damaged.isEmpty() ? Optional.empty() : Optional.of(String.join("; ", damaged));
+    return corruptions.isEmpty() ? Optional.empty() : Optional.of(String.join("; ", corruptions));
   }
 
-  private Optional<String> corrupt(Path log, long whole) {
+  private Optional<String> corrupt(Path log, long intactBytes) {
     long length = size(log);
-    long at = whole + INTO_RECORD;
+    long at = intactBytes + INTO_RECORD;
     if (at >= length) {
       return Optional.empty();
     }
@@ -59,7 +59,7 @@ record LogFiles(Path data) implements NodeLogs {
       ByteBuffer one = ByteBuffer.allocate(1);
       file.read(one, at);
       file.write(ByteBuffer.wrap(new byte[] {(byte) ~one.get(0)}), at);
-      return Optional.of("%s from byte %d of %d on".formatted(name(log), whole, length));
+      return Optional.of("%s from byte %d of %d on".formatted(name(log), intactBytes, length));
     } catch (IOException e) {
       throw new UncheckedIOException(e);
     }

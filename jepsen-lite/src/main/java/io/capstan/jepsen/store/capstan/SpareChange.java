@@ -107,13 +107,13 @@ abstract class SpareChange implements NodeChange {
         members.remove(node);
         List<String> others =
             cluster.othersThan(node).stream().map(ServerProcess::address).toList();
-        NodePlan anew =
+        NodePlan rejoining =
             cluster
                 .node(node)
                 .plan()
                 .with("initial-nodes", "")
                 .with("join", String.join(",", others));
-        cluster.add(anew).start();
+        cluster.add(rejoining).start();
         cluster.awaitReady(node);
         members.swap(SPARE, node);
       }

@@ -105,11 +105,11 @@ final class EtcdClient implements StoreClient {
     Reply reply() {
       return switch (operation) {
         case "read" -> read();
-        case "write" -> ok(null, ask(kv -> kv.put(put(key, value()))).getHeader());
-        case "delete" -> ok(null, ask(kv -> kv.deleteRange(delete())).getHeader());
+        case "write" -> ok(null, send(kv -> kv.put(put(key, value()))).getHeader());
+        case "delete" -> ok(null, send(kv -> kv.deleteRange(delete())).getHeader());
         case "cas" -> compareAndSet();
-        case "increment" -> update(held -> sum(held, value()), true);
-        case "add", "append" -> update(held -> longer(held, value()), false);
+        case "increment" -> update(current -> sum(current, value()), true);
+        case "add", "append" -> update(current -> appended(current, value()), false);
         case "write-all" -> writeAll();
         case "read-all" -> readAll();
         default -> throw new IllegalArgumentException("unsupported etcd operation: " + operation);
@@ -125,7 +125,7 @@ final class EtcdClient implements StoreClient {
       TxnRequest.Builder puts = TxnRequest.newBuilder();
       puts.addSuccessBuilder().setRequestPut(put(part("#1"), value()));
       puts.addSuccessBuilder().setRequestPut(put(part("#2"), value()));
-      return ok(null, ask(kv -> kv.txn(puts.build())).getHeader());
+      return ok(null, send(kv -> kv.txn(puts.build())).getHeader());
     }
 
     private Reply readAll() {
@@ -135,11 +135,11 @@ final class EtcdClient implements StoreClient {
               .setRangeEnd(part("#3"))
               .setSerializable(serializable)
               .build();
-      RangeResponse answer = ask(kv -> kv.range(both));
+      RangeResponse answer = send(kv -> kv.range(both));
       List<String> values = answer.getKvsList().stream().map(EtcdClient::text).toList();
       boolean same = values.size() == 2 && values.get(0).equals(values.get(1));
-      String told = same ? values.get(0) : "[" + String.join(" ", values) + "]";
-      return ok(values.isEmpty() ? null : told, answer.getHeader());
+      String result = same ? values.get(0) : "[" + String.join(" ", values) + "]";
+      return ok(values.isEmpty() ? null : result, answer.getHeader());
     }
 
     private ByteString part(String suffix) {
@@ -164,20 +164,20 @@ final class EtcdClient implements StoreClient {
     /**
      * Performs a read-modify-write, retrying on conflict until the timeout.
      *
-     * @param tells whether the reply contains the written value
+     * @param returnsValue whether the reply contains the written value
      */
-    private Reply update(Change change, boolean tells) {
+    private Reply update(Change change, boolean returnsValue) {
       while (ticker.nanos() < endNanos) {
         Optional<KeyValue> row = row(range(false));
-        String held = row.map(EtcdClient::text).orElse(null);
-        Optional<String> changed = change.of(held);
+        String current = row.map(EtcdClient::text).orElse(null);
+        Optional<String> changed = change.of(current);
         if (changed.isEmpty()) {
-          return Reply.fail("cannot parse the row: " + held);
+          return Reply.fail("cannot parse the row: " + current);
         }
         TxnResponse answer =
             writeIf(writtenBy(row.map(KeyValue::getModRevision).orElse(0L)), changed.get());
         if (answer.getSucceeded()) {
-          return ok(tells ? changed.get() : null, answer.getHeader());
+          return ok(returnsValue ? changed.get() : null, answer.getHeader());
         }
       }
       return Reply.fail("every attempt lost to a concurrent write");
@@ -189,7 +189,7 @@ final class EtcdClient implements StoreClient {
           value == null
               ? RequestOp.newBuilder().setRequestDeleteRange(delete())
               : RequestOp.newBuilder().setRequestPut(put(key, value));
-      return ask(
+      return send(
           kv ->
               kv.txn(
                   TxnRequest.newBuilder()
@@ -203,23 +203,25 @@ final class EtcdClient implements StoreClient {
     }
 
     /** Reads the key. Any failure is definite, because a read has no effect. */
-    private RangeResponse range(boolean own) {
+    private RangeResponse range(boolean local) {
       try {
-        return ask(
-            kv -> kv.range(RangeRequest.newBuilder().setKey(key).setSerializable(own).build()));
+        return send(
+            kv -> kv.range(RangeRequest.newBuilder().setKey(key).setSerializable(local).build()));
       } catch (EtcdException e) {
         throw e.withoutEffect();
       }
     }
 
-    private <T> T ask(Function<KVGrpc.KVBlockingStub, T> call) {
+    private <T> T send(Function<KVGrpc.KVBlockingStub, T> call) {
       Duration left = Duration.ofNanos(Math.max(1, endNanos - ticker.nanos()));
       return nodes.call(node, left, channel -> call.apply(KVGrpc.newBlockingStub(channel)));
     }
 
-    private Reply ok(@Nullable String told, ResponseHeader header) {
+    private Reply ok(@Nullable String result, ResponseHeader header) {
       return Reply.ok(
-          told, node, "revision %d term %d".formatted(header.getRevision(), header.getRaftTerm()));
+          result,
+          node,
+          "revision %d term %d".formatted(header.getRevision(), header.getRaftTerm()));
     }
 
     private String value() {
@@ -247,21 +249,21 @@ final class EtcdClient implements StoreClient {
     return row.getValue().toStringUtf8();
   }
 
-  private static Optional<String> sum(@Nullable String held, String by) {
+  private static Optional<String> sum(@Nullable String current, String by) {
     try {
-      long before = held == null ? 0 : Long.parseLong(held);
+      long before = current == null ? 0 : Long.parseLong(current);
       return Optional.of(Long.toString(Math.addExact(before, Long.parseLong(by))));
     } catch (NumberFormatException e) {
       return Optional.empty();
     }
   }
 
-  private static Optional<String> longer(@Nullable String held, String element) {
-    if (held == null) {
+  private static Optional<String> appended(@Nullable String current, String element) {
+    if (current == null) {
       return Optional.of("[" + element + "]");
     }
-    return held.endsWith("]")
-        ? Optional.of(held.substring(0, held.length() - 1) + " " + element + "]")
+    return current.endsWith("]")
+        ? Optional.of(current.substring(0, current.length() - 1) + " " + element + "]")
         : Optional.empty();
   }
 }

@@ -118,14 +118,14 @@ record EtcdCoordinator(EtcdNodes nodes, String node, Duration limit) implements 
   }
 
   @Override
-  public Watching watch(String prefix, long fromRevision, Consumer<List<Row>> told) {
+  public Watching watch(String prefix, long fromRevision, Consumer<List<Row>> listener) {
     WatchRequest.Builder request = WatchRequest.newBuilder();
     request
         .getCreateRequestBuilder()
         .setKey(bytes(prefix))
         .setRangeEnd(KeyRanges.prefixEnd(bytes(prefix)))
         .setStartRevision(fromRevision);
-    Watcher watcher = new Watcher(told);
+    Watcher watcher = new Watcher(listener);
     Channel channel = nodes.connected(node);
     watcher.context.run(() -> WatchGrpc.newStub(channel).watch(watcher).onNext(request.build()));
     return watcher;
@@ -133,16 +133,16 @@ record EtcdCoordinator(EtcdNodes nodes, String node, Duration limit) implements 
 
   private static final class Watcher implements StreamObserver<WatchResponse>, Watching {
     private final Context.CancellableContext context = Context.current().withCancellation();
-    private final Consumer<List<Row>> told;
+    private final Consumer<List<Row>> listener;
     private volatile boolean failed;
 
-    Watcher(Consumer<List<Row>> told) {
-      this.told = told;
+    Watcher(Consumer<List<Row>> listener) {
+      this.listener = listener;
     }
 
     @Override
     public void onNext(WatchResponse response) {
-      told.accept(response.getEventsList().stream().map(event -> row(event.getKv())).toList());
+      listener.accept(response.getEventsList().stream().map(event -> row(event.getKv())).toList());
       if (response.getCanceled()) {
         failed = true;
       }

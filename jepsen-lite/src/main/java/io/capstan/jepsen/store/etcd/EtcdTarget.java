@@ -53,7 +53,7 @@ public final class EtcdTarget implements Target {
 
   private static final String PROGRAM = "etcd";
   private static final Duration REQUEST_MAX = Duration.ofSeconds(2);
-  private static final Duration QUESTION_MAX = Duration.ofSeconds(1);
+  private static final Duration STATUS_TIMEOUT = Duration.ofSeconds(1);
   private static final long VERSION_SECONDS_MAX = 10;
   private static final int TAIL_LINES = 20;
   private static final Duration SERVING_MAX = Duration.ofSeconds(60);
@@ -67,7 +67,7 @@ public final class EtcdTarget implements Target {
   private final HttpClient http =
       HttpClient.newBuilder()
           .version(HttpClient.Version.HTTP_1_1)
-          .connectTimeout(QUESTION_MAX)
+          .connectTimeout(STATUS_TIMEOUT)
           .build();
   private final ProcessGroup members = new ProcessGroup();
 
@@ -195,7 +195,7 @@ public final class EtcdTarget implements Target {
             () ->
                 api.call(
                     node.id(),
-                    QUESTION_MAX,
+                    STATUS_TIMEOUT,
                     channel ->
                         MaintenanceGrpc.newBlockingStub(channel)
                             .status(StatusRequest.getDefaultInstance())),
@@ -205,7 +205,7 @@ public final class EtcdTarget implements Target {
                 status.getLeader() == status.getHeader().getMemberId()
                     ? OptionalLong.of(status.getRaftTerm())
                     : OptionalLong.empty())
-        .exceptionally(silent -> OptionalLong.empty());
+        .exceptionally(unreachable -> OptionalLong.empty());
   }
 
   @Override
@@ -267,11 +267,11 @@ public final class EtcdTarget implements Target {
   private String health(String place) {
     HttpRequest request =
         HttpRequest.newBuilder(URI.create("http://" + place + "/health"))
-            .timeout(QUESTION_MAX)
+            .timeout(STATUS_TIMEOUT)
             .build();
     return http.sendAsync(request, HttpResponse.BodyHandlers.ofString())
         .thenApply(HttpResponse::body)
-        .exceptionally(silent -> "")
+        .exceptionally(unreachable -> "")
         .join();
   }
 
@@ -284,7 +284,7 @@ public final class EtcdTarget implements Target {
                   node ->
                       api.call(
                           node.id(),
-                          QUESTION_MAX,
+                          STATUS_TIMEOUT,
                           channel ->
                               MaintenanceGrpc.newBlockingStub(channel)
                                   .hashKV(HashKVRequest.getDefaultInstance())))
@@ -292,7 +292,7 @@ public final class EtcdTarget implements Target {
               .distinct()
               .count()
           == 1;
-    } catch (EtcdException silent) {
+    } catch (EtcdException unreachable) {
       return false;
     }
   }
