@@ -63,8 +63,9 @@ public final class BlindWriters implements AutoCloseable {
   /** Stops sending and waits for the outstanding responses. */
   @Override
   public void close() {
-    load.close();
-    load.current().awaitAnswers(RESPONSE_TIMEOUT);
-    clients.close();
+    try (clients) {
+      load.close();
+      load.current().awaitAnswers(RESPONSE_TIMEOUT);
+    }
   }
 }

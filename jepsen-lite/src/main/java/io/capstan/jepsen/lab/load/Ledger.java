@@ -2,6 +2,7 @@ package io.capstan.jepsen.lab.load;
 
 import static java.nio.charset.StandardCharsets.UTF_8;
 
+import com.google.common.primitives.Longs;
 import io.capstan.client.Keyspace;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -59,7 +60,7 @@ public final class Ledger {
   }
 
   /**
-   * Reads every written row and describes each one that holds an impossible version.
+   * Reads every written row and describes each one that is corrupt or holds an impossible version.
    *
    * @param rows a keyspace whose reads see every acknowledged write
    */
@@ -79,19 +80,20 @@ public final class Ledger {
     return lost(found);
   }
 
-  /** Describes each written row that holds an impossible version in {@code found}, in key order. */
+  /** Describes each written row that is corrupt or holds an impossible version, in key order. */
   public List<String> lost(Map<String, byte[]> found) {
     List<String> lost = new ArrayList<>();
     new TreeMap<>(sent)
         .forEach(
             (key, lastSent) -> {
               byte[] value = found.get(key);
-              long stored = value == null ? 0 : Long.parseLong(new String(value, UTF_8).strip());
+              Long stored = Longs.tryParse(value == null ? "0" : new String(value, UTF_8).strip());
               long lastAcknowledged = acknowledged.getOrDefault(key, 0L);
-              if (stored < lastAcknowledged || stored > lastSent) {
+              if (stored == null || stored < lastAcknowledged || stored > lastSent) {
+                String actual = stored == null ? "a corrupt value" : stored.toString();
                 lost.add(
-                    "%s has %d, acknowledged %d of %d"
-                        .formatted(key, stored, lastAcknowledged, lastSent));
+                    "%s has %s, acknowledged %d of %d"
+                        .formatted(key, actual, lastAcknowledged, lastSent));
               }
             });
     return lost;

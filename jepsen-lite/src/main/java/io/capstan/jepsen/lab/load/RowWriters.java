@@ -1,6 +1,7 @@
 package io.capstan.jepsen.lab.load;
 
 import io.capstan.client.Keyspace;
+import io.capstan.error.CapstanException;
 import io.capstan.jepsen.cluster.LoadDriver;
 import io.capstan.jepsen.lab.Outcome;
 import java.time.Duration;
@@ -30,8 +31,11 @@ public final class RowWriters {
   private static void write(Ledger ledger, String key, long version) {
     try {
       var unused = ledger.write(key, version).toCompletableFuture().join();
-    } catch (CompletionException unknown) {
-      // The write may or may not have taken effect.
+    } catch (CompletionException e) {
+      // The ledger allows for a failed write that takes effect. Any other exception is a bug.
+      if (!(e.getCause() instanceof CapstanException)) {
+        throw e;
+      }
     }
   }
 

@@ -84,10 +84,12 @@ public final class SideLoad implements AutoCloseable {
   /** Stops sending and waits for the outstanding responses. */
   @Override
   public void close() {
-    reads.close();
-    writes.close();
-    reads.current().awaitAnswers(RESPONSE_TIMEOUT);
-    writes.current().awaitAnswers(RESPONSE_TIMEOUT);
-    clients.close();
+    try (clients) {
+      try (writes) {
+        reads.close();
+      }
+      reads.current().awaitAnswers(RESPONSE_TIMEOUT);
+      writes.current().awaitAnswers(RESPONSE_TIMEOUT);
+    }
   }
 }

@@ -47,6 +47,15 @@ final class LedgerTest {
   }
 
   @Test
+  void aCorruptRowIsLostAndDoesNotHideOthers() {
+    write("a", 1);
+    write("b", 1);
+    assertEquals(
+        List.of("a has a corrupt value, acknowledged 1 of 1", "b has 0, acknowledged 1 of 1"),
+        ledger.lost(Map.of("a", "1x".getBytes(UTF_8))));
+  }
+
+  @Test
   void aFailedWriteMayTakeEffectButAnUnsentOneMayNot() {
     write("a", 1);
     response = CompletableFuture.failedFuture(new IllegalStateException("timeout"));
