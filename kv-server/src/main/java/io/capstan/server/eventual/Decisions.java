@@ -5,9 +5,7 @@ import java.util.concurrent.CompletionStage;
 
 /**
  * A node's access to cluster-wide decisions about EVENTUAL keyspaces: tombstone GC and slice
- * placement.
- *
- * <p>Thread safety: implementations are safe for concurrent use.
+ * placement. Thread-safe.
  */
 public interface Decisions {
   /** Returns true if this node is responsible for initiating cluster-wide decisions. */

@@ -20,12 +20,10 @@ import java.util.stream.Collectors;
 
 /**
  * The slices of EVENTUAL keyspaces that this node holds, and their other replicas, according to the
- * current membership view.
- *
- * <p>Thread safety: safe for concurrent use.
+ * current membership view. Thread-safe.
  */
 public record EventualSlices(String self, MembershipView view) {
-  /** Odd multiplier that spreads the hash codes of node names that differ only in their suffix. */
+  /** An odd multiplier that spreads the hash codes of node names that differ only in a suffix. */
   private static final int SPREAD = 0x9e3779b9;
 
   /** Returns the slices that both this node and the given node hold. */
@@ -54,11 +52,7 @@ public record EventualSlices(String self, MembershipView view) {
     return view.get().holdersOfSlice(slice).awaitRowsAt(node);
   }
 
-  /**
-   * Returns how much of a slice this node has.
-   *
-   * @param lacksRows whether this node has lost rows
-   */
+  /** Returns how much of a slice this node has, given whether the node has lost rows. */
   public Part part(int slice, boolean lacksRows) {
     SliceHolders holders = view.get().holdersOfSlice(slice);
     if (!holders.include(self)) {

@@ -20,8 +20,7 @@ import java.util.concurrent.CompletionStage;
 
 /**
  * The state of this node's EVENTUAL replicas, as reported to operators and the readiness check.
- *
- * <p>Thread safety: safe for concurrent use.
+ * Thread-safe.
  */
 public final class EventualStatus {
   private final String self;
@@ -82,7 +81,6 @@ public final class EventualStatus {
     return writer.feeds();
   }
 
-  /** Returns this node's conflict journal. */
   public ConflictPages conflicts() {
     return conflicts;
   }
@@ -99,10 +97,7 @@ public final class EventualStatus {
         .map(cause -> "rows of EVENTUAL keyspaces cannot be written now: " + cause);
   }
 
-  /**
-   * Returns why this node is excluded from quorums and how to recover, or empty if it is not
-   * excluded.
-   */
+  /** Returns why this node is excluded from quorums and how to recover, or empty if it is not. */
   public Optional<String> incomplete() {
     return completeness
         .loss()

@@ -10,9 +10,7 @@ import java.util.concurrent.CompletionStage;
 import java.util.function.LongPredicate;
 
 /**
- * Decisions about EVENTUAL keyspaces that are made through the metadata log.
- *
- * <p>Thread safety: safe for concurrent use.
+ * Decisions about EVENTUAL keyspaces that are made through the metadata log. Thread-safe.
  *
  * @param leads tests whether this node leads the Raft group with a given lineage
  */

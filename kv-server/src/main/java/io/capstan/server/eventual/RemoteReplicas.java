@@ -20,9 +20,7 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * The other nodes' replicas of EVENTUAL keyspaces. Each request carries this node's epoch, and a
- * rejection of that epoch is reported to {@link Placements}.
- *
- * <p>Thread safety: safe for concurrent use.
+ * rejection of that epoch is reported to {@link Placements}. Thread-safe.
  */
 public final class RemoteReplicas {
   private final ReplicaPeers links;
@@ -45,7 +43,7 @@ public final class RemoteReplicas {
     return plain.computeIfAbsent(node, each -> remote(each, request -> ask(each, request)));
   }
 
-  /** Returns a node's replica for anti-entropy, which counts the bytes transferred. Never empty. */
+  /** Returns a node's replica for anti-entropy, with its traffic counted. Never empty. */
   public Optional<Replica> forComparison(String node) {
     return Optional.of(
         compared.computeIfAbsent(

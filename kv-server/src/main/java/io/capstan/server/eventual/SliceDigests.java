@@ -18,9 +18,7 @@ import java.util.function.Supplier;
 /**
  * The computation of local slice digests for {@code kv admin digest}. Only one run is active at a
  * time. Callers that arrive during a run share the next one, because digests from the current run
- * may predate their request. The executor is released between slices.
- *
- * <p>Thread safety: safe for concurrent use.
+ * may predate their request. The executor is released between slices. Thread-safe.
  */
 public final class SliceDigests {
   private final String self;
@@ -31,11 +29,7 @@ public final class SliceDigests {
   private CompletableFuture<List<SliceDigest>> run = CompletableFuture.completedFuture(List.of());
   private boolean begun = true;
 
-  /**
-   * Creates an idle instance.
-   *
-   * @param executor reads the rows; may be blocked
-   */
+  /** Creates an idle instance. It reads rows on {@code executor}, and blocks it. */
   public SliceDigests(String self, Supplier<ClusterState> view, SliceRows rows, Executor executor) {
     this.self = self;
     this.view = view;

@@ -17,9 +17,7 @@ import java.util.Optional;
 
 /**
  * The replicas of EVENTUAL keyspaces by node: the peers' replicas, and this node's replica with the
- * decorators that each kind of caller needs.
- *
- * <p>Thread safety: safe for concurrent use.
+ * decorators that each kind of caller needs. Thread-safe.
  */
 public final class SliceReplicas {
   private final String self;

@@ -38,9 +38,7 @@ import org.slf4j.LoggerFactory;
  * The coordinator of tombstone GC for EVENTUAL keyspaces (protocols.md Q4). A round first closes
  * stamps: every node stops accepting rows older than a cutoff. If all replicas then have the same
  * rows up to the cutoff, the cluster decides that those tombstones can be removed everywhere.
- * Otherwise the round has no effect.
- *
- * <p>Thread safety: confined to one thread, which it blocks.
+ * Otherwise the round has no effect. Confined to one thread, which it blocks.
  */
 public final class TombstoneGc {
   private static final Logger LOG = LoggerFactory.getLogger(TombstoneGc.class);
@@ -112,10 +110,7 @@ public final class TombstoneGc {
     this.restsUntilNanos = ticker.nanos();
   }
 
-  /**
-   * Proposes to abandon rounds that were not decided in time. Failures are retried on the next
-   * call.
-   */
+  /** Proposes to abandon rounds not decided in time. Failures are retried on the next call. */
   void abandonOverdue() throws InterruptedException {
     ClusterState state = view.get();
     if (!state.formed()) {
@@ -170,18 +165,12 @@ public final class TombstoneGc {
     obstacle = "" + why;
   }
 
-  /**
-   * Returns why this node's latest round left eligible tombstones behind, or an empty string if it
-   * did not.
-   */
+  /** Returns why the latest round left eligible tombstones behind, or an empty string. */
   String obstacle() {
     return obstacle;
   }
 
-  /**
-   * Returns the keyspaces in which any node has eligible tombstones. Throws if a node does not
-   * respond.
-   */
+  /** Returns the keyspaces with eligible tombstones on any node. Throws if one does not respond. */
   private Set<Integer> removable(ClusterState state, long throughMillis)
       throws ReplicaLostException, InterruptedException {
     Set<Integer> keyspaces = new TreeSet<>();
@@ -271,8 +260,7 @@ public final class TombstoneGc {
 
     private boolean mayBePurged(int keyspace) throws InterruptedException {
       try {
-        // Compare before closing stamps: hints may be in flight, and slices may not have been read
-        // yet.
+        // Compare before closing stamps: hints may be in flight, and slices may be unscanned.
         if (areSame(keyspace)) {
           closed.add(keyspace);
           close(keyspace);
@@ -322,8 +310,7 @@ public final class TombstoneGc {
   }
 
   /**
-   * Proposes the command. Returns false if it definitely failed, and throws if the outcome is
-   * unknown.
+   * Proposes a command. Returns false if it definitely failed; throws if the outcome is unknown.
    */
   private boolean isDecided(MetadataCommand command)
       throws ReplicaLostException, InterruptedException {

@@ -26,9 +26,7 @@ import org.slf4j.LoggerFactory;
 
 /**
  * The periodic task that runs this node's part of tombstone GC ({@link TombstoneGc}). It removes
- * deleted and expired rows of EVENTUAL keyspaces.
- *
- * <p>Thread safety: safe for concurrent use.
+ * deleted and expired rows of EVENTUAL keyspaces. Thread-safe.
  */
 public final class TombstoneGcTask implements AutoCloseable {
   private static final Logger LOG = LoggerFactory.getLogger(TombstoneGcTask.class);

@@ -15,8 +15,7 @@ import org.slf4j.LoggerFactory;
  * <p>Writes are rejected when free space falls below the reserve, and allowed again when it exceeds
  * the reserve by 1% of the disk. This hysteresis keeps a nearly full node from flapping with every
  * compaction. A failed measurement leaves the state unchanged; writes to a broken disk fail anyway.
- *
- * <p>Thread safety: safe for concurrent use; {@link #writesAllowed} is a single volatile read.
+ * Thread-safe; {@link #writesAllowed} is a single volatile read.
  */
 public final class DiskGuard implements AutoCloseable {
   private static final Logger LOG = LoggerFactory.getLogger(DiskGuard.class);
@@ -51,22 +50,16 @@ public final class DiskGuard implements AutoCloseable {
     checks = scheduler.scheduleWithFixedDelay(this::check, nanos, nanos, TimeUnit.NANOSECONDS);
   }
 
-  /** Returns false while the disk is too full for writes. */
   public boolean writesAllowed() {
     return writesAllowed;
   }
 
-  /**
-   * Returns true if at least twice the reserve is free, so that deferrable work may use more space.
-   */
+  /** Returns true if twice the reserve is free, so that deferrable work may use more space. */
   public boolean hasPlenty() {
     return writesAllowed && usableBytes >= 2 * reserve.of(totalBytes);
   }
 
-  /**
-   * Returns the free bytes beyond the reserve at the last check; negative if less than the reserve
-   * is free.
-   */
+  /** Returns the free bytes beyond the reserve at the last check, which may be negative. */
   public long spareBytes() {
     return usableBytes - reserve.of(totalBytes);
   }

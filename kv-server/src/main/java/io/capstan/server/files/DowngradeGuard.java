@@ -16,9 +16,7 @@ import org.slf4j.LoggerFactory;
  * <p>Release 1 halts on data that it does not understand, and can open a Raft log only if the log
  * still has its first entry. While the guard is open, the node therefore writes nothing introduced
  * since release 1 and does not truncate its logs. An operator closes the guard permanently by
- * finishing the upgrade.
- *
- * <p>Thread safety: safe for concurrent use.
+ * finishing the upgrade. Thread-safe.
  */
 public final class DowngradeGuard {
   private static final Logger LOG = LoggerFactory.getLogger(DowngradeGuard.class);
@@ -41,10 +39,7 @@ public final class DowngradeGuard {
     this.open = open;
   }
 
-  /**
-   * Determines whether the directory can be downgraded. Must be called before the stores are
-   * opened.
-   */
+  /** Determines whether the directory can be downgraded. Call before the stores are opened. */
   public static DowngradeGuard of(FileOps files, NodeDirectory directory) throws IOException {
     Optional<byte[]> noted = files.read(directory.wayBack());
     // Record the result now, because it cannot be determined once the stores have been opened.

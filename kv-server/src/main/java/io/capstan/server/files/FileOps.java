@@ -5,20 +5,14 @@ import java.nio.file.Path;
 import java.util.List;
 import java.util.Optional;
 
-/**
- * The file operations that a node performs outside its stores.
- *
- * <p>Thread safety: implementations are safe for concurrent use.
- */
+/** The file operations that a node performs outside its stores. Thread-safe. */
 public interface FileOps {
   /** Returns the implementation backed by the real file system. */
   static FileOps system() {
     return new SystemFileOps();
   }
 
-  /**
-   * Durably creates an owner-only directory and its parents. An existing one keeps its permissions.
-   */
+  /** Durably creates an owner-only directory and its parents. An existing one is unchanged. */
   void createDirectories(Path directory) throws IOException;
 
   /** Returns the names of a directory's entries, in no particular order. */
@@ -50,7 +44,6 @@ public interface FileOps {
    */
   Optional<Lock> lock(Path file) throws IOException;
 
-  /** An acquired file lock. */
   interface Lock extends AutoCloseable {
     @Override
     void close() throws IOException;

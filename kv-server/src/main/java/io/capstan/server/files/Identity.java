@@ -20,8 +20,6 @@ import java.util.zip.CRC32C;
  * <p>The file is UTF-8 text with one {@code name=value} pair per line. The last line holds the
  * CRC-32C of the preceding bytes as 8 hexadecimal digits.
  *
- * @param clusterId the cluster that owns the directory
- * @param nodeId the node that owns the directory
  * @param incarnation the disk incarnation, 16 hexadecimal digits
  * @param format the on-disk format of the directory
  */
@@ -60,11 +58,7 @@ public record Identity(String clusterId, String nodeId, String incarnation, int 
     return (body + checksumLine(body)).getBytes(UTF_8);
   }
 
-  /**
-   * Parses an identity file of any format.
-   *
-   * @return the identity, or empty if the bytes are malformed or corrupt
-   */
+  /** Parses an identity file of any format. Returns empty if it is malformed or corrupt. */
   public static Optional<Identity> parse(byte[] bytes) {
     String text = new String(bytes, UTF_8);
     int checksum = text.lastIndexOf(CHECKSUM);

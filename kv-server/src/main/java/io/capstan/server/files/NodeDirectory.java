@@ -53,12 +53,8 @@ public final class NodeDirectory implements AutoCloseable {
   /**
    * Opens and locks a data directory, initializing it if it is new.
    *
-   * @param clusterId the configured cluster ID
-   * @param nodeId the configured node ID
    * @param newIdentity called only for a new directory
-   * @param pid the ID of this process
    * @throws IdentityException if the node must not use the directory
-   * @throws IOException if a disk operation fails
    */
   public static NodeDirectory open(
       FileOps files,
@@ -121,11 +117,7 @@ public final class NodeDirectory implements AutoCloseable {
     }
   }
 
-  /**
-   * Checks that no disaster recovery is in progress in this directory.
-   *
-   * @throws IdentityException if a recovery was started and has not finished
-   */
+  /** Throws {@link IdentityException} if a disaster recovery was started and has not finished. */
   public void requireNoRecovery() throws IOException {
     if (files.read(recovery()).isPresent()) {
       throw new IdentityException(
@@ -171,9 +163,7 @@ public final class NodeDirectory implements AutoCloseable {
     return root.resolve("recovery");
   }
 
-  /**
-   * Returns the file that records whether a downgrade to release 1 is possible. It need not exist.
-   */
+  /** Returns the file that records whether a downgrade to release 1 is possible. May not exist. */
   public Path wayBack() {
     return root.resolve("way-back");
   }

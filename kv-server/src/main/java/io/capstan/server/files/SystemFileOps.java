@@ -21,7 +21,7 @@ import java.util.Set;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
-/** File operations on the real file system. Safe for concurrent use. */
+/** File operations on the real file system. Thread-safe. */
 final class SystemFileOps implements FileOps {
   private record Disk(Path path, FileStore store) {}
 
@@ -97,10 +97,7 @@ final class SystemFileOps implements FileOps {
     return store(path).getTotalSpace();
   }
 
-  /**
-   * Returns the path's file store, cached because the lookup reads the whole mount table. Sizes are
-   * not cached.
-   */
+  /** Returns the path's file store, cached because the lookup reads the whole mount table. */
   private FileStore store(Path path) throws IOException {
     Disk known = lastDisk;
     if (known == null || !known.path().equals(path)) {

@@ -38,9 +38,7 @@ import org.slf4j.LoggerFactory;
  * named in the response.
  *
  * <p>The next leader resumes an unfinished move, so moves survive crashes. A node receives at most
- * one replica at a time.
- *
- * <p>Thread safety: safe for concurrent use.
+ * one replica at a time. Thread-safe.
  */
 public final class GroupMoves {
   private static final Logger LOG = LoggerFactory.getLogger(GroupMoves.class);
@@ -78,11 +76,7 @@ public final class GroupMoves {
   /** The reason why each group's last move attempt failed, by lineage. */
   private final Map<Long, String> obstacles = new ConcurrentHashMap<>();
 
-  /**
-   * Creates the driver.
-   *
-   * @param blocking an executor that may be blocked for seconds
-   */
+  /** Creates the driver. It may block {@code blocking} for seconds. */
   public GroupMoves(
       String self,
       RaftHost host,

@@ -49,11 +49,7 @@ public final class LeaderBalance {
   /** A planned transfer of a shard's leadership to another node. */
   record Gift(long lineage, String node) {}
 
-  /**
-   * Creates the balancer.
-   *
-   * @param blocking an executor that may be blocked for seconds
-   */
+  /** Creates the balancer. It may block {@code blocking} for seconds. */
   public LeaderBalance(
       String self,
       MembershipView view,

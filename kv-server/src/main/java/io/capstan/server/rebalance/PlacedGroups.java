@@ -37,11 +37,7 @@ public final class PlacedGroups {
   private final Executor background;
   private final Set<Long> asked = ConcurrentHashMap.newKeySet();
 
-  /**
-   * Creates the reconciler.
-   *
-   * @param closing called with a group's lineage just before the group closes
-   */
+  /** Creates the reconciler. {@code closing} receives a group's lineage just before it closes. */
   public PlacedGroups(
       String self,
       RaftHost host,

@@ -47,11 +47,7 @@ public final class Replacements {
   private UnresponsiveNodes silent;
   private volatile long askedNanos;
 
-  /**
-   * Creates the task.
-   *
-   * @param after how long a member must be unresponsive to be replaced; zero disables replacement
-   */
+  /** Creates the task. It replaces members unresponsive for {@code after}; zero disables it. */
   public Replacements(
       Duration after,
       RaftHost host,
@@ -69,9 +65,7 @@ public final class Replacements {
     this.askedNanos = ticker.nanos();
   }
 
-  /**
-   * Probes the members and starts a replacement if one is due. Called periodically; never blocks.
-   */
+  /** Probes the members and starts a replacement if due. Called periodically; never blocks. */
   void run() {
     ClusterState state = view.get();
     long since = ticker.nanos() - askedNanos;

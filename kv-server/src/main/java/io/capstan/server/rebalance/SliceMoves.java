@@ -36,9 +36,7 @@ import org.slf4j.LoggerFactory;
  * several changes per slice.
  *
  * <p>While client requests are queuing, concurrency is reduced: Raft groups move first, and each
- * node sends the slices of a batch to only one other node.
- *
- * <p>Thread safety: safe for concurrent use.
+ * node sends the slices of a batch to only one other node. Thread-safe.
  */
 public final class SliceMoves {
   private static final Logger LOG = LoggerFactory.getLogger(SliceMoves.class);

@@ -7,9 +7,7 @@ import java.time.Duration;
 
 /**
  * The throttle for merging one slice with one node. It pauses the merge while client requests are
- * queuing.
- *
- * <p>Thread safety: confined to the merging thread, which it blocks.
+ * queuing. Confined to the merging thread, which it blocks.
  */
 final class SliceThrottle implements SliceComparison.Pace {
   private static final Duration AFTER_PAGE_MAX = Duration.ofSeconds(2);
@@ -26,7 +24,6 @@ final class SliceThrottle implements SliceComparison.Pace {
   private final long begunNanos;
   private long resumedNanos;
 
-  /** Creates the throttle for a merge that starts now. */
   SliceThrottle(WorkerLagProbe strain, Ticker ticker) {
     this.strain = strain;
     this.ticker = ticker;

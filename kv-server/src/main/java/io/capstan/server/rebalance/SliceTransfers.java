@@ -41,9 +41,7 @@ import org.slf4j.LoggerFactory;
  * have moved away (protocols.md Q5, Q6).
  *
  * <p>Deletion runs before fetching, on the same thread, so a node that gets back a slice it has
- * just given up starts from the other replicas' rows.
- *
- * <p>Thread safety: safe for concurrent use.
+ * just given up starts from the other replicas' rows. Thread-safe.
  */
 public final class SliceTransfers {
   private static final Logger LOG = LoggerFactory.getLogger(SliceTransfers.class);
@@ -86,7 +84,6 @@ public final class SliceTransfers {
   /**
    * Creates the task.
    *
-   * @param here the local replica
    * @param gotSlices called before this node counts as a replica of the received slices
    * @param timeout the timeout for each request to another node
    * @param blocking runs one round of transfers at a time, and may be blocked
@@ -126,10 +123,7 @@ public final class SliceTransfers {
     this.merging = merging;
   }
 
-  /**
-   * Starts a round of transfers unless one is running. Called periodically, so failures are
-   * retried.
-   */
+  /** Starts a round unless one is running. Called periodically, so failures are retried. */
   public void run() {
     ClusterState state = view.get();
     if (state.slicesChanged() > 0 && busy.compareAndSet(false, true)) {

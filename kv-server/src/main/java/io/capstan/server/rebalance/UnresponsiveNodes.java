@@ -10,8 +10,7 @@ import java.util.concurrent.ConcurrentHashMap;
 
 /**
  * A failure detector that considers a member lost once it has been unresponsive for a given time.
- *
- * <p>Thread safety: safe for concurrent use.
+ * Thread-safe.
  */
 final class UnresponsiveNodes {
   /** The timeout used during moves, which have already been requested. */
@@ -37,7 +36,6 @@ final class UnresponsiveNodes {
     }
   }
 
-  /** Returns true if the node has been unresponsive for at least the timeout. */
   boolean isLost(String node) {
     Long silent = since.get(node);
     return silent != null && ticker.nanos() - silent >= lostAfter.toNanos();

@@ -1,4 +1,4 @@
-/** Moves replicas and leaders until they match the planned placement, and replaces failed nodes. */
+/** Moves replicas and leaders to match the planned placement, and replaces failed nodes. */
 @NullMarked
 package io.capstan.server.rebalance;
 

@@ -41,9 +41,7 @@ import java.util.random.RandomGenerator;
  * committed; data that only other nodes had is lost.
  *
  * <p>Crash safety: once recovery has started, the directory is unusable for anything else until
- * {@link #run} completes. Running it again resumes the recovery.
- *
- * <p>Not thread-safe.
+ * {@link #run} completes. Running it again resumes the recovery. Not thread-safe.
  */
 public final class NodeRecovery implements AutoCloseable {
   private final FileOps files;
@@ -91,15 +89,11 @@ public final class NodeRecovery implements AutoCloseable {
     }
   }
 
-  /** Returns the identity of the node. */
   public Identity identity() {
     return identity;
   }
 
-  /**
-   * Returns the node's last known cluster state. The cluster ID is empty if the cluster never
-   * formed.
-   */
+  /** Returns the last known cluster state. Its cluster ID is empty if the cluster never formed. */
   public ClusterState cluster() {
     return view.get();
   }
@@ -126,11 +120,7 @@ public final class NodeRecovery implements AutoCloseable {
     return ends;
   }
 
-  /**
-   * Performs the recovery.
-   *
-   * @return the initial metadata of the recovered cluster
-   */
+  /** Performs the recovery, and returns the initial metadata of the recovered cluster. */
   public ClusterMetadata run(InstantSource clock, RandomGenerator random) throws IOException {
     byte[] written = files.read(directory.recovery()).orElse(new byte[0]);
     RecoveryPlan plan = RecoveryPlan.parseFrom(written);

@@ -44,9 +44,7 @@ import org.slf4j.LoggerFactory;
  * <p>Checkpoint files are hard links to the store's files, so they initially use no space, but
  * files that the store deletes stay on disk until the checkpoint is released. A checkpoint is
  * released when it has been idle for {@link #IDLE_MAX}, when disk space runs low, and when the node
- * stops.
- *
- * <p>Thread safety: safe for concurrent use.
+ * stops. Thread-safe.
  */
 public final class StoreCheckpoints implements BackupService.Checkpoints, AutoCloseable {
   private static final Logger LOG = LoggerFactory.getLogger(StoreCheckpoints.class);
@@ -67,7 +65,6 @@ public final class StoreCheckpoints implements BackupService.Checkpoints, AutoCl
   private final RandomGenerator random;
   private final Map<Long, Open> open = new ConcurrentHashMap<>();
 
-  /** An open checkpoint and the time at which it was last read. */
   private static final class Open {
     private final Path directory;
     private final List<CheckpointFile> files;

@@ -3,12 +3,10 @@ package io.capstan.server.replication;
 import java.nio.ByteBuffer;
 
 /**
- * The local state machine of one replicated log.
+ * The local state machine of one replicated log. Called by one thread at a time.
  *
  * <p>After any exception the replica's state is undefined: the caller must stop the replica and
  * must never skip the entry.
- *
- * <p>Thread safety: the caller uses one thread at a time.
  */
 public interface LogApplier {
   /** Returns a name for logs and messages, such as {@code shard 0}. */

@@ -4,12 +4,8 @@ import java.io.IOException;
 import java.util.Optional;
 
 /**
- * The state machines of a node's Raft groups, keyed by lineage.
- *
- * <p>A state machine can be replaced by a snapshot of another replica that is staged on disk; see
- * {@link #copy}.
- *
- * <p>Thread safety: the caller uses one thread at a time.
+ * The state machines of a node's Raft groups, keyed by lineage. Each can be replaced by another
+ * replica's snapshot that is staged on disk ({@link #copy}). Called by one thread at a time.
  */
 @FunctionalInterface
 public interface LogAppliers {

@@ -2,14 +2,9 @@ package io.capstan.server.replication;
 
 import java.io.IOException;
 
-/**
- * A hook that runs immediately before Ratis syncs a Raft log to disk.
- *
- * <p>Thread safety: called by each group's log writer thread; may block.
- */
+/** A hook that a group's log writer thread runs just before Ratis syncs the log. May block. */
 @FunctionalInterface
 public interface LogDisk {
-  /** A no-op hook. */
   LogDisk SYSTEM = () -> {};
 
   /**

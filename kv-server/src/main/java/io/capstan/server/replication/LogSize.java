@@ -1,15 +1,9 @@
 package io.capstan.server.replication;
 
-/**
- * The size of a portion of a log. Entries are counted separately from bytes because even a small
- * entry has a fixed memory cost.
- *
- * @param entries the number of entries, each costing about 260 bytes of memory
- */
+/** The size of part of a log. Entries are counted too: each costs about 260 bytes of memory. */
 public record LogSize(long bytes, long entries) {
   public static final LogSize NONE = new LogSize(0, 0);
 
-  /** An unlimited size. */
   public static final LogSize ANY = new LogSize(Long.MAX_VALUE, Long.MAX_VALUE);
 
   public LogSize plus(LogSize other) {

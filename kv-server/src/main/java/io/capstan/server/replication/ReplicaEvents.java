@@ -1,18 +1,12 @@
 package io.capstan.server.replication;
 
-/**
- * A listener for replica events, used for metrics and readiness.
- *
- * <p>Thread safety: called from multiple threads; must not block.
- */
+/** A listener for metrics and readiness. Called from multiple threads; must not block. */
 public interface ReplicaEvents {
-  /** A no-op listener. */
   ReplicaEvents NONE = new ReplicaEvents() {};
 
   /** Called when a replica learns its leader, becomes ready to lead, or first hears from a peer. */
   default void availabilityChanged() {}
 
-  /** Called when a batch is submitted to the log. */
   default void entrySubmitted(int commands, int bytes) {}
 
   /** Called when a majority confirms leadership for a round of reads. */

@@ -5,11 +5,7 @@ import java.time.Duration;
 import java.time.InstantSource;
 import java.util.function.Supplier;
 
-/**
- * The wall clock used by STRONG shards (protocols.md R9).
- *
- * <p>Thread safety: implementations are safe for concurrent use.
- */
+/** The wall clock used by STRONG shards (protocols.md R9). Thread-safe. */
 public interface ShardClock {
   /** Returns a clock that trusts its source, and stamps entries as release 2 does. */
   static ShardClock unchecked(InstantSource source) {
@@ -20,8 +16,7 @@ public interface ShardClock {
   long millis();
 
   /**
-   * Returns true if a majority of clocks agree. Otherwise {@link #millis} is only a conservative
-   * estimate.
+   * Returns true if a majority of clocks agree; if not, {@link #millis} is a conservative guess.
    */
   default boolean isConfirmed() {
     return true;

@@ -51,11 +51,7 @@ public final class CheckpointFiles {
     return files;
   }
 
-  /**
-   * Verifies the checksums of an SST file.
-   *
-   * @throws StoreException if the file is corrupt
-   */
+  /** Verifies an SST file's checksums, and throws {@link StoreException} if it is corrupt. */
   public static void verifyChecksums(Path path) {
     try (Options options = new Options();
         SstFileReader reader = new SstFileReader(options)) {

@@ -9,12 +9,8 @@ import java.util.TreeMap;
 import org.jspecify.annotations.Nullable;
 
 /**
- * An in-memory {@link RowStore} for tests and simulation. It needs no disk or native code, and can
- * simulate a crash.
- *
- * <p>Snapshots are copy-on-write.
- *
- * <p>Thread safety: safe for concurrent use. One lock guards the map.
+ * An in-memory {@link RowStore} for tests and simulation, with copy-on-write snapshots. It needs no
+ * disk or native code, and can simulate a crash. Thread-safe: one lock guards the map.
  */
 public final class MemoryRowStore implements RowStore {
   private NavigableMap<byte[], byte[]> rows;

@@ -7,11 +7,7 @@ import java.util.Iterator;
 import java.util.List;
 import java.util.NoSuchElementException;
 
-/**
- * An iterator over a range of a view that holds one page in memory at a time.
- *
- * <p>Not thread-safe.
- */
+/** An iterator over a range of a view that holds one page in memory at a time. Not thread-safe. */
 final class PagedEntries implements Iterator<Entry> {
   private final RowStore.View view;
   private final ScanOrder order;
@@ -30,11 +26,7 @@ final class PagedEntries implements Iterator<Entry> {
     this.limit = limit;
   }
 
-  /**
-   * Creates an iterator whose first page has already been read.
-   *
-   * @param first the first page of the range, read with the same limit
-   */
+  /** Creates an iterator whose first page has already been read with the same limit. */
   PagedEntries(
       RowStore.View view, KeyRange range, ScanOrder order, PageLimit limit, List<Entry> first) {
     this(view, range, order, limit);

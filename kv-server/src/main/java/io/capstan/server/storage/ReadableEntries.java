@@ -8,9 +8,7 @@ import java.util.List;
 
 /**
  * A paged reader for a store with corrupt files that skips unreadable key ranges. A range is
- * skipped in all files at once, so overwritten values never reappear.
- *
- * <p>Not thread-safe.
+ * skipped in all files at once, so overwritten values never reappear. Not thread-safe.
  */
 final class ReadableEntries {
   private static final PageLimit PAGE = new PageLimit(1024, 1 << 20);
@@ -57,10 +55,7 @@ final class ReadableEntries {
     }
   }
 
-  /**
-   * Returns the next readable position. Uses exponential search, because the key range of a corrupt
-   * block is unknown.
-   */
+  /** Finds the next readable position by exponential search: a corrupt block's range is unknown. */
   private BigInteger firstReadableAfter(BigInteger damaged) {
     BigInteger low = damaged;
     BigInteger high = damaged.add(BigInteger.ONE);

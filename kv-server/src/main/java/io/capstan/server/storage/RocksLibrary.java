@@ -24,9 +24,7 @@ import org.slf4j.LoggerFactory;
  *
  * <p>A node keeps the library in its own directory, so that it is unpacked once. The temporary
  * directory is the fallback, for instance if the node's disk is full or mounted {@code noexec}.
- * {@code ROCKSDB_SHAREDLIB_DIR} overrides both.
- *
- * <p>Thread safety: safe for use by several threads.
+ * {@code ROCKSDB_SHAREDLIB_DIR} overrides both. Thread-safe.
  */
 public final class RocksLibrary {
   private static final Logger LOG = LoggerFactory.getLogger(RocksLibrary.class);
@@ -85,7 +83,7 @@ public final class RocksLibrary {
     return chosen != null && !chosen.isEmpty();
   }
 
-  /** Returns the library's file in a directory, after replacing it unless it matches the jar's. */
+  /** Returns the library file in a directory, first replacing it unless it matches the jar's. */
   static Path unpack(Path directory) throws IOException {
     URL packed = RocksDB.class.getResource("/" + Environment.getJniLibraryFileName("rocksdb"));
     if (packed == null || !(packed.openConnection() instanceof JarURLConnection jar)) {

@@ -48,7 +48,6 @@ public record RocksOptions(
     this(memtableBytes, memtables, blockCacheBytes, writeAheadLog, false);
   }
 
-  /** Returns a copy with salvage enabled. */
   public RocksOptions salvaging() {
     return new RocksOptions(memtableBytes, memtables, blockCacheBytes, writeAheadLog, true);
   }

@@ -27,9 +27,8 @@ import org.rocksdb.WriteBatch;
  * memtable and a crash leaves the store at a batch boundary even without a write-ahead log.
  *
  * <p>To prevent use of freed native memory, every call, including calls on views, holds a shared
- * lock, and {@link #close} acquires the lock exclusively before freeing anything.
- *
- * <p>Thread safety: safe for concurrent use. Every method may block on disk I/O.
+ * lock, and {@link #close} acquires the lock exclusively before freeing anything. Thread-safe.
+ * Every method may block on disk I/O.
  */
 public final class RocksRowStore implements RowStore {
   private static final byte[] FIRST_KEY = {};
@@ -250,10 +249,7 @@ public final class RocksRowStore implements RowStore {
     return Optional.ofNullable(damage);
   }
 
-  /**
-   * Copies the readable entries to a new store, because RocksDB can neither drop nor compact a
-   * corrupt file.
-   */
+  /** Copies readable entries to a new store, as RocksDB cannot drop or compact a corrupt file. */
   @Override
   public void salvage(Consumer<RowStore> beforeReplacing) {
     SalvageFiles files = new SalvageFiles(directory);
@@ -314,10 +310,7 @@ public final class RocksRowStore implements RowStore {
     }
   }
 
-  /**
-   * Runs a native call under the shared lock, so that native memory cannot be freed during the
-   * call.
-   */
+  /** Runs a native call under the shared lock, so that native memory is not freed meanwhile. */
   <T> T whileOpen(NativeCall<T> call) {
     lifetime.readLock().lock();
     try {
@@ -393,7 +386,7 @@ public final class RocksRowStore implements RowStore {
     }
   }
 
-  /** Checks that the disk has room for the memtable flush that RocksDB performs during recovery. */
+  /** Checks that the disk has room for the memtable flush that RocksDB performs on recovery. */
   private void requireRoom() {
     try {
       Path trial = Files.createTempFile(directory, "trial", ".tmp");

@@ -19,10 +19,8 @@ import org.rocksdb.Status;
 /**
  * A {@link RowStore.View} backed by a RocksDB snapshot.
  *
- * <p>Only {@link RocksRowStore} frees its native memory, exactly once.
- *
- * <p>Thread safety: safe for concurrent use. Each call takes the store's lock and then the view's,
- * so the view cannot be freed during a read.
+ * <p>Only {@link RocksRowStore} frees its native memory, exactly once. Thread-safe. Each call takes
+ * the store's lock and then the view's, so the view cannot be freed during a read.
  */
 final class RocksView implements RowStore.View {
   /**

@@ -16,9 +16,7 @@ import org.jspecify.annotations.Nullable;
  * unflushed batches, but always leaves the store at a batch boundary.
  *
  * <p>Every method throws {@link StoreException} on a disk failure, {@link StoreCorruptException} on
- * corruption, and {@link IllegalStateException} after {@link #close}.
- *
- * <p>Thread safety: safe for concurrent use.
+ * corruption, and {@link IllegalStateException} after {@link #close}. Thread-safe.
  */
 public interface RowStore extends AutoCloseable {
   /** Returns the key's value, or null if the key is absent. */
@@ -53,9 +51,7 @@ public interface RowStore extends AutoCloseable {
     return diskBytes();
   }
 
-  /**
-   * Returns the approximate on-disk size of the entries with the given prefixes, or 0 if unknown.
-   */
+  /** Returns the approximate on-disk size of the entries under the prefixes, or 0 if unknown. */
   default long diskBytes(List<RowKey> prefixes) {
     return 0;
   }
@@ -107,18 +103,12 @@ public interface RowStore extends AutoCloseable {
   @Override
   void close();
 
-  /** A point-in-time view of the store. Safe for concurrent use. */
+  /** A point-in-time view of the store. Thread-safe. */
   interface View extends AutoCloseable {
     /** Returns the key's value, or null if the key is absent. */
     byte @Nullable [] get(byte[] key);
 
-    /**
-     * Returns the first page of a range in the given order. An inverted range is empty.
-     *
-     * @param from the inclusive lower bound
-     * @param to the exclusive upper bound
-     * @param limit the page limit
-     */
+    /** Returns the first page of the range [from, to). An inverted range is empty. */
     List<Entry> scan(byte[] from, byte[] to, ScanOrder order, PageLimit limit);
 
     /** Returns the first page of a range in ascending key order. */
@@ -126,21 +116,12 @@ public interface RowStore extends AutoCloseable {
       return scan(from, to, ScanOrder.FORWARD, limit);
     }
 
-    /**
-     * Returns the first page of each range in the given order.
-     *
-     * @param limit the limit of each page
-     */
+    /** Returns the first page of each range. The limit applies to each page. */
     default List<List<Entry>> scanEach(List<KeyRange> ranges, ScanOrder order, PageLimit limit) {
       return ranges.stream().map(range -> scan(range.from(), range.to(), order, limit)).toList();
     }
 
-    /**
-     * Returns all entries of a range in the given order, loading one page at a time.
-     *
-     * @param from the inclusive lower bound
-     * @param to the exclusive upper bound
-     */
+    /** Returns all entries of the range [from, to), loading one page at a time. */
     default Iterable<Entry> entries(byte[] from, byte[] to, ScanOrder order, PageLimit page) {
       return () -> new PagedEntries(this, new KeyRange(from, to), order, page);
     }
@@ -171,12 +152,7 @@ public interface RowStore extends AutoCloseable {
     void close();
   }
 
-  /**
-   * A half-open range of keys.
-   *
-   * @param from the inclusive lower bound
-   * @param to the exclusive upper bound
-   */
+  /** The half-open range of keys [from, to). */
   @SuppressWarnings("ArrayRecordComponent") // never compared
   record KeyRange(byte[] from, byte[] to) {}
 
@@ -199,7 +175,6 @@ public interface RowStore extends AutoCloseable {
       }
     }
 
-    /** A limit of one row. */
     public static final PageLimit FIRST = new PageLimit(1, 1);
   }
 
@@ -228,7 +203,6 @@ public interface RowStore extends AutoCloseable {
     }
   }
 
-  /** One change in a batch. */
   @SuppressWarnings("ArrayRecordComponent") // never compared
   sealed interface Change {
     record Put(byte[] key, byte[] value) implements Change {}

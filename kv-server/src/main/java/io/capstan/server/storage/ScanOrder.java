@@ -5,9 +5,7 @@ import java.util.Comparator;
 
 /** The direction of a range scan. Keys are compared as unsigned bytes. */
 public enum ScanOrder {
-  /** Ascending key order. */
   FORWARD,
-  /** Descending key order. */
   REVERSE;
 
   /** Returns a comparator that sorts keys in scan order. */

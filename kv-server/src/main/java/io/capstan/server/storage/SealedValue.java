@@ -20,11 +20,7 @@ final class SealedValue {
 
   private SealedValue() {}
 
-  /**
-   * Wraps a body in an envelope.
-   *
-   * @param body must write exactly {@code bodyBytes} bytes
-   */
+  /** Wraps a body in an envelope. {@code body} must write exactly {@code bodyBytes} bytes. */
   static byte[] seal(byte[] key, int bodyBytes, Consumer<ByteBuffer> body) {
     byte[] value = new byte[FORMAT_BYTES + bodyBytes + CHECKSUM_BYTES];
     ByteBuffer rest = ByteBuffer.wrap(value).put(FORMAT);

@@ -44,9 +44,7 @@ public final class ShardKeys {
     return expiry.rest().substring(Long.BYTES);
   }
 
-  /**
-   * Returns the key of a history record or, for an empty key, the prefix of the keyspace's history.
-   */
+  /** Returns the key of a history record or, for an empty key, the prefix of the history. */
   public RowKey history(int keyspaceIncarnation, ByteString key) {
     return new RowKey(Kind.HISTORY, keyspaceIncarnation, shard, key);
   }
@@ -71,7 +69,6 @@ public final class ShardKeys {
     return parsed.rest().asReadOnlyByteBuffer().getLong();
   }
 
-  /** Returns the key of the shard's applied record. */
   public RowKey applied() {
     return new RowKey(Kind.APPLIED, 0, shard, ByteString.EMPTY);
   }

@@ -14,9 +14,7 @@ import org.rocksdb.RocksDBException;
 import org.rocksdb.SstFileWriter;
 
 /**
- * A writer of SST files that {@link RowStore#replace} later ingests into a store.
- *
- * <p>Not thread-safe.
+ * A writer of SST files that {@link RowStore#replace} later ingests into a store. Not thread-safe.
  */
 public final class StagedRows implements AutoCloseable {
   private static final String SUFFIX = ".sst";
@@ -33,11 +31,7 @@ public final class StagedRows implements AutoCloseable {
     RocksLibrary.load();
   }
 
-  /**
-   * Creates a writer. Files are created lazily.
-   *
-   * @param directory an existing, empty directory
-   */
+  /** Creates a writer for an existing, empty directory. Files are created lazily. */
   public StagedRows(Path directory) {
     this.directory = directory;
   }

@@ -2,9 +2,7 @@ package io.capstan.server.storage;
 
 import org.jspecify.annotations.Nullable;
 
-/**
- * Thrown when the disk or the storage engine fails. A write in progress may not have been stored.
- */
+/** Thrown when the disk or storage engine fails. A write in progress may not have been stored. */
 public class StoreException extends RuntimeException {
   public StoreException(String message, @Nullable Throwable cause) {
     super(message, cause);

@@ -17,9 +17,7 @@ import java.util.zip.CRC32C;
  * <p>The mark is written after each sync but is not itself synced. It survives a process crash; a
  * power loss may roll it back, which only weakens detection. It is never ahead of the store.
  *
- * <p>File format: the sequence number (8 bytes, big-endian) and its CRC-32C (4 bytes).
- *
- * <p>Thread safety: safe for concurrent use.
+ * <p>File format: the sequence number (8 bytes, big-endian) and its CRC-32C (4 bytes). Thread-safe.
  */
 final class SyncMark implements AutoCloseable {
   private static final int BYTES = Long.BYTES + Integer.BYTES;

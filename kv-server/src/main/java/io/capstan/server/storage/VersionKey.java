@@ -50,7 +50,6 @@ public record VersionKey(int keyspaceIncarnation, ByteString key, Stamp version)
     return new VersionKey(key.keyspaceIncarnation(), userKey.toByteString(), Stamp.read(fields));
   }
 
-  /** Returns the storage key. */
   public RowKey toRowKey() {
     ByteBuffer fields = ByteBuffer.allocate(Stamp.BYTES);
     version.write(fields);

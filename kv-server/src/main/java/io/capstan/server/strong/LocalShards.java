@@ -188,13 +188,11 @@ public final class LocalShards implements AutoCloseable {
     return shards;
   }
 
-  /** Returns the local replica of a shard, or null if none is open. */
   public @Nullable ShardReplica replica(int shard) {
     LocalShard local = shards.get(shard);
     return local == null ? null : local.replica();
   }
 
-  /** Returns the log of a shard's local replica, or empty if none is open. */
   public Optional<StrongShard> log(int shard) {
     return Optional.ofNullable(shards.get(shard)).map(LocalShard::log);
   }
@@ -227,7 +225,6 @@ public final class LocalShards implements AutoCloseable {
     return logs().stream().mapToInt(log -> log.batcher().queued()).sum();
   }
 
-  /** Returns the number of shards that this node leads. */
   public int led() {
     return count(status -> status.leader());
   }
@@ -284,10 +281,7 @@ public final class LocalShards implements AutoCloseable {
     return runtime.shardClock().millis();
   }
 
-  /**
-   * Returns how far a shard's time is ahead of the clock, or 0 if it is not ahead or has no local
-   * replica.
-   */
+  /** Returns how far a shard's time is ahead of the clock, or 0 if it is not or is not local. */
   public long timeAheadMillis(int shard) {
     LocalShard local = shards.get(shard);
     return local == null ? 0 : local.applier().timeAheadMillis(clockMillis());

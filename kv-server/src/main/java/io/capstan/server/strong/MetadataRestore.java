@@ -39,11 +39,7 @@ public final class MetadataRestore {
   private final AtomicBoolean busy = new AtomicBoolean();
   private volatile long pausedUntilNanos;
 
-  /**
-   * Creates an idle instance.
-   *
-   * @param background an executor that may be blocked for a second
-   */
+  /** Creates an idle instance. It may block {@code background} for a second. */
   public MetadataRestore(
       String clusterId,
       RaftHost host,
@@ -60,10 +56,7 @@ public final class MetadataRestore {
     this.pausedUntilNanos = ticker.nanos();
   }
 
-  /**
-   * Starts replacing the replica with another node's snapshot, unless a transfer is in progress or
-   * has just failed.
-   */
+  /** Starts fetching another node's snapshot, unless a transfer is in flight or has just failed. */
   void begin(RaftGroup group, String from) {
     if (ticker.nanos() - pausedUntilNanos < 0 || !busy.compareAndSet(false, true)) {
       return;

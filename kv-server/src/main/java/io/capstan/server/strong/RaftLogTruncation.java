@@ -16,9 +16,7 @@ import org.slf4j.LoggerFactory;
 
 /**
  * The task that truncates the Raft logs, within the limits set by the local row store and by other
- * nodes (protocols.md R14).
- *
- * <p>Thread safety: confined to one thread.
+ * nodes (protocols.md R14). Confined to one thread.
  */
 public final class RaftLogTruncation implements PurgeLimits, LogHolds.Progress {
   private static final Logger LOG = LoggerFactory.getLogger(RaftLogTruncation.class);
@@ -35,7 +33,6 @@ public final class RaftLogTruncation implements PurgeLimits, LogHolds.Progress {
   /**
    * Creates the task.
    *
-   * @param flush flushes the rows to disk
    * @param wayBack prevents truncation while a downgrade is still possible
    * @param diskHasRoom whether there is enough disk space to retain logs for snapshot receivers
    */

@@ -41,7 +41,7 @@ public final class ReplicaCheck {
   private final ReplicaRuntime runtime;
   private final LongAdder differences = new LongAdder();
 
-  /** The time at which each shard was last marked or first seen on this node, in nanoseconds. */
+  /** When each shard was last marked or first seen on this node, in nanoseconds. */
   private final Map<Integer, Long> marked = new HashMap<>();
 
   private final Map<Integer, Comparison> comparisons = new HashMap<>();
@@ -66,10 +66,7 @@ public final class ReplicaCheck {
     this.runtime = runtime;
   }
 
-  /**
-   * Returns the local replica's digest at the requested mark, or an empty response if there is
-   * none.
-   */
+  /** Returns the local digest at the requested mark, or an empty response if there is none. */
   public HashOfShardResponse answer(HashOfShardRequest request) {
     return shards
         .compared(request.getShard())

@@ -30,9 +30,7 @@ import java.util.function.Supplier;
  *
  * <p>A group found on disk is identified only by its lineage. Lineages derive from the cluster ID
  * and the shard number, so the mapping is computed and does not depend on the metadata, which is
- * itself stored in such a group.
- *
- * <p>Thread safety: safe for concurrent use.
+ * itself stored in such a group. Thread-safe.
  */
 public final class ReplicaStates implements LogAppliers {
   /** Maximum number of STRONG shards in a cluster, enforced by the configuration. */
@@ -96,7 +94,6 @@ public final class ReplicaStates implements LogAppliers {
     return metadata;
   }
 
-  /** Creates a new state machine for a group that is being opened. */
   @Override
   public LogApplier open(long lineage) {
     RowStore store = rows.get();

@@ -20,9 +20,7 @@ import java.util.concurrent.CopyOnWriteArrayList;
 
 /**
  * The administrative commands on this node's STRONG shards: digest marks, and commands that an
- * operator sends to the leaders.
- *
- * <p>Thread safety: safe for concurrent use.
+ * operator sends to the leaders. Thread-safe.
  */
 public final class ShardCommands {
   private static final Duration WRITE_TIMEOUT = Duration.ofSeconds(10);
@@ -46,10 +44,7 @@ public final class ShardCommands {
     return digests;
   }
 
-  /**
-   * Converts a pending digest to its response form. Canceling the result also cancels the digest
-   * and frees its slot.
-   */
+  /** Converts a pending digest to a response. Canceling the result frees the digest's slot. */
   private static CompletableFuture<ShardDigest> toShardDigest(
       int shard, CompletableFuture<Digest> armed) {
     CompletableFuture<ShardDigest> told =
@@ -71,10 +66,7 @@ public final class ShardCommands {
     return local == null ? Optional.empty() : local.marks().compared();
   }
 
-  /**
-   * Writes a mark at which all replicas of the shard compute a digest. Does nothing unless this
-   * node leads the shard.
-   */
+  /** Writes a mark at which all replicas compute a digest, if this node leads the shard. */
   void compare(int shard, long nonce) {
     LocalShard local = shards.get(shard);
     if (local != null && local.log().group().leads()) {

@@ -13,8 +13,7 @@ import org.slf4j.LoggerFactory;
 
 /**
  * The log entries that a shard's leader writes without a client request: keyspace drops and ticks.
- *
- * <p>Thread safety: called by one thread at a time.
+ * Called by one thread at a time.
  */
 public final class ShardHousekeeping {
   private static final Logger LOG = LoggerFactory.getLogger(ShardHousekeeping.class);
@@ -33,7 +32,7 @@ public final class ShardHousekeeping {
 
   /**
    * Writes any missing keyspace drops to the log of every shard that this node leads (protocols.md
-   * R8). Called periodically by one thread; skipped or failed drops are retried on a later call.
+   * R8). Called periodically, so skipped or failed drops are retried.
    */
   public void replicateDrops(ClusterState state) {
     shards.forEach(

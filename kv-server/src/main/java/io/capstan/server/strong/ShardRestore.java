@@ -33,9 +33,7 @@ import org.slf4j.LoggerFactory;
  * (protocols.md R14).
  *
  * <p>The replica keeps voting during the transfer, and stops briefly while the snapshot is
- * installed.
- *
- * <p>Thread safety: safe for concurrent use.
+ * installed. Thread-safe.
  */
 public final class ShardRestore {
   private static final Logger LOG = LoggerFactory.getLogger(ShardRestore.class);
@@ -51,10 +49,7 @@ public final class ShardRestore {
   /** Maximum time that one snapshot chunk yields to client requests. */
   private static final Duration MAKES_WAY_MAX = Duration.ofMillis(250);
 
-  /**
-   * Time after which a transfer stops yielding to client requests, because the source retains a
-   * growing log for it.
-   */
+  /** After this time a transfer stops yielding, because the source retains a growing log for it. */
   private static final long PATIENT_NANOS = Duration.ofMinutes(5).toNanos();
 
   private final String self;
@@ -149,19 +144,12 @@ public final class ShardRestore {
         && ticker.nanos() - last.nanos() < last.pauseNanos();
   }
 
-  /**
-   * Returns true while a snapshot of the shard is being fetched. Its log must not be truncated
-   * then.
-   */
+  /** Returns true while a snapshot is being fetched, when the shard's log must not be truncated. */
   boolean isCopying(int shard) {
     return copied.containsKey(shard);
   }
 
-  /**
-   * Starts a snapshot transfer for one shard.
-   *
-   * @return false if a transfer is already in progress
-   */
+  /** Starts a snapshot transfer for one shard. Returns false if one is already in progress. */
   boolean begin(RaftGroup group, int shard, String from) {
     if (copied.putIfAbsent(shard, 0L) != null) {
       return false;

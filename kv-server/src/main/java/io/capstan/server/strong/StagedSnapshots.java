@@ -21,9 +21,8 @@ import java.util.Optional;
  *
  * <p>A snapshot is valid once its {@code COMPLETE} file exists, which records the last included log
  * entry. The snapshot is kept until the shard's log resumes from it, so a crash at any point either
- * leaves the old rows or causes the snapshot to be installed again.
- *
- * <p>Not safe for concurrent use on the same shard.
+ * leaves the old rows or causes the snapshot to be installed again. Not safe for concurrent use on
+ * the same shard.
  */
 public final class StagedSnapshots {
   private static final String COMPLETE = "COMPLETE";
@@ -101,9 +100,7 @@ public final class StagedSnapshots {
     return new Incoming(shard);
   }
 
-  /**
-   * Returns the last log position in the shard's snapshot, or empty if there is no complete one.
-   */
+  /** Returns the last log position in the shard's snapshot, or empty if none is complete. */
   Optional<LogPosition> complete(int shard) throws IOException {
     return files.read(of(shard).resolve(COMPLETE)).map(StagedSnapshots::position);
   }

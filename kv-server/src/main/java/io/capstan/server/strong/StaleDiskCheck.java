@@ -69,7 +69,7 @@ public final class StaleDiskCheck {
         .forEach(known -> had.merge(known.getGroup(), known.getIndex(), Math::max));
   }
 
-  /** Handles the query of another node. */
+  /** Responds to another node's {@link #ask}. */
   public static KnownEntriesResponse answer(
       KnownEntriesRequest request, RaftHost host, ClusterState state) {
     KnownEntriesResponse.Builder answer = KnownEntriesResponse.newBuilder();

@@ -10,9 +10,7 @@ import org.slf4j.LoggerFactory;
  * The holder of this node's STRONG row store, which can be reopened while the node runs.
  *
  * <p>Reopening discards unflushed writes, which are then replayed from the Raft logs. A user of the
- * closed store must therefore not switch to the new one, whose rows may be older.
- *
- * <p>Thread safety: safe for concurrent use.
+ * closed store must therefore not switch to the new one, whose rows may be older. Thread-safe.
  */
 public final class StrongRows implements Supplier<RowStore>, AutoCloseable {
   private static final Logger LOG = LoggerFactory.getLogger(StrongRows.class);
@@ -20,7 +18,6 @@ public final class StrongRows implements Supplier<RowStore>, AutoCloseable {
   private final Supplier<RowStore> open;
   private volatile RowStore store;
 
-  /** Opens the store. */
   public StrongRows(Supplier<RowStore> open) {
     this.open = open;
     this.store = open.get();

@@ -25,9 +25,8 @@ import org.slf4j.LoggerFactory;
  * response, so the smallest offset consistent with that interval is used (Marzullo and Owicki,
  * <em>Maintaining the Time in a Distributed System</em>, 1983), and a slow response is not mistaken
  * for skew. Between polls, the peer's clock is extrapolated with the local ticker, so a jump of the
- * local wall clock is detected immediately, even if no peer is reachable.
- *
- * <p>Thread safety: safe for concurrent use; never blocks.
+ * local wall clock is detected immediately, even if no peer is reachable. Thread-safe; never
+ * blocks.
  */
 public final class PeerClocks implements AutoCloseable {
   private static final Logger LOG = LoggerFactory.getLogger(PeerClocks.class);
@@ -57,10 +56,7 @@ public final class PeerClocks implements AutoCloseable {
 
   /** A peer's clock in epoch milliseconds, read between two local ticker values. */
   record Reading(long millis, long askedNanos, long answeredNanos) {
-    /**
-     * Returns the smallest possible offset of the local clock from the peer's; negative if the
-     * local clock is behind.
-     */
+    /** Returns the smallest possible offset from the peer's clock; negative if ours is behind. */
     long aheadMillis(Now now) {
       long difference = now.millis - millis;
       // Allow for truncation: each clock may be almost 1 ms ahead of its reading.
@@ -221,8 +217,7 @@ public final class PeerClocks implements AutoCloseable {
   }
 
   /**
-   * Returns true once the startup grace period has elapsed, after which members that have not
-   * responded count as unreachable.
+   * Returns true after the startup grace period, when members yet to respond count as unreachable.
    */
   public boolean hasTried() {
     return ticker.nanos() - startedNanos >= FIRST_TRY_NANOS;

@@ -10,9 +10,7 @@ import org.jspecify.annotations.Nullable;
 /**
  * A clock that is unavailable for a period after its first reading and after each jump. The clocks
  * of all nodes can be hours off at once, before NTP sets them at boot or because the time source is
- * wrong.
- *
- * <p>Thread safety: safe for concurrent use.
+ * wrong. Thread-safe.
  */
 public final class SteadyClock implements LongSupplier {
   private final LongSupplier clock;
@@ -23,7 +21,6 @@ public final class SteadyClock implements LongSupplier {
   // The ticker time from which the clock is trusted.
   private long steadyNanos;
 
-  /** A wall-clock reading and the ticker time at which it was taken. */
   private record Reading(long millis, long nanos) {
     long jumpTo(Reading later) {
       long passed = Duration.ofNanos(later.nanos - nanos).toMillis();

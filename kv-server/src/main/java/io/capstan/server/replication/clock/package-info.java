@@ -1,6 +1,4 @@
-/**
- * Compares this node's wall clock with those of its peers, and limits the effect of clock jumps.
- */
+/** Compares this node's wall clock with its peers', and limits the effect of clock jumps. */
 @NullMarked
 package io.capstan.server.replication.clock;
 

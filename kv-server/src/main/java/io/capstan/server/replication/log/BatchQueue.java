@@ -12,9 +12,7 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * A FIFO queue of writes and barriers waiting for a shard's next log entry, bounded by count and
- * bytes.
- *
- * <p>Thread safety: safe for concurrent use, with a single consumer that blocks in {@link #take}.
+ * bytes. Thread-safe, with a single consumer that blocks in {@link #take}.
  */
 final class BatchQueue {
   private final ShardSettings settings;
@@ -31,10 +29,7 @@ final class BatchQueue {
     this.settings = settings;
   }
 
-  /**
-   * Enqueues a request and returns null, or returns the reason for rejecting it. The caller must
-   * then call {@link #wake}.
-   */
+  /** Enqueues a request and returns null, or returns the refusal. Call {@link #wake} afterward. */
   @Nullable CapstanException offer(Pending pending) {
     lock.lock();
     try {
@@ -82,11 +77,7 @@ final class BatchQueue {
     }
   }
 
-  /**
-   * Blocks until the queue is not empty, then removes as many requests as fit in one entry.
-   *
-   * @return the batch, which is empty only if the queue is closed
-   */
+  /** Blocks for a request, then removes as many as fit in one entry. Empty only once closed. */
   List<Pending> take() {
     lock.lock();
     try {
@@ -124,7 +115,6 @@ final class BatchQueue {
     return batch;
   }
 
-  /** Returns true if a duplicate of the write is queued. */
   boolean hasDuplicateOf(Pending pending) {
     lock.lock();
     try {
@@ -134,7 +124,6 @@ final class BatchQueue {
     }
   }
 
-  /** Removes and returns the requests whose deadline has passed. */
   List<Pending> removeExpired(long nowNanos) {
     lock.lock();
     try {

@@ -15,9 +15,7 @@ import java.util.function.Function;
 
 /**
  * The leader's handler for freshness probes. It responds with commit indexes that were read after
- * the probe arrived.
- *
- * <p>Thread safety: safe for concurrent use; never blocks.
+ * the probe arrived. Thread-safe; never blocks.
  */
 public final class FreshnessHandler {
   private static final long TIMEOUT_NANOS = Duration.ofMillis(400).toNanos();
@@ -26,11 +24,6 @@ public final class FreshnessHandler {
   private final String clusterId;
   private final ReplicaRuntime runtime;
 
-  /**
-   * Creates a handler.
-   *
-   * @param shards looks up a shard by lineage; returns empty if this node has no replica of it
-   */
   public FreshnessHandler(
       Function<Long, Optional<StrongShard>> shards, String clusterId, ReplicaRuntime runtime) {
     this.shards = shards;

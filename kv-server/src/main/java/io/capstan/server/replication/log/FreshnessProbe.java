@@ -26,8 +26,7 @@ import org.slf4j.LoggerFactory;
  *
  * <p>At a fixed interval, regardless of read traffic, it sends each leader one request covering all
  * shards that the leader leads. For shards led by this node, it confirms leadership directly.
- *
- * <p>Thread safety: safe for concurrent use.
+ * Thread-safe.
  */
 public final class FreshnessProbe implements AutoCloseable {
   private static final Logger LOG = LoggerFactory.getLogger(FreshnessProbe.class);
@@ -80,7 +79,6 @@ public final class FreshnessProbe implements AutoCloseable {
     }
   }
 
-  /** Probes all shards once. */
   void probe() {
     Map<String, List<StrongShard>> byLeader =
         shards.get().stream().collect(Collectors.groupingBy(shard -> shard.group().leaderNodeId()));
@@ -113,8 +111,7 @@ public final class FreshnessProbe implements AutoCloseable {
             .setNonce(runtime.random().nextLong())
             .addAllGroups(led.stream().map(shard -> shard.group().lineage()).toList())
             .build();
-    // Take the marks before sending, so that the leader's commit index is at least as recent as
-    // they are.
+    // Mark before sending, so that the leader's commit index is at least as recent as the marks.
     Map<Long, Probed> marks = new HashMap<>();
     led.forEach(
         shard -> marks.put(shard.group().lineage(), new Probed(shard, shard.staleness().mark())));

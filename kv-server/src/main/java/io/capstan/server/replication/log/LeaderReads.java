@@ -30,8 +30,7 @@ import org.jspecify.annotations.Nullable;
  * through the log (R2), within their deadlines.
  *
  * <p>Back-to-back rounds first contact only the majority that confirmed the previous round.
- *
- * <p>Thread safety: safe for concurrent use; never blocks.
+ * Thread-safe; never blocks.
  */
 public final class LeaderReads {
   /** The number of a round's reads served by one task. Their responses are flushed together. */
@@ -240,7 +239,6 @@ public final class LeaderReads {
         .withRetryAfterMillis(settings.retryAfterMillis());
   }
 
-  /** A read waiting for leadership confirmation. */
   private record Read(long deadlineNanos, CompletableFuture<ReadPoint> promise) {
     void settle(Supplier<ReadPoint> point, @Nullable Throwable failure) {
       if (failure == null) {
@@ -254,9 +252,7 @@ public final class LeaderReads {
       promise.completeExceptionally(definite(failure));
     }
 
-    /**
-     * Maps NOT_CAUGHT_UP to UNAVAILABLE, the error for any STRONG read that is not served in time.
-     */
+    /** Maps NOT_CAUGHT_UP to UNAVAILABLE, the error for any STRONG read that times out. */
     private static Throwable definite(Throwable failure) {
       Throwable cause =
           failure instanceof CompletionException && failure.getCause() != null

@@ -4,10 +4,7 @@ import io.capstan.peer.v1.FreshnessRequest;
 import io.capstan.peer.v1.FreshnessResponse;
 import java.util.concurrent.CompletionStage;
 
-/**
- * A transport for freshness probes, which ask a leader for the index that a replica must apply to
- * be up to date.
- */
+/** A transport for freshness probes, which ask a leader for its commit index. */
 @FunctionalInterface
 public interface PeerFreshness {
   /**

@@ -25,7 +25,6 @@ sealed interface Pending {
         && one.command().getSequence() == another.command().getSequence();
   }
 
-  /** A write command. */
   record Write(Command command, int bytes, long deadlineNanos, CompletableFuture<Written> promise)
       implements Pending {
     Write(Command command, long deadlineNanos) {
@@ -38,10 +37,7 @@ sealed interface Pending {
     }
   }
 
-  /**
-   * A read barrier, which adds nothing to the entry and completes once the entry is applied
-   * locally.
-   */
+  /** A read barrier. It adds nothing to the entry, and completes once that is applied locally. */
   record Barrier(long deadlineNanos, CompletableFuture<LogPosition> promise) implements Pending {
     Barrier(long deadlineNanos) {
       this(deadlineNanos, new CompletableFuture<>());

@@ -33,7 +33,6 @@ public record ReadPoint(
     return new ReadPoint(index, term, byLeader, replicas, path, stalenessBoundMillis, micros);
   }
 
-  /** The way in which a read point was established. */
   public enum Path {
     /** A majority confirmed the leader's term. */
     TERM_CHECK,

@@ -7,8 +7,7 @@ import java.util.concurrent.CompletionStage;
 
 /**
  * The request-facing interface of a shard's log: writes, and read points at each consistency level.
- *
- * <p>Thread safety: safe for concurrent use; never blocks.
+ * Thread-safe; never blocks.
  */
 public interface ShardLog {
   /** A session floor that forces a STRONG read. */
@@ -44,9 +43,6 @@ public interface ShardLog {
    */
   CompletionStage<ReadPoint> tick(long deadlineNanos);
 
-  /**
-   * Returns {@link RaftGroup#visibleIndex}, which a session must record after reading from this
-   * replica.
-   */
+  /** Returns {@link RaftGroup#visibleIndex}, which a session must record after a read here. */
   long visibleIndex();
 }

@@ -16,9 +16,7 @@ import org.jspecify.annotations.Nullable;
 /**
  * A decorator that coalesces the term checks started by one task into one request per node. The
  * shared request is sent after each of its rounds began, which is all that protocols.md R1
- * requires.
- *
- * <p>Thread safety: safe for concurrent use; never blocks.
+ * requires. Thread-safe; never blocks.
  */
 public final class SharedTermChecks implements PeerTerms {
   private final PeerTerms peers;
@@ -68,9 +66,7 @@ public final class SharedTermChecks implements PeerTerms {
     }
   }
 
-  /**
-   * Completes a check, substituting its own nonce only if the response matches the shared request.
-   */
+  /** Completes a check with its own nonce, but only if the response matches the shared request. */
   private static void end(
       Check check,
       TermCheckRequest sent,

@@ -13,8 +13,7 @@ import org.jspecify.annotations.Nullable;
  * applied the leader's commit index. From then on the rows are at least as recent as the mark. The
  * mark's age is the larger of the monotonic and wall-clock ages, plus a drift margin, because
  * suspending the machine stops the monotonic clock and an operator may set the wall clock back.
- *
- * <p>Thread safety: safe for concurrent use.
+ * Thread-safe.
  */
 final class Staleness {
   /** The assumed maximum clock drift is one part in this many. */
@@ -43,7 +42,8 @@ final class Staleness {
   }
 
   /**
-   * Records that the rows are at least as recent as {@code mark}, unless a later mark is proved.
+   * Records that the rows are at least as recent as {@code mark}. Has no effect if a later mark has
+   * already been proved.
    */
   void proved(Mark mark) {
     newest.accumulateAndGet(

@@ -18,8 +18,7 @@ import java.util.concurrent.CompletionStage;
  * level.
  *
  * <p>It holds no rows: the caller obtains a {@link ReadPoint} and then reads from the store.
- *
- * <p>Thread safety: safe for concurrent use. Only {@link #close} and {@link #status} block.
+ * Thread-safe. Only {@link #close} and {@link #status} block.
  */
 public final class StrongShard implements ShardLog, AutoCloseable {
   private static final long NANOS_PER_MICRO = 1000;
@@ -157,12 +156,10 @@ public final class StrongShard implements ShardLog, AutoCloseable {
     return group.status();
   }
 
-  /** Returns the write batcher, for metrics. */
   public WriteBatcher batcher() {
     return batcher;
   }
 
-  /** Returns the linearizable read path, for freshness probes and metrics. */
   public LeaderReads reads() {
     return reads;
   }

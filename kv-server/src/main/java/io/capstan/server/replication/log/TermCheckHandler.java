@@ -6,12 +6,7 @@ import io.capstan.peer.v1.TermCheckResponse.GroupTerm;
 import io.capstan.server.replication.ratis.RaftGroup;
 import io.capstan.server.replication.ratis.host.RaftHost;
 
-/**
- * The handler for a leader's term check. It responds with the current terms of this node's
- * replicas.
- *
- * <p>Thread safety: safe for concurrent use; never blocks.
- */
+/** The handler for a leader's term check. Thread-safe; never blocks. */
 public final class TermCheckHandler {
   private final RaftHost host;
   private final String clusterId;
@@ -21,10 +16,7 @@ public final class TermCheckHandler {
     this.clusterId = clusterId;
   }
 
-  /**
-   * Returns the current term of each requested group, or 0 if it has no running replica on this
-   * node.
-   */
+  /** Returns each requested group's current term, or 0 if it has no running replica here. */
   public TermCheckResponse answer(TermCheckRequest request) {
     TermCheckResponse.Builder answer = TermCheckResponse.newBuilder().setNonce(request.getNonce());
     if (request.getClusterId().equals(clusterId)) {

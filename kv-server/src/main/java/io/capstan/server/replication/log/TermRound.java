@@ -16,11 +16,7 @@ import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
-/**
- * One in-flight round of leadership confirmation.
- *
- * <p>Thread safety: safe for concurrent use.
- */
+/** One in-flight round of leadership confirmation. Thread-safe. */
 final class TermRound {
   private static final Logger LOG = LoggerFactory.getLogger(TermRound.class);
 
@@ -122,7 +118,7 @@ final class TermRound {
     }
   }
 
-  /** Sends the request to one peer. A failure to send counts as a missing confirmation. */
+  /** Sends the request to one peer, and runs {@code otherwise} if it fails or does not confirm. */
   private void ask(PeerTerms peers, String peerId, TermCheckRequest request, Runnable otherwise) {
     try {
       peers

@@ -29,17 +29,13 @@ record TermVotes(long group, long term, long nonce, Set<String> current, Set<Str
     previous = Set.copyOf(previous);
   }
 
-  /** Returns the union of the current and previous voters. */
   Set<String> voters() {
     Set<String> voters = new HashSet<>(current);
     voters.addAll(previous);
     return voters;
   }
 
-  /**
-   * Returns true if the response comes from the expected voter and confirms the term for this
-   * round.
-   */
+  /** Returns true if the response is from the expected voter and confirms this round's term. */
   boolean counts(String askedPeerId, TermCheckResponse answer) {
     if (term <= 0 || answer.getNonce() != nonce) {
       return false;
@@ -51,10 +47,7 @@ record TermVotes(long group, long term, long nonce, Set<String> current, Set<Str
         && answered.get(0).getPeerId().equals(askedPeerId);
   }
 
-  /**
-   * Returns true if the peers include a majority of the current voters, and of the previous voters
-   * if there are any.
-   */
+  /** Returns true if the peers include a majority of the current and of any previous voters. */
   boolean confirmedBy(Set<String> counted) {
     return majority(current, counted) && (previous.isEmpty() || majority(previous, counted));
   }

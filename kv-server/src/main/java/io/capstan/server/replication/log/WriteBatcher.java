@@ -29,10 +29,8 @@ import org.slf4j.LoggerFactory;
  *
  * <p>An entry is a {@link ShardEntry}. A command can be refused (it definitely had no effect) only
  * while it is queued. Once its entry is submitted, anything other than the entry's result makes it
- * OUTCOME_UNKNOWN (protocols.md R7).
- *
- * <p>Thread safety: safe for concurrent use. Callers never block; a dedicated thread submits the
- * entries, which can block briefly.
+ * OUTCOME_UNKNOWN (protocols.md R7). Thread-safe; callers never block; a dedicated thread submits
+ * the entries, which can block briefly.
  */
 public final class WriteBatcher implements AutoCloseable {
   private static final Logger LOG = LoggerFactory.getLogger(WriteBatcher.class);
@@ -69,7 +67,6 @@ public final class WriteBatcher implements AutoCloseable {
     this.thread = Threads.daemon("batcher-" + name, this::run);
   }
 
-  /** Creates and starts a batcher. */
   public static WriteBatcher start(
       String name, EntryLog log, ShardSettings settings, ReplicaRuntime runtime) {
     WriteBatcher batcher = new WriteBatcher(name, log, settings, runtime);
@@ -96,7 +93,6 @@ public final class WriteBatcher implements AutoCloseable {
     return barrier.promise();
   }
 
-  /** Returns the number of queued writes and barriers. */
   public int queued() {
     return queue.size();
   }
@@ -219,9 +215,7 @@ public final class WriteBatcher implements AutoCloseable {
     }
   }
 
-  /**
-   * Returns the failure for a request, made definite for a barrier because a barrier has no effect.
-   */
+  /** Returns a request's failure, made definite for a barrier because a barrier has no effect. */
   private static CapstanException reasonFor(
       Pending pending, Function<Pending, CapstanException> reason) {
     CapstanException failure = reason.apply(pending);

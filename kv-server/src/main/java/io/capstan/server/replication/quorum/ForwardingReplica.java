@@ -7,11 +7,7 @@ import io.capstan.server.replication.quorum.merkle.SliceSum;
 import java.util.Optional;
 import java.util.concurrent.CompletionStage;
 
-/**
- * A base class for decorators that forwards calls to another replica.
- *
- * <p>Thread safety: safe for concurrent use.
- */
+/** A base class for decorators that forwards calls to another replica. Thread-safe. */
 public abstract class ForwardingReplica implements Replica {
   private final Replica forwarded;
 

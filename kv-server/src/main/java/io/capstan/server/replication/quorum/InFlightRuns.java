@@ -12,9 +12,8 @@ import org.slf4j.LoggerFactory;
 
 /**
  * The in-flight operations of one coordinator, which are swept periodically for deadlines and
- * hedging. No timer runs while there are none.
- *
- * <p>Thread safety: safe for concurrent use. Each sweep happens-after the previous one.
+ * hedging. No timer runs while there are none. Thread-safe. Each sweep happens-after the previous
+ * one.
  */
 final class InFlightRuns implements AutoCloseable {
   private static final Logger LOG = LoggerFactory.getLogger(InFlightRuns.class);
@@ -22,10 +21,7 @@ final class InFlightRuns implements AutoCloseable {
 
   private final Ticker ticker;
 
-  /**
-   * A queue rather than a hash table, which never shrinks and would be traversed in full by every
-   * sweep.
-   */
+  /** Not a hash table, which never shrinks and would be traversed in full by every sweep. */
   private final Queue<Run> runs = new ConcurrentLinkedQueue<>();
 
   private final Sweeper sweeper;

@@ -48,11 +48,7 @@ public record KnownRows(
         .of(parts);
   }
 
-  /**
-   * Summarizes a page.
-   *
-   * @param start the page's start key
-   */
+  /** Summarizes a page that begins at {@code start}. */
   public static KnownRows of(
       int keyspaceIncarnation, int slice, SliceParts parts, ByteString start, RowPage page) {
     Set<Integer> rows = new HashSet<>();
@@ -96,9 +92,7 @@ public record KnownRows(
       missing = Set.copyOf(missing);
     }
 
-    /**
-     * Returns the first key that the response does not cover, or null if it covers the whole range.
-     */
+    /** Returns the first key that the response does not cover, or null if it covers the range. */
     public @Nullable ByteString next() {
       return rows.next();
     }

@@ -65,7 +65,6 @@ public record PageRequest(
         NO_TIMEOUT);
   }
 
-  /** Returns a copy with the given timeout. */
   public PageRequest within(long millis) {
     return new PageRequest(
         keyspaceIncarnation,

@@ -13,11 +13,7 @@ import java.util.concurrent.CompletionStage;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
-/**
- * An in-flight quorum read of one scan page.
- *
- * <p>Thread safety: safe for concurrent use. Effects are executed outside the lock.
- */
+/** An in-flight quorum read of one scan page. Thread-safe; effects run outside the lock. */
 final class PageRun implements QuorumOperations.Run {
   private final QuorumOperations owner;
   private final PageRequest request;
@@ -134,8 +130,7 @@ final class PageRun implements QuorumOperations.Run {
   }
 
   /**
-   * Records a replica's failure. A non-retryable error is kept for the caller, because a retry
-   * would hit it again.
+   * Records a replica's failure. A non-retryable error is kept for the caller, as it would recur.
    */
   private List<PageEffect> lost(String node, CapstanException failure) {
     if (failure.failure().definite() && !failure.failure().retryable()) {

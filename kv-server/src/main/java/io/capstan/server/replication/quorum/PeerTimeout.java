@@ -16,14 +16,12 @@ import java.util.concurrent.TimeoutException;
 public record PeerTimeout(Duration limit, Waiting waiting) {
   private static final Duration EVER = Duration.ofDays(10_000);
 
-  /** A strategy for waiting on a future. */
   public interface Waiting {
     /** Waits up to {@code limit} for the future and returns its result. */
     <T> T await(CompletableFuture<T> future, Duration limit)
         throws ExecutionException, TimeoutException, InterruptedException;
   }
 
-  /** The strategy that blocks the calling thread. */
   public static final Waiting BLOCKING =
       new Waiting() {
         @Override
@@ -38,7 +36,6 @@ public record PeerTimeout(Duration limit, Waiting waiting) {
     return new PeerTimeout(limit, BLOCKING);
   }
 
-  /** Waits up to the limit for a response. */
   <T> T await(CompletionStage<T> answer)
       throws ExecutionException, TimeoutException, InterruptedException {
     return waiting.await(answer.toCompletableFuture(), limit);
@@ -68,7 +65,6 @@ public record PeerTimeout(Duration limit, Waiting waiting) {
     }
   }
 
-  /** Sleeps for the given time. */
   public void pause(Duration time) throws InterruptedException {
     try {
       waiting.await(new CompletableFuture<Void>(), time);

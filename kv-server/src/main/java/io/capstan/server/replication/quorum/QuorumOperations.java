@@ -25,9 +25,7 @@ import java.util.function.IntPredicate;
 /**
  * The coordinator of quorum operations on EVENTUAL slices. It drives the {@link QuorumWrite},
  * {@link QuorumRead} and {@link PageQuorum} state machines by executing their effects and feeding
- * back the results.
- *
- * <p>Thread safety: safe for concurrent use.
+ * back the results. Thread-safe.
  */
 public final class QuorumOperations implements SliceQuorums, AutoCloseable {
   private final Function<String, Optional<Replica>> replicas;
@@ -38,7 +36,6 @@ public final class QuorumOperations implements SliceQuorums, AutoCloseable {
   private final IntPredicate hasRegisters;
   private final InFlightRuns runs;
 
-  /** An in-flight operation. */
   interface Run {
     /** Returns true if the operation needs no more sweeps. */
     boolean hasEnded();
@@ -64,11 +61,7 @@ public final class QuorumOperations implements SliceQuorums, AutoCloseable {
     this(replicas, hints, ticker, timers, hedgeAfter, incarnation -> false);
   }
 
-  /**
-   * Creates a coordinator that also supports register keyspaces.
-   *
-   * @param hasRegisters tests a keyspace incarnation
-   */
+  /** Creates a coordinator with a test for whether a keyspace incarnation holds registers. */
   public QuorumOperations(
       Function<String, Optional<Replica>> replicas,
       HintKeeper hints,
@@ -152,7 +145,6 @@ public final class QuorumOperations implements SliceQuorums, AutoCloseable {
     return run.result();
   }
 
-  /** Returns true if the node's replica currently appears reachable. */
   public boolean isReachable(String node) {
     return replicas.apply(node).filter(Replica::isReachable).isPresent();
   }
@@ -174,7 +166,6 @@ public final class QuorumOperations implements SliceQuorums, AutoCloseable {
     times.note(node, askedNanos);
   }
 
-  /** Returns the recent response times of the replicas. */
   public ReplicaTimes times() {
     return times;
   }

@@ -15,9 +15,8 @@ import java.util.function.Supplier;
 
 /**
  * An in-flight quorum read. After responding, it stays active until all contacted replicas have
- * responded or its deadline passes, so that late responders also get read repair.
- *
- * <p>Thread safety: safe for concurrent use. Effects are executed outside the lock.
+ * responded or its deadline passes, so that late responders also get read repair. Thread-safe;
+ * effects run outside the lock.
  */
 final class ReadRun implements QuorumOperations.Run {
   private final QuorumOperations owner;
@@ -126,10 +125,7 @@ final class ReadRun implements QuorumOperations.Run {
                 });
   }
 
-  /**
-   * Performs read repair on one replica. A failed repair is left to the next read or to
-   * anti-entropy.
-   */
+  /** Performs read repair on one replica. A failure is left to the next read or to anti-entropy. */
   private void repair(String node, Row row) {
     var unused =
         owner

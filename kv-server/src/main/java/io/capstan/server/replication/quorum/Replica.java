@@ -15,17 +15,13 @@ import java.util.concurrent.CompletionStage;
  * A coordinator's interface to the slice replicas on one node, local or remote.
  *
  * <p>If a stage fails, the row may or may not have been stored. Stages may complete on any thread,
- * and dependent stages must not block.
- *
- * <p>Thread safety: safe for concurrent use.
+ * and dependent stages must not block. Thread-safe.
  */
 public interface Replica {
   /** Returns true if the replica currently appears able to respond. */
   boolean isReachable();
 
-  /**
-   * Returns true if the replica appears to have disk space for the row, regardless of reachability.
-   */
+  /** Returns true if the replica, reachable or not, appears to have disk space for the row. */
   default boolean hasRoomFor(Row row) {
     return true;
   }

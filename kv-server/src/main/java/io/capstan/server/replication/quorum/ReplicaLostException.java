@@ -3,10 +3,7 @@ package io.capstan.server.replication.quorum;
 import io.capstan.error.CapstanException;
 import java.util.Optional;
 
-/**
- * Thrown when a request to a replica fails or times out during anti-entropy or other background
- * work.
- */
+/** Thrown when a replica request fails or times out in background work, such as anti-entropy. */
 public final class ReplicaLostException extends Exception {
   private static final long serialVersionUID = 1;
 
@@ -19,7 +16,6 @@ public final class ReplicaLostException extends Exception {
     return getCause() instanceof CapstanException refusal ? Optional.of(refusal) : Optional.empty();
   }
 
-  /** Returns a human-readable description of the failure. */
   public String reason() {
     return refusal().map(Throwable::getMessage).orElse("" + getCause());
   }

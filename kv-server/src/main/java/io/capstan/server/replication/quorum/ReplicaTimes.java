@@ -6,11 +6,7 @@ import java.util.Map;
 import java.util.TreeMap;
 import java.util.concurrent.ConcurrentHashMap;
 
-/**
- * The recent maximum response time of each node's replica, used to identify slow nodes.
- *
- * <p>Thread safety: safe for concurrent use.
- */
+/** The recent maximum response time of each replica, which identifies slow nodes. Thread-safe. */
 public final class ReplicaTimes {
   /** The age at which a measurement expires. */
   public static final Duration WINDOW = Duration.ofSeconds(10);
@@ -18,7 +14,6 @@ public final class ReplicaTimes {
   private final Ticker ticker;
   private final Map<String, Longest> longest = new ConcurrentHashMap<>();
 
-  /** A maximum response time and when it was observed. */
   private record Longest(long nanos, long atNanos) {}
 
   public ReplicaTimes(Ticker ticker) {

@@ -25,7 +25,6 @@ public record RowPage(List<Entry> rows, @Nullable ByteString next) {
 
   /** A row and its user key. */
   public record Entry(ByteString key, Row row) {
-    /** Returns the size of the key and payload. */
     public int bytes() {
       return key.size() + row.payload().size();
     }

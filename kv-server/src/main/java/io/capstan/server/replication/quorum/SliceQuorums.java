@@ -9,12 +9,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.concurrent.CompletionStage;
 
-/**
- * Quorum reads and writes on the replicas of EVENTUAL slices. Implemented by {@link
- * QuorumOperations}.
- *
- * <p>Thread safety: safe for concurrent use; never blocks.
- */
+/** Quorum reads and writes on the replicas of EVENTUAL slices. Thread-safe; never blocks. */
 public interface SliceQuorums {
   /**
    * Sends a row to all replicas, and completes when a write quorum has stored it.
@@ -51,7 +46,7 @@ public interface SliceQuorums {
   CompletionStage<Map<String, RowPage>> pages(
       PageRequest request, Collection<PageQuorum.Need> needs, long deadlineNanos);
 
-  /** Returns a view for one request, whose calls to replicas are traced as children of its span. */
+  /** Returns a view whose calls to replicas are traced as children of the request's span. */
   default SliceQuorums under(Span request) {
     return this;
   }

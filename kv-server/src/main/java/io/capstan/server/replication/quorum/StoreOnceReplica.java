@@ -6,9 +6,7 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * A decorator for a write that needs several quorums. It sends the row once and reuses the response
- * for each quorum that includes the replica.
- *
- * <p>Thread safety: confined to the thread that starts the write.
+ * for each quorum that includes the replica. Confined to the thread that starts the write.
  */
 final class StoreOnceReplica extends ForwardingReplica {
   private @Nullable Sent sent;

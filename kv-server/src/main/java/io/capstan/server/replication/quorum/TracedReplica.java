@@ -7,11 +7,7 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 import java.util.function.Function;
 
-/**
- * A decorator that records a span for each replica call of a traced request.
- *
- * <p>Thread safety: safe for concurrent use.
- */
+/** A decorator that records a span for each replica call of a traced request. Thread-safe. */
 public final class TracedReplica extends ForwardingReplica {
   private final Function<String, Span> begin;
   private final Function<Span, Replica> replica;

@@ -14,9 +14,7 @@ import java.util.function.Supplier;
 
 /**
  * An in-flight quorum write. After responding, it stays active until every replica has either
- * stored the row or has a hint.
- *
- * <p>Thread safety: safe for concurrent use. Effects are executed outside the lock.
+ * stored the row or has a hint. Thread-safe; effects run outside the lock.
  */
 final class WriteRun implements QuorumOperations.Run {
   private final QuorumOperations owner;

@@ -9,9 +9,7 @@ import org.jspecify.annotations.Nullable;
  * serializing it.
  *
  * <p>Ratis keeps the message in its retry cache after the reply, so the result is released when
- * taken.
- *
- * <p>Thread safety: safe for concurrent use.
+ * taken. Thread-safe.
  */
 final class Applied implements Message {
   private @Nullable Object result;

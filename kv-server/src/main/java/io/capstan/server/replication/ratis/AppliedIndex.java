@@ -23,9 +23,7 @@ import org.jspecify.annotations.Nullable;
  *
  * <p>There is no polling. Waiters are ordered by index and complete when their entry is applied,
  * their deadline passes or the replica stops. Their futures complete on {@link
- * ReplicaRuntime#replies}.
- *
- * <p>Thread safety: safe for concurrent use, but only one thread may call {@link #begin} and {@link
+ * ReplicaRuntime#replies}. Thread-safe, but only one thread may call {@link #begin} and {@link
  * #advance}.
  */
 public final class AppliedIndex {
@@ -88,9 +86,7 @@ public final class AppliedIndex {
     return applied.index() >= last.index() || applied.term() > last.term();
   }
 
-  /**
-   * Returns NOT_CAUGHT_UP if the rows may be older than those served before the restart, or null.
-   */
+  /** Returns NOT_CAUGHT_UP if the rows may be older than those served before a restart, or null. */
   @Nullable CapstanException catchUpError() {
     LogPosition last = missing;
     return last == null ? null : behind(last);

@@ -70,10 +70,7 @@ public final class CommitAppender extends GrpcLogAppender {
 
   private long answeredBefore = -1;
 
-  /**
-   * Whether the follower needs a snapshot because its entries were purged, and when it was
-   * notified.
-   */
+  /** Whether the follower needs a snapshot (its entries were purged), and when it was notified. */
   private boolean needsCopy;
 
   private Timestamp toldToCopyAt = Timestamp.currentTime().addTimeMs(-PAUSE_MILLIS);
@@ -110,7 +107,8 @@ public final class CommitAppender extends GrpcLogAppender {
   void superviseNewcomer(Predicate<String> wanted) {
     if (isNewcomer()) {
       abandoned = !wanted.test(getFollowerId().toString());
-      getLeaderState().onFollowerSuccessAppendEntries(getFollower()); // only triggers the check
+      // Only triggers Ratis's timeout check.
+      getLeaderState().onFollowerSuccessAppendEntries(getFollower());
     }
   }
 

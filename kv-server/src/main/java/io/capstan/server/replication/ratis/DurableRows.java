@@ -6,10 +6,8 @@ import io.capstan.server.replication.LogSize;
 
 /**
  * A tracker of the log position up to which a replica's rows are flushed, and of the amount applied
- * since.
- *
- * <p>Thread safety: safe for concurrent use, but {@link #applied} and {@link #flush} must each be
- * called by a single thread.
+ * since. Thread-safe, but {@link #applied} and {@link #flush} must each be called by a single
+ * thread.
  */
 public final class DurableRows {
   private final LogApplier applier;
@@ -26,7 +24,6 @@ public final class DurableRows {
     position = restored;
   }
 
-  /** Records that an entry of the given size was applied. */
   void applied(int bytes) {
     applied = applied.plus(new LogSize(bytes, 1));
   }
@@ -36,9 +33,7 @@ public final class DurableRows {
     return position;
   }
 
-  /**
-   * Returns the amount of log applied since the last flush, which a crash may force to be replayed.
-   */
+  /** Returns the amount of log applied since the last flush, which is replayed after a crash. */
   public LogSize inMemory() {
     return applied.minus(flushed);
   }

@@ -68,8 +68,7 @@ public final class Handover {
               + " node stops");
       LOG.debug("Leadership transfer failed", e);
     }
-    // A new leader is ready once its first entry commits, which may need this replica's
-    // acknowledgment.
+    // A new leader is ready once its first entry commits, which may need this replica's ack.
     var unused =
         new Poll(Ticker.system(), LOOK_EVERY)
             .until(TRANSFER_MAX, () -> led.stream().allMatch(Handover::hasCommittedInItsTerm));

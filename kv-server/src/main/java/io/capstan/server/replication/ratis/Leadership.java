@@ -5,7 +5,6 @@ import java.util.Set;
 /**
  * A point-in-time view of a leader's state.
  *
- * @param term the leader's term
  * @param committed the commit index, read after an entry of this term had committed
  * @param current the peer ids of the voters
  * @param previous the peer ids of the old voters during a membership change; otherwise empty

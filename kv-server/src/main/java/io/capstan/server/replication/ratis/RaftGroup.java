@@ -38,11 +38,7 @@ import org.apache.ratis.thirdparty.com.google.protobuf.UnsafeByteOperations;
 import org.apache.ratis.util.LifeCycle;
 import org.jspecify.annotations.Nullable;
 
-/**
- * A handle to this node's replica of one Raft group.
- *
- * <p>Thread safety: safe for concurrent use.
- */
+/** A handle to this node's replica of one Raft group. Thread-safe. */
 public final class RaftGroup implements EntryLog {
   /** An allowance for Ratis's framing around an entry's payload. */
   private static final int ENTRY_OVERHEAD_BYTES = 1024;
@@ -75,8 +71,7 @@ public final class RaftGroup implements EntryLog {
     this.machine = machine;
     this.directory = directory;
     this.entryBytesMax = entryBytesMax - ENTRY_OVERHEAD_BYTES;
-    // A division handles requests on the caller's thread; going through the server adds two thread
-    // hops.
+    // A division handles requests on the caller's thread; the server would add two thread hops.
     this.submitter =
         division instanceof RaftClientAsynchronousProtocol direct
             ? direct
@@ -88,12 +83,10 @@ public final class RaftGroup implements EntryLog {
     return lineage;
   }
 
-  /** Returns the underlying Ratis replica. */
   public RaftServer.Division division() {
     return division;
   }
 
-  /** Returns the id of the local node. */
   public String nodeId() {
     return RaftPeerSpec.nodeIdOf(peerId());
   }
@@ -229,7 +222,6 @@ public final class RaftGroup implements EntryLog {
             "the replica of group " + lineage + " is " + division.getInfo().getLifeCycleState());
   }
 
-  /** Returns true if the replica is running and has not failed. */
   public boolean running() {
     return division.getInfo().getLifeCycleState() == LifeCycle.State.RUNNING
         && machine.failure() == null;
@@ -251,7 +243,6 @@ public final class RaftGroup implements EntryLog {
     machine.copyFailed();
   }
 
-  /** Returns the tracker of the flushed position. */
   public DurableRows rows() {
     return machine.rows();
   }
@@ -303,7 +294,6 @@ public final class RaftGroup implements EntryLog {
     return closing;
   }
 
-  /** Records why this replica could not be reopened. */
   public void notReopened(String reason) {
     notReopened = reason;
   }
@@ -319,12 +309,10 @@ public final class RaftGroup implements EntryLog {
         : reason + "; it cannot be reopened: " + notReopened;
   }
 
-  /** Returns the peers in this replica's current configuration. */
   public Collection<RaftPeer> peers() {
     return division.getRaftConf().getAllPeers();
   }
 
-  /** Returns whether this replica knows of a voter on the node. */
   public boolean hasVoterOn(String nodeId) {
     return ids(peers()).stream().map(RaftPeerSpec::nodeIdOf).anyMatch(nodeId::equals);
   }
@@ -364,7 +352,6 @@ public final class RaftGroup implements EntryLog {
     Handover.of(List.of(division), heirs);
   }
 
-  /** Returns true if this replica knows the group's voters. */
   public boolean hasPeers() {
     return !peers().isEmpty();
   }

@@ -100,7 +100,6 @@ public final class RatisStateMachine extends BaseStateMachine {
     return failure;
   }
 
-  /** Returns the exception behind {@link #failure}, or null. */
   @Nullable Throwable cause() {
     return cause;
   }
@@ -117,12 +116,10 @@ public final class RatisStateMachine extends BaseStateMachine {
     return applied;
   }
 
-  /** See {@link LogApplier#isComplete}. */
   boolean isComplete() {
     return applier.isComplete();
   }
 
-  /** Returns the tracker of the flushed position. */
   public DurableRows rows() {
     return rows;
   }
@@ -194,8 +191,7 @@ public final class RatisStateMachine extends BaseStateMachine {
     if (result.isEmpty()) {
       return CompletableFuture.failedFuture(new IllegalStateException("the replica " + failure));
     }
-    // Only the leader has a submitter; on a follower the result would only occupy Ratis's retry
-    // cache.
+    // Only the leader has a submitter; a follower's result would only fill Ratis's retry cache.
     rows.applied(entry.getSerializedSize());
     boolean submitted = transaction.getServerRole() == RaftPeerRole.LEADER;
     return CompletableFuture.completedFuture(submitted ? new Applied(result.get()) : Message.EMPTY);
@@ -254,9 +250,7 @@ public final class RatisStateMachine extends BaseStateMachine {
     }
   }
 
-  /**
-   * Registers a truncation from the given index. Ratis calls this in the order of log operations.
-   */
+  /** Registers a truncation from the given index. Ratis calls this in log operation order. */
   @Override
   public CompletableFuture<@Nullable Void> truncate(long logIndex) {
     return truncations.begin(logIndex);
@@ -341,10 +335,7 @@ public final class RatisStateMachine extends BaseStateMachine {
     return wanted == null ? Optional.empty() : Optional.of(wanted.nodeId());
   }
 
-  /**
-   * Fails the pending snapshot request. The leader notifies this replica again if it still needs
-   * one.
-   */
+  /** Fails the pending snapshot request. The leader sends a new notification if necessary. */
   void copyFailed() {
     CopyWanted wanted = copyWanted;
     if (wanted != null) {

@@ -14,9 +14,7 @@ import java.util.function.Supplier;
  *
  * <p>Ratis 3.3.0 can lose a reply: if an entry finishes applying while its leader steps down, it is
  * removed from the pending requests, and the reply then fails on a closed resource. This class
- * therefore fails all waiters with OUTCOME_UNKNOWN once the step-down completes.
- *
- * <p>Thread safety: safe for concurrent use.
+ * therefore fails all waiters with OUTCOME_UNKNOWN once the step-down completes. Thread-safe.
  */
 final class Submissions {
   private final long lineage;
@@ -27,9 +25,7 @@ final class Submissions {
     this.lineage = lineage;
   }
 
-  /**
-   * Runs a submission, registering its outcome first so that a concurrent step-down cannot miss it.
-   */
+  /** Runs a submission, registering it first so that a concurrent step-down cannot miss it. */
   CompletionStage<Object> watch(Supplier<CompletionStage<Object>> handOver) {
     CompletableFuture<Object> outcome = new CompletableFuture<>();
     long ticket = tickets.incrementAndGet();

@@ -11,9 +11,7 @@ import org.jspecify.annotations.Nullable;
  *
  * <p>Ratis 3.3.0 lowers its flush index only when its log thread performs the truncation. With a
  * stalled disk, that can be long after new entries were accepted at the same indexes, and until
- * then the flush index still covers the old entries.
- *
- * <p>Thread safety: safe for concurrent use.
+ * then the flush index still covers the old entries. Thread-safe.
  */
 final class Truncations {
   // In request order. Guarded by this.
@@ -51,17 +49,13 @@ final class Truncations {
   }
 
   /**
-   * Removes completed truncations, which Ratis's flush index now reflects. Called on the log
-   * thread.
+   * Removes completed truncations, which the flush index now reflects. Called on the log thread.
    */
   synchronized void beforeSync() {
     pending.removeIf(truncation -> truncation.carriedOut);
   }
 
-  /**
-   * Returns the highest index that may be reported as durable, or {@link Long#MAX_VALUE} if no
-   * truncation is pending.
-   */
+  /** Returns the highest index that may be reported as durable; unlimited if none is pending. */
   synchronized long ceiling() {
     return pending.stream().mapToLong(one -> one.index - 1).min().orElse(Long.MAX_VALUE);
   }

@@ -33,9 +33,7 @@ import org.apache.ratis.server.RaftServer;
  * offers joint consensus for larger changes, but a new Ratis leader drops the old set of voters
  * even if the joint entry has not committed, after which two disjoint majorities can elect leaders.
  * Ratis accepts a change only after the leader has committed an entry of its own term and the
- * previous change.
- *
- * <p>Thread safety: safe for concurrent use.
+ * previous change. Thread-safe.
  */
 public final class Voters {
   private final RaftServer.Division leader;
@@ -91,7 +89,7 @@ public final class Voters {
         .collect(Collectors.toSet());
   }
 
-  /** Returns whether a peer is known to have committed the leader's current configuration. */
+  /** Returns true if a peer is known to have committed the leader's current configuration. */
   public boolean hasConfiguration(String peerId) {
     return committedBy(peerId).orElse(-1L) >= leader.getRaftConf().getLogEntryIndex();
   }

@@ -21,9 +21,7 @@ import java.util.stream.Stream;
  * watcher reads the history, so a slow watcher costs no memory.
  *
  * <p>Each entry costs one lookup per changed key and one per watched range, regardless of the
- * number of waiters.
- *
- * <p>Thread safety: safe for concurrent use.
+ * number of waiters. Thread-safe.
  */
 public final class ChangeWaiters {
   // Guarded by this.
@@ -40,14 +38,10 @@ public final class ChangeWaiters {
   private static final class Waiter {
     private final CompletableFuture<Boolean> ended = new CompletableFuture<>();
 
-    /**
-     * The first revision of the entry that woke this waiter, or 0. Guarded by the enclosing {@code
-     * ChangeWaiters}.
-     */
+    /** The first revision of the entry that woke it, or 0. Guarded by {@code ChangeWaiters}. */
     private long wokenBy;
   }
 
-  /** Creates an instance with no waiters. */
   public ChangeWaiters() {}
 
   /**
@@ -97,7 +91,6 @@ public final class ChangeWaiters {
     }
   }
 
-  /** Returns the number of waiters. */
   public synchronized int count() {
     return keyspaces.values().stream()
         .flatMap(of -> Stream.concat(of.byKey.values().stream(), of.byRange.values().stream()))

@@ -4,9 +4,8 @@ import com.google.protobuf.ByteString;
 import io.capstan.server.replication.LogPosition;
 
 /**
- * A hash of a replica's contents immediately after an entry. Healthy replicas have equal digests.
+ * A hash of a replica's contents just after an entry. Healthy replicas have equal digests.
  *
- * @param position the entry's position
  * @param rows the number of user rows in all keyspaces
  * @param sha256 the hash of the rows, the deduplication table and the applied record
  */

@@ -18,9 +18,8 @@ import org.jspecify.annotations.Nullable;
  * hashed at the same position.
  *
  * <p>When the mark is applied, the apply thread takes a store snapshot, which is cheap, and an
- * executor hashes it. A mark for which no digest is requested costs nothing.
- *
- * <p>Thread safety: safe for concurrent use. No future is completed while holding the lock.
+ * executor hashes it. A mark for which no digest is requested costs nothing. Thread-safe. No future
+ * is completed while holding the lock.
  */
 public final class DigestMarks implements AutoCloseable {
   /** The maximum number of digests per shard that are waiting or being computed. */
@@ -44,11 +43,7 @@ public final class DigestMarks implements AutoCloseable {
 
   private record Armed(long nonce, CompletableFuture<Digest> digest) {}
 
-  /**
-   * Creates an instance.
-   *
-   * @param hashing runs the hashing, which reads the entire shard
-   */
+  /** Creates an instance. Tasks on {@code hashing} read the entire shard. */
   public DigestMarks(RowStore store, ShardKeys keys, Executor hashing) {
     this.store = store;
     this.keys = keys;
@@ -95,10 +90,7 @@ public final class DigestMarks implements AutoCloseable {
     return Optional.ofNullable(compared);
   }
 
-  /**
-   * Starts the digests for a mark. Called on the apply thread immediately after its entry is
-   * written.
-   */
+  /** Starts the digests for a mark. Called on the apply thread right after its entry is written. */
   void passed(Mark mark, LogPosition position) {
     List<CompletableFuture<Digest>> digests = takeWaiting(mark.getNonce());
     if (mark.getCompared()) {

@@ -16,9 +16,8 @@ import java.util.TreeMap;
  * memory, which avoids lookups while nothing is due.
  *
  * <p>The cached bounds can be too early after rows are overwritten, and they differ between
- * replicas, so the result of {@link #takeDue} must not depend on them.
- *
- * <p>Thread safety: confined to the apply thread.
+ * replicas, so the result of {@link #takeDue} must not depend on them. Confined to the apply
+ * thread.
  */
 final class ExpiryIndex {
   /** A shard time that is never reached. */
@@ -37,7 +36,6 @@ final class ExpiryIndex {
     return new ExpiryIndex(keys);
   }
 
-  /** Loads the index from the store. */
   static ExpiryIndex of(RowStore.View view, ShardKeys keys) {
     ExpiryIndex index = new ExpiryIndex(keys);
     for (int keyspace : StoredKeyspaces.of(view, RowKey.Kind.EXPIRY)) {
@@ -52,10 +50,7 @@ final class ExpiryIndex {
     return earliest.containsKey(keyspaceIncarnation);
   }
 
-  /**
-   * Returns a lower bound on the next expiry in shard time, or {@link #NEVER} if the index is
-   * empty.
-   */
+  /** Returns a lower bound on the next expiry in shard time, or {@link #NEVER} if there is none. */
   long earliestMillis() {
     return earliest.values().stream().mapToLong(Long::longValue).min().orElse(NEVER);
   }

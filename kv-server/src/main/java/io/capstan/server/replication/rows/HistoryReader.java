@@ -3,11 +3,7 @@ package io.capstan.server.replication.rows;
 import io.capstan.server.core.history.HistoryView;
 import java.util.function.Function;
 
-/**
- * Read access to the keyspace histories of a local shard replica.
- *
- * <p>Thread safety: safe for concurrent use.
- */
+/** Read access to the keyspace histories of a local shard replica. Thread-safe. */
 public interface HistoryReader {
   /**
    * Applies a function to a consistent snapshot of a keyspace's history. Exceptions from the

@@ -12,9 +12,7 @@ import java.util.function.LongSupplier;
  * immediately need another snapshot.
  *
  * <p>A hold starts at the snapshot's index and advances with the replica until it has caught up. It
- * has no time limit while the replica makes progress.
- *
- * <p>Thread safety: safe for concurrent use.
+ * has no time limit while the replica makes progress. Thread-safe.
  */
 public final class LogHolds {
   /** The timeout of a hold that makes no progress. Installing a large snapshot can take minutes. */
@@ -25,10 +23,7 @@ public final class LogHolds {
     /** Returns the last index that the node's replica has committed, or -1 if that is unknown. */
     long committed(int shard, String node);
 
-    /**
-     * Returns the index at which the node's replica counts as caught up, or the maximum value while
-     * it is not yet a voter.
-     */
+    /** Returns the index at which the replica is caught up, or the maximum until it is a voter. */
     long goal(int shard, String node);
   }
 
@@ -38,11 +33,7 @@ public final class LogHolds {
    */
   private record Key(int shard, String receiver) {}
 
-  /**
-   * One hold.
-   *
-   * @param goal {@link Progress#goal} at the previous check
-   */
+  /** One hold, with the {@link Progress#goal} of the previous check. */
   private record Hold(long index, long goal, long activeNanos) {}
 
   private final Ticker ticker;

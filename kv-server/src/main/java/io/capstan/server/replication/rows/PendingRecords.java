@@ -16,9 +16,7 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * A keyspace's history while an entry is being applied: the stored records overlaid with the
- * entry's changes so far.
- *
- * <p>Thread safety: confined to the apply thread.
+ * entry's changes so far. Confined to the apply thread.
  */
 final class PendingRecords implements Records.Writable {
   private final StoredRecords stored;

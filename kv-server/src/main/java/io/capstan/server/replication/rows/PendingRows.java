@@ -25,9 +25,7 @@ import org.jspecify.annotations.Nullable;
  * A shard's rows while an entry is being applied: the stored rows overlaid with the entry's changes
  * so far. The changes reach the store only through {@link #addTo}.
  *
- * <p>The {@link ExpiryIndex} is updated together with the rows.
- *
- * <p>Thread safety: confined to the apply thread.
+ * <p>The {@link ExpiryIndex} is updated together with the rows. Confined to the apply thread.
  */
 final class PendingRows implements Rows, AutoCloseable {
   /**
@@ -169,9 +167,7 @@ final class PendingRows implements Rows, AutoCloseable {
     }
   }
 
-  /**
-   * Drops a keyspace. It must not be accessed afterward, because the store still contains its rows.
-   */
+  /** Drops a keyspace. It must not be accessed afterward, because the store still has its rows. */
   @Override
   public void drop(int keyspaceIncarnation) {
     effects.keySet().removeIf(rowKey -> rowKey.keyspaceIncarnation() == keyspaceIncarnation);

@@ -13,8 +13,7 @@ import org.jspecify.annotations.Nullable;
  * must establish the required freshness before reading.
  *
  * <p>Every method fails with KEYSPACE_GONE for a keyspace that this replica has dropped.
- *
- * <p>Thread safety: safe for concurrent use.
+ * Thread-safe.
  */
 public interface RowReader {
   /**
@@ -89,6 +88,5 @@ public interface RowReader {
   /** Returns one page of a range from one snapshot, in the range's order. */
   At<Page> scan(ScanRange range, ScanLimit limit);
 
-  /** Returns the reader for keyspace histories. */
   HistoryReader history();
 }

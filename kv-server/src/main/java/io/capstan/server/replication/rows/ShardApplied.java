@@ -7,9 +7,7 @@ import java.util.List;
 /**
  * The result of applying one entry of a shard's log.
  *
- * @param outcomes one outcome per command, in order; for an opened session, the outcome's number is
- *     the session id
- * @param position the entry's position
+ * @param outcomes one per command, in order; for an opened session, its number is the session id
  */
 public record ShardApplied(List<WriteOutcome> outcomes, LogPosition position) {
   public ShardApplied {

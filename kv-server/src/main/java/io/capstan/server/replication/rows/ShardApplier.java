@@ -211,7 +211,6 @@ public final class ShardApplier implements LogApplier {
     return Math.max(0, timeMillis - clockMillis);
   }
 
-  /** Returns the watchers waiting for changes to this replica's histories. */
   public ChangeWaiters waiters() {
     return waiters;
   }

@@ -32,7 +32,6 @@ public final class ShardContents {
     return prefixes;
   }
 
-  /** Returns the shard's approximate size on disk. */
   public static long diskBytes(RowStore store, ShardKeys keys) {
     try (RowStore.View view = store.snapshot()) {
       return store.diskBytes(prefixes(view, keys));

@@ -16,9 +16,7 @@ import java.util.function.BooleanSupplier;
 /**
  * A SHA-256 hash of one shard's contents in a store snapshot. It covers the rows, the expiry index,
  * histories, the deduplication table and the applied record, each in key order. Every key and value
- * is prefixed with its length (4 bytes, big-endian).
- *
- * <p>Thread safety: confined to one thread.
+ * is prefixed with its length (4 bytes, big-endian). Confined to one thread.
  */
 final class ShardHash {
   private static final PageLimit PAGE = new PageLimit(1000, 1 << 20);
@@ -29,12 +27,7 @@ final class ShardHash {
   private final MessageDigest sha256 = Sha256.begin();
   private final ByteBuffer length = ByteBuffer.allocate(Integer.BYTES);
 
-  /**
-   * Creates a hash over the given view.
-   *
-   * @param cancelled polled periodically; once it is true, {@link #compute} throws {@link
-   *     CancellationException}
-   */
+  /** Once {@code cancelled} is true, {@link #compute} throws {@link CancellationException}. */
   ShardHash(RowStore.View view, ShardKeys keys, BooleanSupplier cancelled) {
     this.view = view;
     this.keys = keys;

@@ -30,9 +30,7 @@ import org.jspecify.annotations.Nullable;
  * <p>Reads of a dropped keyspace fail with KEYSPACE_GONE and never report rows as absent
  * (protocols.md R8). Rows that have expired by the shard time of the read's snapshot are treated as
  * absent even if they are still on disk (R9). Other rows are returned with their expiry in
- * wall-clock time.
- *
- * <p>Thread safety: safe for concurrent use, including while {@link ShardApplier} writes.
+ * wall-clock time. Thread-safe, including while {@link ShardApplier} writes.
  */
 public final class ShardRows implements RowReader, HistoryReader {
   private static final int SCAN_STEP_ROWS_MAX = 1000;
@@ -190,7 +188,6 @@ public final class ShardRows implements RowReader, HistoryReader {
     return keys.row(range.keyspaceIncarnation(), first).toBytes();
   }
 
-  /** Returns the exclusive end key of the range. */
   static byte[] endKey(ShardKeys keys, ScanRange range) {
     byte[] behindPrefix = keys.row(range.keyspaceIncarnation(), range.prefix()).toPrefixEndBytes();
     if (range.end().isEmpty()) {

@@ -25,9 +25,7 @@ import java.util.random.RandomGenerator;
  * The open snapshots of this node's STRONG shards, which other nodes fetch in chunks.
  *
  * <p>A snapshot is released after being idle for {@link #IDLE_MAX}. The log entries that follow it
- * are retained for longer; see {@link LogHolds}.
- *
- * <p>Thread safety: safe for concurrent use.
+ * are retained for longer; see {@link LogHolds}. Thread-safe.
  */
 public final class ShardSnapshots {
   static final Duration IDLE_MAX = Duration.ofSeconds(30);
@@ -43,7 +41,6 @@ public final class ShardSnapshots {
   private final RandomGenerator random;
   private final Map<Long, Open> open = new ConcurrentHashMap<>();
 
-  /** An open snapshot and the time of its last use. */
   private static final class Open {
     private final int shard;
     private final RowStore.View view;
@@ -78,10 +75,7 @@ public final class ShardSnapshots {
     this.random = random;
   }
 
-  /**
-   * Returns the requested chunk of a snapshot, taking a new snapshot if the request names none. May
-   * block.
-   */
+  /** Returns a chunk of a snapshot, taking a new snapshot if the request names none. May block. */
   public CopyShardResponse answer(CopyShardRequest request) {
     long id = request.getSnapshot();
     if (id == 0) {

@@ -32,9 +32,7 @@ import org.slf4j.LoggerFactory;
  * reachable and at a fixed interval. In each pair of nodes, the one with the lower id repairs both.
  *
  * <p>A failed slice ends the current pass for that peer. The next pass continues with the remaining
- * slices, and the failed one is retried later.
- *
- * <p>Thread safety: safe for concurrent use.
+ * slices, and the failed one is retried later. Thread-safe.
  */
 public final class AntiEntropy implements AutoCloseable {
   private static final Logger LOG = LoggerFactory.getLogger(AntiEntropy.class);
@@ -109,10 +107,7 @@ public final class AntiEntropy implements AutoCloseable {
     return byNode(plan -> plan.left(ticker.nanos()));
   }
 
-  /**
-   * Returns, for each peer, the longest time in seconds since any shared slice was last compared
-   * and repaired.
-   */
+  /** Returns, for each peer, the longest that a shared slice has gone without a successful pass. */
   public Map<String, Long> agreementAgeSeconds() {
     return byNode(plan -> TimeUnit.NANOSECONDS.toSeconds(plan.ageNanos(ticker.nanos())));
   }
@@ -181,8 +176,7 @@ public final class AntiEntropy implements AutoCloseable {
   }
 
   /**
-   * Returns true if the failure means that one of the nodes no longer holds the slice, or has not
-   * yet learned of a step in its move.
+   * Returns true if a node no longer holds the slice, or has yet to learn of a step in its move.
    */
   private static boolean hasMoved(Exception failure) {
     return failure instanceof ReplicaLostException lost

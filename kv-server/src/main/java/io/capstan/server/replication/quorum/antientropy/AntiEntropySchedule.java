@@ -12,9 +12,7 @@ import java.util.concurrent.TimeUnit;
 /**
  * The anti-entropy schedule for the slices shared with one peer. Each slice is compared once per
  * interval and after the peer was unreachable, the most overdue first. A slice whose comparison
- * failed backs off exponentially without delaying the others.
- *
- * <p>Thread safety: safe for concurrent use.
+ * failed backs off exponentially without delaying the others. Thread-safe.
  */
 final class AntiEntropySchedule {
   private static final long RETRY_NANOS_MIN = TimeUnit.SECONDS.toNanos(1);
@@ -55,11 +53,7 @@ final class AntiEntropySchedule {
         || turns.values().stream().anyMatch(turn -> turn.dueNanos - nowNanos <= 0);
   }
 
-  /**
-   * Returns the slices that are due, the most overdue first.
-   *
-   * @param shared the slices that both nodes currently hold
-   */
+  /** Returns the due slices among those that both nodes now hold, the most overdue first. */
   synchronized List<KeyspaceSlice> due(List<KeyspaceSlice> shared, long nowNanos) {
     lookNanos = nowNanos + intervalNanos;
     turns.keySet().retainAll(Set.copyOf(shared));
@@ -83,11 +77,7 @@ final class AntiEntropySchedule {
     turns.put(slice, new Turn(nowNanos + intervalNanos, 0, nowNanos));
   }
 
-  /**
-   * Records a failed comparison and schedules a retry.
-   *
-   * @return the number of consecutive failures
-   */
+  /** Schedules the retry of a failed comparison, and returns the consecutive failure count. */
   synchronized int failed(KeyspaceSlice slice, long nowNanos) {
     Turn turn = turns.get(slice);
     int before = turn == null ? 0 : turn.failures;

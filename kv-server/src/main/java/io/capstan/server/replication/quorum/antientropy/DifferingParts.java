@@ -11,9 +11,7 @@ import java.util.concurrent.CompletionStage;
 
 /**
  * A top-down Merkle tree comparison that finds the parts of a slice in which two replicas differ
- * (DeCandia et al., <em>Dynamo</em>, 2007, section 4.7).
- *
- * <p>Thread safety: confined to one thread, which it blocks.
+ * (DeCandia et al., <em>Dynamo</em>, 2007, section 4.7). Confined to one thread, which it blocks.
  *
  * @param isProof whether to use long digests, so that equal digests can be relied on
  */

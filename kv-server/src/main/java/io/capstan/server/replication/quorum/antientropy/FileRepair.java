@@ -41,8 +41,7 @@ import org.slf4j.LoggerFactory;
  * <p>The node does not count toward quorums in the meantime, so the repair starts only if all other
  * replicas of all its slices are readable. If two nodes start at the same time, at least one backs
  * off, because each rejects the other's checks before making its own, as in Dekker's algorithm.
- *
- * <p>Thread safety: safe for concurrent use.
+ * Thread-safe.
  */
 public final class FileRepair implements AutoCloseable {
   private static final Logger LOG = LoggerFactory.getLogger(FileRepair.class);
@@ -112,10 +111,7 @@ public final class FileRepair implements AutoCloseable {
             this::round, ROUND.toMillis(), ROUND.toMillis(), TimeUnit.MILLISECONDS);
   }
 
-  /**
-   * Wraps the local replica so that it rejects digest requests while a repair is starting or
-   * running.
-   */
+  /** Wraps the local replica to reject digest requests while a repair is starting or running. */
   public Replica guard(Replica own) {
     return new ForwardingReplica(own) {
       @Override
@@ -204,8 +200,7 @@ public final class FileRepair implements AutoCloseable {
   }
 
   /**
-   * Returns the reason to postpone the repair, or empty if the copy fits on disk and the other
-   * replicas are intact.
+   * Returns why the repair must wait, or empty if the copy fits and the other replicas are intact.
    */
   private Optional<String> obstacle() throws InterruptedException {
     if (spareBytes.getAsLong() < store.fileBytes()) {

@@ -41,8 +41,7 @@ import org.slf4j.LoggerFactory;
  * loss have ended.
  *
  * <p>Merging adds missing rows on both sides, so the loss does not spread to other replicas.
- *
- * <p>Thread safety: safe for concurrent use.
+ * Thread-safe.
  */
 public final class Rebuild implements AutoCloseable {
   private static final Logger LOG = LoggerFactory.getLogger(Rebuild.class);
@@ -50,8 +49,7 @@ public final class Rebuild implements AutoCloseable {
   private static final long PAUSE_NANOS_MAX = Duration.ofSeconds(30).toNanos();
 
   /**
-   * The number of slices merged concurrently. Each mostly waits for peers, and may hold two pages
-   * of rows.
+   * The number of concurrent merges. Each mostly waits for peers, and may hold two pages of rows.
    */
   private static final int SLICES_AT_ONCE = 4;
 
@@ -87,7 +85,6 @@ public final class Rebuild implements AutoCloseable {
    */
   public record Held(KeyspaceSlice slice, List<String> others, int needed) {}
 
-  /** A slice and the peer with which it is merged. */
   private record Pair(KeyspaceSlice slice, String node) {}
 
   /**
@@ -175,7 +172,7 @@ public final class Rebuild implements AutoCloseable {
     synchronized (obstacles) {
       obstacle = obstacles.values().stream().findFirst().orElse(null);
     }
-    // Back off without progress, so that a slice with a corrupt row is not rescanned continuously.
+    // Back off without progress, so that a slice with a corrupt row is not rescanned constantly.
     pauseNanos = count() > before ? 0 : Math.min(PAUSE_NANOS_MAX, 2 * pauseNanos + 500_000_000);
     dueNanos = ticker.nanos() + pauseNanos;
   }
@@ -189,10 +186,7 @@ public final class Rebuild implements AutoCloseable {
     }
   }
 
-  /**
-   * Merges a slice with the peers not yet in {@code with}, adding each one that succeeds. Returns
-   * true once there are enough.
-   */
+  /** Merges a slice with peers not yet in {@code with}. Returns true once there are enough. */
   private boolean merge(Held slice, Set<String> with, Set<String> silent) {
     try {
       for (String node : slice.others()) {

@@ -7,9 +7,8 @@ import java.util.function.LongSupplier;
 
 /**
  * A byte-rate limiter shared by a node's anti-entropy and rebuild. The size of a response is known
- * only afterward, so each step waits for the bytes that it has already transferred.
- *
- * <p>Thread safety: safe for concurrent use; blocks the calling thread.
+ * only afterward, so each step waits for the bytes that it has already transferred. Thread-safe;
+ * blocks the calling thread.
  */
 public final class RepairBudget implements SliceComparison.Pace {
   private static final long SECOND_NANOS = Duration.ofSeconds(1).toNanos();

@@ -31,9 +31,8 @@ import org.jspecify.annotations.Nullable;
  * rows in key order and copies the newer row of each key to the other side. This repairs whatever
  * hinted handoff and read repair have missed.
  *
- * <p>Concurrent writes appear as differences and cost at most a redundant store.
- *
- * <p>Thread safety: confined to one thread, which it blocks.
+ * <p>Concurrent writes appear as differences and cost at most a redundant store. Confined to one
+ * thread, which it blocks.
  */
 public final class SliceComparison {
   private static final Comparator<ByteString> ORDER =
@@ -64,17 +63,12 @@ public final class SliceComparison {
     REBUILD
   }
 
-  /** A throttle for comparisons. */
   public interface Pace {
     /** Called after a page of rows has been copied. May block. */
     void afterPage() throws InterruptedException;
   }
 
-  /**
-   * Creates an unthrottled comparison.
-   *
-   * @param timeout the timeout of each request
-   */
+  /** Creates an unthrottled comparison, with a timeout for each request. */
   public SliceComparison(Replica here, Replica there, PeerTimeout timeout) {
     this(here, there, timeout, Purpose.REPAIR, () -> {});
   }
@@ -99,10 +93,7 @@ public final class SliceComparison {
     return new SliceComparison(here, there, timeout, Purpose.MOVE, pace);
   }
 
-  /**
-   * Returns a comparison for a slice that has moved off this node. It never bulk-copies the slice
-   * back.
-   */
+  /** Returns a comparison for a slice that has moved off this node. Never bulk-copies it back. */
   public static SliceComparison forLeaving(
       Replica here, Replica there, PeerTimeout timeout, Pace pace) {
     return new SliceComparison(here, there, timeout, Purpose.LEAVE, pace);
@@ -244,10 +235,7 @@ public final class SliceComparison {
     return repaired;
   }
 
-  /**
-   * Sends the peer a summary of the local rows in the given parts, and repairs the differences that
-   * it reports.
-   */
+  /** Sends the peer a summary of the local rows in the parts, and repairs what it reports. */
   private int exchange(int keyspaceIncarnation, int slice, SliceParts parts)
       throws ReplicaLostException, InterruptedException {
     int repaired = 0;

@@ -58,7 +58,6 @@ public final class ConflictJournal {
   private final Map<Integer, Kept> kept = new HashMap<>();
   private final Set<Stamp> seen = Collections.newSetFromMap(new Latest());
 
-  /** A bounded map that evicts its oldest entries. */
   private static final class Latest extends LinkedHashMap<Stamp, Boolean> {
     private static final long serialVersionUID = 1;
 
@@ -100,11 +99,7 @@ public final class ConflictJournal {
     this(store, writesMax, BYTES_MAX);
   }
 
-  /**
-   * Loads the journal with a custom size limit.
-   *
-   * @param bytesMax the maximum journal size per keyspace
-   */
+  /** Loads the journal with a custom size limit per keyspace. */
   public ConflictJournal(RowStore store, IntUnaryOperator writesMax, long bytesMax) {
     this.store = store;
     this.writesMax = writesMax;
@@ -117,10 +112,7 @@ public final class ConflictJournal {
     return journalled.get();
   }
 
-  /**
-   * Returns the number of writes evicted since this node started, for space or because their slice
-   * moved.
-   */
+  /** Returns the number of writes evicted since startup, for space or because their slice moved. */
   public long evicted() {
     return evicted.get();
   }
@@ -155,9 +147,7 @@ public final class ConflictJournal {
     return new VersionKey(row.keyspaceIncarnation(), row.rest(), version);
   }
 
-  /**
-   * Removes a write from the journal because a later writer had seen it, so it is not a conflict.
-   */
+  /** Removes a write from the journal: a later writer had seen it, so it is not a conflict. */
   private void withdraw(RowStore.Batch batch, VersionKey write) {
     Kept journal = kept.get(write.keyspaceIncarnation());
     if (journal != null && journal.remove(write)) {

@@ -20,8 +20,7 @@ import java.util.concurrent.TimeUnit;
 /**
  * A bounded, sequence-numbered buffer of the changes that this node has recently merged in one
  * EVENTUAL keyspace. The oldest changes are evicted, so a slow watcher costs no extra memory.
- *
- * <p>Thread safety: safe for concurrent use.
+ * Thread-safe.
  */
 final class MergeFeed {
   static final long BYTES_MAX = 8 << 20;
@@ -41,11 +40,7 @@ final class MergeFeed {
 
   private record Waiter(CompletableFuture<Boolean> ended) {}
 
-  /**
-   * Creates an empty feed.
-   *
-   * @param id an id that differs from those of the node's earlier feeds
-   */
+  /** Creates an empty feed. The id must differ from those of the node's earlier feeds. */
   MergeFeed(long id) {
     this.id = id;
   }
@@ -68,7 +63,6 @@ final class MergeFeed {
     return (long) OVERHEAD_BYTES + change.getSerializedSize();
   }
 
-  /** Wakes all waiters. */
   void wake() {
     List<Waiter> woken;
     synchronized (this) {
@@ -78,10 +72,7 @@ final class MergeFeed {
     woken.forEach(waiter -> waiter.ended().complete(true));
   }
 
-  /**
-   * Returns a stage that completes when a change at or after {@code from} may be available, or on
-   * timeout.
-   */
+  /** Completes when a change at or after {@code from} may be available, or on timeout. */
   synchronized CompletionStage<?> await(long from, long nanos) {
     if (from < next) {
       return CompletableFuture.completedFuture(true);

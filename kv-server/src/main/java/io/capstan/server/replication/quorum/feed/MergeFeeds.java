@@ -19,9 +19,7 @@ import java.util.concurrent.TimeUnit;
 
 /**
  * The change feeds that serve watches on EVENTUAL keyspaces (protocols.md Q12). A keyspace has a
- * feed only while it is being watched.
- *
- * <p>Thread safety: safe for concurrent use.
+ * feed only while it is being watched. Thread-safe.
  */
 public final class MergeFeeds {
   static final Duration UNREAD_MAX = Duration.ofMinutes(1);
@@ -33,11 +31,7 @@ public final class MergeFeeds {
 
   private record InUse(MergeFeed feed, long readNanos) {}
 
-  /**
-   * Creates an instance with no feeds.
-   *
-   * @param readers resumes reads after a wait
-   */
+  /** Creates an instance whose long polls resume on {@code readers}. */
   public MergeFeeds(Ticker ticker, Executor readers) {
     this.ticker = ticker;
     this.readers = readers;
@@ -70,10 +64,7 @@ public final class MergeFeeds {
         .thenComposeAsync(woken -> read(feed, rest, endNanos), readers);
   }
 
-  /**
-   * Publishes the rows written by a batch. Purged rows are skipped, because their deletion happened
-   * long before.
-   */
+  /** Publishes a batch's rows. Purged rows are skipped, because they were deleted long before. */
   public void merged(List<MerkleTrees.Change> rows) {
     if (feeds.isEmpty()) {
       return;

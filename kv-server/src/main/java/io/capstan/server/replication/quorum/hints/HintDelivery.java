@@ -22,9 +22,7 @@ import org.slf4j.LoggerFactory;
 
 /**
  * The delivery side of hinted handoff. It sends hints as soon as their target is reachable, one
- * page at a time per node, so that a returning node is not flooded.
- *
- * <p>Thread safety: safe for concurrent use.
+ * page at a time per node, so that a returning node is not flooded. Thread-safe.
  */
 public final class HintDelivery implements AutoCloseable {
   private static final Logger LOG = LoggerFactory.getLogger(HintDelivery.class);
@@ -40,7 +38,7 @@ public final class HintDelivery implements AutoCloseable {
   private final Set<String> warned = ConcurrentHashMap.newKeySet();
   private final ScheduledFuture<?> rounds;
 
-  /** Creates and starts the delivery service. */
+  /** Starts delivering hints. */
   public HintDelivery(
       HintStore hints,
       Function<String, Optional<Replica>> replicas,

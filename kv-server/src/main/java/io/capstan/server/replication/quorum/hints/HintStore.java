@@ -33,8 +33,7 @@ import org.slf4j.LoggerFactory;
  *
  * <p>Hints are limited per target node, by rows and by bytes. A hint that exceeds a limit or finds
  * the disk full is dropped and counted, leaving the row to anti-entropy ({@code SliceComparison}).
- *
- * <p>Thread safety: safe for concurrent use.
+ * Thread-safe.
  */
 public final class HintStore implements HintKeeper {
   private static final Logger LOG = LoggerFactory.getLogger(HintStore.class);
@@ -147,7 +146,6 @@ public final class HintStore implements HintKeeper {
             entry.key(), new ReplicaKey(key.keyspaceIncarnation(), key.shard(), key.rest()), row);
   }
 
-  /** Returns the number of hints for each node that has any. */
   public Map<String, Long> pending() {
     Map<String, Long> pending = new TreeMap<>();
     totals
@@ -161,12 +159,10 @@ public final class HintStore implements HintKeeper {
     return pending;
   }
 
-  /** Returns the number of hints for all nodes. */
   public long total() {
     return totals.all().values().stream().mapToLong(HintTotals.Total::rows).sum();
   }
 
-  /** Returns the size of the hints for all nodes. */
   public long totalBytes() {
     return totals.all().values().stream().mapToLong(HintTotals.Total::bytes).sum();
   }

@@ -24,7 +24,6 @@ record HintedVersion(VersionKey write, @Nullable Stamp seen) {
         new VersionKey(key.keyspaceIncarnation(), key.key(), LastWriteWins.stamp(row)), row.seen());
   }
 
-  /** Parses a key produced by {@link #toBytes}. */
   static HintedVersion parse(RowKey key) {
     VersionKey write = VersionKey.parse(key);
     ByteString behind = key.rest().substring(write.toRowKey().rest().size());

@@ -1,6 +1,4 @@
-/**
- * Hinted handoff: stores the writes that a replica missed, and delivers them when it is reachable.
- */
+/** Hinted handoff: stores the writes that a replica missed, and delivers them when it returns. */
 @NullMarked
 package io.capstan.server.replication.quorum.hints;
 

@@ -12,9 +12,7 @@ import java.util.List;
  * does not matter.
  *
  * <p>Only the leaves are stored. The tree has its maximum depth during the initial scan, after
- * which {@link #fit} shrinks it to suit the row count.
- *
- * <p>Thread safety: safe for concurrent use.
+ * which {@link #fit} shrinks it to suit the row count. Thread-safe.
  */
 public final class MerkleTree {
   /** The maximum depth of the tree. */
@@ -85,10 +83,7 @@ public final class MerkleTree {
     return deleted;
   }
 
-  /**
-   * Returns a lower bound on when any row becomes removable, or {@link Long#MAX_VALUE} if no
-   * current row ever does.
-   */
+  /** Returns a lower bound on when a current row becomes removable, or {@link Long#MAX_VALUE}. */
   public synchronized long removableFromMillis() {
     return removableFromMillis;
   }

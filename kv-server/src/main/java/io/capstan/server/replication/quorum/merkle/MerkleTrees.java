@@ -28,10 +28,9 @@ import org.slf4j.LoggerFactory;
 /**
  * The in-memory Merkle trees of this node's slices (protocols.md Q9). A tree is built by scanning
  * its slice on first use, and {@code ReplicaWriter} then keeps it up to date. Each slice is
- * rescanned once a day, which serves as a scrub for silent corruption.
- *
- * <p>Thread safety: safe for concurrent use. The lock is held while a batch is written, so a tree
- * under construction receives exactly the batches that follow its snapshot.
+ * rescanned once a day, which serves as a scrub for silent corruption. Thread-safe. The lock is
+ * held while a batch is written, so a tree under construction receives exactly the batches that
+ * follow its snapshot.
  */
 public final class MerkleTrees {
   private static final Logger LOG = LoggerFactory.getLogger(MerkleTrees.class);
@@ -56,12 +55,7 @@ public final class MerkleTrees {
   /** A tree that is being built from a snapshot. */
   private record Growing(KeyspaceSlice slice, MerkleTree tree) {}
 
-  /**
-   * A row change in a batch.
-   *
-   * @param before the old row, or null if there was none
-   * @param after the new row, or null if it is removed
-   */
+  /** A row change in a batch. Either side is null if the row is absent. */
   @SuppressWarnings("ArrayRecordComponent") // never compared
   public record Change(byte[] diskKey, @Nullable Row before, @Nullable Row after) {}
 
@@ -170,9 +164,7 @@ public final class MerkleTrees {
     }
   }
 
-  /**
-   * Builds a tree by scanning its slice. Returns null if the tree was discarded during the scan.
-   */
+  /** Builds a tree by scanning its slice. Returns null if it was discarded during the scan. */
   private @Nullable MerkleTree read(KeyspaceSlice slice) {
     Growing begun = new Growing(slice, new MerkleTree());
     RowStore.View view;

@@ -22,7 +22,6 @@ public record SliceParts(int bits, BitSet numbers) {
     }
   }
 
-  /** Returns the parts with the given numbers. */
   public static SliceParts of(int bits, Iterable<Integer> numbers) {
     BitSet set = new BitSet();
     for (int number : numbers) {

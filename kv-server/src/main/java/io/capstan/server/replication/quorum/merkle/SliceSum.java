@@ -12,15 +12,12 @@ import java.security.MessageDigest;
  * @param low the sum of the second words
  */
 public record SliceSum(long rows, long high, long low) {
-  /** The digest of an empty slice. */
   public static final SliceSum EMPTY = new SliceSum(0, 0, 0);
 
-  /** Returns the digest of the rows of both. */
   public SliceSum plus(SliceSum other) {
     return new SliceSum(rows + other.rows, high + other.high, low + other.low);
   }
 
-  /** Returns the digest after removing a subset of the rows. */
   SliceSum minus(SliceSum some) {
     return new SliceSum(rows - some.rows, high - some.high, low - some.low);
   }

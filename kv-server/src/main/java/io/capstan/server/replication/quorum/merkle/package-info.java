@@ -1,4 +1,4 @@
-/** Merkle trees over the rows of a slice, with which anti-entropy finds the ranges that differ. */
+/** Merkle trees over the rows of a slice, with which anti-entropy finds differing ranges. */
 @NullMarked
 package io.capstan.server.replication.quorum.merkle;
 

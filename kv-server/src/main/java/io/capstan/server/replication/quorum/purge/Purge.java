@@ -40,8 +40,7 @@ import org.slf4j.LoggerFactory;
 /**
  * The local side of tombstone GC (protocols.md Q4). It takes part in the cluster's GC rounds, and
  * removes tombstones and expired rows once a round has established that no replica needs them.
- *
- * <p>Thread safety: safe for concurrent use.
+ * Thread-safe.
  */
 public final class Purge {
   private static final Logger LOG = LoggerFactory.getLogger(Purge.class);
@@ -105,8 +104,8 @@ public final class Purge {
   }
 
   /**
-   * Stops accepting rows stamped before the given time, until the round is decided. When the stage
-   * completes, all rows accepted so far are durable.
+   * Stops accepting rows stamped before {@code throughMillis} until the round is decided. When the
+   * stage completes, all rows accepted so far are durable.
    */
   public CompletionStage<Void> close(int keyspaceIncarnation, long round, long throughMillis) {
     return CompletableFuture.supplyAsync(
@@ -139,7 +138,7 @@ public final class Purge {
     }
   }
 
-  /** Cancels the closing of a failed round. */
+  /** Undoes {@link #close} for a failed round. */
   public CompletionStage<Void> release(int keyspaceIncarnation, long round) {
     return CompletableFuture.runAsync(
         () -> keep(() -> closed.release(keyspaceIncarnation, round)), blocking);
@@ -158,10 +157,7 @@ public final class Purge {
     }
   }
 
-  /**
-   * Returns, for each keyspace, a lower bound on when a row becomes removable, based on the slices
-   * scanned so far.
-   */
+  /** Returns each keyspace's lower bound on when a row in a scanned slice becomes removable. */
   public Map<Integer, Long> removableFromMillis() {
     Map<Integer, Long> keyspaces = new HashMap<>();
     writer

@@ -27,8 +27,7 @@ import java.util.random.RandomGenerator;
  * The tombstone GC check that all replicas of a slice have the same rows up to a time, once they
  * have stopped accepting rows that old (protocols.md Q4). Equal Merkle trees prove this. Where the
  * trees differ, for example because of in-flight writes, the rows are compared individually.
- *
- * <p>Thread safety: confined to one thread, which it blocks.
+ * Confined to one thread, which it blocks.
  *
  * @param timeout the timeout of each request
  * @param random the source of unpredictable digest salts
@@ -75,10 +74,7 @@ public record PurgeCheck(PeerTimeout timeout, RandomGenerator random) {
     return same;
   }
 
-  /**
-   * Returns the parts in which any replica differs from the first. All other parts are equal on all
-   * replicas.
-   */
+  /** Returns the parts in which any replica differs from the first. All others are equal. */
   private SliceParts differing(int keyspaceIncarnation, int slice, List<Replica> replicas)
       throws ReplicaLostException, InterruptedException {
     int bits = MerkleTree.BITS_MAX;
@@ -94,9 +90,7 @@ public record PurgeCheck(PeerTimeout timeout, RandomGenerator random) {
     return new SliceParts(bits, differing);
   }
 
-  /**
-   * Adds a replica's rows in the given parts to {@code found}. Returns false if there are too many.
-   */
+  /** Adds a replica's rows in the given parts to {@code found}. Returns false if too many. */
   private boolean read(
       int keyspaceIncarnation,
       int slice,

@@ -8,9 +8,7 @@ import java.util.function.Function;
 
 /**
  * A counter of anti-entropy traffic: this node's requests and their responses, excluding transport
- * overhead.
- *
- * <p>Thread safety: safe for concurrent use.
+ * overhead. Thread-safe.
  */
 public final class AntiEntropyTraffic {
   private final LongAdder bytes = new LongAdder();
@@ -30,7 +28,6 @@ public final class AntiEntropyTraffic {
     };
   }
 
-  /** Returns the total number of bytes counted. */
   public long total() {
     return bytes.sum();
   }

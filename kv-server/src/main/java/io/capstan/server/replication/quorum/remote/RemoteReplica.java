@@ -31,11 +31,7 @@ import java.util.function.Function;
 import java.util.stream.IntStream;
 import org.jspecify.annotations.Nullable;
 
-/**
- * A {@link Replica} on another node, accessed over the stream to that node.
- *
- * <p>Thread safety: safe for concurrent use.
- */
+/** A {@link Replica} on another node, accessed over the stream to that node. Thread-safe. */
 public final class RemoteReplica implements Replica {
   private final BooleanSupplier reachable;
   private final Room room;

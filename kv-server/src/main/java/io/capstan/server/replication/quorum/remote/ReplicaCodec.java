@@ -19,7 +19,7 @@ import java.util.List;
 import java.util.Optional;
 import java.util.Set;
 
-/** The stateless codec for rows exchanged between replicas. */
+/** The codec for rows exchanged between replicas. */
 public final class ReplicaCodec {
   private ReplicaCodec() {}
 
@@ -99,8 +99,7 @@ public final class ReplicaCodec {
   }
 
   /**
-   * Decodes either response form. An earlier release sends full stamps even if only times were
-   * requested.
+   * Decodes either form: an earlier release sends full stamps even if only times were requested.
    */
   static KnownRows.Others decode(OtherRows answer) {
     if (answer.getKeysCount() != answer.getTimesCount()) {

@@ -37,9 +37,7 @@ import java.util.concurrent.CompletionStage;
  * The handler for other coordinators' requests to this node's replicas.
  *
  * <p>Requests are fenced by keyspace incarnation and by slice placement, because a caller with an
- * outdated placement may no longer form a valid quorum (protocols.md Q6).
- *
- * <p>Thread safety: safe for concurrent use.
+ * outdated placement may no longer form a valid quorum (protocols.md Q6). Thread-safe.
  */
 public final class ReplicaRequests {
   private final Replica own;
@@ -59,7 +57,6 @@ public final class ReplicaRequests {
     void check(int keyspaceIncarnation, int slice, long epoch);
   }
 
-  /** Creates a node's request handler. */
   public ReplicaRequests(Replica own, Fence fence, Tracing tracing, Purge purge) {
     this.own = own;
     this.fence = fence;
@@ -150,8 +147,7 @@ public final class ReplicaRequests {
         .store(key, ReplicaCodec.present(mutation.getRow()))
         .thenApply(
             stored -> {
-              // Check again: the slice's new owner may have copied it while the row was waiting to
-              // be synced.
+              // Check again: the slice's new owner may have copied it before the row was synced.
               fence.check(key.keyspaceIncarnation(), key.slice(), request.getEpoch());
               var answer = ReplicaAnswer.newBuilder();
               answer

@@ -1,7 +1,4 @@
-/**
- * Both ends of the replica protocol: the proxy for a peer's replica, and the handler of a peer's
- * requests.
- */
+/** Both ends of the replica protocol: the proxy for a peer's replica, and the request handler. */
 @NullMarked
 package io.capstan.server.replication.quorum.remote;
 

@@ -8,12 +8,7 @@ import io.capstan.server.replication.quorum.Stored;
 import java.util.concurrent.CompletionStage;
 import java.util.concurrent.atomic.LongAdder;
 
-/**
- * A decorator for the local replica that counts the bytes stored while slices are copied to this
- * node.
- *
- * <p>Thread safety: safe for concurrent use.
- */
+/** A decorator that counts the bytes stored while slices are copied to this node. Thread-safe. */
 public final class ArrivingRows extends ForwardingReplica {
   private final LongAdder bytes = new LongAdder();
 

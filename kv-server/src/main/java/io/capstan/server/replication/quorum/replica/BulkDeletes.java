@@ -12,9 +12,7 @@ import org.slf4j.LoggerFactory;
 
 /**
  * The deletion of whole keyspaces and slices from the store, the Merkle trees and the conflict
- * journal.
- *
- * <p>Thread safety: confined to the thread of the {@link ReplicaWriter}.
+ * journal. Confined to the thread of the {@link ReplicaWriter}.
  */
 final class BulkDeletes {
   private static final Logger LOG = LoggerFactory.getLogger(BulkDeletes.class);
@@ -49,10 +47,7 @@ final class BulkDeletes {
     removeLeaving();
   }
 
-  /**
-   * Deletes the rows of dropped keyspaces. Rows after an unreadable one stay on disk but are never
-   * served.
-   */
+  /** Deletes dropped keyspaces' rows. Those after an unreadable row remain but are never served. */
   private void removeRowsOfDropped() {
     try {
       trees.remove(

@@ -26,9 +26,7 @@ import java.util.concurrent.atomic.AtomicLong;
  * from before the purge time are removed permanently, so accepting an older row could resurrect
  * deleted data.
  *
- * <p>The watermarks are persisted in a file next to the rows, one per line.
- *
- * <p>Thread safety: safe for concurrent use.
+ * <p>The watermarks are persisted in a file next to the rows, one per line. Thread-safe.
  */
 public final class ClosedStamps {
   private static final String FILE = "eventual.purges";
@@ -68,9 +66,7 @@ public final class ClosedStamps {
       return closed;
     }
 
-    /**
-     * Returns a copy that is exempt from every purge that was, or may have been, decided so far.
-     */
+    /** Returns a copy that is exempt from every purge that may have been decided so far. */
     Marks unbound() {
       return new Marks(purgedMillis, Math.max(purgedMillis, closedMillis()), closings);
     }
@@ -86,11 +82,7 @@ public final class ClosedStamps {
 
   private record Closing(long throughMillis, long sinceNanos) {}
 
-  /**
-   * A closing that has been undecided for too long.
-   *
-   * @param throughMillis stamps before this time are closed
-   */
+  /** A closing of the stamps before {@code throughMillis} that has been undecided for too long. */
   public record Overdue(int keyspaceIncarnation, long throughMillis) {}
 
   private ClosedStamps(FileOps files, Path file, Ticker ticker, Map<Integer, Marks> keyspaces) {
@@ -135,10 +127,7 @@ public final class ClosedStamps {
     return marks.with(closings);
   }
 
-  /**
-   * Returns the time before which new rows are rejected, because of either a purge or a pending
-   * closing.
-   */
+  /** Returns the time before which new rows are rejected, due to a purge or a pending closing. */
   public long closedMillis(int keyspaceIncarnation) {
     return marks(keyspaceIncarnation).closedMillis();
   }
@@ -148,10 +137,7 @@ public final class ClosedStamps {
     return marks(keyspaceIncarnation).boundMillis();
   }
 
-  /**
-   * Returns the time before which tombstones can be removed locally, whether or not the purge is
-   * enforced.
-   */
+  /** Returns the time before which tombstones are removable, even if the purge is not enforced. */
   public long removableMillis(int keyspaceIncarnation) {
     return marks(keyspaceIncarnation).purgedMillis();
   }
@@ -171,11 +157,7 @@ public final class ClosedStamps {
     keep(all);
   }
 
-  /**
-   * Rejects rows stamped before the given time until the GC round is decided.
-   *
-   * @param round the id of the GC round
-   */
+  /** Rejects rows stamped before the given time until the GC round is decided. */
   public synchronized void close(int keyspaceIncarnation, long round, long throughMillis)
       throws IOException {
     if (throughMillis <= abandoned.getOrDefault(keyspaceIncarnation, 0L)) {
@@ -239,7 +221,6 @@ public final class ClosedStamps {
     return List.copyOf(keyspaces.keySet());
   }
 
-  /** Returns the closings that have been undecided for longer than {@code within}. */
   public List<Overdue> overdue(Duration within) {
     List<Overdue> overdue = new ArrayList<>();
     keyspaces.forEach(

@@ -16,9 +16,7 @@ import org.slf4j.LoggerFactory;
  * recorded, the node does not count toward any quorum (protocols.md Q5).
  *
  * <p>A loss is persisted in a file next to the rows, with its id on the first line and its
- * description on the second.
- *
- * <p>Thread safety: safe for concurrent use.
+ * description on the second. Thread-safe.
  */
 public final class Completeness {
   private static final Logger LOG = LoggerFactory.getLogger(Completeness.class);
@@ -57,7 +55,6 @@ public final class Completeness {
     this.loss = loss;
   }
 
-  /** Loads the persisted state. */
   public static Completeness of(FileOps files, Path nodeDirectory) throws IOException {
     Path file = nodeDirectory.resolve(FILE);
     return new Completeness(files, file, files.read(file).map(Loss::parse).orElse(null));

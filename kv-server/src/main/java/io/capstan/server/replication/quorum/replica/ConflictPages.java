@@ -23,11 +23,7 @@ import io.capstan.v1.ListConflictsResponse;
 import io.capstan.version.Version;
 import java.util.Arrays;
 
-/**
- * A paged reader for the {@code ConflictJournal}.
- *
- * <p>Thread safety: safe for concurrent use. Reads block on disk I/O.
- */
+/** A paged reader for the {@code ConflictJournal}. Thread-safe; reads block on disk I/O. */
 public final class ConflictPages {
   private static final PageLimit STEP = new PageLimit(64, 1 << 20);
 

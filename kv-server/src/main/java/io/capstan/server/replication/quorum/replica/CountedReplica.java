@@ -24,8 +24,7 @@ import java.util.function.Supplier;
  * The view of the local replica used by all coordinators, which keeps it out of quorums while it
  * may be missing rows (protocols.md Q5). In that state it rejects reads, and stores writes but
  * responds with {@link Failure#NOT_CAUGHT_UP}, which coordinators treat as no response.
- *
- * <p>Thread safety: safe for concurrent use.
+ * Thread-safe.
  */
 public final class CountedReplica extends ForwardingReplica {
   private final Completeness completeness;
@@ -35,10 +34,7 @@ public final class CountedReplica extends ForwardingReplica {
     this.completeness = completeness;
   }
 
-  /**
-   * Returns true if a store failure means that the row was stored but does not count toward the
-   * quorum.
-   */
+  /** Returns true if a failure means that the row was stored but does not count toward a quorum. */
   public static boolean isStoredUncounted(Throwable failure) {
     return CapstanException.from(failure).failure() == Failure.NOT_CAUGHT_UP;
   }
@@ -82,10 +78,7 @@ public final class CountedReplica extends ForwardingReplica {
     return whole(() -> super.others(known));
   }
 
-  /**
-   * Checks for a loss both before and after the read, because a rebuild or salvage may run
-   * concurrently.
-   */
+  /** Checks for a loss before and after the read, as a rebuild or salvage may run concurrently. */
   private <T> CompletionStage<T> whole(Supplier<CompletionStage<T>> read) {
     return completeness.loss().isPresent()
         ? CompletableFuture.failedFuture(refusal())

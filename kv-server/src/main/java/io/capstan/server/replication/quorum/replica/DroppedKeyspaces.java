@@ -12,11 +12,7 @@ import java.util.function.IntPredicate;
 final class DroppedKeyspaces {
   private DroppedKeyspaces() {}
 
-  /**
-   * Deletes the rows of every dropped keyspace found in the store.
-   *
-   * @param isDropped tests a keyspace incarnation
-   */
+  /** Deletes the rows of every dropped keyspace incarnation found in the store. */
   static void remove(RowStore store, IntPredicate isDropped) {
     RowStore.Batch batch = new RowStore.Batch();
     try (RowStore.View view = store.snapshot()) {

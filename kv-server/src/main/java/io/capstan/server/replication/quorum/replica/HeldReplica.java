@@ -14,18 +14,11 @@ import java.util.function.IntPredicate;
 /**
  * A decorator for the local replica that rejects anti-entropy writes to slices that this node no
  * longer holds. A slice can move while it is being compared, and rows stored afterward would never
- * be removed.
- *
- * <p>Thread safety: safe for concurrent use.
+ * be removed. Thread-safe.
  */
 public final class HeldReplica extends ForwardingReplica {
   private final IntPredicate holds;
 
-  /**
-   * Wraps the local replica.
-   *
-   * @param holds tests whether this node currently holds a slice
-   */
   public HeldReplica(Replica own, IntPredicate holds) {
     super(own);
     this.holds = holds;

@@ -159,7 +159,7 @@ public final class HintTotals {
         : new Total(1, (long) hint.rest().size() + row.payload().size());
   }
 
-  /** Extracts the node id from a hint key or totals key. Both start with the length-prefixed id. */
+  /** Returns the node id of a hint key or totals key. Both start with the length-prefixed id. */
   private static String node(RowKey key) {
     return key.rest().substring(1, 1 + Byte.toUnsignedInt(key.rest().byteAt(0))).toStringUtf8();
   }

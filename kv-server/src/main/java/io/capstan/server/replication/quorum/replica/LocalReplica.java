@@ -32,11 +32,7 @@ import java.util.stream.Stream;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
-/**
- * The {@link Replica} backed by this node's store.
- *
- * <p>Thread safety: safe for concurrent use.
- */
+/** The {@link Replica} backed by this node's store. Thread-safe. */
 public final class LocalReplica implements Replica {
   private static final Logger LOG = LoggerFactory.getLogger(LocalReplica.class);
 

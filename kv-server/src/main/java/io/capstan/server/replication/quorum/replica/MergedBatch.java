@@ -140,10 +140,7 @@ final class MergedBatch {
     }
   }
 
-  /**
-   * Rejects a row of a dropped keyspace. The drop may have happened after the caller's check, while
-   * the task was queued.
-   */
+  /** Rejects a row of a dropped keyspace. The drop may have happened while the task was queued. */
   private void fence(Task task) {
     RowKey key = RowKey.parse(task.key());
     if (key.kind() == Kind.ROW && isDropped.test(key.keyspaceIncarnation())) {

@@ -11,8 +11,7 @@ import java.util.concurrent.RejectedExecutionException;
 /**
  * A parallel prefetcher for the uncached rows that a batch is about to replace. A disk serves many
  * concurrent reads almost as fast as one, and the writer's sequential reads then hit the cache.
- *
- * <p>Thread safety: confined to the writer's thread.
+ * Confined to the writer's thread.
  */
 final class ReadAhead {
   /** The number of prefetch threads. */

@@ -27,9 +27,7 @@ import org.slf4j.LoggerFactory;
 /**
  * A decorator for the local replica that repairs corrupt rows from the other replicas, and consults
  * them about rows older than the purge time. A write to a corrupt row fails unless enough replicas
- * respond, because the corrupt row may be the newer one.
- *
- * <p>Thread safety: safe for concurrent use.
+ * respond, because the corrupt row may be the newer one. Thread-safe.
  */
 public final class RepairingReplica extends ForwardingReplica {
   private static final Logger LOG = LoggerFactory.getLogger(RepairingReplica.class);
@@ -143,7 +141,7 @@ public final class RepairingReplica extends ForwardingReplica {
         : taken.thenApply(done -> new Stored(Fate.SUPERSEDED, done.hadValue()));
   }
 
-  /** Stores a row, unless the slice moved away while the other replicas were being polled. */
+  /** Stores a row, unless the slice moved away while the other replicas were polled. */
   private CompletionStage<Stored> held(ReplicaKey key, Supplier<CompletionStage<Stored>> store) {
     return parts.apply(key.slice()) == Part.NONE
         ? CompletableFuture.failedFuture(

@@ -39,9 +39,7 @@ import org.slf4j.LoggerFactory;
  *
  * <p>After a failed write or sync, all writes are rejected until the disk recovers. The writer
  * tries to reopen the store once a second, so that later writes build on the state that is actually
- * on disk.
- *
- * <p>Thread safety: safe for concurrent use. Callers never block.
+ * on disk. Thread-safe; callers never block.
  */
 public final class ReplicaWriter implements AutoCloseable {
   private static final Logger LOG = LoggerFactory.getLogger(ReplicaWriter.class);
@@ -132,7 +130,6 @@ public final class ReplicaWriter implements AutoCloseable {
     return store(key, row, Source.WRITE, syncWithin);
   }
 
-  /** Stores a row from the given source; see {@link #store}. */
   CompletionStage<Stored> store(byte[] key, Row row, Source source, Duration syncWithin) {
     return enqueue(new Task(key, row, null, source, syncWithin, new CompletableFuture<>()));
   }
@@ -196,27 +193,22 @@ public final class ReplicaWriter implements AutoCloseable {
         turns);
   }
 
-  /** Returns the tracker of rows that are written but not yet synced. */
   UnsyncedRows unsynced() {
     return unsynced;
   }
 
-  /** Returns the Merkle trees of the slices. */
   public MerkleTrees trees() {
     return trees;
   }
 
-  /** Returns the hint totals. */
   public HintTotals hints() {
     return hints;
   }
 
-  /** Returns the conflict journal. */
   public ConflictJournal conflicts() {
     return conflicts;
   }
 
-  /** Returns the change feeds for watches. */
   public MergeFeeds feeds() {
     return feeds;
   }

@@ -28,9 +28,7 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * The reader of this node's rows in EVENTUAL keyspaces, including tombstones and expired rows.
- *
- * <p>Thread safety: safe for concurrent use, including while {@link ReplicaWriter} writes. Every
- * method may read from disk.
+ * Thread-safe, even while {@link ReplicaWriter} writes. Every method may read from disk.
  */
 public final class SliceRows {
   private static final int STEP_ROWS = 256;
@@ -45,7 +43,6 @@ public final class SliceRows {
     this.store = store;
   }
 
-  /** Returns the approximate size of all rows on disk. */
   public long diskBytes() {
     return store.diskBytes();
   }
@@ -140,7 +137,6 @@ public final class SliceRows {
     return LastWriteWins.removableFromMillis(row) < purgedMillis;
   }
 
-  /** Returns true if the store has any row in a slice of a keyspace. */
   public boolean hasRows(int keyspaceIncarnation, int slice) {
     RowKey prefix = new ShardKeys(slice).row(keyspaceIncarnation, ByteString.EMPTY);
     try (RowStore.View view = store.snapshot()) {

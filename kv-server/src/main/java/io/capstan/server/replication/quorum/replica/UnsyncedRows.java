@@ -30,11 +30,7 @@ final class UnsyncedRows {
 
   private record Batch(Set<ByteBuffer> keys, CompletableFuture<Void> synced) {}
 
-  /**
-   * Creates an empty tracker.
-   *
-   * @param replies resumes waiting reads
-   */
+  /** Creates a tracker whose waiting reads resume on {@code replies}. */
   UnsyncedRows(Executor replies) {
     this.replies = replies;
   }

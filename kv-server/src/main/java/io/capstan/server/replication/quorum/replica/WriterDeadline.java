@@ -8,9 +8,7 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * The time at which the {@link ReplicaWriter} must run even if nothing is queued, and the timer
- * that wakes the writer at that time.
- *
- * <p>Thread safety: confined to the writer's thread.
+ * that wakes the writer at that time. Confined to the writer's thread.
  */
 final class WriterDeadline {
   private final Ticker ticker;

@@ -15,9 +15,7 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * The work queue of a {@link ReplicaWriter}. While work is pending, exactly one turn is scheduled
- * or running.
- *
- * <p>Thread safety: safe for concurrent use. Callers never block.
+ * or running. Thread-safe; callers never block.
  */
 final class WriterQueue {
   private static final int BATCH_ROWS_MAX = 1024;
@@ -197,12 +195,10 @@ final class WriterQueue {
     }
   }
 
-  /** Removes and returns the next slice removal, or null if there is none. */
   @Nullable Leaving takeLeaving() {
     return poll(leaving);
   }
 
-  /** Removes and returns the next flush request, or null if there is none. */
   @Nullable CompletableFuture<Void> takeFlush() {
     return poll(flushes);
   }

@@ -37,17 +37,12 @@ import org.slf4j.LoggerFactory;
  * <p>A follower rejects pre-votes while it still trusts the old leader, which it does until it has
  * started an election itself. Followers therefore campaign in turn, each after rejecting its
  * predecessor, and the last one wins the others' votes. A majority must have detected the failure,
- * so a mistaken follower cannot depose a live leader.
- *
- * <p>Thread safety: safe for concurrent use.
+ * so a mistaken follower cannot depose a live leader. Thread-safe.
  */
 public final class EarlyElections implements PeerCalls.Listener {
   private static final Logger LOG = LoggerFactory.getLogger(EarlyElections.class);
 
-  /**
-   * The time to wait for the port to close. A dying process closes it shortly after its
-   * connections.
-   */
+  /** The time to wait for the port to close, which follows a dying process's connections. */
   private static final Duration CLOSING_MAX = Duration.ofMillis(500);
 
   private static final Duration LOOK_EVERY = Duration.ofMillis(20);
@@ -65,7 +60,7 @@ public final class EarlyElections implements PeerCalls.Listener {
   private final Map<RaftGroupId, Refusal> refusals = new ConcurrentHashMap<>();
   private final Ticker ticker = Ticker.system();
 
-  /** A rejected pre-vote, which may have arrived before this node detected the leader's failure. */
+  /** A rejected pre-vote, which may have arrived before this node noticed the leader's failure. */
   private record Refusal(RaftPeerId candidate, long nanos) {}
 
   /**

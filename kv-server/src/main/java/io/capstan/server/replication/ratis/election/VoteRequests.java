@@ -36,9 +36,7 @@ import org.jspecify.annotations.Nullable;
  * majority without a leader. This class applies Raft's rule in those cases.
  *
  * <p>It also enforces a rule that Ratis lacks: a replica that once left the group and deleted its
- * log does not vote until its new log is as long as the deleted one.
- *
- * <p>Thread safety: safe for concurrent use.
+ * log does not vote until its new log is as long as the deleted one. Thread-safe.
  */
 public final class VoteRequests implements ServerInterceptor {
   private final Function<RaftGroupId, Optional<RaftGroup>> groups;

@@ -33,7 +33,7 @@ import org.apache.ratis.thirdparty.com.google.protobuf.ByteString;
 final class VotingLog {
   private VotingLog() {}
 
-  /** Returns whether the peer is in the new set of voters and, during a change, in the old one. */
+  /** Returns true if the peer is in the new set of voters and, during a change, in the old one. */
   static boolean isFullVoter(RaftConfiguration configuration, RaftPeerId peer) {
     Predicate<RaftPeer> self = each -> each.getId().equals(peer);
     Collection<RaftPeer> previous = configuration.getPreviousPeers();

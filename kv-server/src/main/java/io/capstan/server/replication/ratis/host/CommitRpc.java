@@ -16,10 +16,7 @@ import org.apache.ratis.server.leader.LeaderState;
 import org.apache.ratis.server.leader.LogAppender;
 import org.jspecify.annotations.Nullable;
 
-/**
- * Ratis's gRPC transport, extended with {@link CommitAppender}. Ratis instantiates it by class
- * name.
- */
+/** Ratis's gRPC transport with {@link CommitAppender}. Ratis instantiates it by class name. */
 final class CommitRpc implements RpcType {
   @Override
   public String name() {

@@ -13,9 +13,8 @@ import org.apache.ratis.protocol.RaftPeerId;
 import org.apache.ratis.server.RaftServer;
 
 /**
- * A client that adds groups to, and removes them from, the in-process Ratis server.
- *
- * <p>Thread safety: safe for concurrent use; every call blocks.
+ * A client that adds groups to, and removes them from, the in-process Ratis server. Thread-safe;
+ * every call blocks.
  */
 final class GroupManagement {
   private final RaftPeerId self;

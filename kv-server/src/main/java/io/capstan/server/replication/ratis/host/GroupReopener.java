@@ -16,9 +16,8 @@ import org.slf4j.LoggerFactory;
 
 /**
  * The recovery of Raft groups from transient failures. It reopens a single group, or all groups if
- * the row store or the Ratis server has failed, with exponential backoff.
- *
- * <p>Thread safety: guarded by the lock of the {@link RaftHost}.
+ * the row store or the Ratis server has failed, with exponential backoff. Guarded by the lock of
+ * the {@link RaftHost}.
  */
 final class GroupReopener {
   private static final Logger LOG = LoggerFactory.getLogger(GroupReopener.class);

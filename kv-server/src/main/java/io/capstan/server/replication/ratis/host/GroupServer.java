@@ -148,9 +148,7 @@ final class GroupServer {
     return machine;
   }
 
-  /**
-   * Joins the messages of the whole cause chain, because Ratis puts the details in the root cause.
-   */
+  /** Joins the messages of the cause chain, because Ratis puts the details in the root cause. */
   static String reasons(Throwable failure) {
     StringJoiner reasons = new StringJoiner(": ");
     for (Throwable each = failure; each != null; each = each.getCause()) {
@@ -188,7 +186,7 @@ final class GroupServer {
     if (there != null && there.hasPeers()) {
       return there;
     }
-    // The group may have been opened before and stopped before a leader logged its configuration.
+    // The group may have been opened earlier, and stopped before a leader logged its voters.
     return open(running, spec.lineage(), spec.peers().stream().map(RaftPeerSpec::toRatis).toList());
   }
 

@@ -37,11 +37,7 @@ record GuardedServer(
     RaftTransport transport,
     Function<RaftGroupId, Optional<RaftGroup>> groups,
     Function<RaftGroupId, Optional<RatisStateMachine>> machines) {
-  /**
-   * Builds the server without starting it.
-   *
-   * @param open supplies the currently open groups
-   */
+  /** Builds the server without starting it. {@code open} supplies the open groups. */
   RaftServer build(RaftProperties properties, Supplier<Collection<RaftGroup>> open)
       throws IOException {
     Parameters parameters = new Parameters();

@@ -19,8 +19,6 @@ import org.apache.ratis.util.TimeDuration;
  *
  * <p>The default registry samples every step of every log entry into skip lists. That costs CPU
  * time, and the samples survive long enough to be copied repeatedly by the garbage collector.
- *
- * <p>Thread safety: stateless.
  */
 public final class NoRatisMetrics extends MetricRegistries {
   @Override

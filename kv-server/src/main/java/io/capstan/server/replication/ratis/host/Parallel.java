@@ -9,14 +9,10 @@ import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ExecutorService;
 
-/**
- * A helper that runs a blocking step for several Raft groups in parallel, to overlap their disk
- * I/O.
- */
+/** Runs a blocking step for several Raft groups in parallel, to overlap their disk I/O. */
 final class Parallel {
   private static final int THREADS_MAX = 8;
 
-  /** A step for one group. */
   interface Step<T> {
     void run(T group) throws IOException;
   }

@@ -21,10 +21,8 @@ import java.util.Optional;
  *
  * <p>{@link #start} opens all groups on disk, or none if any group's state cannot be restored. If a
  * group's applier or log fails later, only that group stops, and its {@link RaftGroup#status} gives
- * the reason. {@link #reopen} restarts groups after transient failures.
- *
- * <p>Thread safety: safe for concurrent use. {@link #start}, {@link #open}, {@link #reopen} and
- * {@link #close} block.
+ * the reason. {@link #reopen} restarts groups after transient failures. Thread-safe. {@link
+ * #start}, {@link #open}, {@link #reopen} and {@link #close} block.
  */
 public final class RaftHost implements AutoCloseable {
   private final RaftDirectory directory;
@@ -205,12 +203,10 @@ public final class RaftHost implements AutoCloseable {
     return group;
   }
 
-  /** Returns the handle of a group, if it is open on this node. */
   public Optional<RaftGroup> group(long lineage) {
     return server.group(lineage);
   }
 
-  /** Returns the handles of all open groups. */
   public Collection<RaftGroup> groups() {
     return server.groups();
   }

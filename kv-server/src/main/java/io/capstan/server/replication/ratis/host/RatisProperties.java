@@ -46,7 +46,7 @@ final class RatisProperties {
     GrpcConfigKeys.Server.setPort(properties, listen.port());
     // The inbound message limit, which must be 1 MiB larger than the appender's buffer.
     GrpcConfigKeys.setMessageSizeMax(properties, MESSAGE_BYTES_MAX);
-    // The limit on unread bytes in flight per connection. A larger entry needs extra round trips.
+    // The limit on unread bytes in flight per connection. A larger entry costs round trips.
     GrpcConfigKeys.setFlowControlWindow(properties, SizeInBytes.valueOf(4 << 20));
     // Use a second connection per peer, so that heartbeats do not queue behind data.
     GrpcConfigKeys.Server.setHeartbeatChannel(properties, true);
@@ -58,8 +58,7 @@ final class RatisProperties {
   }
 
   private static void elections(RaftProperties properties, RaftSettings.Elections timeouts) {
-    // The election timeout is random between the two bounds. The heartbeat interval is half the
-    // lower bound.
+    // The election timeout is random between the bounds; the heartbeat interval is half the lower.
     RaftServerConfigKeys.Rpc.setTimeoutMin(properties, duration(timeouts.min()));
     RaftServerConfigKeys.Rpc.setTimeoutMax(properties, duration(timeouts.max()));
     RaftServerConfigKeys.Rpc.setFirstElectionTimeoutMin(properties, duration(timeouts.firstMin()));
@@ -116,23 +115,17 @@ final class RatisProperties {
     // count is effectively infinite.
     RaftServerConfigKeys.Log.Appender.setRetryPolicy(
         properties, "1ms,10, 100ms,50, 500ms,2000000000");
-    // When disabled, Ratis only notifies the follower's state machine instead of sending snapshot
-    // files.
+    // Ratis then only notifies the follower's state machine instead of sending snapshot files.
     RaftServerConfigKeys.Log.Appender.setInstallSnapshotEnabled(properties, false);
   }
 
-  /**
-   * Disables Ratis's linearizable reads, whose ReadIndex can serve stale state on a deposed leader.
-   */
+  /** Disables Ratis's linearizable reads, which can serve stale state on a deposed leader. */
   private static void reads(RaftProperties properties) {
     RaftServerConfigKeys.Read.setOption(properties, RaftServerConfigKeys.Read.Option.DEFAULT);
     RaftServerConfigKeys.Read.setLeaderLeaseEnabled(properties, false);
   }
 
-  /**
-   * Disables Ratis's snapshots. Rows are flushed for all groups at once, followed by {@code
-   * LogPurge}.
-   */
+  /** Disables Ratis's snapshots. Rows are flushed for all groups at once, then logs are purged. */
   private static void snapshots(RaftProperties properties) {
     RaftServerConfigKeys.Snapshot.setAutoTriggerEnabled(properties, false);
     RaftServerConfigKeys.Snapshot.setTriggerWhenStopEnabled(properties, false);
@@ -142,12 +135,10 @@ final class RatisProperties {
   }
 
   private static void bounds(RaftProperties properties) {
-    // Capstan has its own deduplication table. Ratis's cache keeps every result this long, with no
-    // size limit.
+    // Capstan deduplicates by itself. Ratis keeps every result this long, with no size limit.
     RaftServerConfigKeys.RetryCache.setExpiryTime(
         properties, TimeDuration.valueOf(10, TimeUnit.SECONDS));
-    // Limits on a leader's pending entries. WriteBatcher has one in flight, and the metadata group
-    // few.
+    // Limits on pending entries. WriteBatcher has one in flight, and the metadata group few.
     RaftServerConfigKeys.Write.setElementLimit(properties, 64);
     RaftServerConfigKeys.Write.setByteLimit(properties, SizeInBytes.valueOf(32 << 20));
     // Per-group pools. A bounded cached pool would use only one thread, because it grows only when

@@ -6,9 +6,7 @@ import java.time.Duration;
 /**
  * An exponential backoff schedule: the first attempt is immediate, followed by delays of 1, 2, 4
  * seconds and so on, up to {@link #LONGEST}. The schedule resets if no attempt is made for that
- * long after a delay ends.
- *
- * <p>Not thread-safe.
+ * long after a delay ends. Not thread-safe.
  */
 final class Retries {
   static final Duration LONGEST = Duration.ofSeconds(30);

@@ -38,7 +38,7 @@ public final class LogPurge {
       RaftServer.Division division, Path log, LogPosition durable, long held, LogSize kept)
       throws IOException {
     List<Segment> segments = Segment.in(log);
-    // Keep the last entry that all voters have: the next append refers to it as the previous entry.
+    // Keep the last entry that all voters have: the next append names it as the previous entry.
     long unneeded = Math.max(committedByAll(division) - 1, lastBeyond(segments, kept));
     // A replica that is being added is not yet a voter, so only the hold protects its entries.
     long last = Math.min(unneeded, Math.min(held, durable.index()) - 1);

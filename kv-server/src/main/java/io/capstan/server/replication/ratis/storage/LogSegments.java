@@ -21,12 +21,9 @@ import org.slf4j.LoggerFactory;
  * <p>Ratis 3.3.0 assumes that anything before the applied position was purged after a snapshot. It
  * ignores a missing first segment, only warns about a truncated closed segment, and deletes a log
  * that ends before the applied position. Capstan purges only up to that position, so any other
- * missing entry is data loss, and the replica must not vote.
- *
- * <p>Thread safety: immutable.
+ * missing entry is data loss, and the replica must not vote. Immutable.
  */
 public final class LogSegments {
-  /** The operator advice for a corrupt log. */
   public static final String ADVICE =
       "Do not repair or delete log files: restore them if possible, or else leave this node"
           + " stopped; see 'A node is lost' in docs/operations/recovery.md";
@@ -179,10 +176,7 @@ public final class LogSegments {
     }
   }
 
-  /**
-   * Passes each entry after a position to the consumer, in order. The log must have passed {@link
-   * #requireIntact}.
-   */
+  /** Visits each entry after a position, in order. Requires a successful {@link #requireIntact}. */
   void forEachAfter(LogPosition applied, Consumer<LogEntryProto> entries) throws IOException {
     for (Segment segment : segments) {
       if (segment.isOpen() || segment.end() > applied.index()) {
@@ -197,7 +191,6 @@ public final class LogSegments {
     }
   }
 
-  /** Returns the term of each entry in a segment, in order. */
   private List<Long> terms(Segment segment) throws IOException {
     List<Long> terms = new ArrayList<>();
     read(segment, entry -> terms.add(entry.getTerm()));

@@ -11,25 +11,16 @@ import java.nio.file.Path;
 import java.nio.file.StandardOpenOption;
 
 /**
- * A marker file that records the snapshot position from which an empty log continues. An empty log
- * without this marker is treated as having lost its entries.
- *
- * @param file the marker file in the group's directory
+ * A marker file in a group's directory that records the snapshot position from which an empty log
+ * continues. An empty log without this marker is treated as having lost its entries.
  */
 record LogStart(Path file) {
-  /**
-   * Returns the marker of a log.
-   *
-   * @param log the directory that contains the log's segments
-   */
+  /** Returns the marker of the log whose segments are in the given directory. */
   static LogStart of(Path log) {
     return new LogStart(log.resolveSibling("begins-behind"));
   }
 
-  /**
-   * Returns the recorded position, or {@link LogPosition#NOTHING} if the file is missing or
-   * malformed.
-   */
+  /** Returns the recorded position, or {@link LogPosition#NOTHING} if missing or malformed. */
   LogPosition read() throws IOException {
     if (!Files.exists(file)) {
       return LogPosition.NOTHING;

@@ -23,9 +23,7 @@ import org.apache.ratis.proto.RaftProtos.RaftConfigurationProto;
  *
  * <p>First, {@link #applyAll} treats every log entry as committed. Then {@link #becomeSoleVoter}
  * discards the log and continues it at terms and indexes that no former replica has used, so
- * entries cannot be confused if a lost node returns.
- *
- * <p>Not thread-safe.
+ * entries cannot be confused if a lost node returns. Not thread-safe.
  */
 public final class LoneVoter {
   /** An index jump larger than any realistic log, so that no index is reused. */
@@ -38,11 +36,7 @@ public final class LoneVoter {
   private final RaftDirectory directory;
   private final LogAppliers appliers;
 
-  /**
-   * Creates an instance without modifying any files.
-   *
-   * @param root the node's Raft directory
-   */
+  /** Creates an instance for a node's Raft directory, without modifying any files. */
   public LoneVoter(Path root, long clusterFingerprint, LogAppliers appliers) {
     this.directory = new RaftDirectory(root, clusterFingerprint);
     this.appliers = appliers;
@@ -88,10 +82,7 @@ public final class LoneVoter {
     return last[0];
   }
 
-  /**
-   * Deletes the records of groups that the node had left, whose votes belong to the old disk
-   * incarnation.
-   */
+  /** Deletes the records of groups that the node had left. Their votes belong to the old disk. */
   public void forgetLeft() throws IOException {
     directory.removeLeft();
   }

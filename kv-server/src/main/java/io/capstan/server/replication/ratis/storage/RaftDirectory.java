@@ -39,7 +39,7 @@ public record RaftDirectory(Path root, long clusterFingerprint) {
     return new UUID(clusterFingerprint, lineage);
   }
 
-  /** Creates the root directory if necessary, and throws if it contains another cluster's group. */
+  /** Creates the root directory if necessary, and throws if it holds another cluster's group. */
   public void check() throws IOException {
     Files.createDirectories(root);
     for (UUID group : groups()) {
@@ -50,10 +50,7 @@ public record RaftDirectory(Path root, long clusterFingerprint) {
     }
   }
 
-  /**
-   * Returns the disk usage of a group's log, including preallocated space, or 0 if it does not
-   * exist.
-   */
+  /** Returns a log's disk usage, including preallocated space, or 0 if it does not exist. */
   public long logBytes(long lineage) {
     Sizes sizes = new Sizes();
     try {
@@ -111,9 +108,7 @@ public record RaftDirectory(Path root, long clusterFingerprint) {
     Files.move(written, ended, StandardCopyOption.ATOMIC_MOVE);
   }
 
-  /**
-   * Returns the recorded index, -1 if there is none, or {@code Long.MAX_VALUE} if it is malformed.
-   */
+  /** Returns the recorded index, -1 if there is none, or {@code Long.MAX_VALUE} if malformed. */
   private static long ended(Path ended) throws IOException {
     if (!Files.exists(ended)) {
       return -1;

@@ -35,10 +35,7 @@ record Segment(LogSegmentPath file, long start, long end) {
     return new LogSize(path().toFile().length(), end - start + 1);
   }
 
-  /**
-   * Returns the segments in a log directory in index order, or none if the directory does not
-   * exist.
-   */
+  /** Returns a log directory's segments in index order, or none if it does not exist. */
   static List<Segment> in(Path directory) throws IOException {
     if (!Files.isDirectory(directory)) {
       return List.of();
@@ -57,7 +54,7 @@ record Segment(LogSegmentPath file, long start, long end) {
     if (segment == null) {
       return null;
     }
-    // Parse "log_START-END" or "log_inprogress_START", because Ratis does not expose the indexes.
+    // Parse "log_START-END" or "log_inprogress_START": Ratis does not expose the indexes.
     String[] parts = String.valueOf(file.getFileName()).split("[_-]", -1);
     return parts[1].equals("inprogress")
         ? new Segment(segment, Long.parseLong(parts[2]), -1)

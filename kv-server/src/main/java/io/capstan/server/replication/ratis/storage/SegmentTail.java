@@ -18,9 +18,7 @@ import org.slf4j.LoggerFactory;
  * <p>A segment consists of a header, records, and zeros from preallocation. Each record is a varint
  * length, the entry, and a 4-byte CRC-32C of both. A process killed during a write leaves a partial
  * record followed by zeros. That record was never fsynced and so never acknowledged, and it is
- * truncated (protocols.md R5). Ratis would report it as corruption.
- *
- * <p>Not thread-safe.
+ * truncated (protocols.md R5). Ratis would report it as corruption. Not thread-safe.
  */
 final class SegmentTail {
   private static final Logger LOG = LoggerFactory.getLogger(SegmentTail.class);
@@ -121,10 +119,7 @@ final class SegmentTail {
     return kept == (int) calculated.getValue();
   }
 
-  /**
-   * Returns the end offset of the record at {@code at}, or {@code Long.MAX_VALUE} if its length is
-   * invalid.
-   */
+  /** Returns the end offset of a record, or {@code Long.MAX_VALUE} if its length is invalid. */
   private long end(int at) {
     int body = pastVarint(at);
     long length = 0;

@@ -6,18 +6,11 @@ import java.io.IOException;
 import java.nio.file.Path;
 import java.util.Optional;
 
-/**
- * The installation of a snapshot from another node in place of a group's rows. The group must be
- * closed.
- */
+/** The replacement of a closed group's rows with a snapshot from another node. */
 public final class SnapshotInstall {
   private SnapshotInstall() {}
 
-  /**
-   * Replaces the rows with the staged snapshot.
-   *
-   * @return false if no snapshot is staged or it is too old
-   */
+  /** Installs the staged snapshot. Returns false if none is staged or it is too old. */
   public static boolean run(LogAppliers appliers, long lineage, Path log) throws IOException {
     Optional<LogPosition> copy = appliers.copy(lineage);
     if (copy.isEmpty()) {

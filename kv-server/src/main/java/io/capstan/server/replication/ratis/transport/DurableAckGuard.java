@@ -20,18 +20,12 @@ import org.apache.ratis.thirdparty.io.grpc.Status;
  *
  * <p>Ratis also reports a commit index that covers such entries. Peers remember that index and,
  * after a crash, would conclude that the node's disk was rolled back (protocols.md R4), so it is
- * capped here.
- *
- * <p>Thread safety: safe for concurrent use.
+ * capped here. Thread-safe.
  */
 public final class DurableAckGuard implements ServerInterceptor {
   private final ToLongFunction<RaftGroupId> flushed;
 
-  /**
-   * Creates the interceptor for one server.
-   *
-   * @param flushed returns the last durable log index of an open group
-   */
+  /** Creates the interceptor. {@code flushed} returns an open group's last durable log index. */
   public DurableAckGuard(ToLongFunction<RaftGroupId> flushed) {
     this.flushed = flushed;
   }

@@ -26,7 +26,6 @@ import org.apache.ratis.server.protocol.RaftServerAsynchronousProtocol;
  * <p>Thread safety: same as the wrapped transport.
  */
 public record NamedVotersRpc(GrpcServicesImpl own, VoterAddresses book) implements GrpcServices {
-  /** Returns Ratis's underlying transport, unwrapping it if necessary. */
   public static GrpcServicesImpl unwrap(RaftServerRpc rpc) {
     return rpc instanceof NamedVotersRpc named ? named.own() : (GrpcServicesImpl) rpc;
   }

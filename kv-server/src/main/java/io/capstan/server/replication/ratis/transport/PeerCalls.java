@@ -13,11 +13,7 @@ import org.apache.ratis.thirdparty.io.grpc.ServerCallHandler;
 import org.apache.ratis.thirdparty.io.grpc.ServerInterceptor;
 import org.jspecify.annotations.Nullable;
 
-/**
- * A read-only interceptor that reports signs of a leader's failure.
- *
- * <p>Thread safety: safe for concurrent use.
- */
+/** A read-only interceptor that reports signs of a leader's failure. Thread-safe. */
 public final class PeerCalls implements ServerInterceptor {
   private final Listener events;
   private final ServerInterceptor inner;
@@ -34,11 +30,6 @@ public final class PeerCalls implements ServerInterceptor {
     void preVoteRefused(RaftGroupId group, RaftPeerId candidate);
   }
 
-  /**
-   * Creates the interceptor for one server.
-   *
-   * @param inner the next interceptor in the chain
-   */
   public PeerCalls(Listener events, ServerInterceptor inner) {
     this.events = events;
     this.inner = inner;

@@ -37,8 +37,7 @@ public interface RaftTransport {
   static RaftTransport secured(X509ExtendedKeyManager identity, X509ExtendedTrustManager nodes) {
     SslContext server;
     try {
-      // A client without a certificate is rejected at its first call instead, where it can be
-      // audited.
+      // Reject a client without a certificate at its first call instead, where it is audited.
       server =
           GrpcSslContexts.configure(SslContextBuilder.forServer(identity))
               .trustManager(nodes)
@@ -53,9 +52,7 @@ public interface RaftTransport {
     };
   }
 
-  /**
-   * Returns a copy of this transport that resolves voter addresses through the given address book.
-   */
+  /** Returns a copy of this transport that resolves voter addresses through the address book. */
   default RaftTransport to(VoterAddresses book) {
     RaftTransport secured = this;
     return new RaftTransport() {

@@ -5,9 +5,7 @@ import java.util.concurrent.locks.ReentrantLock;
 
 /**
  * A fair gate that runs steps of the same term concurrently, and steps of different terms
- * sequentially in arrival order.
- *
- * <p>Thread safety: safe for concurrent use.
+ * sequentially in arrival order. Thread-safe.
  */
 final class TermTurn {
   private final ReentrantLock lock = new ReentrantLock();

@@ -20,20 +20,13 @@ import org.jspecify.annotations.Nullable;
  *
  * <p>Ratis 3.3.0 accepts entries under the division's lock but appends them after releasing it, up
  * to an election timeout later. This interceptor delays votes for another leader, and that leader's
- * requests, until the entries are in the log.
- *
- * <p>Thread safety: safe for concurrent use. Waiting blocks the call's thread; gRPC creates as many
- * threads as there are calls.
+ * requests, until the entries are in the log. Thread-safe. Waiting blocks the call's thread; gRPC
+ * creates as many threads as there are calls.
  */
 public final class TermTurns implements ServerInterceptor {
   private final ServerInterceptor inner;
   private final Map<ByteString, TermTurn> groups = new ConcurrentHashMap<>();
 
-  /**
-   * Creates the interceptor for one server.
-   *
-   * @param inner the next interceptor in the chain
-   */
   public TermTurns(ServerInterceptor inner) {
     this.inner = inner;
   }

@@ -8,9 +8,7 @@ import java.util.function.Function;
 
 /**
  * An address book with the voters' current addresses. A group's log records only the address that
- * each voter had when it was added.
- *
- * <p>Thread safety: safe for concurrent use.
+ * each voter had when it was added. Thread-safe.
  */
 public final class VoterAddresses {
   private static final AtomicLong MADE = new AtomicLong();

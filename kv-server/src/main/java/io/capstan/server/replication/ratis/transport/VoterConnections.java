@@ -22,8 +22,7 @@ import org.apache.ratis.util.ProtoUtils;
  * a vote, which can leave the group without a leader for an extra second on a busy machine.
  *
  * <p>The warm-up request is a pre-vote at term 0, which the peer answers without changing state.
- *
- * <p>Thread safety: safe for concurrent use.
+ * Thread-safe.
  */
 public final class VoterConnections {
   /** The warm-up interval. Connections close when they are idle or the peer restarts. */
@@ -43,11 +42,7 @@ public final class VoterConnections {
     return request.getPreVote() && request.getCandidateTerm() == 0;
   }
 
-  /**
-   * Sends a warm-up to each voter for which one is due, each on its own thread.
-   *
-   * @param rpc the transport to other nodes
-   */
+  /** Sends a warm-up to each voter for which one is due, each on its own thread. */
   public void open(RaftServerRpc rpc, RaftGroupMemberId self, Collection<RaftPeer> voters) {
     for (RaftPeer voter : voters) {
       long now = ticker.nanos();

@@ -18,8 +18,7 @@ import org.jspecify.annotations.Nullable;
 /**
  * A gRPC name resolver that maps peer ids to current addresses. gRPC resolves again whenever a
  * connection breaks, whereas Ratis 3.3.0 keeps a voter's target fixed for the life of the process.
- *
- * <p>Thread safety: safe for concurrent use. Each resolver is confined to its channel.
+ * Thread-safe. Each resolver is confined to its channel.
  */
 final class VoterNames extends NameResolverProvider {
   private static final String SCHEME = "capstan-voter";
@@ -81,11 +80,7 @@ final class VoterNames extends NameResolverProvider {
     private @Nullable NameResolver host;
     private String address = "";
 
-    /**
-     * Creates a resolver.
-     *
-     * @param logged the fallback address from the group's log
-     */
+    /** Creates a resolver that falls back to {@code logged}, the address in the group's log. */
     Resolver(VoterAddresses book, String peerId, String logged, Args args) {
       this.book = book;
       this.peerId = peerId;

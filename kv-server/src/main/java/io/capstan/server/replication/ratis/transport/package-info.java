@@ -1,7 +1,4 @@
-/**
- * Raft's gRPC transport: peer addresses and connections, and the interceptors that guard incoming
- * requests.
- */
+/** Raft's gRPC transport: peer addresses, connections, and the interceptors for peer requests. */
 @NullMarked
 package io.capstan.server.replication.ratis.transport;
 
