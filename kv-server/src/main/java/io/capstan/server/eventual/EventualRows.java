@@ -21,7 +21,7 @@ import org.slf4j.LoggerFactory;
 public final class EventualRows {
   private static final Logger LOG = LoggerFactory.getLogger(EventualRows.class);
   // Every RocksDB store has this file, which identifies the store's other files.
-  private static final String ANY_STORE_HAS = "CURRENT";
+  private static final String CURRENT_FILE = "CURRENT";
 
   private final FileOps files;
   private final NodeDirectory directory;
@@ -52,11 +52,11 @@ public final class EventualRows {
       BiFunction<Path, RocksOptions, RowStore> opener, RocksOptions options, List<String> accepted)
       throws IOException {
     // The store is created before any Raft group, so a node that has groups must have had a store.
-    if (!files.list(directory.eventual()).contains(ANY_STORE_HAS)
+    if (!files.list(directory.eventual()).contains(CURRENT_FILE)
         && !files.list(directory.raft()).isEmpty()) {
       completeness.lost(directory.eventual() + " was missing or empty", random);
     }
-    RowStore rows = openWhatIsLeft(opener, options);
+    RowStore rows = openOrSalvage(opener, options);
     if (completeness.loss().filter(loss -> accepted.contains(loss.id())).isPresent()) {
       LOG.warn(
           "Accepting the loss of rows of EVENTUAL keyspaces, as configured by"
@@ -67,16 +67,16 @@ public final class EventualRows {
     return rows;
   }
 
-  private RowStore openWhatIsLeft(
+  private RowStore openOrSalvage(
       BiFunction<Path, RocksOptions, RowStore> opener, RocksOptions options) throws IOException {
     try {
       return opener.apply(directory.eventual(), options);
-    } catch (StoreCorruptException damage) {
-      completeness.lost(damage.found(), random);
+    } catch (StoreCorruptException corruption) {
+      completeness.lost(corruption.found(), random);
       try {
-        RowStore left = opener.apply(directory.eventual(), options.salvaging());
-        HintStore.invalidateTotals(left);
-        return left;
+        RowStore salvaged = opener.apply(directory.eventual(), options.salvaging());
+        HintStore.invalidateTotals(salvaged);
+        return salvaged;
       } catch (StoreCorruptException e) {
         throw new StoreException(
             "The rows of EVENTUAL keyspaces in %s cannot be opened: %s. Move that directory away and restart this node: it will rebuild the rows from the other replicas, and does not count toward quorums until then."

@@ -85,7 +85,7 @@ public record EventualSlices(String self, MembershipView view) {
                         held(
                             state.eventual(each.keyspaceIncarnation()),
                             each.slice(),
-                            whole(state.holdersOfSlice(each.slice()))))
+                            completeReplicas(state.holdersOfSlice(each.slice()))))
                 .toList())
         : Optional.empty();
   }
@@ -125,7 +125,7 @@ public record EventualSlices(String self, MembershipView view) {
    * During a move this is not the set of all holders, because a node that still awaits the slice
    * lacks rows (protocols.md Q6).
    */
-  private List<String> whole(SliceHolders holders) {
+  private List<String> completeReplicas(SliceHolders holders) {
     List<String> read = holders.read();
     return read.contains(self) || holders.awaitRowsAt(self)
         ? read
@@ -145,9 +145,10 @@ public record EventualSlices(String self, MembershipView view) {
    * only this node had are lost.
    */
   public static int needed(Keyspace keyspace, int replicas) {
-    Quorum usual = keyspace.getOptions().getWriteQuorum();
+    Quorum defaultQuorum = keyspace.getOptions().getWriteQuorum();
     int stored =
-        Math.min(replicas / 2 + 1, Quorums.needed(Quorum.QUORUM_UNSPECIFIED, usual, replicas));
+        Math.min(
+            replicas / 2 + 1, Quorums.needed(Quorum.QUORUM_UNSPECIFIED, defaultQuorum, replicas));
     return Math.max(1, Math.min(replicas - 1, Quorums.overlapping(replicas, stored)));
   }
 }

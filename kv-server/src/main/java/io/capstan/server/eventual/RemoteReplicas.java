@@ -40,14 +40,14 @@ public final class RemoteReplicas {
   }
 
   public Replica of(String node) {
-    return plain.computeIfAbsent(node, each -> remote(each, request -> ask(each, request)));
+    return plain.computeIfAbsent(node, each -> remote(each, request -> send(each, request)));
   }
 
   /** Returns a node's replica for anti-entropy, with its traffic counted. Never empty. */
   public Optional<Replica> forComparison(String node) {
     return Optional.of(
         compared.computeIfAbsent(
-            node, each -> remote(each, comparedBytes.counting(request -> ask(each, request)))));
+            node, each -> remote(each, comparedBytes.counting(request -> send(each, request)))));
   }
 
   /** Returns the bytes that anti-entropy has sent and received since the node started. */
@@ -60,13 +60,13 @@ public final class RemoteReplicas {
     return new RemoteReplica(() -> links.isReachable(node), peer, ticker);
   }
 
-  private CompletionStage<ReplicaAnswer> ask(String node, ReplicaRequest.Builder request) {
+  private CompletionStage<ReplicaAnswer> send(String node, ReplicaRequest.Builder request) {
     return links
         .replicate(node, request.setEpoch(view.get().epoch()))
-        .whenComplete((answer, failure) -> note(failure));
+        .whenComplete((answer, failure) -> reportStaleEpoch(failure));
   }
 
-  private void note(@Nullable Throwable failure) {
+  private void reportStaleEpoch(@Nullable Throwable failure) {
     if (failure != null && CapstanException.from(failure).failure() == Failure.EPOCH_STALE) {
       placements.refused();
     }

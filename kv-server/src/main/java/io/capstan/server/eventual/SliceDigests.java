@@ -27,7 +27,7 @@ public final class SliceDigests {
   private final Executor executor;
   // The most recently requested run, and whether it has started. Guarded by this.
   private CompletableFuture<List<SliceDigest>> run = CompletableFuture.completedFuture(List.of());
-  private boolean begun = true;
+  private boolean started = true;
 
   /** Creates an idle instance. It reads rows on {@code executor}, and blocks it. */
   public SliceDigests(String self, Supplier<ClusterState> view, SliceRows rows, Executor executor) {
@@ -39,8 +39,8 @@ public final class SliceDigests {
 
   /** Returns a digest of each slice over all EVENTUAL keyspaces, computed after this call. */
   public synchronized CompletionStage<List<SliceDigest>> take() {
-    if (begun) {
-      begun = false;
+    if (started) {
+      started = false;
       run = run.handle((digests, failure) -> digests).thenCompose(before -> begin());
     }
     return run;
@@ -48,7 +48,7 @@ public final class SliceDigests {
 
   private CompletableFuture<List<SliceDigest>> begin() {
     synchronized (this) {
-      begun = true;
+      started = true;
     }
     ClusterState state = view.get();
     List<SliceDigest> digests = new ArrayList<>();

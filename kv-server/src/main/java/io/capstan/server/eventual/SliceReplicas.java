@@ -38,7 +38,7 @@ public final class SliceReplicas {
       String self,
       MembershipView view,
       EventualSlices slices,
-      LocalReplica own,
+      LocalReplica localReplica,
       ClosedStamps closed,
       Completeness completeness,
       FileRepair fileRepair,
@@ -49,12 +49,14 @@ public final class SliceReplicas {
     this.remotes = remotes;
     local =
         new RepairingReplica(
-            own,
+            localReplica,
             this::others,
             closed,
             slice -> slices.part(slice, completeness.loss().isPresent()));
     // A slice that has moved away is merged with the other replicas before it is deleted.
-    copying = new RepairingReplica(own.takingOldRows(), this::others, closed, slice -> Part.SOME);
+    copying =
+        new RepairingReplica(
+            localReplica.takingOldRows(), this::others, closed, slice -> Part.SOME);
     counted = new CountedReplica(fileRepair.guard(local), completeness);
   }
 

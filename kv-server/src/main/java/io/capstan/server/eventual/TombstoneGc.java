@@ -59,10 +59,10 @@ public final class TombstoneGc {
   private static final Duration WAIT_MAX = Duration.ofMinutes(1);
 
   /** A round is delayed by at most the retention time divided by this value. */
-  private static final int WAIT_PART = 2;
+  private static final int WAIT_DIVISOR = 2;
 
   /** Time limit for collecting keyspaces into one decision. */
-  private static final long TOGETHER_NANOS = Duration.ofSeconds(30).toNanos();
+  private static final long BATCH_NANOS = Duration.ofSeconds(30).toNanos();
 
   private final MembershipView view;
   private final Decisions decisions;
@@ -101,7 +101,7 @@ public final class TombstoneGc {
     this.decisions = decisions;
     this.closings = closed;
     this.youngestMillis = youngestMillis;
-    this.waitMillis = Math.min(WAIT_MAX.toMillis(), after.toMillis() / WAIT_PART);
+    this.waitMillis = Math.min(WAIT_MAX.toMillis(), after.toMillis() / WAIT_DIVISOR);
     this.nodes = nodes;
     this.replicas = replicas;
     this.timeout = timeout;
@@ -141,9 +141,9 @@ public final class TombstoneGc {
     if (!state.formed()) {
       return;
     }
-    long begun = ticker.nanos();
+    long startNanos = ticker.nanos();
     obstacle = "";
-    if (!decisions.isInitiator() || state.slicesAreMoving() || begun - restsUntilNanos < 0) {
+    if (!decisions.isInitiator() || state.slicesAreMoving() || startNanos - restsUntilNanos < 0) {
       return;
     }
     try {
@@ -157,7 +157,7 @@ public final class TombstoneGc {
     } catch (CapstanException e) {
       failed(e.getMessage());
     }
-    restsUntilNanos = ticker.nanos() + Purge.restNanos(ticker.nanos() - begun);
+    restsUntilNanos = ticker.nanos() + Purge.restNanos(ticker.nanos() - startNanos);
   }
 
   private void failed(@Nullable String why) {
@@ -174,13 +174,13 @@ public final class TombstoneGc {
   private Set<Integer> removable(ClusterState state, long throughMillis)
       throws ReplicaLostException, InterruptedException {
     Set<Integer> keyspaces = new TreeSet<>();
-    ReplicaRequest question =
+    ReplicaRequest message =
         ReplicaRequest.newBuilder().setRemovable(Removable.getDefaultInstance()).build();
-    for (ReplicaAnswer answer : askAll(holders(state), question)) {
+    for (ReplicaAnswer answer : sendToAll(holders(state), message)) {
       for (RemovableAnswer.Keyspace each : answer.getRemovable().getKeyspacesList()) {
         long decidedMillis = state.purge(each.getIncarnation()).getThroughMillis();
         if (Math.max(each.getFromMillis(), decidedMillis) < throughMillis - waitMillis
-            && isThere(state, each.getIncarnation())) {
+            && exists(state, each.getIncarnation())) {
           keyspaces.add(each.getIncarnation());
         }
       }
@@ -188,7 +188,7 @@ public final class TombstoneGc {
     return keyspaces;
   }
 
-  private static boolean isThere(ClusterState state, int keyspace) {
+  private static boolean exists(ClusterState state, int keyspace) {
     return state.metadata().getKeyspacesList().stream()
         .anyMatch(each -> each.getIncarnation() == keyspace);
   }
@@ -197,10 +197,10 @@ public final class TombstoneGc {
     return state.nodes().stream().map(Node::getId).filter(state::holdsAnything).toList();
   }
 
-  private List<ReplicaAnswer> askAll(List<String> asked, ReplicaRequest question)
+  private List<ReplicaAnswer> sendToAll(List<String> targets, ReplicaRequest message)
       throws ReplicaLostException, InterruptedException {
     List<CompletionStage<ReplicaAnswer>> stages =
-        asked.stream().map(node -> nodes.apply(node, question.toBuilder())).toList();
+        targets.stream().map(node -> nodes.apply(node, message.toBuilder())).toList();
     List<ReplicaAnswer> answers = new ArrayList<>();
     for (CompletionStage<ReplicaAnswer> stage : stages) {
       answers.add(timeout.answer(stage));
@@ -235,12 +235,12 @@ public final class TombstoneGc {
 
     /** Takes a batch of keyspaces from the queue and proposes GC for those whose replicas match. */
     void decide(Deque<Integer> keyspaces) throws ReplicaLostException, InterruptedException {
-      long begun = ticker.nanos();
+      long startNanos = ticker.nanos();
       try {
         List<Integer> same = new ArrayList<>();
-        while (!keyspaces.isEmpty() && ticker.nanos() - begun < TOGETHER_NANOS) {
+        while (!keyspaces.isEmpty() && ticker.nanos() - startNanos < BATCH_NANOS) {
           int keyspace = keyspaces.remove();
-          if (mayBePurged(keyspace)) {
+          if (isPurgeable(keyspace)) {
             same.add(keyspace);
           }
         }
@@ -258,7 +258,7 @@ public final class TombstoneGc {
       }
     }
 
-    private boolean mayBePurged(int keyspace) throws InterruptedException {
+    private boolean isPurgeable(int keyspace) throws InterruptedException {
       try {
         // Compare before closing stamps: hints may be in flight, and slices may be unscanned.
         if (areSame(keyspace)) {
@@ -279,7 +279,7 @@ public final class TombstoneGc {
 
     private void close(int keyspace) throws ReplicaLostException, InterruptedException {
       closedNanos = ticker.nanos();
-      var unused = askAll(holders(state), request(keyspace, close));
+      var unused = sendToAll(holders(state), request(keyspace, close));
     }
 
     private boolean areSame(int keyspace) throws ReplicaLostException, InterruptedException {

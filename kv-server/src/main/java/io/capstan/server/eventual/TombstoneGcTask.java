@@ -40,7 +40,7 @@ public final class TombstoneGcTask implements AutoCloseable {
   private final Supplier<Optional<List<Held>>> held;
   private final AtomicBoolean busy = new AtomicBoolean();
   private final ScheduledFuture<?> runs;
-  private final boolean isOn;
+  private final boolean enabled;
   private volatile double delaySeconds;
   // Confined to the thread that runs the task.
   private double warnAtSeconds = WARNING_SECONDS;
@@ -69,9 +69,9 @@ public final class TombstoneGcTask implements AutoCloseable {
     this.rounds = rounds;
     this.youngestMillis = youngestMillis;
     this.held = held;
-    isOn = !after.isZero();
+    enabled = !after.isZero();
     long interval =
-        isOn ? Math.min(after.toMillis(), INTERVAL_MAX.toMillis()) : INTERVAL_MAX.toMillis();
+        enabled ? Math.min(after.toMillis(), INTERVAL_MAX.toMillis()) : INTERVAL_MAX.toMillis();
     runs =
         timers.scheduleWithFixedDelay(
             () -> {
@@ -90,7 +90,7 @@ public final class TombstoneGcTask implements AutoCloseable {
       // Apply GC decisions regardless of the local configuration, or this replica would diverge.
       purge.run(held.get().orElse(List.of()).stream().map(Held::slice).toList());
       double delay = readDelaySeconds(); // Also reads the clock, which SteadyClock relies on.
-      if (isOn) {
+      if (enabled) {
         delaySeconds = delay;
         rounds.run();
         warnOfDelay(delay);
@@ -119,7 +119,7 @@ public final class TombstoneGcTask implements AutoCloseable {
   /** Records the cluster's GC decisions. Writes a small file if they have changed. */
   public void follow(ClusterState state) {
     try {
-      note(state);
+      recordDecisions(state);
       for (int keyspace : closed.known()) {
         if (state.isDropped(keyspace)) {
           closed.forget(keyspace);
@@ -130,7 +130,7 @@ public final class TombstoneGcTask implements AutoCloseable {
     }
   }
 
-  private void note(ClusterState state) throws IOException {
+  private void recordDecisions(ClusterState state) throws IOException {
     for (Keyspace keyspace : state.metadata().getKeyspacesList()) {
       if (keyspace.getMode() == Mode.MODE_EVENTUAL) {
         Purge decided = state.purge(keyspace.getIncarnation());
@@ -146,7 +146,7 @@ public final class TombstoneGcTask implements AutoCloseable {
    */
   public void bind(ClusterState state) {
     try {
-      note(state);
+      recordDecisions(state);
     } catch (IOException e) {
       throw new UncheckedIOException("eventual.purges cannot be written", e);
     }

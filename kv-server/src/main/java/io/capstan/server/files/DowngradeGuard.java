@@ -24,10 +24,10 @@ public final class DowngradeGuard {
   private static final byte[] CLOSED = "closed\n".getBytes(UTF_8);
 
   /** Every release after release 1 creates this file before it writes anything else. */
-  private static final String MADE_SINCE = "eventual.synced";
+  private static final String POST_RELEASE_1_FILE = "eventual.synced";
 
   // Every RocksDB store has this file, which identifies the store's other files.
-  private static final String ANY_STORE_HAS = "CURRENT";
+  private static final String CURRENT_FILE = "CURRENT";
 
   private final FileOps files;
   private final NodeDirectory directory;
@@ -41,13 +41,13 @@ public final class DowngradeGuard {
 
   /** Determines whether the directory can be downgraded. Call before the stores are opened. */
   public static DowngradeGuard of(FileOps files, NodeDirectory directory) throws IOException {
-    Optional<byte[]> noted = files.read(directory.wayBack());
+    Optional<byte[]> recorded = files.read(directory.wayBack());
     // Record the result now, because it cannot be determined once the stores have been opened.
-    if (noted.isEmpty()) {
-      noted = Optional.of(isOfFirstRelease(files, directory) ? OPEN : CLOSED);
-      files.writeAtomically(directory.wayBack(), noted.get());
+    if (recorded.isEmpty()) {
+      recorded = Optional.of(isFromRelease1(files, directory) ? OPEN : CLOSED);
+      files.writeAtomically(directory.wayBack(), recorded.get());
     }
-    boolean open = Arrays.equals(noted.get(), OPEN);
+    boolean open = Arrays.equals(recorded.get(), OPEN);
     if (open) {
       LOG.info(
           "This node can still be downgraded to the release that it was upgraded from. Until kv"
@@ -57,12 +57,11 @@ public final class DowngradeGuard {
     return new DowngradeGuard(files, directory, open);
   }
 
-  private static boolean isOfFirstRelease(FileOps files, NodeDirectory directory)
-      throws IOException {
+  private static boolean isFromRelease1(FileOps files, NodeDirectory directory) throws IOException {
     boolean served =
-        files.list(directory.eventual()).contains(ANY_STORE_HAS)
+        files.list(directory.eventual()).contains(CURRENT_FILE)
             || !files.list(directory.raft()).isEmpty();
-    return served && !files.list(directory.root()).contains(MADE_SINCE);
+    return served && !files.list(directory.root()).contains(POST_RELEASE_1_FILE);
   }
 
   public boolean isOpen() {

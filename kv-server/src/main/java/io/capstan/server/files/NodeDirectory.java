@@ -35,7 +35,7 @@ public final class NodeDirectory implements AutoCloseable {
   private static final List<String> STORES = List.of("strong", "eventual", "raft");
 
   /** Entries that are not data, and may exist in a new directory. */
-  private static final Set<String> HARMLESS =
+  private static final Set<String> NON_DATA_ENTRIES =
       Set.of(LOCK, PID, "logs", NATIVE, "lost+found", IDENTITY + ".tmp", PID + ".tmp");
 
   private final FileOps files;
@@ -96,7 +96,7 @@ public final class NodeDirectory implements AutoCloseable {
                 () ->
                     new IdentityException(
                         "The directory " + root + " is not a node's data directory."));
-    return Identity.parse(bytes).orElseThrow(() -> damaged(file));
+    return Identity.parse(bytes).orElseThrow(() -> corruptIdentity(file));
   }
 
   /** Replaces the identity, effective from the next start, and rules out a downgrade. */
@@ -207,7 +207,7 @@ public final class NodeDirectory implements AutoCloseable {
     Path file = root.resolve(IDENTITY);
     Optional<byte[]> bytes = files.read(file);
     if (bytes.isPresent()) {
-      return Identity.parse(bytes.get()).orElseThrow(() -> damaged(file));
+      return Identity.parse(bytes.get()).orElseThrow(() -> corruptIdentity(file));
     }
     requireNoData(files, root);
     Identity created = newIdentity.get();
@@ -217,7 +217,10 @@ public final class NodeDirectory implements AutoCloseable {
 
   private static void requireNoData(FileOps files, Path root) throws IOException {
     List<String> data =
-        files.list(root).stream().filter(name -> !HARMLESS.contains(name)).sorted().toList();
+        files.list(root).stream()
+            .filter(name -> !NON_DATA_ENTRIES.contains(name))
+            .sorted()
+            .toList();
     if (!data.isEmpty()) {
       throw new IdentityException(
           "The directory %s has no %s file, but it has data (%s)."
@@ -248,7 +251,7 @@ public final class NodeDirectory implements AutoCloseable {
     }
   }
 
-  private static IdentityException damaged(Path file) {
+  private static IdentityException corruptIdentity(Path file) {
     return new IdentityException(
         "The file %s is corrupt: its checksum does not match. Restore it from a copy; without one, the"
                 .formatted(file)

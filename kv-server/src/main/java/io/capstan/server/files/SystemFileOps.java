@@ -99,12 +99,12 @@ final class SystemFileOps implements FileOps {
 
   /** Returns the path's file store, cached because the lookup reads the whole mount table. */
   private FileStore store(Path path) throws IOException {
-    Disk known = lastDisk;
-    if (known == null || !known.path().equals(path)) {
-      known = new Disk(path, Files.getFileStore(path));
-      lastDisk = known;
+    Disk cached = lastDisk;
+    if (cached == null || !cached.path().equals(path)) {
+      cached = new Disk(path, Files.getFileStore(path));
+      lastDisk = cached;
     }
-    return known.store();
+    return cached.store();
   }
 
   @Override

@@ -44,16 +44,16 @@ public final class GroupMoves {
   private static final Logger LOG = LoggerFactory.getLogger(GroupMoves.class);
 
   /** Maximum time that a group waits for earlier groups that leave the same node. */
-  private static final Duration GIVER_TURN_MAX = Duration.ofSeconds(30);
+  private static final Duration SOURCE_WAIT_MAX = Duration.ofSeconds(30);
 
   /**
    * Maximum time that a group waits for earlier groups that have the same destination but have not
    * started moving. It exceeds the wait for a source node, so that groups delayed by a source still
    * start in order.
    */
-  private static final Duration RECEIVER_TURN_MAX = GIVER_TURN_MAX.multipliedBy(2);
+  private static final Duration RECEIVER_WAIT_MAX = SOURCE_WAIT_MAX.multipliedBy(2);
 
-  private static final Duration COMMIT_NEWS_MAX = Duration.ofMillis(200);
+  private static final Duration COMMIT_PROPAGATION_MAX = Duration.ofMillis(200);
   private static final Duration COMMIT_POLL = Duration.ofMillis(10);
 
   private final String self;
@@ -99,7 +99,7 @@ public final class GroupMoves {
       return;
     }
     for (Shard group : state.groups()) {
-      boolean due = group.getNextReplicasCount() > 0 || isItsTurn(state, group);
+      boolean due = group.getNextReplicasCount() > 0 || canStart(state, group);
       Optional<RaftGroup> led = host.group(group.getLineage()).filter(RaftGroup::leads);
       if (due && led.isPresent() && busy.add(group.getLineage())) {
         blocking.execute(() -> move(group));
@@ -115,7 +115,7 @@ public final class GroupMoves {
    * move in metadata order, so that their leaders agree on the order. A stalled group delays the
    * others only for a bounded time.
    */
-  private boolean isItsTurn(ClusterState state, Shard group) {
+  private boolean canStart(ClusterState state, Shard group) {
     Set<String> newcomers = newcomers(group);
     if (group.getPlannedReplicasCount() == 0 || isReceiving(state, newcomers)) {
       waitingSince.remove(group.getLineage());
@@ -128,9 +128,9 @@ public final class GroupMoves {
 
   /** Returns true if the group no longer has to wait for the groups before it. */
   static boolean hasWaitedEnough(List<Shard> groups, Shard group, Duration waited) {
-    return (isFirst(groups, group, GroupMoves::givers) || waited.compareTo(GIVER_TURN_MAX) > 0)
+    return (isFirst(groups, group, GroupMoves::sources) || waited.compareTo(SOURCE_WAIT_MAX) > 0)
         && (isFirst(groups, group, GroupMoves::newcomers)
-            || waited.compareTo(RECEIVER_TURN_MAX) > 0);
+            || waited.compareTo(RECEIVER_WAIT_MAX) > 0);
   }
 
   private static boolean isFirst(
@@ -141,10 +141,10 @@ public final class GroupMoves {
   }
 
   /** Returns the nodes that lose their replica under the plan. */
-  private static Set<String> givers(Shard group) {
-    Set<String> givers = new HashSet<>(group.getReplicasList());
-    givers.removeAll(group.getPlannedReplicasList());
-    return group.getPlannedReplicasCount() == 0 ? Set.of() : givers;
+  private static Set<String> sources(Shard group) {
+    Set<String> sources = new HashSet<>(group.getReplicasList());
+    sources.removeAll(group.getPlannedReplicasList());
+    return group.getPlannedReplicasCount() == 0 ? Set.of() : sources;
   }
 
   /** Returns true if any of the nodes is currently receiving a replica of any group. */
@@ -201,7 +201,7 @@ public final class GroupMoves {
     // Followers learn of a commit a moment after the leader does.
     var unused =
         new Poll(ticker, COMMIT_POLL)
-            .until(COMMIT_NEWS_MAX, () -> lagging(replica, voters, planned).isEmpty());
+            .until(COMMIT_PROPAGATION_MAX, () -> lagging(replica, voters, planned).isEmpty());
     requireStayingVoters(replica, voters, planned);
     if (!target(group).contains(self) && voters.stream().anyMatch(planned::contains)) {
       replica.handOver(target(group)::contains); // The next leader continues the move.
@@ -248,10 +248,10 @@ public final class GroupMoves {
     if (planned.containsAll(voters)) {
       return Optional.empty();
     }
-    Set<String> silent = replica.voters().silent();
+    Set<String> unresponsive = replica.voters().silent();
     return voters.stream()
         .filter(planned::contains)
-        .filter(peer -> silent.contains(peer) || !replica.voters().hasConfiguration(peer))
+        .filter(peer -> unresponsive.contains(peer) || !replica.voters().hasConfiguration(peer))
         .findFirst();
   }
 

@@ -44,7 +44,7 @@ public final class LeaderBalance {
   private final Ticker ticker;
   private final Executor blocking;
   private final AtomicBoolean busy = new AtomicBoolean();
-  private long ranNanos;
+  private long lastRunNanos;
 
   /** A planned transfer of a shard's leadership to another node. */
   record Gift(long lineage, String node) {}
@@ -63,7 +63,7 @@ public final class LeaderBalance {
     this.peers = peers;
     this.ticker = ticker;
     this.blocking = blocking;
-    this.ranNanos = ticker.nanos();
+    this.lastRunNanos = ticker.nanos();
   }
 
   /** Returns the groups that this node currently leads. */
@@ -74,10 +74,10 @@ public final class LeaderBalance {
   /** Starts a balancing round if one is due. Called periodically; never blocks. */
   void run() {
     ClusterState state = view.get();
-    if (ticker.nanos() - ranNanos < INTERVAL.toNanos()) {
+    if (ticker.nanos() - lastRunNanos < INTERVAL.toNanos()) {
       return;
     }
-    ranNanos = ticker.nanos();
+    lastRunNanos = ticker.nanos();
     List<RaftGroup> led = led(shards.get());
     if (led.size() < 2 || state.movesLeft() > 0 || !busy.compareAndSet(false, true)) {
       return;
@@ -115,12 +115,12 @@ public final class LeaderBalance {
       List<Long> led,
       Map<String, HelloResponse> hellos,
       BiPredicate<Long, String> current) {
-    double mine = (led.size() - 1) / weight(state, self);
+    double localLoad = (led.size() - 1) / weight(state, self);
     return state.shards().stream()
         .filter(shard -> led.contains(shard.getLineage()))
         .flatMap(shard -> candidates(self, shard, hellos))
         .filter(gift -> current.test(gift.lineage(), gift.node()))
-        .filter(gift -> load(state, gift.node(), hellos) <= mine)
+        .filter(gift -> load(state, gift.node(), hellos) <= localLoad)
         .min(Comparator.comparingDouble(gift -> load(state, gift.node(), hellos)));
   }
 

@@ -33,21 +33,23 @@ public final class PlacedGroups {
   private final String self;
   private final RaftHost host;
   private final MetadataGroup metadata;
-  private final LongConsumer closing;
+  private final LongConsumer beforeClose;
   private final Executor background;
-  private final Set<Long> asked = ConcurrentHashMap.newKeySet();
+  private final Set<Long> removalsInFlight = ConcurrentHashMap.newKeySet();
 
-  /** Creates the reconciler. {@code closing} receives a group's lineage just before it closes. */
+  /**
+   * Creates the reconciler. {@code beforeClose} receives a group's lineage just before it closes.
+   */
   public PlacedGroups(
       String self,
       RaftHost host,
       MetadataGroup metadata,
-      LongConsumer closing,
+      LongConsumer beforeClose,
       Executor background) {
     this.self = self;
     this.host = host;
     this.metadata = metadata;
-    this.closing = closing;
+    this.beforeClose = beforeClose;
     this.background = background;
   }
 
@@ -59,12 +61,12 @@ public final class PlacedGroups {
     openMetadata(state);
     host.connect();
     for (Shard group : state.groups()) {
-      if (mayGo(state, group) && asked.add(group.getLineage())) {
+      if (isRemovable(state, group) && removalsInFlight.add(group.getLineage())) {
         var unused =
-            close(group)
+            removeIfStillMoved(group)
                 .whenComplete(
                     (done, failure) -> {
-                      asked.remove(group.getLineage());
+                      removalsInFlight.remove(group.getLineage());
                       if (failure != null) {
                         LOG.info(
                             "Cannot remove the local replica of group {} yet; will retry",
@@ -87,27 +89,27 @@ public final class PlacedGroups {
     }
   }
 
-  private boolean mayGo(ClusterState state, Shard group) {
+  private boolean isRemovable(ClusterState state, Shard group) {
     return !ClusterState.takesPart(group, self)
         && state.hasMoved(group.getLineage())
         && host.group(group.getLineage()).isPresent();
   }
 
-  private CompletionStage<Void> close(Shard group) {
+  private CompletionStage<Void> removeIfStillMoved(Shard group) {
     long lineage = group.getLineage();
     return metadata
         .latest()
         .thenComposeAsync(
             latest ->
-                mayGo(latest, lineage)
-                    ? closeForNow(lineage)
+                isRemovable(latest, lineage)
+                    ? closeAndRecheck(lineage)
                     : CompletableFuture.completedFuture(null),
             background);
   }
 
-  private CompletionStage<Void> closeForNow(long lineage) {
+  private CompletionStage<Void> closeAndRecheck(long lineage) {
     try {
-      closing.accept(lineage);
+      beforeClose.accept(lineage);
       host.closeToLeave(lineage);
     } catch (IOException | RuntimeException e) {
       return CompletableFuture.failedFuture(e);
@@ -123,17 +125,18 @@ public final class PlacedGroups {
             });
   }
 
-  private boolean mayGo(ClusterState latest, long lineage) {
-    return mayGo(latest, latest.group(lineage));
+  private boolean isRemovable(ClusterState latest, long lineage) {
+    return isRemovable(latest, latest.group(lineage));
   }
 
   private void leave(ClusterState latest, long lineage) {
-    if (!mayGo(latest, lineage)) {
+    if (!isRemovable(latest, lineage)) {
       host.stay(lineage);
       return;
     }
     try {
-      closing.accept(lineage); // Notify again: the shard may have been reattached in the meantime.
+      beforeClose.accept(
+          lineage); // Notify again: the shard may have been reattached in the meantime.
       host.leave(lineage);
     } catch (IOException e) {
       throw new UncheckedIOException(e);

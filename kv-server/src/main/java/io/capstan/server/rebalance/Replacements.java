@@ -44,8 +44,8 @@ public final class Replacements {
   private final MemberChanges changes;
   private final Ticker ticker;
   private final AtomicBoolean busy = new AtomicBoolean();
-  private UnresponsiveNodes silent;
-  private volatile long askedNanos;
+  private UnresponsiveNodes unresponsive;
+  private volatile long lastProbeNanos;
 
   /** Creates the task. It replaces members unresponsive for {@code after}; zero disables it. */
   public Replacements(
@@ -61,14 +61,14 @@ public final class Replacements {
     this.peers = peers;
     this.changes = changes;
     this.ticker = ticker;
-    this.silent = new UnresponsiveNodes(after, ticker);
-    this.askedNanos = ticker.nanos();
+    this.unresponsive = new UnresponsiveNodes(after, ticker);
+    this.lastProbeNanos = ticker.nanos();
   }
 
   /** Probes the members and starts a replacement if due. Called periodically; never blocks. */
   void run() {
     ClusterState state = view.get();
-    long since = ticker.nanos() - askedNanos;
+    long since = ticker.nanos() - lastProbeNanos;
     if (after.isZero()
         || !leads(state)
         || since < INTERVAL.toNanos()
@@ -76,13 +76,13 @@ public final class Replacements {
       return;
     }
     if (since > GAP_MAX.toNanos()) {
-      silent = new UnresponsiveNodes(after, ticker);
+      unresponsive = new UnresponsiveNodes(after, ticker);
     }
-    askedNanos = ticker.nanos();
-    UnresponsiveNodes noted = silent;
+    lastProbeNanos = ticker.nanos();
+    UnresponsiveNodes detector = unresponsive;
     var unused =
         Hellos.of(peers, state.nodes())
-            .thenCompose(hellos -> replace(state, hellos.keySet(), noted))
+            .thenCompose(hellos -> replace(state, hellos.keySet(), detector))
             .whenComplete(
                 (done, failure) -> {
                   busy.set(false);
@@ -98,15 +98,15 @@ public final class Replacements {
   }
 
   private CompletionStage<?> replace(
-      ClusterState state, Set<String> answered, UnresponsiveNodes noted) {
-    noted.note(state.nodes(), answered);
+      ClusterState state, Set<String> responsive, UnresponsiveNodes detector) {
+    detector.note(state.nodes(), responsive);
     Optional<Node> lost =
         state.nodes().stream()
             .filter(state::holdsShare)
-            .filter(node -> noted.isLost(node.getId()))
+            .filter(node -> detector.isLost(node.getId()))
             .findFirst();
-    Optional<Node> spare = lost.flatMap(node -> spare(state, answered, node.getZone()));
-    boolean late = ticker.nanos() - askedNanos > GAP_MAX.toNanos();
+    Optional<Node> spare = lost.flatMap(node -> spare(state, responsive, node.getZone()));
+    boolean late = ticker.nanos() - lastProbeNanos > GAP_MAX.toNanos();
     if (spare.isEmpty() || late || !leads(state)) {
       return CompletableFuture.completedFuture(null);
     }
@@ -132,9 +132,9 @@ public final class Replacements {
    * Returns a responsive spare, preferably in the given zone. Drained nodes are excluded, because
    * an operator wants them empty.
    */
-  private static Optional<Node> spare(ClusterState state, Set<String> answered, String zone) {
+  private static Optional<Node> spare(ClusterState state, Set<String> responsive, String zone) {
     return state.nodes().stream()
-        .filter(node -> answered.contains(node.getId()))
+        .filter(node -> responsive.contains(node.getId()))
         .filter(node -> node.getDuty() == Duty.DUTY_UNSPECIFIED && !state.holdsShare(node))
         .min(Comparator.comparing(node -> !node.getZone().equals(zone)));
   }

@@ -50,34 +50,34 @@ public final class SliceMoves {
   private final MembershipView view;
   private final Decisions decisions;
   private final KnownEpochs epochs;
-  private final WorkerLagProbe strain;
+  private final WorkerLagProbe lagProbe;
   private final Ticker ticker;
-  private final UnresponsiveNodes silent;
+  private final UnresponsiveNodes unresponsive;
   private final AtomicBoolean busy = new AtomicBoolean();
 
   /** The last time at which this node saw a batch start or had no slices to move. */
-  private volatile long begunNanos;
+  private volatile long batchStartNanos;
 
   public SliceMoves(
       MembershipView view,
       Decisions decisions,
       KnownEpochs epochs,
-      WorkerLagProbe strain,
+      WorkerLagProbe lagProbe,
       Ticker ticker) {
     this.view = view;
     this.decisions = decisions;
     this.epochs = epochs;
-    this.strain = strain;
+    this.lagProbe = lagProbe;
     this.ticker = ticker;
-    this.begunNanos = ticker.nanos();
-    this.silent = new UnresponsiveNodes(UnresponsiveNodes.LOST_AFTER, ticker);
+    this.batchStartNanos = ticker.nanos();
+    this.unresponsive = new UnresponsiveNodes(UnresponsiveNodes.LOST_AFTER, ticker);
   }
 
   /** Proposes the move steps that are due. Called periodically; never blocks. */
   public void run() {
     ClusterState state = view.get();
-    if (state.metadata().getSlicesList().stream().noneMatch(SliceMoves::isConcerned)) {
-      begunNanos = ticker.nanos();
+    if (state.metadata().getSlicesList().stream().noneMatch(SliceMoves::isPlannedOrMoving)) {
+      batchStartNanos = ticker.nanos();
       return;
     }
     if (!decisions.isInitiator() || !busy.compareAndSet(false, true)) {
@@ -86,7 +86,7 @@ public final class SliceMoves {
     var unused =
         epochs
             .of(state.nodes())
-            .thenCompose(known -> advance(state, due(state, known)))
+            .thenCompose(nodeEpochs -> advance(state, due(state, nodeEpochs)))
             .whenComplete(
                 (advanced, failure) -> {
                   busy.set(false);
@@ -98,7 +98,7 @@ public final class SliceMoves {
                 });
   }
 
-  private static boolean isConcerned(Slice slice) {
+  private static boolean isPlannedOrMoving(Slice slice) {
     return slice.getPlannedReplicasCount() + slice.getNextReplicasCount() > 0;
   }
 
@@ -127,8 +127,8 @@ public final class SliceMoves {
     return MetadataCommand.newBuilder().setAdvanceSlices(advance).build();
   }
 
-  private List<Integer> due(ClusterState state, Map<String, Long> known) {
-    silent.note(state.nodes(), known.keySet());
+  private List<Integer> due(ClusterState state, Map<String, Long> nodeEpochs) {
+    unresponsive.note(state.nodes(), nodeEpochs.keySet());
     List<Slice> slices = state.metadata().getSlicesList();
     List<Integer> due = new ArrayList<>();
     int moving = 0;
@@ -137,17 +137,18 @@ public final class SliceMoves {
       if (slice.getNextReplicasCount() > 0) {
         moving++;
         if (slice.getNextAreRead()
-            ? mayEnd(state, slice, known)
+            ? canFinish(state, slice, nodeEpochs)
             : new SliceHolders(slice).needNoRows()) {
           due.add(i);
         }
       }
     }
-    boolean calm = strain.isCalm();
+    boolean calm = lagProbe.isCalm();
     boolean groupsMove =
         state.groups().stream().anyMatch(group -> group.getPlannedReplicasCount() > 0);
-    if ((moving == 0 && (calm || !groupsMove)) || ticker.nanos() - begunNanos > BATCH_NANOS_MAX) {
-      due.addAll(batch(slices, AT_ONCE - moving, calm ? Set.of() : known.keySet()));
+    if ((moving == 0 && (calm || !groupsMove))
+        || ticker.nanos() - batchStartNanos > BATCH_NANOS_MAX) {
+      due.addAll(batch(slices, AT_ONCE - moving, calm ? Set.of() : nodeEpochs.keySet()));
     }
     return due;
   }
@@ -164,12 +165,12 @@ public final class SliceMoves {
     for (int i = 0; i < slices.size() && batch.size() < max; i++) {
       Slice slice = slices.get(i);
       if (slice.getNextReplicasCount() == 0 && slice.getPlannedReplicasCount() > 0) {
-        List<String> givers = without(slice.getReplicasList(), slice.getPlannedReplicasList());
+        List<String> sources = without(slice.getReplicasList(), slice.getPlannedReplicasList());
         List<String> newcomers = without(slice.getPlannedReplicasList(), slice.getReplicasList());
-        if (Collections.disjoint(givers, spared)
-            || receivers.computeIfAbsent(givers, first -> newcomers).equals(newcomers)) {
+        if (Collections.disjoint(sources, spared)
+            || receivers.computeIfAbsent(sources, first -> newcomers).equals(newcomers)) {
           batch.add(i);
-          begunNanos = ticker.nanos();
+          batchStartNanos = ticker.nanos();
         }
       }
     }
@@ -185,23 +186,25 @@ public final class SliceMoves {
    * This requires that the old replicas that still accept reads by the old placement are too few to
    * form a read quorum.
    */
-  private boolean mayEnd(ClusterState state, Slice slice, Map<String, Long> known) {
+  private boolean canFinish(ClusterState state, Slice slice, Map<String, Long> nodeEpochs) {
     int replicas = slice.getReplicasCount();
     long behind =
         slice.getReplicasList().stream()
             .filter(
                 node -> {
-                  Long epoch = known.get(node);
-                  return epoch == null ? !silent.isLost(node) : epoch < slice.getChangedEpoch();
+                  Long epoch = nodeEpochs.get(node);
+                  return epoch == null
+                      ? !unresponsive.isLost(node)
+                      : epoch < slice.getChangedEpoch();
                 })
             .count();
     return state.metadata().getKeyspacesList().stream()
         .filter(keyspace -> keyspace.getMode() == Mode.MODE_EVENTUAL)
-        .allMatch(keyspace -> behind < leastRead(keyspace, replicas));
+        .allMatch(keyspace -> behind < minReadQuorum(keyspace, replicas));
   }
 
   /** Returns the smallest read quorum that is guaranteed to see every write. */
-  private static int leastRead(Keyspace keyspace, int replicas) {
+  private static int minReadQuorum(Keyspace keyspace, int replicas) {
     int written = Math.max(1, Math.min(replicas, keyspace.getOptions().getMinWrite()));
     return Math.min(Quorums.majority(replicas), Quorums.overlapping(replicas, written));
   }

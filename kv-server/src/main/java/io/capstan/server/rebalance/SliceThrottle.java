@@ -17,24 +17,24 @@ final class SliceThrottle implements SliceComparison.Pace {
    * Time after which the merge stops pausing between pages, so that a large slice arrives even on a
    * node that is always busy.
    */
-  private static final long PATIENT_NANOS = Duration.ofSeconds(30).toNanos();
+  private static final long YIELD_PERIOD_NANOS = Duration.ofSeconds(30).toNanos();
 
-  private final WorkerLagProbe strain;
+  private final WorkerLagProbe lagProbe;
   private final Ticker ticker;
-  private final long begunNanos;
+  private final long startNanos;
   private long resumedNanos;
 
-  SliceThrottle(WorkerLagProbe strain, Ticker ticker) {
-    this.strain = strain;
+  SliceThrottle(WorkerLagProbe lagProbe, Ticker ticker) {
+    this.lagProbe = lagProbe;
     this.ticker = ticker;
-    this.begunNanos = ticker.nanos();
-    this.resumedNanos = begunNanos;
+    this.startNanos = ticker.nanos();
+    this.resumedNanos = startNanos;
   }
 
   @Override
   public void afterPage() throws InterruptedException {
-    if (ticker.nanos() - begunNanos < PATIENT_NANOS
-        && !strain.yieldToRequests(resumedNanos, AFTER_PAGE_MAX)) {
+    if (ticker.nanos() - startNanos < YIELD_PERIOD_NANOS
+        && !lagProbe.yieldToRequests(resumedNanos, AFTER_PAGE_MAX)) {
       throw new InterruptedException("the node is shutting down");
     }
     resumedNanos = ticker.nanos();
@@ -42,6 +42,6 @@ final class SliceThrottle implements SliceComparison.Pace {
 
   /** Pauses in proportion to the work since the last pause. Returns false if interrupted. */
   boolean afterSlice() {
-    return strain.yieldToRequests(resumedNanos, AFTER_SLICE_MAX);
+    return lagProbe.yieldToRequests(resumedNanos, AFTER_SLICE_MAX);
   }
 }

@@ -53,22 +53,22 @@ public final class SliceTransfers {
   private final MembershipView view;
   private final Decisions decisions;
   private final KnownEpochs epochs;
-  private final Replica here;
+  private final Replica local;
   private final Function<String, Optional<Replica>> replicas;
   private final SliceRows rows;
   private final ReplicaWriter writer;
-  private final Runnable gotSlices;
+  private final Runnable onSlicesReceived;
   private final PeerTimeout timeout;
-  private final WorkerLagProbe strain;
+  private final WorkerLagProbe lagProbe;
   private final UnaryOperator<IntPredicate> aroundMerge;
   private final Ticker ticker;
   private final Executor blocking;
   private final Executor merging;
   private final AtomicBoolean busy = new AtomicBoolean();
-  private final UnresponsiveNodes silent;
+  private final UnresponsiveNodes unresponsive;
 
   /** Nodes that have reported a corrupt row. */
-  private final Set<String> damaged = ConcurrentHashMap.newKeySet();
+  private final Set<String> corruptNodes = ConcurrentHashMap.newKeySet();
 
   /**
    * The epoch up to which all rows of slices that this node does not hold have been deleted.
@@ -77,14 +77,14 @@ public final class SliceTransfers {
   private long cleanedEpoch;
 
   /** The epoch being cleaned up, and when its cleanup started. Confined to {@link #blocking}. */
-  private long leftEpoch;
+  private long cleanupEpoch;
 
-  private long leftNanos;
+  private long cleanupStartNanos;
 
   /**
    * Creates the task.
    *
-   * @param gotSlices called before this node counts as a replica of the received slices
+   * @param onSlicesReceived called before this node counts as a replica of the received slices
    * @param timeout the timeout for each request to another node
    * @param blocking runs one round of transfers at a time, and may be blocked
    * @param merging has {@link #AT_ONCE} threads for the slices of a round, and may be blocked
@@ -94,13 +94,13 @@ public final class SliceTransfers {
       MembershipView view,
       Decisions decisions,
       KnownEpochs epochs,
-      Replica here,
+      Replica local,
       Function<String, Optional<Replica>> replicas,
       SliceRows rows,
       ReplicaWriter writer,
-      Runnable gotSlices,
+      Runnable onSlicesReceived,
       PeerTimeout timeout,
-      WorkerLagProbe strain,
+      WorkerLagProbe lagProbe,
       UnaryOperator<IntPredicate> aroundMerge,
       Ticker ticker,
       Executor blocking,
@@ -109,16 +109,16 @@ public final class SliceTransfers {
     this.view = view;
     this.decisions = decisions;
     this.epochs = epochs;
-    this.here = here;
+    this.local = local;
     this.replicas = replicas;
     this.rows = rows;
     this.writer = writer;
-    this.gotSlices = gotSlices;
+    this.onSlicesReceived = onSlicesReceived;
     this.timeout = timeout;
-    this.strain = strain;
+    this.lagProbe = lagProbe;
     this.aroundMerge = aroundMerge;
     this.ticker = ticker;
-    this.silent = new UnresponsiveNodes(UnresponsiveNodes.LOST_AFTER, ticker);
+    this.unresponsive = new UnresponsiveNodes(UnresponsiveNodes.LOST_AFTER, ticker);
     this.blocking = blocking;
     this.merging = merging;
   }
@@ -140,8 +140,8 @@ public final class SliceTransfers {
 
   private void transfer(ClusterState state) {
     try {
-      leave(state);
-      take(state);
+      removeDeparted(state);
+      fetch(state);
     } catch (InterruptedException e) {
       Thread.currentThread().interrupt(); // The node is shutting down.
     } catch (ExecutionException | RuntimeException e) {
@@ -154,16 +154,16 @@ public final class SliceTransfers {
    * one that moves no slice: until this node learned of the epoch, it accepted rows of any slice
    * from callers that already knew it.
    */
-  private void leave(ClusterState state) throws InterruptedException, ExecutionException {
+  private void removeDeparted(ClusterState state) throws InterruptedException, ExecutionException {
     if (cleanedEpoch >= state.epoch()) {
       return;
     }
-    if (leftEpoch == cleanedEpoch || leftEpoch < state.slicesChanged()) {
-      leftEpoch = state.epoch();
-      leftNanos = ticker.nanos();
+    if (cleanupEpoch == cleanedEpoch || cleanupEpoch < state.slicesChanged()) {
+      cleanupEpoch = state.epoch();
+      cleanupStartNanos = ticker.nanos();
     }
     // Writes that were in flight when a slice moved away can arrive after its rows are deleted.
-    boolean clean = ticker.nanos() - leftNanos > 2 * timeout.limit().toNanos();
+    boolean clean = ticker.nanos() - cleanupStartNanos > 2 * timeout.limit().toNanos();
     if (!clean && cleanedEpoch >= state.slicesChanged()) {
       return;
     }
@@ -180,7 +180,7 @@ public final class SliceTransfers {
       timeout.awaitEnd(writer.flush());
     }
     if (clean) {
-      cleanedEpoch = leftEpoch;
+      cleanedEpoch = cleanupEpoch;
     }
   }
 
@@ -204,7 +204,7 @@ public final class SliceTransfers {
         .anyMatch(keyspace -> rows.hasRows(keyspace.getIncarnation(), slice));
   }
 
-  private void take(ClusterState state) throws InterruptedException, ExecutionException {
+  private void fetch(ClusterState state) throws InterruptedException, ExecutionException {
     List<Integer> wanted = new ArrayList<>();
     for (int slice = 0; slice < state.metadata().getSlicesCount(); slice++) {
       if (state.holdersOfSlice(slice).awaitRowsAt(self)) {
@@ -214,22 +214,22 @@ public final class SliceTransfers {
     if (wanted.isEmpty()) {
       return;
     }
-    Map<String, Long> known = timeout.awaitEnd(epochs.of(state.nodes()));
-    silent.note(state.nodes(), known.keySet());
-    damaged.clear();
-    IntPredicate merge = aroundMerge.apply(slice -> take(state, slice, known));
-    Map<Integer, CompletableFuture<Boolean>> taken = new TreeMap<>();
+    Map<String, Long> nodeEpochs = timeout.awaitEnd(epochs.of(state.nodes()));
+    unresponsive.note(state.nodes(), nodeEpochs.keySet());
+    corruptNodes.clear();
+    IntPredicate merge = aroundMerge.apply(slice -> fetch(state, slice, nodeEpochs));
+    Map<Integer, CompletableFuture<Boolean>> fetches = new TreeMap<>();
     for (int slice : wanted) {
-      taken.put(slice, CompletableFuture.supplyAsync(() -> merge.test(slice), merging));
+      fetches.put(slice, CompletableFuture.supplyAsync(() -> merge.test(slice), merging));
     }
     List<Integer> complete = new ArrayList<>();
-    for (Map.Entry<Integer, CompletableFuture<Boolean>> each : taken.entrySet()) {
+    for (Map.Entry<Integer, CompletableFuture<Boolean>> each : fetches.entrySet()) {
       if (timeout.awaitEnd(each.getValue())) {
         complete.add(each.getKey());
       }
     }
     if (!complete.isEmpty()) {
-      gotSlices.run();
+      onSlicesReceived.run();
       var unused = timeout.awaitEnd(decisions.propose(SliceMoves.command(state, complete, false)));
       LOG.info("Received {} slices", complete.size());
     }
@@ -241,18 +241,21 @@ public final class SliceTransfers {
    *
    * @return true if this node now has all the rows that it needs
    */
-  private boolean take(ClusterState state, int slice, Map<String, Long> known) {
+  private boolean fetch(ClusterState state, int slice, Map<String, Long> nodeEpochs) {
     SliceHolders holders = state.holdersOfSlice(slice);
     List<String> present = holders.placed().getReplicasList();
     long changed = holders.placed().getChangedEpoch();
     List<String> informed =
-        present.stream().filter(node -> known.getOrDefault(node, -1L) >= changed).toList();
+        present.stream().filter(node -> nodeEpochs.getOrDefault(node, -1L) >= changed).toList();
     List<String> merged = merge(state, slice, informed);
     boolean leaverMissing =
         present.stream()
             .filter(node -> !holders.placed().getNextReplicasList().contains(node))
             .anyMatch(
-                node -> !merged.contains(node) && !silent.isLost(node) && !damaged.contains(node));
+                node ->
+                    !merged.contains(node)
+                        && !unresponsive.isLost(node)
+                        && !corruptNodes.contains(node));
     int needed =
         eventual(state).stream()
             .mapToInt(keyspace -> EventualSlices.needed(keyspace, present.size()))
@@ -265,21 +268,21 @@ public final class SliceTransfers {
   private List<String> merge(ClusterState state, int slice, List<String> nodes) {
     List<String> merged = new ArrayList<>();
     for (String node : nodes) {
-      Optional<Replica> there = replicas.apply(node).filter(Replica::isReachable);
-      if (there.isPresent() && merge(state, slice, node, there.get())) {
+      Optional<Replica> remote = replicas.apply(node).filter(Replica::isReachable);
+      if (remote.isPresent() && merge(state, slice, node, remote.get())) {
         merged.add(node);
       }
     }
     return merged;
   }
 
-  private boolean merge(ClusterState state, int slice, String node, Replica there) {
+  private boolean merge(ClusterState state, int slice, String node, Replica remote) {
     for (Keyspace keyspace : eventual(state)) {
-      SliceThrottle pace = new SliceThrottle(strain, ticker);
+      SliceThrottle pace = new SliceThrottle(lagProbe, ticker);
       SliceComparison comparison =
           state.holdersOfSlice(slice).include(self)
-              ? SliceComparison.forMove(here, there, timeout, pace)
-              : SliceComparison.forLeaving(here, there, timeout, pace);
+              ? SliceComparison.forMove(local, remote, timeout, pace)
+              : SliceComparison.forLeaving(local, remote, timeout, pace);
       try {
         var unused = comparison.compare(keyspace.getIncarnation(), slice);
       } catch (InterruptedException e) {
@@ -288,7 +291,7 @@ public final class SliceTransfers {
       } catch (ReplicaLostException e) {
         Optional<Failure> refusal = e.refusal().map(CapstanException::failure);
         if (refusal.filter(Failure.CORRUPT_ROW::equals).isPresent()) {
-          damaged.add(node);
+          corruptNodes.add(node);
         }
         if (refusal.filter(Failure.KEYSPACE_GONE::equals).isEmpty()) {
           LOG.debug("slice {} cannot be merged with {} now", slice, node, e);

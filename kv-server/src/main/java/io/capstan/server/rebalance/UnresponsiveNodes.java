@@ -26,9 +26,9 @@ final class UnresponsiveNodes {
   }
 
   /** Records which members responded to the latest probe. */
-  void note(Collection<Node> members, Set<String> answered) {
+  void note(Collection<Node> members, Set<String> responsive) {
     for (Node member : members) {
-      if (answered.contains(member.getId())) {
+      if (responsive.contains(member.getId())) {
         since.remove(member.getId());
       } else {
         since.putIfAbsent(member.getId(), ticker.nanos());
@@ -37,7 +37,7 @@ final class UnresponsiveNodes {
   }
 
   boolean isLost(String node) {
-    Long silent = since.get(node);
-    return silent != null && ticker.nanos() - silent >= lostAfter.toNanos();
+    Long sinceNanos = since.get(node);
+    return sinceNanos != null && ticker.nanos() - sinceNanos >= lostAfter.toNanos();
   }
 }

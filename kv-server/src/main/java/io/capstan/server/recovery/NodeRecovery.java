@@ -111,9 +111,9 @@ public final class NodeRecovery implements AutoCloseable {
   /** Returns the end of the local log of each STRONG shard. */
   public Map<Integer, LogEnd> logEnds() throws IOException {
     Map<Integer, LogEnd> ends = new TreeMap<>();
-    List<Long> here = groups.lineages();
+    List<Long> localLineages = groups.lineages();
     for (Shard shard : view.get().shards()) {
-      if (here.contains(shard.getLineage())) {
+      if (localLineages.contains(shard.getLineage())) {
         ends.put(shard.getId(), groups.end(shard.getLineage()));
       }
     }
@@ -130,7 +130,7 @@ public final class NodeRecovery implements AutoCloseable {
       plan = plan(clock, random);
       files.writeAtomically(directory.recovery(), plan.toByteArray());
     }
-    carryOut(plan, clock);
+    execute(plan, clock);
     files.delete(directory.recovery());
     return plan.getMetadata();
   }
@@ -172,7 +172,7 @@ public final class NodeRecovery implements AutoCloseable {
         .build();
   }
 
-  private void carryOut(RecoveryPlan plan, InstantSource clock) throws IOException {
+  private void execute(RecoveryPlan plan, InstantSource clock) throws IOException {
     List<Integer> histories =
         plan.getMetadata().getKeyspacesList().stream()
             .filter(Keyspace::hasHistory)

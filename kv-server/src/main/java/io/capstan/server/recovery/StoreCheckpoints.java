@@ -120,7 +120,7 @@ public final class StoreCheckpoints implements BackupService.Checkpoints, AutoCl
     List<Integer> wanted = request.getShardsList();
     return request.getStore() == Store.STORE_STRONG
         ? strongShards(wanted)
-        : make(eventual.get()).addAllShards(unmoved(wanted, request.getEpoch())).build();
+        : create(eventual.get()).addAllShards(unmoved(wanted, request.getEpoch())).build();
   }
 
   /**
@@ -140,16 +140,16 @@ public final class StoreCheckpoints implements BackupService.Checkpoints, AutoCl
             FRESH_WITHIN,
             () -> replicas.values().stream().allMatch(replica -> isAsFreshAs(replica, start)));
     replicas.values().removeIf(replica -> !isAsFreshAs(replica, start));
-    BeginCheckpointResponse.Builder made = make(strong.get());
+    BeginCheckpointResponse.Builder response = create(strong.get());
     replicas.forEach(
         (shard, replica) -> {
           // Rows are replaced only after the group is closed, and a closed group never runs again.
           if (replica.group().running()
               && shards.apply(shard).filter(replica::equals).isPresent()) {
-            made.addShards(shard);
+            response.addShards(shard);
           }
         });
-    return made.build();
+    return response.build();
   }
 
   private boolean isAsFreshAs(StrongShard replica, long startNanos) {
@@ -174,18 +174,18 @@ public final class StoreCheckpoints implements BackupService.Checkpoints, AutoCl
         .toList();
   }
 
-  private BeginCheckpointResponse.Builder make(RowStore store) {
+  private BeginCheckpointResponse.Builder create(RowStore store) {
     long id = random.nextLong();
-    Path own = directory.resolve("%016x".formatted(id));
+    Path target = directory.resolve("%016x".formatted(id));
     try {
       Files.createDirectories(directory, PrivateFiles.directory(directory));
-      store.checkpoint(own);
-      List<CheckpointFile> files = CheckpointFiles.list(own);
-      open.put(id, new Open(own, files, ticker.nanos()));
-      LOG.info("Created checkpoint {} for a backup", own);
+      store.checkpoint(target);
+      List<CheckpointFile> files = CheckpointFiles.list(target);
+      open.put(id, new Open(target, files, ticker.nanos()));
+      LOG.info("Created checkpoint {} for a backup", target);
       return BeginCheckpointResponse.newBuilder().setCheckpoint(id).addAllFiles(files);
     } catch (IOException | RuntimeException e) {
-      StagedRows.delete(own);
+      StagedRows.delete(target);
       throw CapstanException.of(Failure.UNAVAILABLE, "cannot create a checkpoint: " + e);
     }
   }

@@ -37,12 +37,12 @@ final class OpenRocks implements AutoCloseable {
   /**
    * Opens the database in a directory, creating it if it does not exist.
    *
-   * @param mergesFiles false to disable automatic compaction
+   * @param autoCompaction false to disable automatic compaction
    * @throws RocksDBException with code Corruption if files are corrupt, missing or stale
    */
-  static OpenRocks open(Path directory, RocksOptions options, boolean mergesFiles)
+  static OpenRocks open(Path directory, RocksOptions options, boolean autoCompaction)
       throws RocksDBException, IOException {
-    RocksSettings settings = new RocksSettings(options, mergesFiles);
+    RocksSettings settings = new RocksSettings(options, autoCompaction);
     SyncMark mark = null;
     try {
       mark = options.writeAheadLog() ? SyncMark.of(directory) : null;
@@ -69,7 +69,7 @@ final class OpenRocks implements AutoCloseable {
       mark.set(db.getLatestSequenceNumber());
       return db;
     }
-    RocksDB db = openWhole(directory, settings, mark.sequence());
+    RocksDB db = openStrict(directory, settings, mark.sequence());
     long last = db.getLatestSequenceNumber();
     if (last < mark.sequence()) {
       db.close();
@@ -80,7 +80,7 @@ final class OpenRocks implements AutoCloseable {
     return db;
   }
 
-  private static RocksDB openWhole(String directory, RocksSettings settings, long synced)
+  private static RocksDB openStrict(String directory, RocksSettings settings, long synced)
       throws RocksDBException {
     try {
       return RocksDB.open(
@@ -100,15 +100,16 @@ final class OpenRocks implements AutoCloseable {
    */
   private static boolean endsTorn(String directory, RocksSettings settings, long synced) {
     try {
-      long whole = lastChange(directory, settings, WALRecoveryMode.PointInTimeRecovery);
-      long any = lastChange(directory, settings, WALRecoveryMode.SkipAnyCorruptedRecords);
-      return whole >= synced && (synced > 0 || whole == any);
+      long lastContiguous = lastSequence(directory, settings, WALRecoveryMode.PointInTimeRecovery);
+      long lastReadable =
+          lastSequence(directory, settings, WALRecoveryMode.SkipAnyCorruptedRecords);
+      return lastContiguous >= synced && (synced > 0 || lastContiguous == lastReadable);
     } catch (RocksDBException e) {
       return false;
     }
   }
 
-  private static long lastChange(String directory, RocksSettings settings, WALRecoveryMode mode)
+  private static long lastSequence(String directory, RocksSettings settings, WALRecoveryMode mode)
       throws RocksDBException {
     try (RocksDB db = RocksDB.openReadOnly(settings.options(mode), directory)) {
       return db.getLatestSequenceNumber();

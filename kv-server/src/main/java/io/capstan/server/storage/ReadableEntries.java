@@ -40,7 +40,7 @@ final class ReadableEntries {
           from = Arrays.copyOf(last, last.length + 1);
         }
         return page;
-      } catch (StoreCorruptException damage) {
+      } catch (StoreCorruptException corruption) {
         if (limit.equals(PAGE)) {
           limit = PageLimit.FIRST; // approach the corruption one entry at a time
         } else {
@@ -56,12 +56,12 @@ final class ReadableEntries {
   }
 
   /** Finds the next readable position by exponential search: a corrupt block's range is unknown. */
-  private BigInteger firstReadableAfter(BigInteger damaged) {
-    BigInteger low = damaged;
-    BigInteger high = damaged.add(BigInteger.ONE);
+  private BigInteger firstReadableAfter(BigInteger corrupt) {
+    BigInteger low = corrupt;
+    BigInteger high = corrupt.add(BigInteger.ONE);
     while (!isReadable(high)) {
       low = high;
-      high = high.add(high.subtract(damaged)).min(LAST);
+      high = high.add(high.subtract(corrupt)).min(LAST);
     }
     while (high.subtract(low).compareTo(BigInteger.ONE) > 0) {
       BigInteger middle = low.add(high).shiftRight(1);
@@ -81,7 +81,7 @@ final class ReadableEntries {
     try {
       var unused = view.scan(key(position), END, PageLimit.FIRST);
       return true;
-    } catch (StoreCorruptException damage) {
+    } catch (StoreCorruptException corruption) {
       return false;
     }
   }

@@ -29,14 +29,14 @@ import org.slf4j.LoggerFactory;
 public final class RocksLibrary {
   private static final Logger LOG = LoggerFactory.getLogger(RocksLibrary.class);
   private static final int BUFFER_BYTES = 1 << 18;
-  private static @Nullable Path kept;
+  private static @Nullable Path cacheDirectory;
   private static boolean loaded;
 
   private RocksLibrary() {}
 
   /** Sets the directory in which {@link #load} keeps the library. Writes nothing yet. */
   public static synchronized void keepIn(Path directory) {
-    kept = directory;
+    cacheDirectory = directory;
   }
 
   /**
@@ -45,7 +45,7 @@ public final class RocksLibrary {
    * @throws StoreException if no directory can be used
    */
   public static synchronized void load() {
-    if (loaded || (kept != null && !isOverridden() && loadFrom(kept))) {
+    if (loaded || (cacheDirectory != null && !isOverridden() && loadFrom(cacheDirectory))) {
       loaded = true;
       return;
     }

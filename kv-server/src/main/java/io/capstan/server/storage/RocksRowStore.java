@@ -43,8 +43,8 @@ public final class RocksRowStore implements RowStore {
   // Written under the exclusive lock. Null if closed, or not yet reopened after a failure.
   private @Nullable OpenRocks rocks;
   private volatile boolean closed;
-  private volatile boolean damagedFile;
-  private volatile @Nullable String damage;
+  private volatile boolean hasUnreadableFile;
+  private volatile @Nullable String corruption;
 
   static {
     RocksLibrary.load();
@@ -77,10 +77,10 @@ public final class RocksRowStore implements RowStore {
         directory, RocksOptions.CHECKPOINT, openFiles(directory, RocksOptions.CHECKPOINT, false));
   }
 
-  private static OpenRocks openFiles(Path directory, RocksOptions options, boolean mergesFiles) {
+  private static OpenRocks openFiles(Path directory, RocksOptions options, boolean autoCompaction) {
     try {
       new SalvageFiles(directory).finish();
-      return OpenRocks.open(directory, options, mergesFiles);
+      return OpenRocks.open(directory, options, autoCompaction);
     } catch (RocksDBException | IOException e) {
       throw failure(directory, e);
     }
@@ -164,9 +164,9 @@ public final class RocksRowStore implements RowStore {
   }
 
   private static long bytes(
-      OpenRocks open, byte[] first, byte[] behind, SizeApproximationFlag... counted) {
+      OpenRocks open, byte[] first, byte[] end, SizeApproximationFlag... counted) {
     try (Slice from = new Slice(first);
-        Slice to = new Slice(behind)) {
+        Slice to = new Slice(end)) {
       return open.db().getApproximateSizes(List.of(new Range(from, to)), counted)[0];
     }
   }
@@ -187,7 +187,7 @@ public final class RocksRowStore implements RowStore {
             ends.add(prefix.toPrefixEndBytes());
           }
           open.db().deleteFilesInRanges(open.db().getDefaultColumnFamily(), ends, false);
-          try (CompactRangeOptions beside =
+          try (CompactRangeOptions compaction =
               new CompactRangeOptions().setExclusiveManualCompaction(false)) {
             for (RowKey prefix : prefixes) {
               open.db()
@@ -195,15 +195,15 @@ public final class RocksRowStore implements RowStore {
                       open.db().getDefaultColumnFamily(),
                       prefix.toBytes(),
                       prefix.toPrefixEndBytes(),
-                      beside);
+                      compaction);
             }
           }
           // Ingest hard links: RocksDB consumes the files, and a retry needs the originals.
           List<String> links = StagedRows.links(staged);
           if (!links.isEmpty()) {
-            try (IngestExternalFileOptions taking =
+            try (IngestExternalFileOptions ingestion =
                 new IngestExternalFileOptions().setMoveFiles(true)) {
-              open.db().ingestExternalFile(links, taking);
+              open.db().ingestExternalFile(links, ingestion);
             }
           }
           open.makeDurable();
@@ -235,7 +235,7 @@ public final class RocksRowStore implements RowStore {
         new SalvageFiles(directory).finish(); // a failed salvage copy may be filling the disk
         requireRoom();
         free();
-        rocks = openFiles(directory, options.whole(), !damagedFile);
+        rocks = openFiles(directory, options.whole(), !hasUnreadableFile);
       }
     } catch (IOException e) {
       throw failure(directory, e);
@@ -246,7 +246,7 @@ public final class RocksRowStore implements RowStore {
 
   @Override
   public Optional<String> damage() {
-    return Optional.ofNullable(damage);
+    return Optional.ofNullable(corruption);
   }
 
   /** Copies readable entries to a new store, as RocksDB cannot drop or compact a corrupt file. */
@@ -255,16 +255,16 @@ public final class RocksRowStore implements RowStore {
     SalvageFiles files = new SalvageFiles(directory);
     try {
       exclusively(this::free);
-      try (RocksRowStore damaged =
+      try (RocksRowStore source =
               new RocksRowStore(directory, options, openFiles(directory, options.whole(), false));
           RocksRowStore copy = open(files.copy(), options.whole());
-          View view = damaged.uncachedSnapshot()) {
+          View view = source.uncachedSnapshot()) {
         copy(new ReadableEntries(view), copy);
         beforeReplacing.accept(copy);
       }
       exclusively(files::replace);
-      damagedFile = false;
-      damage = null;
+      hasUnreadableFile = false;
+      corruption = null;
     } catch (IOException e) {
       throw failure(directory, e);
     }
@@ -323,7 +323,7 @@ public final class RocksRowStore implements RowStore {
     } catch (RocksDBException | IOException e) {
       StoreException failure = failure(directory, e);
       if (failure instanceof StoreCorruptException corrupt) {
-        damage = corrupt.found();
+        corruption = corrupt.found();
       }
       throw failure;
     } finally {
@@ -368,7 +368,7 @@ public final class RocksRowStore implements RowStore {
             return true;
           } catch (RocksDBException e) {
             if (OpenRocks.isUnreadableFile(e)) {
-              damagedFile = true;
+              hasUnreadableFile = true;
             }
             throw e;
           }

@@ -27,20 +27,20 @@ final class RocksSettings implements AutoCloseable {
   private final BloomFilter bloomFilter = new BloomFilter(BLOOM_BITS_PER_KEY);
   private final Options options;
 
-  RocksSettings(RocksOptions wanted, boolean mergesFiles) {
-    blockCache = new LRUCache(wanted.blockCacheBytes(), -1, false, CACHE_SHARE_OF_INDEXES);
+  RocksSettings(RocksOptions config, boolean autoCompaction) {
+    blockCache = new LRUCache(config.blockCacheBytes(), -1, false, CACHE_SHARE_OF_INDEXES);
     options =
-        optionsFor(wanted)
+        optionsFor(config)
             .setCreateIfMissing(true)
             // Report file read and write errors instead of silently losing rows.
             .setParanoidChecks(true)
-            .setWriteBufferSize(wanted.memtableBytes())
-            .setMaxWriteBufferNumber(wanted.memtables())
+            .setWriteBufferSize(config.memtableBytes())
+            .setMaxWriteBufferNumber(config.memtables())
             // Lets most reads skip memtables that do not contain their key.
             .setMemtablePrefixBloomSizeRatio(MEMTABLE_SHARE_OF_FILTER)
             .setMemtableWholeKeyFiltering(true)
             // Disabling compaction also disables write stalls based on file counts.
-            .setDisableAutoCompactions(!mergesFiles)
+            .setDisableAutoCompactions(!autoCompaction)
             .setMaxLogFileSize(LOG_FILE_BYTES_MAX)
             .setKeepLogFileNum(LOG_FILES_MAX)
             .setCompressionType(CompressionType.LZ4_COMPRESSION)
@@ -68,12 +68,12 @@ final class RocksSettings implements AutoCloseable {
    * closed log file, so a missing or truncated one prevents opening. The Java binding has no setter
    * for this option.
    */
-  private static Options optionsFor(RocksOptions wanted) {
-    if (!wanted.writeAheadLog()) {
+  private static Options optionsFor(RocksOptions config) {
+    if (!config.writeAheadLog()) {
       return new Options();
     }
     Properties tracked = new Properties();
-    tracked.setProperty("track_and_verify_wals_in_manifest", Boolean.toString(!wanted.salvage()));
+    tracked.setProperty("track_and_verify_wals_in_manifest", Boolean.toString(!config.salvage()));
     try (DBOptions database = DBOptions.getDBOptionsFromProps(tracked);
         ColumnFamilyOptions rows = new ColumnFamilyOptions()) {
       return new Options(database, rows);

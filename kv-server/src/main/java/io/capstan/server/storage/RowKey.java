@@ -72,7 +72,7 @@ public record RowKey(Kind kind, int keyspaceIncarnation, int shard, ByteString r
       throw new IllegalArgumentException("unknown key kind " + number);
     }
 
-    private boolean isOfKeyspace() {
+    private boolean belongsToKeyspace() {
       return this == ROW || this == EXPIRY || this == HISTORY || this == VERSION;
     }
   }
@@ -81,7 +81,7 @@ public record RowKey(Kind kind, int keyspaceIncarnation, int shard, ByteString r
     if (shard < 0 || shard > SHARD_MAX) {
       throw new IllegalArgumentException("shard " + shard + " is not in 0.." + SHARD_MAX);
     }
-    if (keyspaceIncarnation != 0 && !kind.isOfKeyspace()) {
+    if (keyspaceIncarnation != 0 && !kind.belongsToKeyspace()) {
       throw new IllegalArgumentException("a key of kind " + kind + " belongs to no keyspace");
     }
   }
@@ -108,7 +108,7 @@ public record RowKey(Kind kind, int keyspaceIncarnation, int shard, ByteString r
 
   /** Returns the lowest key that sorts after all keys with this prefix. */
   public byte[] toPrefixEndBytes() {
-    return behindPrefix(toBytes());
+    return prefixEnd(toBytes());
   }
 
   /** Returns the lowest key that sorts after the given key. */
@@ -116,13 +116,13 @@ public record RowKey(Kind kind, int keyspaceIncarnation, int shard, ByteString r
     return Arrays.copyOf(key, key.length + 1);
   }
 
-  private static byte[] behindPrefix(byte[] prefix) {
+  private static byte[] prefixEnd(byte[] prefix) {
     int last = prefix.length - 1;
     while (prefix[last] == (byte) 0xFF) {
       last--;
     }
-    byte[] behind = Arrays.copyOf(prefix, last + 1);
-    behind[last]++;
-    return behind;
+    byte[] end = Arrays.copyOf(prefix, last + 1);
+    end[last]++;
+    return end;
   }
 }

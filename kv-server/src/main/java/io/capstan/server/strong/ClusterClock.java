@@ -42,9 +42,9 @@ public final class ClusterClock implements ShardClock {
 
   @Override
   public long millis() {
-    long own = local.millis();
-    long majority = peers.majorityMillis().orElse(own);
-    return Math.abs(own - majority) <= TOLERANCE_MILLIS ? own : majority;
+    long localMillis = local.millis();
+    long majority = peers.majorityMillis().orElse(localMillis);
+    return Math.abs(localMillis - majority) <= TOLERANCE_MILLIS ? localMillis : majority;
   }
 
   @Override

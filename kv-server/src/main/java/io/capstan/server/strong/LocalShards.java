@@ -43,7 +43,7 @@ public final class LocalShards implements AutoCloseable {
   private final PeerTerms peers;
   private final ShardSettings settings;
   private final ReplicaRuntime runtime;
-  private final UnaryOperator<ShardReplica> served;
+  private final UnaryOperator<ShardReplica> decorator;
   private final Map<Integer, LocalShard> shards = new ConcurrentSkipListMap<>();
   private final Map<Integer, String> unopened = new ConcurrentHashMap<>();
   private final Map<Long, StrongShard> byLineage = new ConcurrentHashMap<>();
@@ -52,7 +52,7 @@ public final class LocalShards implements AutoCloseable {
    * Creates an empty set of shards.
    *
    * @param states the state machines of the groups that the host opens
-   * @param served wraps a replica before client operations use it
+   * @param decorator wraps a replica before client operations use it
    */
   public LocalShards(
       String self,
@@ -61,14 +61,14 @@ public final class LocalShards implements AutoCloseable {
       PeerTerms peers,
       ShardSettings settings,
       ReplicaRuntime runtime,
-      UnaryOperator<ShardReplica> served) {
+      UnaryOperator<ShardReplica> decorator) {
     this.self = self;
     this.host = host;
     this.states = states;
     this.peers = peers;
     this.settings = settings;
     this.runtime = runtime;
-    this.served = served;
+    this.decorator = decorator;
   }
 
   /**
@@ -76,7 +76,7 @@ public final class LocalShards implements AutoCloseable {
    * Raft group the host has reopened. Called periodically, so failures are retried.
    */
   public void open(ClusterState state) {
-    List<Shard> founded = new ArrayList<>();
+    List<Shard> initial = new ArrayList<>();
     for (Shard shard : state.shards()) {
       if (!ClusterState.takesPart(shard, self) || isOpen(shard)) {
         continue;
@@ -85,11 +85,11 @@ public final class LocalShards implements AutoCloseable {
       if (state.hasMoved(shard.getLineage()) || host.hasLeft(shard.getLineage())) {
         join(state, shard);
       } else {
-        founded.add(shard);
+        initial.add(shard);
       }
     }
-    if (!founded.isEmpty()) {
-      found(state, founded);
+    if (!initial.isEmpty()) {
+      bootstrap(state, initial);
     }
   }
 
@@ -123,7 +123,7 @@ public final class LocalShards implements AutoCloseable {
             .toList());
   }
 
-  private void found(ClusterState state, List<Shard> missing) {
+  private void bootstrap(ClusterState state, List<Shard> missing) {
     try {
       Map<GroupSpec, Shard> specs = new LinkedHashMap<>();
       missing.forEach(shard -> specs.put(spec(state, shard), shard));
@@ -171,7 +171,7 @@ public final class LocalShards implements AutoCloseable {
         shards.put(
             shard.getId(),
             new LocalShard(
-                served.apply(new ShardReplica(shard, log, parts.rows())),
+                decorator.apply(new ShardReplica(shard, log, parts.rows())),
                 log,
                 parts.applier(),
                 parts.marks(),

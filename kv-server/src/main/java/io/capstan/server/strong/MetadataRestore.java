@@ -32,7 +32,7 @@ public final class MetadataRestore {
 
   private final String clusterId;
   private final RaftHost host;
-  private final StagedMetadataSnapshot copy;
+  private final StagedMetadataSnapshot snapshot;
   private final PeerClient peers;
   private final Ticker ticker;
   private final Executor background;
@@ -43,13 +43,13 @@ public final class MetadataRestore {
   public MetadataRestore(
       String clusterId,
       RaftHost host,
-      StagedMetadataSnapshot copy,
+      StagedMetadataSnapshot snapshot,
       PeerClient peers,
       Ticker ticker,
       Executor background) {
     this.clusterId = clusterId;
     this.host = host;
-    this.copy = copy;
+    this.snapshot = snapshot;
     this.peers = peers;
     this.ticker = ticker;
     this.background = background;
@@ -62,7 +62,7 @@ public final class MetadataRestore {
       return;
     }
     var unused =
-        ready(from)
+        stagedOrFetched(from)
             .thenAcceptAsync(last -> install(group, last), background)
             .whenComplete(
                 (done, failure) -> {
@@ -76,23 +76,23 @@ public final class MetadataRestore {
                 });
   }
 
-  private CompletionStage<LogPosition> ready(String from) {
+  private CompletionStage<LogPosition> stagedOrFetched(String from) {
     try {
       // Reuse a snapshot that failed to install: it may be the only metadata left on this node.
-      Optional<LogPosition> kept = copy.position();
-      if (kept.isPresent()) {
-        return CompletableFuture.completedFuture(kept.get());
+      Optional<LogPosition> staged = snapshot.position();
+      if (staged.isPresent()) {
+        return CompletableFuture.completedFuture(staged.get());
       }
     } catch (IOException | RuntimeException e) {
       return CompletableFuture.failedFuture(e);
     }
     CopyMetadataRequest request = CopyMetadataRequest.newBuilder().setClusterId(clusterId).build();
-    return peers.copyMetadata(from, request).thenApplyAsync(this::keep, background);
+    return peers.copyMetadata(from, request).thenApplyAsync(this::stage, background);
   }
 
-  private LogPosition keep(CopyMetadataResponse answer) {
+  private LogPosition stage(CopyMetadataResponse response) {
     try {
-      return copy.keep(answer.getRecord());
+      return snapshot.keep(response.getRecord());
     } catch (IOException e) {
       throw new UncheckedIOException(e);
     }

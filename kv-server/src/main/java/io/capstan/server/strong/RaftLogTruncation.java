@@ -27,13 +27,13 @@ public final class RaftLogTruncation implements PurgeLimits, LogHolds.Progress {
   private final ReplicaStates states;
   private final ShardRestore restore;
   private final ShardSnapshots snapshots;
-  private final DowngradeGuard wayBack;
+  private final DowngradeGuard downgradeGuard;
   private final BooleanSupplier diskHasRoom;
 
   /**
    * Creates the task.
    *
-   * @param wayBack prevents truncation while a downgrade is still possible
+   * @param downgradeGuard prevents truncation while a downgrade is still possible
    * @param diskHasRoom whether there is enough disk space to retain logs for snapshot receivers
    */
   public RaftLogTruncation(
@@ -43,7 +43,7 @@ public final class RaftLogTruncation implements PurgeLimits, LogHolds.Progress {
       ReplicaStates states,
       ShardRestore restore,
       ShardSnapshots snapshots,
-      DowngradeGuard wayBack,
+      DowngradeGuard downgradeGuard,
       BooleanSupplier diskHasRoom) {
     this.host = host;
     this.rows = rows;
@@ -51,7 +51,7 @@ public final class RaftLogTruncation implements PurgeLimits, LogHolds.Progress {
     this.states = states;
     this.restore = restore;
     this.snapshots = snapshots;
-    this.wayBack = wayBack;
+    this.downgradeGuard = downgradeGuard;
     this.diskHasRoom = diskHasRoom;
   }
 
@@ -78,7 +78,7 @@ public final class RaftLogTruncation implements PurgeLimits, LogHolds.Progress {
 
   @Override
   public long held(long lineage) {
-    if (wayBack.isOpen()) {
+    if (downgradeGuard.isOpen()) {
       return -1;
     }
     return states

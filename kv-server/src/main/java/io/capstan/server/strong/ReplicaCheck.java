@@ -103,8 +103,8 @@ public final class ReplicaCheck {
       comparisons.put(shard.getId(), comparison);
     }
     List<String> others = shard.getReplicasList().stream().filter(id -> !id.equals(self)).toList();
-    Map<String, ByteString> heard = comparison.others();
-    if (heard.size() == others.size()) {
+    Map<String, ByteString> reported = comparison.others();
+    if (reported.size() == others.size()) {
       return; // This mark has already been checked.
     }
     HashOfShardRequest request =
@@ -114,42 +114,42 @@ public final class ReplicaCheck {
             .setNonce(own.nonce())
             .build();
     for (String other : others) {
-      if (!heard.containsKey(other)) {
+      if (!reported.containsKey(other)) {
         var unused =
             peers
                 .hashOfShard(other, request)
-                .thenAccept(answer -> heard(shard, own, other, answer.getSha256(), heard));
+                .thenAccept(answer -> onDigest(shard, own, other, answer.getSha256(), reported));
       }
     }
   }
 
-  private void heard(
+  private void onDigest(
       Shard shard,
       DigestMarks.Compared own,
       String from,
       ByteString sha256,
-      Map<String, ByteString> heard) {
+      Map<String, ByteString> reported) {
     Map<String, ByteString> others;
-    synchronized (heard) {
-      if (sha256.isEmpty() || heard.putIfAbsent(from, sha256) != null) {
+    synchronized (reported) {
+      if (sha256.isEmpty() || reported.putIfAbsent(from, sha256) != null) {
         return;
       }
-      others = Map.copyOf(heard);
+      others = Map.copyOf(reported);
     }
-    ByteString mine = own.digest().sha256();
+    ByteString localHash = own.digest().sha256();
     int replicas = shard.getReplicasCount();
-    Optional<String> right = majority(mine, others, replicas);
+    Optional<String> source = majority(localHash, others, replicas);
     // Acts only on the response that completes the majority, not again on later ones.
-    if (right.isPresent() && count(others, sha256) == replicas / 2 + 1) {
+    if (source.isPresent() && count(others, sha256) == replicas / 2 + 1) {
       differences.increment();
       LOG.error(
           "REPLICA_DIFFERS: the local replica of shard {} differs from the others after log entry"
               + " {}. Replacing it with a snapshot from node {}",
           shard.getId(),
           own.digest().position().index(),
-          right.get());
-      restore.replace(shard, right.get());
-    } else if (isSplit(mine, others, replicas)) {
+          source.get());
+      restore.replace(shard, source.get());
+    } else if (isSplit(localHash, others, replicas)) {
       differences.increment();
       LOG.error(
           "REPLICA_DIFFERS: the replicas of shard {} differ after log entry {}, and no majority agrees. Determine which is correct, and replace the others with: kv admin rebuild",

@@ -41,8 +41,8 @@ public final class ReplicaStates implements LogAppliers {
 
   private final String clusterId;
   private final Supplier<RowStore> rows;
-  private final StagedSnapshots copies;
-  private final StagedMetadataSnapshot metadataCopy;
+  private final StagedSnapshots snapshots;
+  private final StagedMetadataSnapshot metadataSnapshot;
   private final IntConsumer replaced;
   private final MembershipView view;
   private final Executor hashing;
@@ -50,31 +50,31 @@ public final class ReplicaStates implements LogAppliers {
   private final BooleanSupplier keepLogs;
   private final Map<Long, Integer> shards = new HashMap<>();
   private final Map<Integer, Parts> parts = new ConcurrentHashMap<>();
-  private final LongAdder entriesOfClosed = new LongAdder();
+  private final LongAdder entriesOfClosedShards = new LongAdder();
 
   /**
    * Computes the mapping from lineages to shards.
    *
    * @param rows supplies the most recently opened store; a state machine keeps the store that it
    *     was created with
-   * @param copies shard snapshots received from other nodes
-   * @param metadataCopy the metadata snapshot received from another node
+   * @param snapshots shard snapshots received from other nodes
+   * @param metadataSnapshot the metadata snapshot received from another node
    * @param replaced called with a shard's ID just before its rows are replaced or removed
    * @param keepLogs whether log truncation is disabled
    */
   public ReplicaStates(
       String clusterId,
       Supplier<RowStore> rows,
-      StagedSnapshots copies,
-      StagedMetadataSnapshot metadataCopy,
+      StagedSnapshots snapshots,
+      StagedMetadataSnapshot metadataSnapshot,
       IntConsumer replaced,
       MembershipView view,
       BooleanSupplier keepLogs,
       Executor hashing) {
     this.clusterId = clusterId;
     this.rows = rows;
-    this.copies = copies;
-    this.metadataCopy = metadataCopy;
+    this.snapshots = snapshots;
+    this.metadataSnapshot = metadataSnapshot;
     this.replaced = replaced;
     this.view = view;
     this.keepLogs = keepLogs;
@@ -116,7 +116,7 @@ public final class ReplicaStates implements LogAppliers {
                 new ShardRows(store, keys, applier::hasDropped, applier.waiters()),
                 marks));
     if (before != null) {
-      entriesOfClosed.add(before.applier().entryCount());
+      entriesOfClosedShards.add(before.applier().entryCount());
     }
     return applier;
   }
@@ -124,16 +124,16 @@ public final class ReplicaStates implements LogAppliers {
   @Override
   public Optional<LogPosition> copy(long lineage) throws IOException {
     if (lineage == metadata) {
-      return metadataCopy.position();
+      return metadataSnapshot.position();
     }
     Optional<Integer> shard = shard(lineage);
-    return shard.isEmpty() ? Optional.empty() : copies.complete(shard.get());
+    return shard.isEmpty() ? Optional.empty() : snapshots.complete(shard.get());
   }
 
   @Override
   public void installCopy(long lineage) throws IOException {
     if (lineage == metadata) {
-      metadataCopy.install(rows.get());
+      metadataSnapshot.install(rows.get());
       return;
     }
     int shard = shard(lineage).orElseThrow();
@@ -143,14 +143,14 @@ public final class ReplicaStates implements LogAppliers {
       before.rows().close();
     }
     replaced.accept(shard);
-    copies.install(shard, rows.get());
+    snapshots.install(shard, rows.get());
   }
 
   @Override
   public void remove(long lineage) throws IOException {
     RowStore store = rows.get();
     if (lineage == metadata) {
-      metadataCopy.remove();
+      metadataSnapshot.remove();
       MetadataApplier.leave(store);
       return;
     }
@@ -158,20 +158,20 @@ public final class ReplicaStates implements LogAppliers {
     Parts before = parts.remove(shard);
     if (before != null) {
       before.rows().close();
-      entriesOfClosed.add(before.applier().entryCount());
+      entriesOfClosedShards.add(before.applier().entryCount());
     }
     replaced.accept(shard);
-    copies.remove(shard);
+    snapshots.remove(shard);
     ShardContents.remove(store, new ShardKeys(shard));
   }
 
   @Override
   public void removeCopy(long lineage) throws IOException {
     if (lineage == metadata) {
-      metadataCopy.remove();
+      metadataSnapshot.remove();
       return;
     }
-    copies.remove(shard(lineage).orElseThrow());
+    snapshots.remove(shard(lineage).orElseThrow());
   }
 
   long lineage(int shard) {
@@ -195,7 +195,7 @@ public final class ReplicaStates implements LogAppliers {
 
   /** Returns the number of log entries applied since the node started, over all shards. */
   public long entriesApplied() {
-    return entriesOfClosed.sum()
+    return entriesOfClosedShards.sum()
         + parts.values().stream().mapToLong(part -> part.applier().entryCount()).sum();
   }
 

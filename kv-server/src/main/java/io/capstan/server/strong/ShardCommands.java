@@ -47,7 +47,7 @@ public final class ShardCommands {
   /** Converts a pending digest to a response. Canceling the result frees the digest's slot. */
   private static CompletableFuture<ShardDigest> toShardDigest(
       int shard, CompletableFuture<Digest> armed) {
-    CompletableFuture<ShardDigest> told =
+    CompletableFuture<ShardDigest> response =
         armed.thenApply(
             digest ->
                 ShardDigest.newBuilder()
@@ -56,8 +56,8 @@ public final class ShardCommands {
                     .setRows(digest.rows())
                     .setSha256(digest.sha256())
                     .build());
-    var unused = told.whenComplete((digest, failure) -> armed.cancel(false));
-    return told;
+    var unused = response.whenComplete((digest, failure) -> armed.cancel(false));
+    return response;
   }
 
   /** Returns the local replica's digest at the latest consistency check mark. */

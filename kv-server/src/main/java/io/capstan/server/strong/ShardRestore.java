@@ -47,25 +47,25 @@ public final class ShardRestore {
   private static final Duration PAUSE = Duration.ofMillis(500);
 
   /** Maximum time that one snapshot chunk yields to client requests. */
-  private static final Duration MAKES_WAY_MAX = Duration.ofMillis(250);
+  private static final Duration YIELD_MAX = Duration.ofMillis(250);
 
   /** After this time a transfer stops yielding, because the source retains a growing log for it. */
-  private static final long PATIENT_NANOS = Duration.ofMinutes(5).toNanos();
+  private static final long YIELD_PERIOD_NANOS = Duration.ofMinutes(5).toNanos();
 
   private final String self;
   private final String clusterId;
   private final RaftHost host;
   private final ReplicaStates states;
-  private final StagedSnapshots copies;
+  private final StagedSnapshots snapshots;
   private final MetadataRestore metadata;
   private final PeerClient peers;
   private final BooleanSupplier diskHasRoom;
-  private final WorkerLagProbe strain;
+  private final WorkerLagProbe lagProbe;
   private final Ticker ticker;
-  private final Executor copying;
+  private final Executor transferExecutor;
 
   /** Bytes received so far, by shard. Includes queued transfers. */
-  private final Map<Integer, Long> copied = new ConcurrentHashMap<>();
+  private final Map<Integer, Long> receivedBytes = new ConcurrentHashMap<>();
 
   private final LongAdder copiedBytes = new LongAdder();
 
@@ -86,31 +86,31 @@ public final class ShardRestore {
    * Creates an idle instance.
    *
    * @param metadata restores the metadata group
-   * @param copying runs one transfer at a time, and may be blocked
+   * @param transferExecutor runs one transfer at a time, and may be blocked
    */
   public ShardRestore(
       String self,
       String clusterId,
       RaftHost host,
       ReplicaStates states,
-      StagedSnapshots copies,
+      StagedSnapshots snapshots,
       MetadataRestore metadata,
       PeerClient peers,
       BooleanSupplier diskHasRoom,
-      WorkerLagProbe strain,
+      WorkerLagProbe lagProbe,
       Ticker ticker,
-      Executor copying) {
+      Executor transferExecutor) {
     this.self = self;
     this.clusterId = clusterId;
     this.host = host;
     this.states = states;
-    this.copies = copies;
+    this.snapshots = snapshots;
     this.metadata = metadata;
     this.peers = peers;
     this.diskHasRoom = diskHasRoom;
-    this.strain = strain;
+    this.lagProbe = lagProbe;
     this.ticker = ticker;
-    this.copying = copying;
+    this.transferExecutor = transferExecutor;
   }
 
   /** Starts the snapshot transfers that replicas have requested. Called periodically. */
@@ -146,15 +146,15 @@ public final class ShardRestore {
 
   /** Returns true while a snapshot is being fetched, when the shard's log must not be truncated. */
   boolean isCopying(int shard) {
-    return copied.containsKey(shard);
+    return receivedBytes.containsKey(shard);
   }
 
   /** Starts a snapshot transfer for one shard. Returns false if one is already in progress. */
   boolean begin(RaftGroup group, int shard, String from) {
-    if (copied.putIfAbsent(shard, 0L) != null) {
+    if (receivedBytes.putIfAbsent(shard, 0L) != null) {
       return false;
     }
-    copying.execute(() -> restore(group, shard, from));
+    transferExecutor.execute(() -> restore(group, shard, from));
     return true;
   }
 
@@ -204,7 +204,7 @@ public final class ShardRestore {
 
   /** Returns the bytes received so far for each shard that is being restored. */
   public Map<Integer, Long> progress() {
-    return Map.copyOf(copied);
+    return Map.copyOf(receivedBytes);
   }
 
   /** Returns the snapshot bytes received since the node started. */
@@ -220,7 +220,7 @@ public final class ShardRestore {
 
   /** Returns a reason if a shard placed on this node is being restored, and empty otherwise. */
   public Optional<String> notReady(ClusterState state) {
-    return copied.entrySet().stream()
+    return receivedBytes.entrySet().stream()
         .filter(each -> state.shard(each.getKey()).getReplicasList().contains(self))
         .findFirst()
         .map(
@@ -233,9 +233,11 @@ public final class ShardRestore {
     LOG.info("Fetching a snapshot of shard {} from node {}", shard, from);
     try {
       // Reuse a snapshot that failed to install: it may be the shard's only data left on this node.
-      Optional<LogPosition> ready = copies.complete(shard);
+      Optional<LogPosition> ready = snapshots.complete(shard);
       LogPosition last =
-          ready.isPresent() ? ready.get() : copy(shard, from, group.snapshotSource().isPresent());
+          ready.isPresent()
+              ? ready.get()
+              : fetchSnapshot(shard, from, group.snapshotSource().isPresent());
       host.install(group.lineage());
       failures.remove(shard);
       LOG.info(
@@ -247,7 +249,7 @@ public final class ShardRestore {
       failures.put(shard, new Failed(from, String.valueOf(e.getMessage()), ticker.nanos(), before));
       group.copyFailed();
     } finally {
-      copied.remove(shard);
+      receivedBytes.remove(shard);
     }
   }
 
@@ -257,7 +259,7 @@ public final class ShardRestore {
    * @param behind whether this replica is stuck until it has the snapshot. If not, its commit index
    *     keeps rising during the transfer and tells the source nothing about progress
    */
-  private LogPosition copy(int shard, String from, boolean behind) throws IOException {
+  private LogPosition fetchSnapshot(int shard, String from, boolean behind) throws IOException {
     long start = ticker.nanos();
     long bytes = 0;
     CopyShardRequest.Builder request =
@@ -265,10 +267,10 @@ public final class ShardRestore {
             .setClusterId(clusterId)
             .setShard(shard)
             .setReceiver(behind ? self : "");
-    try (StagedSnapshots.Incoming copy = copies.begin(shard)) {
+    try (StagedSnapshots.Incoming incoming = snapshots.begin(shard)) {
       do {
-        long asked = ticker.nanos();
-        CopyShardResponse part = ask(from, request.build());
+        long sentNanos = ticker.nanos();
+        CopyShardResponse part = fetchChunk(from, request.build());
         if (part.getSnapshot() == 0) {
           throw new IOException("the snapshot is no longer available on the source node");
         }
@@ -276,23 +278,23 @@ public final class ShardRestore {
           throw new IOException("this node does not have enough disk space for the snapshot");
         }
         for (CopyShardResponse.Entry entry : part.getEntriesList()) {
-          copy.add(entry.getKey().toByteArray(), entry.getValue().toByteArray());
+          incoming.add(entry.getKey().toByteArray(), entry.getValue().toByteArray());
         }
         bytes += part.getSerializedSize();
         copiedBytes.add(part.getSerializedSize());
-        copied.put(shard, bytes);
+        receivedBytes.put(shard, bytes);
         throttle(start, bytes);
-        if (ticker.nanos() - start < PATIENT_NANOS) {
-          makeWay(part.getBusy(), asked);
+        if (ticker.nanos() - start < YIELD_PERIOD_NANOS) {
+          yieldToClients(part.getBusy(), sentNanos);
         }
         request.setSnapshot(part.getSnapshot()).setFrom(part.getNext());
       } while (!request.getFrom().equals(ByteString.EMPTY));
-      return copy.complete();
+      return incoming.complete();
     }
   }
 
   /** Requests a chunk, retrying on failure. The source keeps an idle snapshot for a while. */
-  private CopyShardResponse ask(String from, CopyShardRequest request) throws IOException {
+  private CopyShardResponse fetchChunk(String from, CopyShardRequest request) throws IOException {
     for (int attempt = 1; ; attempt++) {
       try {
         return peers.copyShard(from, request).toCompletableFuture().join();
@@ -307,16 +309,16 @@ public final class ShardRestore {
   private void throttle(long startNanos, long bytes) throws IOException {
     long due = startNanos + (long) (1e9 * bytes / BYTES_PER_SECOND);
     long ahead = due - ticker.nanos();
-    boolean goesOn = ahead <= 0 || new Poll(ticker, Duration.ofNanos(ahead)).pause();
-    if (!goesOn) {
+    boolean completed = ahead <= 0 || new Poll(ticker, Duration.ofNanos(ahead)).pause();
+    if (!completed) {
       throw new IOException("the node is shutting down");
     }
   }
 
   /** Yields to client requests on this node and on the source. */
-  private void makeWay(boolean otherIsBusy, long askedNanos) throws IOException {
-    boolean goesOn = !otherIsBusy || new Poll(ticker, MAKES_WAY_MAX).pause();
-    if (!goesOn || !strain.yieldToRequests(askedNanos, MAKES_WAY_MAX)) {
+  private void yieldToClients(boolean sourceIsBusy, long requestNanos) throws IOException {
+    boolean completed = !sourceIsBusy || new Poll(ticker, YIELD_MAX).pause();
+    if (!completed || !lagProbe.yieldToRequests(requestNanos, YIELD_MAX)) {
       throw new IOException("the node is shutting down");
     }
   }

@@ -47,7 +47,7 @@ public final class StagedSnapshots {
 
   /** A snapshot that is being received. */
   final class Incoming implements AutoCloseable {
-    private final Path own;
+    private final Path stagingDirectory;
     private final StagedRows rows;
     private final byte[] appliedKey;
     private LogPosition last = LogPosition.NOTHING;
@@ -55,9 +55,9 @@ public final class StagedSnapshots {
 
     private Incoming(int shard) throws IOException {
       remove(shard);
-      own = of(shard);
-      files.createDirectories(own);
-      rows = new StagedRows(own);
+      stagingDirectory = of(shard);
+      files.createDirectories(stagingDirectory);
+      rows = new StagedRows(stagingDirectory);
       appliedKey = new ShardKeys(shard).applied().toBytes();
     }
 
@@ -80,7 +80,7 @@ public final class StagedSnapshots {
       }
       rows.finish();
       byte[] position = (last.term() + " " + last.index()).getBytes(US_ASCII);
-      files.writeAtomically(own.resolve(COMPLETE), position);
+      files.writeAtomically(stagingDirectory.resolve(COMPLETE), position);
       complete = true;
       return last;
     }
@@ -90,7 +90,7 @@ public final class StagedSnapshots {
     public void close() {
       rows.close();
       if (!complete) {
-        StagedRows.delete(own);
+        StagedRows.delete(stagingDirectory);
       }
     }
   }

@@ -33,40 +33,40 @@ public final class StaleDiskCheck {
    */
   public static Map<Long, Long> ask(ClusterState state, Node self, PeerClient peers) {
     AtomicLong replacedBy = new AtomicLong();
-    Map<Long, Long> had = new ConcurrentHashMap<>();
+    Map<Long, Long> knownIndexes = new ConcurrentHashMap<>();
     KnownEntriesRequest request =
         KnownEntriesRequest.newBuilder()
             .setClusterId(state.clusterId())
             .setPeerId(RaftPeers.voter(self).peerId())
             .build();
-    List<CompletableFuture<?>> answers = new ArrayList<>();
+    List<CompletableFuture<?>> responses = new ArrayList<>();
     for (Node node : state.nodes()) {
       if (!node.getId().equals(self.getId())) {
-        answers.add(
+        responses.add(
             peers
                 .knownEntries(node.getId(), request)
                 .thenAccept(
                     answer -> {
-                      add(answer, had);
+                      add(answer, knownIndexes);
                       replacedBy.accumulateAndGet(answer.getReplacedByEpoch(), Math::max);
                     })
-                .exceptionally(silent -> null)
+                .exceptionally(failure -> null)
                 .toCompletableFuture());
       }
     }
-    CompletableFuture.allOf(answers.toArray(CompletableFuture<?>[]::new)).join();
+    CompletableFuture.allOf(responses.toArray(CompletableFuture<?>[]::new)).join();
     if (replacedBy.get() > state.epoch()) {
       throw new IdentityException(
           "Node %s has rejoined the cluster with another disk since this directory was last used. Start it with the newer directory."
               .formatted(self.getId()));
     }
-    return had;
+    return knownIndexes;
   }
 
-  private static void add(KnownEntriesResponse answer, Map<Long, Long> had) {
+  private static void add(KnownEntriesResponse answer, Map<Long, Long> knownIndexes) {
     answer
         .getEntriesList()
-        .forEach(known -> had.merge(known.getGroup(), known.getIndex(), Math::max));
+        .forEach(entry -> knownIndexes.merge(entry.getGroup(), entry.getIndex(), Math::max));
   }
 
   /** Responds to another node's {@link #ask}. */

@@ -35,7 +35,7 @@ public final class PeerClocks implements AutoCloseable {
   private static final Comparator<Long> NEAREST_FIRST = Comparator.comparingLong(Math::abs);
 
   private final Supplier<List<String>> others;
-  private final Function<String, CompletionStage<Long>> ask;
+  private final Function<String, CompletionStage<Long>> readClock;
   private final InstantSource clock;
   private final Ticker ticker;
   private final long startedNanos;
@@ -84,17 +84,17 @@ public final class PeerClocks implements AutoCloseable {
    * Creates the monitor and starts polling.
    *
    * @param others supplies the other current members
-   * @param ask requests a member's clock in epoch milliseconds; must not block
+   * @param readClock requests a member's clock in epoch milliseconds; must not block
    * @param clock the local wall clock
    */
   public PeerClocks(
       Supplier<List<String>> others,
-      Function<String, CompletionStage<Long>> ask,
+      Function<String, CompletionStage<Long>> readClock,
       InstantSource clock,
       Ticker ticker,
       ScheduledExecutorService timers) {
     this.others = others;
-    this.ask = ask;
+    this.readClock = readClock;
     this.clock = clock;
     this.ticker = ticker;
     this.startedNanos = ticker.nanos();
@@ -111,7 +111,7 @@ public final class PeerClocks implements AutoCloseable {
     updateMajority();
     for (String node : others.get()) {
       try {
-        askOne(node);
+        poll(node);
         failing.remove(node);
       } catch (RuntimeException e) {
         // An uncaught exception would cancel the periodic task. Log once until the node can be
@@ -123,10 +123,11 @@ public final class PeerClocks implements AutoCloseable {
     }
   }
 
-  private void askOne(String node) {
+  private void poll(String node) {
     long askedNanos = ticker.nanos();
     var unused =
-        ask.apply(node)
+        readClock
+            .apply(node)
             .thenAccept(
                 millis -> {
                   boolean first = !readings.containsKey(node);

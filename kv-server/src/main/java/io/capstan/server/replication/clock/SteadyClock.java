@@ -14,7 +14,7 @@ import org.jspecify.annotations.Nullable;
  */
 public final class SteadyClock implements LongSupplier {
   private final LongSupplier clock;
-  private final Duration kept;
+  private final Duration retention;
   private final Duration delay;
   private final Ticker ticker;
   private @Nullable Reading last;
@@ -32,13 +32,13 @@ public final class SteadyClock implements LongSupplier {
    * Wraps a clock.
    *
    * @param clock supplies epoch milliseconds
-   * @param kept how far in the past the decisions based on this clock apply; jumps of up to half of
-   *     this are harmless
+   * @param retention how far in the past the decisions based on this clock apply; jumps of up to
+   *     half of this are harmless
    * @param delay how long the clock is unavailable
    */
-  public SteadyClock(LongSupplier clock, Duration kept, Duration delay, Ticker ticker) {
+  public SteadyClock(LongSupplier clock, Duration retention, Duration delay, Ticker ticker) {
     this.clock = clock;
-    this.kept = kept;
+    this.retention = retention;
     this.delay = delay;
     this.ticker = ticker;
   }
@@ -51,7 +51,7 @@ public final class SteadyClock implements LongSupplier {
   @Override
   public synchronized long getAsLong() {
     Reading now = new Reading(clock.getAsLong(), ticker.nanos());
-    if (last == null || last.jumpTo(now) > kept.toMillis() / 2) {
+    if (last == null || last.jumpTo(now) > retention.toMillis() / 2) {
       steadyNanos = now.nanos + delay.toNanos();
     }
     last = now;

@@ -18,11 +18,11 @@ final class BatchQueue {
   private final ShardSettings settings;
 
   private final ReentrantLock lock = new ReentrantLock();
-  private final Condition some = lock.newCondition();
+  private final Condition notEmpty = lock.newCondition();
   // The fields below are guarded by lock.
   private final ArrayDeque<Pending> queue = new ArrayDeque<>();
   private int queuedBytes;
-  private boolean carrying;
+  private boolean processing;
   private boolean closed;
 
   BatchQueue(ShardSettings settings) {
@@ -52,7 +52,7 @@ final class BatchQueue {
   void wake() {
     lock.lock();
     try {
-      some.signal();
+      notEmpty.signal();
     } finally {
       lock.unlock();
     }
@@ -62,7 +62,7 @@ final class BatchQueue {
   boolean isIdle() {
     lock.lock();
     try {
-      return queue.isEmpty() && !carrying;
+      return queue.isEmpty() && !processing;
     } finally {
       lock.unlock();
     }
@@ -81,11 +81,11 @@ final class BatchQueue {
   List<Pending> take() {
     lock.lock();
     try {
-      carrying = false;
+      processing = false;
       while (queue.isEmpty() && !closed) {
-        some.await();
+        notEmpty.await();
       }
-      carrying = true;
+      processing = true;
       return poll();
     } catch (InterruptedException e) {
       Thread.currentThread().interrupt();
@@ -141,11 +141,11 @@ final class BatchQueue {
     lock.lock();
     try {
       closed = true;
-      List<Pending> left = List.copyOf(queue);
+      List<Pending> remaining = List.copyOf(queue);
       queue.clear();
       queuedBytes = 0;
-      some.signal();
-      return left;
+      notEmpty.signal();
+      return remaining;
     } finally {
       lock.unlock();
     }

@@ -37,7 +37,7 @@ public final class FreshnessProbe implements AutoCloseable {
   private final Supplier<? extends Collection<StrongShard>> shards;
   private final PeerFreshness peers;
   private final ReplicaRuntime runtime;
-  private final Set<String> asked = ConcurrentHashMap.newKeySet();
+  private final Set<String> probesInFlight = ConcurrentHashMap.newKeySet();
   private @Nullable Future<?> timer;
 
   public FreshnessProbe(
@@ -87,7 +87,7 @@ public final class FreshnessProbe implements AutoCloseable {
           if (leader.equals(nodeId)) {
             led.forEach(this::confirmSelf);
           } else if (!leader.isEmpty()) {
-            ask(leader, led);
+            sendProbe(leader, led);
           }
         });
   }
@@ -100,8 +100,8 @@ public final class FreshnessProbe implements AutoCloseable {
         .thenAccept(point -> shard.staleness().proved(mark));
   }
 
-  private void ask(String leader, List<StrongShard> led) {
-    if (!asked.add(leader)) {
+  private void sendProbe(String leader, List<StrongShard> led) {
+    if (!probesInFlight.add(leader)) {
       return; // The previous probe is still in flight.
     }
     FreshnessRequest request =
@@ -118,16 +118,16 @@ public final class FreshnessProbe implements AutoCloseable {
     peers
         .freshness(leader, request)
         .whenComplete(
-            (answer, failure) -> {
-              asked.remove(leader);
-              if (answer != null && answer.getNonce() == request.getNonce()) {
-                take(answer, marks::get);
+            (response, failure) -> {
+              probesInFlight.remove(leader);
+              if (response != null && response.getNonce() == request.getNonce()) {
+                onResponse(response, marks::get);
               }
             });
   }
 
-  private void take(FreshnessResponse answer, Function<Long, @Nullable Probed> marks) {
-    for (GroupIndex index : answer.getIndicesList()) {
+  private void onResponse(FreshnessResponse response, Function<Long, @Nullable Probed> marks) {
+    for (GroupIndex index : response.getIndicesList()) {
       Probed probed = marks.apply(index.getGroup());
       if (probed != null && index.getConfirmed()) {
         probed

@@ -50,7 +50,7 @@ public final class LeaderReads {
   private final Object lock = new Object();
   // Guarded by lock: the reads for the next round, and whether a round is in flight.
   private List<Read> waiting = new ArrayList<>();
-  private boolean asking;
+  private boolean roundInFlight;
 
   public LeaderReads(
       RaftGroup group,
@@ -109,8 +109,8 @@ public final class LeaderReads {
         return;
       }
       waiting.add(read);
-      first = !asking;
-      asking = true;
+      first = !roundInFlight;
+      roundInFlight = true;
     }
     if (first) {
       Flushes.soon(() -> nextRound(Set.of()));
@@ -124,12 +124,12 @@ public final class LeaderReads {
     for (List<Read> reads = takeWaiting(); !reads.isEmpty(); reads = takeWaiting()) {
       TermRound round = begin(reads, first);
       if (round != null) {
-        List<Read> asked = reads;
+        List<Read> roundReads = reads;
         // Finish on the executor: a single-voter round completes immediately and would recurse.
         round
             .confirmed()
             .thenAccept(
-                confirmed -> runtime.replies().execute(() -> finish(round, asked, confirmed)));
+                confirmed -> runtime.replies().execute(() -> finish(round, roundReads, confirmed)));
         return;
       }
     }
@@ -138,7 +138,7 @@ public final class LeaderReads {
   private List<Read> takeWaiting() {
     synchronized (lock) {
       List<Read> taken = waiting;
-      asking = !taken.isEmpty();
+      roundInFlight = !taken.isEmpty();
       waiting = new ArrayList<>();
       return taken;
     }
@@ -258,9 +258,9 @@ public final class LeaderReads {
           failure instanceof CompletionException && failure.getCause() != null
               ? failure.getCause()
               : failure;
-      boolean late =
-          cause instanceof CapstanException known && known.failure() == Failure.NOT_CAUGHT_UP;
-      return late
+      boolean timedOut =
+          cause instanceof CapstanException error && error.failure() == Failure.NOT_CAUGHT_UP;
+      return timedOut
           ? CapstanException.of(Failure.UNAVAILABLE, "the leader is behind: " + cause.getMessage())
           : cause;
     }

@@ -53,21 +53,22 @@ public final class SharedTermChecks implements PeerTerms {
   private void send(String nodeId, List<Check> checks) {
     Set<Long> groups = new LinkedHashSet<>();
     checks.forEach(check -> groups.addAll(check.request().getGroupsList()));
-    TermCheckRequest all =
+    TermCheckRequest combined =
         checks.get(0).request().toBuilder().clearGroups().addAllGroups(groups).build();
     try {
       var unused =
           peers
-              .termCheck(nodeId, all)
+              .termCheck(nodeId, combined)
               .whenComplete(
-                  (answer, failure) -> checks.forEach(check -> end(check, all, answer, failure)));
+                  (answer, failure) ->
+                      checks.forEach(check -> completeCheck(check, combined, answer, failure)));
     } catch (RuntimeException e) {
       checks.forEach(check -> check.answer().completeExceptionally(e));
     }
   }
 
   /** Completes a check with its own nonce, but only if the response matches the shared request. */
-  private static void end(
+  private static void completeCheck(
       Check check,
       TermCheckRequest sent,
       @Nullable TermCheckResponse answer,

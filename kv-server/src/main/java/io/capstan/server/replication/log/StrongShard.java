@@ -84,16 +84,16 @@ public final class StrongShard implements ShardLog, AutoCloseable {
 
   @Override
   public CompletionStage<ReadPoint> readPoint(
-      Level asked, long floorIndex, long boundMillis, long deadlineNanos) {
+      Level level, long floorIndex, long boundMillis, long deadlineNanos) {
     long start = runtime.ticker().nanos();
-    return point(asked, floorIndex, boundMillis, start, deadlineNanos)
+    return point(level, floorIndex, boundMillis, start, deadlineNanos)
         .thenApply(
             point -> point.withWaitedMicros((runtime.ticker().nanos() - start) / NANOS_PER_MICRO));
   }
 
   private CompletionStage<ReadPoint> point(
-      Level asked, long floorIndex, long boundMillis, long start, long deadlineNanos) {
-    return switch (asked) {
+      Level level, long floorIndex, long boundMillis, long start, long deadlineNanos) {
+    return switch (level) {
       case LEVEL_STRONG -> reads.confirm(deadlineNanos);
       case LEVEL_SESSION ->
           floorIndex == FLOOR_READ_STRONG
@@ -101,7 +101,7 @@ public final class StrongShard implements ShardLog, AutoCloseable {
               : session(floorIndex, start, deadlineNanos);
       case LEVEL_BOUNDED -> bounded(boundMillis, deadlineNanos);
       case LEVEL_EVENTUAL -> local();
-      default -> refuse(Failure.INVALID_ARGUMENT, "the read's level is " + asked);
+      default -> refuse(Failure.INVALID_ARGUMENT, "the read's level is " + level);
     };
   }
 
@@ -111,17 +111,17 @@ public final class StrongShard implements ShardLog, AutoCloseable {
   }
 
   private CompletionStage<ReadPoint> bounded(long boundMillis, long deadlineNanos) {
-    OptionalLong known = stalenessBoundMillis();
-    if (known.isPresent() && known.getAsLong() <= boundMillis) {
+    OptionalLong bound = stalenessBoundMillis();
+    if (bound.isPresent() && bound.getAsLong() <= boundMillis) {
       return local();
     }
     if (group.refusal() == null) {
       return reads.confirm(deadlineNanos);
     }
-    String seen = known.isPresent() ? known.getAsLong() + " ms" : "not known";
+    String description = bound.isPresent() ? bound.getAsLong() + " ms" : "not known";
     return refuse(
         Failure.BOUND_NOT_MET,
-        "staleness of this replica: " + seen + ", requested bound " + boundMillis + " ms");
+        "staleness of this replica: " + description + ", requested bound " + boundMillis + " ms");
   }
 
   private CompletionStage<ReadPoint> local() {

@@ -21,7 +21,7 @@ final class TermRound {
   private static final Logger LOG = LoggerFactory.getLogger(TermRound.class);
 
   /** The time to wait for the preferred voters before also contacting the others. */
-  private static final long FIRST_ALONE_NANOS = TimeUnit.MILLISECONDS.toNanos(20);
+  private static final long PREFERRED_WAIT_NANOS = TimeUnit.MILLISECONDS.toNanos(20);
 
   private final Leadership leadership;
   private final TermVotes votes;
@@ -30,7 +30,7 @@ final class TermRound {
   private final Object lock = new Object();
   // Guarded by lock.
   private final Set<String> counted = new HashSet<>();
-  private final Set<String> unasked = new HashSet<>();
+  private final Set<String> uncontacted = new HashSet<>();
   private Set<String> majority = Set.of();
   private int outstanding;
 
@@ -70,13 +70,13 @@ final class TermRound {
    * Sends the term check to the other voters. This replica's term is already in the {@link
    * Leadership}.
    *
-   * @param first the preferred voters; if they form a majority, the others are contacted only if
-   *     one of them fails or is slow
+   * @param preferred the preferred voters; if they form a majority, the others are contacted only
+   *     if one of them fails or is slow
    */
   void ask(
       String selfPeerId,
       String clusterId,
-      Set<String> first,
+      Set<String> preferred,
       PeerTerms peers,
       ReplicaRuntime runtime,
       long timeoutNanos) {
@@ -84,9 +84,9 @@ final class TermRound {
     boolean voting = others.remove(selfPeerId);
     synchronized (lock) {
       outstanding = others.size() + 1;
-      unasked.addAll(others);
+      uncontacted.addAll(others);
     }
-    unlessOver(runtime, timeoutNanos, () -> confirmed.complete(false));
+    scheduleUnlessDone(runtime, timeoutNanos, () -> confirmed.complete(false));
     TermCheckRequest request =
         TermCheckRequest.newBuilder()
             .setClusterId(clusterId)
@@ -94,53 +94,53 @@ final class TermRound {
             .setNonce(votes.nonce())
             .addGroups(votes.group())
             .build();
-    Runnable askTheRest =
-        () -> takeUnasked(others).forEach(peerId -> ask(peers, peerId, request, () -> {}));
-    if (votes.confirmedBy(first)) {
-      unlessOver(runtime, Math.min(FIRST_ALONE_NANOS, timeoutNanos / 2), askTheRest);
-      takeUnasked(first).forEach(peerId -> ask(peers, peerId, request, askTheRest));
+    Runnable contactOthers =
+        () -> takeUncontacted(others).forEach(peerId -> ask(peers, peerId, request, () -> {}));
+    if (votes.confirmedBy(preferred)) {
+      scheduleUnlessDone(runtime, Math.min(PREFERRED_WAIT_NANOS, timeoutNanos / 2), contactOthers);
+      takeUncontacted(preferred).forEach(peerId -> ask(peers, peerId, request, contactOthers));
     } else {
-      askTheRest.run();
+      contactOthers.run();
     }
     settle(voting ? selfPeerId : null);
   }
 
-  private void unlessOver(ReplicaRuntime runtime, long nanos, Runnable task) {
+  private void scheduleUnlessDone(ReplicaRuntime runtime, long nanos, Runnable task) {
     Future<?> timer = runtime.timers().schedule(task, nanos, TimeUnit.NANOSECONDS);
     confirmed().whenComplete((result, failure) -> timer.cancel(false));
   }
 
-  private List<String> takeUnasked(Set<String> wanted) {
+  private List<String> takeUncontacted(Set<String> wanted) {
     synchronized (lock) {
-      List<String> taken = wanted.stream().filter(unasked::contains).toList();
-      taken.forEach(unasked::remove);
+      List<String> taken = wanted.stream().filter(uncontacted::contains).toList();
+      taken.forEach(uncontacted::remove);
       return taken;
     }
   }
 
-  /** Sends the request to one peer, and runs {@code otherwise} if it fails or does not confirm. */
-  private void ask(PeerTerms peers, String peerId, TermCheckRequest request, Runnable otherwise) {
+  /** Sends the request to one peer, and runs {@code onNoVote} if it fails or does not confirm. */
+  private void ask(PeerTerms peers, String peerId, TermCheckRequest request, Runnable onNoVote) {
     try {
       peers
           .termCheck(RaftPeerSpec.nodeIdOf(peerId), request)
-          .whenComplete((answer, failure) -> answered(peerId, answer, otherwise));
+          .whenComplete((answer, failure) -> onResponse(peerId, answer, onNoVote));
     } catch (RuntimeException e) {
       LOG.warn("Cannot ask {} for its term", peerId, e);
-      answered(peerId, null, otherwise);
+      onResponse(peerId, null, onNoVote);
     }
   }
 
-  private void answered(String peerId, @Nullable TermCheckResponse answer, Runnable otherwise) {
+  private void onResponse(String peerId, @Nullable TermCheckResponse answer, Runnable onNoVote) {
     boolean agrees = answer != null && votes.counts(peerId, answer);
     settle(agrees ? peerId : null);
     if (!agrees) {
-      otherwise.run();
+      onNoVote.run();
     }
   }
 
   private void settle(@Nullable String agreeing) {
     boolean won;
-    boolean over;
+    boolean exhausted;
     synchronized (lock) {
       outstanding--;
       if (agreeing != null) {
@@ -150,11 +150,11 @@ final class TermRound {
       if (won && majority.isEmpty()) {
         majority = Set.copyOf(counted);
       }
-      over = outstanding == 0;
+      exhausted = outstanding == 0;
     }
     if (won) {
       confirmed.complete(true);
-    } else if (over) {
+    } else if (exhausted) {
       confirmed.complete(false);
     }
   }

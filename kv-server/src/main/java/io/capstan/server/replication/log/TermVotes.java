@@ -36,15 +36,15 @@ record TermVotes(long group, long term, long nonce, Set<String> current, Set<Str
   }
 
   /** Returns true if the response is from the expected voter and confirms this round's term. */
-  boolean counts(String askedPeerId, TermCheckResponse answer) {
+  boolean counts(String expectedPeerId, TermCheckResponse answer) {
     if (term <= 0 || answer.getNonce() != nonce) {
       return false;
     }
-    List<GroupTerm> answered =
+    List<GroupTerm> terms =
         answer.getTermsList().stream().filter(one -> one.getGroup() == group).toList();
-    return answered.size() == 1
-        && answered.get(0).getTerm() == term
-        && answered.get(0).getPeerId().equals(askedPeerId);
+    return terms.size() == 1
+        && terms.get(0).getTerm() == term
+        && terms.get(0).getPeerId().equals(expectedPeerId);
   }
 
   /** Returns true if the peers include a majority of the current and of any previous voters. */

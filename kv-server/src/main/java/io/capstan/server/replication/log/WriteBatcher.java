@@ -129,13 +129,13 @@ public final class WriteBatcher implements AutoCloseable {
   private void run() {
     for (List<Pending> batch = queue.take(); !batch.isEmpty(); batch = queue.take()) {
       inFlight = batch;
-      carry(batch);
+      submitBatch(batch);
       inFlight = List.of();
     }
   }
 
   /** Submits a batch as one entry, blocks for the result, and completes the batch's requests. */
-  private void carry(List<Pending> batch) {
+  private void submitBatch(List<Pending> batch) {
     List<Pending.Write> writes =
         batch.stream()
             .filter(Pending.Write.class::isInstance)
@@ -149,7 +149,7 @@ public final class WriteBatcher implements AutoCloseable {
       if (!(result instanceof ShardApplied applied) || applied.outcomes().size() != writes.size()) {
         throw new IllegalStateException(writes.size() + " commands were answered by " + result);
       }
-      runtime.replies().execute(() -> answer(batch, applied));
+      runtime.replies().execute(() -> completeBatch(batch, applied));
     } catch (CapstanException e) {
       fail(batch, pending -> e);
     } catch (RuntimeException e) {
@@ -169,14 +169,14 @@ public final class WriteBatcher implements AutoCloseable {
     try {
       return CompletableFuture.anyOf(entry.toCompletableFuture(), closing).join();
     } catch (CompletionException e) {
-      if (e.getCause() instanceof CapstanException known) {
-        throw known;
+      if (e.getCause() instanceof CapstanException error) {
+        throw error;
       }
       throw e;
     }
   }
 
-  private static void answer(List<Pending> batch, ShardApplied applied) {
+  private static void completeBatch(List<Pending> batch, ShardApplied applied) {
     int next = 0;
     for (Pending pending : batch) {
       if (pending instanceof Pending.Write write) {
@@ -197,10 +197,11 @@ public final class WriteBatcher implements AutoCloseable {
             hasDuplicate(pending)
                 ? unknown("the deadline passed, but a duplicate of the request is still pending")
                 : refused("the deadline passed while the request waited for the shard's log"));
-    List<Pending> late =
+    List<Pending> expired =
         inFlight.stream().filter(pending -> pending.deadlineNanos() - now <= 0).toList();
     fail(
-        late, pending -> unknown("the deadline passed before the entry was known to be committed"));
+        expired,
+        pending -> unknown("the deadline passed before the entry was known to be committed"));
   }
 
   private boolean hasDuplicate(Pending pending) {

@@ -9,49 +9,49 @@ import java.util.concurrent.CompletionStage;
 
 /** A base class for decorators that forwards calls to another replica. Thread-safe. */
 public abstract class ForwardingReplica implements Replica {
-  private final Replica forwarded;
+  private final Replica delegate;
 
-  public ForwardingReplica(Replica forwarded) {
-    this.forwarded = forwarded;
+  public ForwardingReplica(Replica delegate) {
+    this.delegate = delegate;
   }
 
   @Override
   public boolean isReachable() {
-    return forwarded.isReachable();
+    return delegate.isReachable();
   }
 
   @Override
   public boolean hasRoomFor(Row row) {
-    return forwarded.hasRoomFor(row);
+    return delegate.hasRoomFor(row);
   }
 
   @Override
   public CompletionStage<Stored> store(ReplicaKey key, Row row) {
-    return forwarded.store(key, row);
+    return delegate.store(key, row);
   }
 
   @Override
   public CompletionStage<Optional<Row>> read(ReplicaKey key) {
-    return forwarded.read(key);
+    return delegate.read(key);
   }
 
   @Override
   public CompletionStage<RowPage> page(PageRequest request) {
-    return forwarded.page(request);
+    return delegate.page(request);
   }
 
   @Override
   public CompletionStage<SliceSum> sum(int keyspaceIncarnation, int slice) {
-    return forwarded.sum(keyspaceIncarnation, slice);
+    return delegate.sum(keyspaceIncarnation, slice);
   }
 
   @Override
   public CompletionStage<KnownRows.Others> others(KnownRows known) {
-    return forwarded.others(known);
+    return delegate.others(known);
   }
 
   @Override
   public CompletionStage<MerkleResponse> tree(MerkleRequest question) {
-    return forwarded.tree(question);
+    return delegate.tree(question);
   }
 }

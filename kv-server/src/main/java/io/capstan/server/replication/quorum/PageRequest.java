@@ -81,7 +81,7 @@ public record PageRequest(
   }
 
   /** Returns a copy restricted to the given parts. */
-  public PageRequest of(SliceParts some) {
+  public PageRequest of(SliceParts subset) {
     return new PageRequest(
         keyspaceIncarnation,
         slices,
@@ -92,7 +92,7 @@ public record PageRequest(
         rows,
         bytes,
         versionsOnly,
-        some,
+        subset,
         timeoutMillis);
   }
 }

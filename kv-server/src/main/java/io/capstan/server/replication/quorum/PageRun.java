@@ -26,7 +26,7 @@ final class PageRun implements QuorumOperations.Run {
   // Guarded by this.
   private final PageQuorum quorum;
   private final Map<String, RowPage> pages = new TreeMap<>();
-  private @Nullable CapstanException fault;
+  private @Nullable CapstanException permanentFailure;
 
   PageRun(
       QuorumOperations owner,
@@ -68,18 +68,18 @@ final class PageRun implements QuorumOperations.Run {
 
   private void step(Supplier<List<PageEffect>> event) {
     List<PageEffect> effects;
-    boolean over;
+    boolean finished;
     synchronized (this) {
       effects = event.get();
-      over = quorum.isOver();
+      finished = quorum.isOver();
     }
-    if (over) {
+    if (finished) {
       ended = true;
     }
-    effects.forEach(this::carryOut);
+    effects.forEach(this::execute);
   }
 
-  private void carryOut(PageEffect effect) {
+  private void execute(PageEffect effect) {
     if (effect instanceof PageEffect.Ask ask) {
       ask(ask.node());
     } else if (effect instanceof PageEffect.Answer answer) {
@@ -96,8 +96,8 @@ final class PageRun implements QuorumOperations.Run {
   }
 
   private synchronized CapstanException refusal(PageEffect.Refused refused) {
-    if (fault != null) {
-      return fault;
+    if (permanentFailure != null) {
+      return permanentFailure;
     }
     return CapstanException.of(
         Failure.UNAVAILABLE,
@@ -134,7 +134,7 @@ final class PageRun implements QuorumOperations.Run {
    */
   private List<PageEffect> lost(String node, CapstanException failure) {
     if (failure.failure().definite() && !failure.failure().retryable()) {
-      fault = failure;
+      permanentFailure = failure;
     }
     return quorum.lost(node);
   }

@@ -14,7 +14,7 @@ import java.util.concurrent.TimeoutException;
  * @param waiting the wait strategy, which blocks the thread or, in a simulation, runs other events
  */
 public record PeerTimeout(Duration limit, Waiting waiting) {
-  private static final Duration EVER = Duration.ofDays(10_000);
+  private static final Duration FOREVER = Duration.ofDays(10_000);
 
   public interface Waiting {
     /** Waits up to {@code limit} for the future and returns its result. */
@@ -59,7 +59,7 @@ public record PeerTimeout(Duration limit, Waiting waiting) {
   /** Waits, effectively without a timeout, for work that enforces its own timeouts. */
   public <T> T awaitEnd(CompletionStage<T> work) throws ExecutionException, InterruptedException {
     try {
-      return waiting.await(work.toCompletableFuture(), EVER);
+      return waiting.await(work.toCompletableFuture(), FOREVER);
     } catch (TimeoutException e) {
       throw new ExecutionException(e);
     }

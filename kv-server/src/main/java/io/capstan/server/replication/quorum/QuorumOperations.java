@@ -180,12 +180,12 @@ public final class QuorumOperations implements SliceQuorums, AutoCloseable {
   /**
    * Sends a request to a node's replica. The stage fails immediately if the node is unreachable.
    */
-  <T> CompletionStage<T> ask(String node, Function<Replica, CompletionStage<T>> question) {
+  <T> CompletionStage<T> ask(String node, Function<Replica, CompletionStage<T>> call) {
     try {
       Replica replica = replica(node);
       if (replica.isReachable()) {
-        long asked = ticker.nanos();
-        return question.apply(replica).whenComplete((answer, failure) -> times.note(node, asked));
+        long sentNanos = ticker.nanos();
+        return call.apply(replica).whenComplete((answer, failure) -> times.note(node, sentNanos));
       }
       throw CapstanException.of(Failure.UNAVAILABLE, node + " cannot be reached");
     } catch (RuntimeException e) {

@@ -70,18 +70,18 @@ final class ReadRun implements QuorumOperations.Run {
 
   private void step(Supplier<List<ReadEffect>> event) {
     List<ReadEffect> effects;
-    boolean over;
+    boolean finished;
     synchronized (this) {
       effects = event.get();
-      over = read.isOver();
+      finished = read.isOver();
     }
-    effects.forEach(this::carryOut);
-    if (over) {
+    effects.forEach(this::execute);
+    if (finished) {
       ended = true;
     }
   }
 
-  private void carryOut(ReadEffect effect) {
+  private void execute(ReadEffect effect) {
     if (effect instanceof ReadEffect.Ask ask) {
       ask(ask.node());
     } else if (effect instanceof ReadEffect.Repair repair) {
@@ -95,20 +95,21 @@ final class ReadRun implements QuorumOperations.Run {
   }
 
   private CapstanException refusal(ReadEffect.Refused refused) {
-    Set<String> silent = new TreeSet<>(refused.silent());
+    Set<String> unresponsive = new TreeSet<>(refused.silent());
     if (!refused.floorMissed()) {
       return CapstanException.of(
           Failure.UNAVAILABLE,
           "the read needs %s of slice %d, and %s did not answer; read %swhen they are back"
-              .formatted(read.wanted(), key.slice(), silent, owner.advice(key, read.needed())));
+              .formatted(
+                  read.wanted(), key.slice(), unresponsive, owner.advice(key, read.needed())));
     }
     return CapstanException.of(
         Failure.NOT_CAUGHT_UP,
-        silent.isEmpty()
+        unresponsive.isEmpty()
             ? "the session has seen a newer row than any replica of slice %d has"
                 .formatted(key.slice())
             : "the session may have seen a newer row than the responding replicas of slice %d have, and %s did not answer; read at level eventual to accept an older row"
-                .formatted(key.slice(), silent));
+                .formatted(key.slice(), unresponsive));
   }
 
   private void ask(String node) {

@@ -21,29 +21,29 @@ public final class ReplicaTimes {
   }
 
   /** Records the duration of a completed or failed request. */
-  void note(String node, long askedNanos) {
+  void note(String node, long sentNanos) {
     long now = ticker.nanos();
-    long took = now - askedNanos;
-    Longest known = longest.get(node);
-    if (known == null || took > known.nanos || isOld(known, now)) {
-      longest.put(node, new Longest(took, now));
+    long elapsedNanos = now - sentNanos;
+    Longest previous = longest.get(node);
+    if (previous == null || elapsedNanos > previous.nanos || isExpired(previous, now)) {
+      longest.put(node, new Longest(elapsedNanos, now));
     }
   }
 
-  private static boolean isOld(Longest known, long now) {
-    return now - known.atNanos > WINDOW.toNanos();
+  private static boolean isExpired(Longest previous, long now) {
+    return now - previous.atNanos > WINDOW.toNanos();
   }
 
   /** Returns the maximum response time of each recently contacted node. */
   public Map<String, Duration> longest() {
     long now = ticker.nanos();
-    Map<String, Duration> lately = new TreeMap<>();
+    Map<String, Duration> recent = new TreeMap<>();
     longest.forEach(
         (node, each) -> {
-          if (!isOld(each, now)) {
-            lately.put(node, Duration.ofNanos(each.nanos));
+          if (!isExpired(each, now)) {
+            recent.put(node, Duration.ofNanos(each.nanos));
           }
         });
-    return lately;
+    return recent;
   }
 }

@@ -19,8 +19,8 @@ public final class TracedReplica extends ForwardingReplica {
    * @param replica returns the replica to call within that span
    */
   private TracedReplica(
-      Replica own, Function<String, Span> begin, Function<Span, Replica> replica) {
-    super(own);
+      Replica delegate, Function<String, Span> begin, Function<Span, Replica> replica) {
+    super(delegate);
     this.begin = begin;
     this.replica = replica;
   }
@@ -34,24 +34,24 @@ public final class TracedReplica extends ForwardingReplica {
   }
 
   /** Returns a replica-side wrapper, whose spans cover only the local work. */
-  public static Replica answering(Replica own, Span question) {
+  public static Replica answering(Replica delegate, Span question) {
     return new TracedReplica(
-        own, verb -> question.begin(Span.Kind.SERVER, verb, ""), unused -> own);
+        delegate, verb -> question.begin(Span.Kind.SERVER, verb, ""), unused -> delegate);
   }
 
   @Override
   public CompletionStage<Stored> store(ReplicaKey key, Row row) {
-    return traced("store", asked -> asked.store(key, row));
+    return traced("store", target -> target.store(key, row));
   }
 
   @Override
   public CompletionStage<Optional<Row>> read(ReplicaKey key) {
-    return traced("read", asked -> asked.read(key));
+    return traced("read", target -> target.read(key));
   }
 
   @Override
   public CompletionStage<RowPage> page(PageRequest request) {
-    return traced("scan", asked -> asked.page(request));
+    return traced("scan", target -> target.page(request));
   }
 
   private <T> CompletionStage<T> traced(

@@ -62,23 +62,23 @@ final class WriteRun implements QuorumOperations.Run {
 
   private void step(Supplier<List<WriteEffect>> event) {
     List<WriteEffect> effects;
-    boolean over;
+    boolean finished;
     synchronized (this) {
       effects = event.get();
-      over = write.isOver();
+      finished = write.isOver();
       for (WriteEffect effect : effects) {
         if (effect instanceof WriteEffect.Hint hint) {
           hinted.add(hint.node());
         }
       }
     }
-    effects.forEach(this::carryOut);
-    if (over) {
+    effects.forEach(this::execute);
+    if (finished) {
       ended = true;
     }
   }
 
-  private void carryOut(WriteEffect effect) {
+  private void execute(WriteEffect effect) {
     if (effect instanceof WriteEffect.Send send) {
       send(send.node());
     } else if (effect instanceof WriteEffect.Hint hint) {
@@ -114,7 +114,7 @@ final class WriteRun implements QuorumOperations.Run {
   }
 
   private void send(String node) {
-    long asked = owner.now();
+    long sentNanos = owner.now();
     CompletionStage<Stored> sent;
     try {
       sent = owner.replica(node).store(key, row);
@@ -124,7 +124,7 @@ final class WriteRun implements QuorumOperations.Run {
     var unused =
         sent.whenComplete(
             (stored, failure) -> {
-              owner.answered(node, asked);
+              owner.answered(node, sentNanos);
               if (failure != null) {
                 step(() -> write.lost(node));
               } else {

@@ -43,7 +43,7 @@ public final class AppliedIndex {
   /** The last entry that may have been applied before the restart, or null once it is reapplied. */
   private volatile @Nullable LogPosition missing;
 
-  private volatile boolean compared;
+  private volatile boolean regainTargetSet;
 
   public AppliedIndex(ReplicaRuntime runtime, int waitersMax) {
     this.runtime = runtime;
@@ -67,14 +67,14 @@ public final class AppliedIndex {
   /** Records that entries up to {@code last} may have been applied before the restart. */
   void regain(LogPosition last) {
     synchronized (lock) {
-      missing = hasAgain(last) ? null : last;
-      compared = true;
+      missing = hasReapplied(last) ? null : last;
+      regainTargetSet = true;
     }
   }
 
   /** Returns true if {@link #regain} was called and the replica has caught up to that position. */
   boolean hasRegained() {
-    return compared && missing == null;
+    return regainTargetSet && missing == null;
   }
 
   /**
@@ -82,14 +82,14 @@ public final class AppliedIndex {
    * a leader of a later term, and only uncommitted entries are removed. So once an entry of a later
    * term is applied, all committed entries of earlier terms are too.
    */
-  private boolean hasAgain(LogPosition last) {
+  private boolean hasReapplied(LogPosition last) {
     return applied.index() >= last.index() || applied.term() > last.term();
   }
 
   /** Returns NOT_CAUGHT_UP if the rows may be older than those served before a restart, or null. */
   @Nullable CapstanException catchUpError() {
     LogPosition last = missing;
-    return last == null ? null : behind(last);
+    return last == null ? null : behindError(last);
   }
 
   /**
@@ -109,7 +109,9 @@ public final class AppliedIndex {
       return CompletableFuture.completedFuture(now);
     }
     long waitNanos = deadlineNanos - runtime.ticker().nanos();
-    return waitNanos <= 0 ? CompletableFuture.failedFuture(late(index)) : enqueue(index, waitNanos);
+    return waitNanos <= 0
+        ? CompletableFuture.failedFuture(timeoutError(index))
+        : enqueue(index, waitNanos);
   }
 
   private CompletionStage<LogPosition> enqueue(long index, long waitNanos) {
@@ -140,7 +142,7 @@ public final class AppliedIndex {
     synchronized (lock) {
       applied = position;
       LogPosition last = missing;
-      if (last != null && hasAgain(last)) {
+      if (last != null && hasReapplied(last)) {
         missing = null;
       }
       while (missing == null && !waiters.isEmpty() && waiters.first().index() <= position.index()) {
@@ -152,15 +154,15 @@ public final class AppliedIndex {
 
   /** Fails all current and future waiters. Future waiters receive the first reason given. */
   void stop(CapstanException reason) {
-    List<Waiter> left;
+    List<Waiter> remaining;
     synchronized (lock) {
       if (stopped == null) {
         stopped = reason;
       }
-      left = List.copyOf(waiters);
+      remaining = List.copyOf(waiters);
       waiters.clear();
     }
-    complete(left, waiter -> waiter.promise().completeExceptionally(reason));
+    complete(remaining, waiter -> waiter.promise().completeExceptionally(reason));
   }
 
   private void expire(Waiter waiter) {
@@ -169,7 +171,7 @@ public final class AppliedIndex {
       waiting = waiters.remove(waiter);
     }
     if (waiting) {
-      CapstanException late = late(waiter.index());
+      CapstanException late = timeoutError(waiter.index());
       complete(List.of(waiter), expired -> expired.promise().completeExceptionally(late));
     }
   }
@@ -180,7 +182,7 @@ public final class AppliedIndex {
     }
   }
 
-  private CapstanException behind(LogPosition last) {
+  private CapstanException behindError(LogPosition last) {
     return CapstanException.of(
         Failure.NOT_CAUGHT_UP,
         "the replica has applied its log up to index "
@@ -191,10 +193,10 @@ public final class AppliedIndex {
             + " running and it has caught up: start them, or try another node");
   }
 
-  private CapstanException late(long index) {
+  private CapstanException timeoutError(long index) {
     LogPosition last = missing;
     if (last != null) {
-      return behind(last);
+      return behindError(last);
     }
     return CapstanException.of(
         Failure.NOT_CAUGHT_UP,

@@ -52,12 +52,12 @@ public final class CommitAppender extends GrpcLogAppender {
   private static final long TIMEOUT_MILLIS_MAX = 10;
   private static final long PAUSE_MILLIS = 500;
   private static final int DOUBLINGS_MAX = 7;
-  private static final TimeDuration READING_MAX = TimeDuration.ONE_SECOND;
+  private static final TimeDuration READ_TIMEOUT = TimeDuration.ONE_SECOND;
 
-  private long told = -1;
-  private Timestamp toldAt = Timestamp.currentTime();
-  private long noticed = -1;
-  private Timestamp noticedAt = Timestamp.currentTime();
+  private long notifiedCommit = -1;
+  private Timestamp notifiedAt = Timestamp.currentTime();
+  private long observedCommit = -1;
+  private Timestamp observedAt = Timestamp.currentTime();
   private long timeoutMillis = TIMEOUT_MILLIS_MIN;
 
   /** The index and send time of the last entry sent. */
@@ -66,14 +66,14 @@ public final class CommitAppender extends GrpcLogAppender {
   private Timestamp sentAt = Timestamp.currentTime();
 
   /** The number of retransmissions without progress, and the acknowledged index at the last one. */
-  private int sentAgain;
+  private int retransmissions;
 
-  private long answeredBefore = -1;
+  private long ackedAtLastRetransmission = -1;
 
   /** Whether the follower needs a snapshot (its entries were purged), and when it was notified. */
-  private boolean needsCopy;
+  private boolean needsSnapshot;
 
-  private Timestamp toldToCopyAt = Timestamp.currentTime().addTimeMs(-PAUSE_MILLIS);
+  private Timestamp snapshotNotifiedAt = Timestamp.currentTime().addTimeMs(-PAUSE_MILLIS);
 
   /** Whether the follower is a new replica that is no longer wanted. Set by any thread. */
   private volatile boolean abandoned;
@@ -143,11 +143,11 @@ public final class CommitAppender extends GrpcLogAppender {
   @Override
   public @Nullable TermIndex shouldNotifyToInstallSnapshot() {
     TermIndex firstAvailable = super.shouldNotifyToInstallSnapshot();
-    needsCopy = firstAvailable != null && !hasAllBefore(getFollower().getNextIndex());
-    if (!needsCopy || isAbandoned() || toldToCopyAt.elapsedTimeMs() < PAUSE_MILLIS) {
+    needsSnapshot = firstAvailable != null && !hasAllBefore(getFollower().getNextIndex());
+    if (!needsSnapshot || isAbandoned() || snapshotNotifiedAt.elapsedTimeMs() < PAUSE_MILLIS) {
       return null;
     }
-    toldToCopyAt = Timestamp.currentTime();
+    snapshotNotifiedAt = Timestamp.currentTime();
     return firstAvailable;
   }
 
@@ -182,36 +182,36 @@ public final class CommitAppender extends GrpcLogAppender {
 
   private @Nullable AppendEntriesRequestProto nextRequest(long callId, boolean heartbeat)
       throws RaftLogIOException {
-    if (needsCopy) {
+    if (needsSnapshot) {
       boolean due = heartbeat || getHeartbeatWaitTimeMs() <= 0;
       return due ? super.newAppendEntriesRequest(callId, true) : null;
     }
     AppendEntriesRequestProto request = super.newAppendEntriesRequest(callId, heartbeat);
-    if (request == null && isNewsDue()) {
+    if (request == null && isCommitUpdateDue()) {
       long committed = getRaftLog().getLastCommittedIndex();
-      if (noticed != committed) {
-        noticed = committed;
-        noticedAt = Timestamp.currentTime();
+      if (observedCommit != committed) {
+        observedCommit = committed;
+        observedAt = Timestamp.currentTime();
         long twice = sentAt.elapsedTime().multiply(2).toLong(TimeUnit.MILLISECONDS);
         timeoutMillis = Math.max(TIMEOUT_MILLIS_MIN, Math.min(TIMEOUT_MILLIS_MAX, twice));
-      } else if (noticedAt.elapsedTimeMs() >= timeoutMillis) {
+      } else if (observedAt.elapsedTimeMs() >= timeoutMillis) {
         request = super.newAppendEntriesRequest(callId, true);
       }
     }
     if (request != null && !hasPendingDataRequests()) {
-      told = Math.max(told, request.getLeaderCommit());
-      toldAt = Timestamp.currentTime();
+      notifiedCommit = Math.max(notifiedCommit, request.getLeaderCommit());
+      notifiedAt = Timestamp.currentTime();
     }
-    if (request == null && isLastEntryDueAgain()) {
-      request = lastEntryAgain(callId);
+    if (request == null && isRetransmissionDue()) {
+      request = retransmitLastEntry(callId);
     }
     if (request != null && request.getEntriesCount() > 0) {
-      noteSent(request.getEntries(request.getEntriesCount() - 1).getIndex());
+      recordSent(request.getEntries(request.getEntriesCount() - 1).getIndex());
     }
     return request;
   }
 
-  private void noteSent(long last) {
+  private void recordSent(long last) {
     sentTo = last;
     sentAt = Timestamp.currentTime();
   }
@@ -222,15 +222,15 @@ public final class CommitAppender extends GrpcLogAppender {
    * repairs. The next index is left unchanged, because Ratis's response handler raises it without
    * the lock held here.
    */
-  private AppendEntriesRequestProto lastEntryAgain(long callId) throws RaftLogIOException {
+  private AppendEntriesRequestProto retransmitLastEntry(long callId) throws RaftLogIOException {
     LogEntryProto entry;
     try {
-      entry = getRaftLog().getEntryWithData(sentTo).getEntry(READING_MAX);
+      entry = getRaftLog().getEntryWithData(sentTo).getEntry(READ_TIMEOUT);
     } catch (TimeoutException later) {
       return super.newAppendEntriesRequest(callId, true);
     }
-    sentAgain = isFirstAgain() ? 1 : sentAgain + 1;
-    answeredBefore = answered();
+    retransmissions = isFirstRetransmission() ? 1 : retransmissions + 1;
+    ackedAtLastRetransmission = ackedIndex();
     return getLeaderState()
         .newAppendEntriesRequestProto(getFollower(), List.of(entry), getPrevious(sentTo), callId);
   }
@@ -239,8 +239,8 @@ public final class CommitAppender extends GrpcLogAppender {
    * Returns true if all entries were sent, no request is pending, the last entry is unacknowledged,
    * and the backoff has elapsed.
    */
-  private boolean isLastEntryDueAgain() {
-    return answered() < sentTo
+  private boolean isRetransmissionDue() {
+    return ackedIndex() < sentTo
         && !hasPendingDataRequests()
         && getFollower().getNextIndex() == sentTo + 1
         && sentAt.elapsedTimeMs() >= pauseMillis();
@@ -250,21 +250,21 @@ public final class CommitAppender extends GrpcLogAppender {
    * Returns the highest index that the follower is known to have. Its commit index counts too,
    * because a follower rejects an entry that it has already committed as inconsistent.
    */
-  private long answered() {
+  private long ackedIndex() {
     return Math.max(getFollower().getMatchIndex(), getFollower().getCommitIndex());
   }
 
-  private boolean isFirstAgain() {
-    return answered() > answeredBefore;
+  private boolean isFirstRetransmission() {
+    return ackedIndex() > ackedAtLastRetransmission;
   }
 
   private long pauseMillis() {
-    return PAUSE_MILLIS << (isFirstAgain() ? 0 : Math.min(sentAgain, DOUBLINGS_MAX));
+    return PAUSE_MILLIS << (isFirstRetransmission() ? 0 : Math.min(retransmissions, DOUBLINGS_MAX));
   }
 
   @Override
   public boolean shouldSendAppendEntries() {
-    return super.shouldSendAppendEntries() || isLastEntryDueAgain();
+    return super.shouldSendAppendEntries() || isRetransmissionDue();
   }
 
   @Override
@@ -272,27 +272,31 @@ public final class CommitAppender extends GrpcLogAppender {
     if (isAbandoned()) {
       return PAUSE_MILLIS;
     }
-    if (needsCopy) {
+    if (needsSnapshot) {
       return Math.max(1, Math.min(PAUSE_MILLIS, getHeartbeatWaitTimeMs()));
     }
     long wait = super.getWaitTimeMs();
-    if (!lacksNews()) {
+    if (!isCommitIndexBehind()) {
       return wait;
     }
     return Math.min(
-        wait, isNewsDue() ? Math.max(1, timeoutMillis - noticedAt.elapsedTimeMs()) : PAUSE_MILLIS);
+        wait,
+        isCommitUpdateDue()
+            ? Math.max(1, timeoutMillis - observedAt.elapsedTimeMs())
+            : PAUSE_MILLIS);
   }
 
-  private boolean isNewsDue() {
-    return lacksNews()
-        && (getRaftLog().getLastCommittedIndex() > told || toldAt.elapsedTimeMs() >= PAUSE_MILLIS);
+  private boolean isCommitUpdateDue() {
+    return isCommitIndexBehind()
+        && (getRaftLog().getLastCommittedIndex() > notifiedCommit
+            || notifiedAt.elapsedTimeMs() >= PAUSE_MILLIS);
   }
 
   /**
    * Returns true if the follower's commit index lags and no entries are in flight. In-flight
    * entries may not be on its disk yet, and its response wakes this appender.
    */
-  private boolean lacksNews() {
+  private boolean isCommitIndexBehind() {
     return getRaftLog().getLastCommittedIndex() > getFollower().getCommitIndex()
         && !hasPendingDataRequests();
   }

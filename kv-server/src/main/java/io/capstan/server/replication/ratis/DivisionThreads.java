@@ -11,13 +11,13 @@ import org.apache.ratis.protocol.RaftGroupMemberId;
  */
 public final class DivisionThreads {
   /** The grace period for a thread that has finished its work and is about to exit. */
-  private static final Duration LAST_STEPS = Duration.ofMillis(500);
+  private static final Duration EXIT_GRACE = Duration.ofMillis(500);
 
   private DivisionThreads() {}
 
   /** Returns true if all of the replica's log writer threads have exited. */
   static boolean writersHaveEnded(RaftGroupMemberId replica) {
-    return named(replica + "-SegmentedRaftLogWorker").allMatch(each -> ends(each, LAST_STEPS));
+    return named(replica + "-SegmentedRaftLogWorker").allMatch(each -> ends(each, EXIT_GRACE));
   }
 
   /** Interrupts the cache evictor, which would otherwise retain a log that failed to open. */

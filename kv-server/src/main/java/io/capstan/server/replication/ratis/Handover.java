@@ -40,7 +40,7 @@ public final class Handover {
   /** The transfer timeout. A healthy, up-to-date follower takes over within milliseconds. */
   private static final Duration TRANSFER_MAX = Duration.ofSeconds(1);
 
-  private static final Duration LOOK_EVERY = Duration.ofMillis(5);
+  private static final Duration POLL_INTERVAL = Duration.ofMillis(5);
 
   private Handover() {}
 
@@ -48,16 +48,18 @@ public final class Handover {
    * Transfers leadership of the given groups in parallel. Blocks until the new leaders are ready,
    * or the transfers fail or time out.
    *
-   * @param heirs tests whether a node may become the leader
+   * @param eligible tests whether a node may become the leader
    */
-  public static void of(Collection<RaftServer.Division> replicas, Predicate<String> heirs) {
+  public static void of(Collection<RaftServer.Division> replicas, Predicate<String> eligible) {
     List<RaftServer.Division> led =
         replicas.stream()
             .filter(replica -> replica.getInfo().getLifeCycleState() == LifeCycle.State.RUNNING)
             .filter(replica -> replica.getInfo().isLeader() && Candidacy.hasStableRole(replica))
             .toList();
     CompletableFuture<?>[] transfers =
-        led.stream().map(replica -> transfer(replica, heirs)).toArray(CompletableFuture<?>[]::new);
+        led.stream()
+            .map(replica -> transfer(replica, eligible))
+            .toArray(CompletableFuture<?>[]::new);
     try {
       CompletableFuture.allOf(transfers).get(2 * TRANSFER_MAX.toMillis(), TimeUnit.MILLISECONDS);
     } catch (InterruptedException e) {
@@ -70,7 +72,7 @@ public final class Handover {
     }
     // A new leader is ready once its first entry commits, which may need this replica's ack.
     var unused =
-        new Poll(Ticker.system(), LOOK_EVERY)
+        new Poll(Ticker.system(), POLL_INTERVAL)
             .until(TRANSFER_MAX, () -> led.stream().allMatch(Handover::hasCommittedInItsTerm));
   }
 
@@ -101,9 +103,9 @@ public final class Handover {
   }
 
   private static CompletableFuture<Void> transfer(
-      RaftServer.Division replica, Predicate<String> heirs) {
+      RaftServer.Division replica, Predicate<String> eligible) {
     try {
-      Optional<RaftPeerId> to = successor(replica, heirs);
+      Optional<RaftPeerId> to = successor(replica, eligible);
       return to.isEmpty() ? CompletableFuture.completedFuture(null) : transfer(replica, to.get());
     } catch (IOException | RuntimeException e) {
       return CompletableFuture.failedFuture(e);
@@ -112,7 +114,7 @@ public final class Handover {
 
   /** Returns the eligible, responsive follower with the highest known commit index. */
   private static Optional<RaftPeerId> successor(
-      RaftServer.Division replica, Predicate<String> heirs) {
+      RaftServer.Division replica, Predicate<String> eligible) {
     Map<ByteString, Long> committed =
         replica.getCommitInfos().stream()
             .collect(
@@ -121,7 +123,7 @@ public final class Handover {
     return replica.getInfo().getRoleInfoProto().getLeaderInfo().getFollowerInfoList().stream()
         .filter(to -> to.getLastRpcElapsedTimeMs() < replica.properties().minRpcTimeoutMs())
         .map(ServerRpcProto::getId)
-        .filter(to -> heirs.test(RaftPeerSpec.nodeIdOf(to.getId().toStringUtf8())))
+        .filter(to -> eligible.test(RaftPeerSpec.nodeIdOf(to.getId().toStringUtf8())))
         .max(Comparator.comparing(to -> committed.getOrDefault(to.getId(), 0L)))
         .map(to -> RaftPeerId.valueOf(to.getId()));
   }

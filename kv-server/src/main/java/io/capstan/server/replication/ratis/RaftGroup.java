@@ -55,7 +55,7 @@ public final class RaftGroup implements EntryLog {
   private final RaftClientAsynchronousProtocol submitter;
   private final ClientId clientId = ClientId.randomId();
   private final AtomicLong callIds = new AtomicLong();
-  private volatile String notReopened = "";
+  private volatile String reopenFailure = "";
   private volatile boolean rowsReopened;
 
   public RaftGroup(
@@ -295,7 +295,7 @@ public final class RaftGroup implements EntryLog {
   }
 
   public void notReopened(String reason) {
-    notReopened = reason;
+    reopenFailure = reason;
   }
 
   /** Returns why this replica has stopped, or null if it has not. */
@@ -304,9 +304,9 @@ public final class RaftGroup implements EntryLog {
     if (reason == null && isClosed()) {
       reason = "was closed by the Raft library";
     }
-    return reason == null || notReopened.isEmpty()
+    return reason == null || reopenFailure.isEmpty()
         ? reason
-        : reason + "; it cannot be reopened: " + notReopened;
+        : reason + "; it cannot be reopened: " + reopenFailure;
   }
 
   public Collection<RaftPeer> peers() {
@@ -346,10 +346,10 @@ public final class RaftGroup implements EntryLog {
    * Transfers leadership if this replica is the leader and a successor is available. Blocks for at
    * most a few seconds.
    *
-   * @param heirs tests whether a node may become the leader
+   * @param eligible tests whether a node may become the leader
    */
-  public void handOver(Predicate<String> heirs) {
-    Handover.of(List.of(division), heirs);
+  public void handOver(Predicate<String> eligible) {
+    Handover.of(List.of(division), eligible);
   }
 
   public boolean hasPeers() {

@@ -74,7 +74,7 @@ public final class RatisStateMachine extends BaseStateMachine {
   private final Set<CommitAppender> appenders = ConcurrentHashMap.newKeySet();
   private final Ticker ticker;
   private volatile long leaderSinceNanos;
-  private volatile @Nullable CopyWanted copyWanted;
+  private volatile @Nullable CopyWanted snapshotRequest;
   private volatile @Nullable String failure;
   private volatile @Nullable Throwable cause;
   private volatile @Nullable RaftStorage storage;
@@ -191,8 +191,8 @@ public final class RatisStateMachine extends BaseStateMachine {
     if (result.isEmpty()) {
       return CompletableFuture.failedFuture(new IllegalStateException("the replica " + failure));
     }
-    // Only the leader has a submitter; a follower's result would only fill Ratis's retry cache.
     rows.applied(entry.getSerializedSize());
+    // Only the leader has a submitter; a follower's result would only fill Ratis's retry cache.
     boolean submitted = transaction.getServerRole() == RaftPeerRole.LEADER;
     return CompletableFuture.completedFuture(submitted ? new Applied(result.get()) : Message.EMPTY);
   }
@@ -230,10 +230,10 @@ public final class RatisStateMachine extends BaseStateMachine {
     applied.begin(position.index());
     try {
       Object result = action.get();
-      passed(position);
+      markApplied(position);
       return Optional.of(result);
     } catch (RuntimeException | Error e) {
-      leave("applying index " + position.index() + " of term " + position.term(), e);
+      failAndClose("applying index " + position.index() + " of term " + position.term(), e);
       return Optional.empty();
     }
   }
@@ -263,7 +263,8 @@ public final class RatisStateMachine extends BaseStateMachine {
   @Override
   public void notifyLogFailed(Throwable cause, @Nullable LogEntryProto entry) {
     if (failure == null) {
-      leave("writing its log" + (entry == null ? "" : " at index " + entry.getIndex()), cause);
+      failAndClose(
+          "writing its log" + (entry == null ? "" : " at index " + entry.getIndex()), cause);
     }
   }
 
@@ -281,8 +282,8 @@ public final class RatisStateMachine extends BaseStateMachine {
     }
   }
 
-  private void leave(String doing, Throwable cause) {
-    fail(doing, cause);
+  private void failAndClose(String activity, Throwable cause) {
+    fail(activity, cause);
     // Close on another thread, because closing waits for the Ratis threads that call this method.
     Threads.daemon("stop-group-" + lineage, this::closeDivision).start();
   }
@@ -295,13 +296,13 @@ public final class RatisStateMachine extends BaseStateMachine {
     }
   }
 
-  private void passed(LogPosition position) {
+  private void markApplied(LogPosition position) {
     updateLastAppliedTermIndex(position.term(), position.index());
     applied.advance(position);
   }
 
-  private void fail(String doing, Throwable cause) {
-    String reason = "failed " + doing + ": " + cause;
+  private void fail(String activity, Throwable cause) {
+    String reason = "failed " + activity + ": " + cause;
     this.cause = cause;
     failure = reason;
     LOG.error("Stopping the replica of group {} on {}: it {}", lineage, getId(), reason, cause);
@@ -331,15 +332,15 @@ public final class RatisStateMachine extends BaseStateMachine {
 
   /** Returns the node from which a snapshot is needed, or empty if none is needed. */
   Optional<String> snapshotSource() {
-    CopyWanted wanted = copyWanted;
+    CopyWanted wanted = snapshotRequest;
     return wanted == null ? Optional.empty() : Optional.of(wanted.nodeId());
   }
 
   /** Fails the pending snapshot request. The leader sends a new notification if necessary. */
   void copyFailed() {
-    CopyWanted wanted = copyWanted;
+    CopyWanted wanted = snapshotRequest;
     if (wanted != null) {
-      copyWanted = null;
+      snapshotRequest = null;
       wanted.installed().completeExceptionally(new IOException("the snapshot transfer failed"));
     }
   }
@@ -360,7 +361,7 @@ public final class RatisStateMachine extends BaseStateMachine {
     }
     String peer = leader.getFollowerInfo().getLeaderInfo().getId().getId().toStringUtf8();
     CopyWanted wanted = new CopyWanted(RaftPeerSpec.nodeIdOf(peer), new CompletableFuture<>());
-    copyWanted = wanted;
+    snapshotRequest = wanted;
     LOG.info(
         "The leader's log of {} starts at index {}, after the end of this replica's log; a snapshot"
             + " is needed",

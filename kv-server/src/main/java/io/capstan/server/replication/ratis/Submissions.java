@@ -26,11 +26,11 @@ final class Submissions {
   }
 
   /** Runs a submission, registering it first so that a concurrent step-down cannot miss it. */
-  CompletionStage<Object> watch(Supplier<CompletionStage<Object>> handOver) {
+  CompletionStage<Object> watch(Supplier<CompletionStage<Object>> submit) {
     CompletableFuture<Object> outcome = new CompletableFuture<>();
     long ticket = tickets.incrementAndGet();
     open.put(ticket, outcome);
-    handOver
+    submit
         .get()
         .whenComplete(
             (result, failure) -> {

@@ -24,14 +24,14 @@ final class SubmitOutcome {
 
   static CompletionStage<Object> of(long lineage, CompletableFuture<RaftClientReply> reply) {
     return reply.handle(
-        (answer, thrown) -> {
+        (response, thrown) -> {
           if (thrown != null) {
             throw failure(lineage, thrown);
           }
-          if (!answer.isSuccess()) {
-            throw failure(lineage, answer.getException());
+          if (!response.isSuccess()) {
+            throw failure(lineage, response.getException());
           }
-          return result(lineage, answer);
+          return result(lineage, response);
         });
   }
 
@@ -40,15 +40,15 @@ final class SubmitOutcome {
         thrown instanceof CompletionException && thrown.getCause() != null
             ? thrown.getCause()
             : thrown;
-    if (cause instanceof CapstanException known) {
-      return known;
+    if (cause instanceof CapstanException error) {
+      return error;
     }
-    boolean before =
+    boolean beforeAppend =
         cause instanceof LeaderNotReadyException
             || cause instanceof LeaderSteppingDownException
             || cause instanceof ServerNotReadyException
             || cause instanceof GroupMismatchException;
-    return before
+    return beforeAppend
         ? CapstanException.of(
             Failure.UNAVAILABLE, "group " + lineage + " cannot take an entry now: " + cause)
         : CapstanException.of(
@@ -56,8 +56,8 @@ final class SubmitOutcome {
             "an entry of group " + lineage + " was submitted and may still commit: " + cause);
   }
 
-  private static Object result(long lineage, RaftClientReply answer) {
-    Object result = answer.getMessage() instanceof Applied applied ? applied.take() : null;
+  private static Object result(long lineage, RaftClientReply response) {
+    Object result = response.getMessage() instanceof Applied applied ? applied.take() : null;
     if (result == null) {
       throw CapstanException.of(
           Failure.OUTCOME_UNKNOWN,

@@ -23,7 +23,7 @@ final class Truncations {
    */
   private static final class Truncation extends CompletableFuture<@Nullable Void> {
     private final long index;
-    private volatile boolean carriedOut;
+    private volatile boolean executed;
 
     Truncation(long index) {
       this.index = index;
@@ -32,7 +32,7 @@ final class Truncations {
 
     @Override
     public @Nullable Void get() throws InterruptedException, ExecutionException {
-      carriedOut = true;
+      executed = true;
       return super.get();
     }
   }
@@ -52,7 +52,7 @@ final class Truncations {
    * Removes completed truncations, which the flush index now reflects. Called on the log thread.
    */
   synchronized void beforeSync() {
-    pending.removeIf(truncation -> truncation.carriedOut);
+    pending.removeIf(truncation -> truncation.executed);
   }
 
   /** Returns the highest index that may be reported as durable; unlimited if none is pending. */

@@ -54,46 +54,47 @@ public final class ChangeWaiters {
    */
   public CompletionStage<Long> await(int keyspace, KeyRange keys, long next, long nanos) {
     Waiter waiter = new Waiter();
-    OfKeyspace of;
+    OfKeyspace state;
     synchronized (this) {
-      of = keyspaces.computeIfAbsent(keyspace, unused -> new OfKeyspace());
-      if (of.revision >= next) {
+      state = keyspaces.computeIfAbsent(keyspace, unused -> new OfKeyspace());
+      if (state.revision >= next) {
         return CompletableFuture.completedFuture(next);
       }
       Set<Waiter> waiting =
           KeyRanges.isOne(keys)
-              ? of.byKey.computeIfAbsent(keys.getStart(), unused -> new HashSet<>())
-              : of.byRange.computeIfAbsent(keys, unused -> new HashSet<>());
+              ? state.byKey.computeIfAbsent(keys.getStart(), unused -> new HashSet<>())
+              : state.byRange.computeIfAbsent(keys, unused -> new HashSet<>());
       waiting.add(waiter);
     }
     return waiter
         .ended
         .completeOnTimeout(false, nanos, TimeUnit.NANOSECONDS)
-        .thenApply(woken -> Math.max(next, leave(of, keys, waiter)));
+        .thenApply(woken -> Math.max(next, leave(state, keys, waiter)));
   }
 
-  private synchronized long leave(OfKeyspace of, KeyRange keys, Waiter waiter) {
+  private synchronized long leave(OfKeyspace state, KeyRange keys, Waiter waiter) {
     if (waiter.wokenBy != 0) {
       return waiter.wokenBy;
     }
     if (KeyRanges.isOne(keys)) {
-      remove(of.byKey, keys.getStart(), waiter);
+      remove(state.byKey, keys.getStart(), waiter);
     } else {
-      remove(of.byRange, keys, waiter);
+      remove(state.byRange, keys, waiter);
     }
-    return of.revision + 1;
+    return state.revision + 1;
   }
 
   private static <K> void remove(Map<K, Set<Waiter>> waiting, K key, Waiter waiter) {
-    Set<Waiter> those = waiting.get(key);
-    if (those != null && those.remove(waiter) && those.isEmpty()) {
+    Set<Waiter> keyWaiters = waiting.get(key);
+    if (keyWaiters != null && keyWaiters.remove(waiter) && keyWaiters.isEmpty()) {
       waiting.remove(key);
     }
   }
 
   public synchronized int count() {
     return keyspaces.values().stream()
-        .flatMap(of -> Stream.concat(of.byKey.values().stream(), of.byRange.values().stream()))
+        .flatMap(
+            state -> Stream.concat(state.byKey.values().stream(), state.byRange.values().stream()))
         .mapToInt(Set::size)
         .sum();
   }
@@ -102,30 +103,32 @@ public final class ChangeWaiters {
   void changed(int keyspace, History.Added added) {
     List<Waiter> woken = new ArrayList<>();
     synchronized (this) {
-      OfKeyspace of = keyspaces.computeIfAbsent(keyspace, unused -> new OfKeyspace());
-      of.revision = added.lastRevision();
+      OfKeyspace state = keyspaces.computeIfAbsent(keyspace, unused -> new OfKeyspace());
+      state.revision = added.lastRevision();
       if (added.skipped()) { // waiters reread from their revision and find it compacted
-        Stream.concat(of.byKey.values().stream(), of.byRange.values().stream())
+        Stream.concat(state.byKey.values().stream(), state.byRange.values().stream())
             .forEach(woken::addAll);
-        of.byKey.clear();
-        of.byRange.clear();
+        state.byKey.clear();
+        state.byRange.clear();
       }
       for (ByteString key : added.keys()) {
-        Set<Waiter> waiting = of.byKey.remove(key);
+        Set<Waiter> waiting = state.byKey.remove(key);
         woken.addAll(waiting == null ? Set.of() : waiting);
       }
-      if (!of.byRange.isEmpty()) {
-        takeOfRanges(of, added.keys(), woken);
+      if (!state.byRange.isEmpty()) {
+        takeRangeWaiters(state, added.keys(), woken);
       }
       woken.forEach(waiter -> waiter.wokenBy = added.skipped() ? 1 : added.firstRevision());
     }
     woken.forEach(waiter -> waiter.ended.complete(true));
   }
 
-  private static void takeOfRanges(OfKeyspace of, List<ByteString> keys, List<Waiter> woken) {
+  private static void takeRangeWaiters(
+      OfKeyspace state, List<ByteString> keys, List<Waiter> woken) {
     TreeSet<ByteString> changed = new TreeSet<>(KeyRanges.ORDER);
     changed.addAll(keys);
-    of.byRange
+    state
+        .byRange
         .entrySet()
         .removeIf(
             waiting -> {

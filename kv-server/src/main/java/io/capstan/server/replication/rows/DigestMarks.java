@@ -62,7 +62,7 @@ public final class DigestMarks implements AutoCloseable {
     Armed armed = new Armed(nonce, new CompletableFuture<>());
     synchronized (lock) {
       if (closed) {
-        return CompletableFuture.failedFuture(gone());
+        return CompletableFuture.failedFuture(reopenedError());
       }
       if (unfinished == ARMED_MAX) {
         return CompletableFuture.failedFuture(tooMany());
@@ -77,12 +77,12 @@ public final class DigestMarks implements AutoCloseable {
   /** Fails all waiting digests. Called when the replica has stopped and is being replaced. */
   @Override
   public void close() {
-    List<Armed> left;
+    List<Armed> remaining;
     synchronized (lock) {
       closed = true;
-      left = List.copyOf(waiting);
+      remaining = List.copyOf(waiting);
     }
-    left.forEach(armed -> armed.digest().completeExceptionally(gone()));
+    remaining.forEach(armed -> armed.digest().completeExceptionally(reopenedError()));
   }
 
   /** Returns the most recently completed comparison digest, if any. */
@@ -151,7 +151,7 @@ public final class DigestMarks implements AutoCloseable {
     }
   }
 
-  private CapstanException gone() {
+  private CapstanException reopenedError() {
     return CapstanException.of(
         Failure.UNAVAILABLE,
         "the replica of shard %d was reopened; try again".formatted(keys.shard()));

@@ -40,7 +40,7 @@ final class ExpiryIndex {
     ExpiryIndex index = new ExpiryIndex(keys);
     for (int keyspace : StoredKeyspaces.of(view, RowKey.Kind.EXPIRY)) {
       List<RowKey> first = index.page(view, keyspace, PageLimit.FIRST);
-      first.forEach(note -> index.add(keyspace, ShardKeys.expiryMillisOf(note)));
+      first.forEach(entry -> index.add(keyspace, ShardKeys.expiryMillisOf(entry)));
     }
     return index;
   }
@@ -102,8 +102,8 @@ final class ExpiryIndex {
   }
 
   private List<RowKey> page(RowStore.View view, int keyspace, PageLimit limit) {
-    RowKey notes = keys.expiries(keyspace);
-    List<Entry> page = view.scan(notes.toBytes(), notes.toPrefixEndBytes(), limit);
-    return page.stream().map(note -> RowKey.parse(note.key())).toList();
+    RowKey prefix = keys.expiries(keyspace);
+    List<Entry> page = view.scan(prefix.toBytes(), prefix.toPrefixEndBytes(), limit);
+    return page.stream().map(entry -> RowKey.parse(entry.key())).toList();
   }
 }

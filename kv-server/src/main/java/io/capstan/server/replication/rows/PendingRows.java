@@ -78,9 +78,9 @@ final class PendingRows implements Rows, AutoCloseable {
 
   @Override
   public void expire(long shardTimeMillis, int rowsMax) {
-    for (RowKey note : index.takeDue(store, shardTimeMillis, rowsMax)) {
-      RowKey rowKey = keys.row(note.keyspaceIncarnation(), ShardKeys.userKeyOf(note));
-      long expiryMillis = ShardKeys.expiryMillisOf(note);
+    for (RowKey indexKey : index.takeDue(store, shardTimeMillis, rowsMax)) {
+      RowKey rowKey = keys.row(indexKey.keyspaceIncarnation(), ShardKeys.userKeyOf(indexKey));
+      long expiryMillis = ShardKeys.expiryMillisOf(indexKey);
       if (storedExpiry(rowKey) != expiryMillis) {
         throw new IllegalStateException(
             "the expiry index says that "
@@ -99,8 +99,8 @@ final class PendingRows implements Rows, AutoCloseable {
     ScanRange keysWanted =
         new ScanRange(keyspaceIncarnation, range.getPrefix(), range.getStart(), range.getEnd());
     byte[] from = ShardRows.firstKey(keys, keysWanted);
-    byte[] behind = ShardRows.endKey(keys, keysWanted);
-    byte[] to = readRange(from, behind, rowsMax);
+    byte[] end = ShardRows.endKey(keys, keysWanted);
+    byte[] to = readRange(from, end, rowsMax);
     long live = 0;
     for (Map.Entry<RowKey, Effect> effect : effects.entrySet()) {
       if (isWithin(effect.getKey().toBytes(), from, to)) {
@@ -111,8 +111,7 @@ final class PendingRows implements Rows, AutoCloseable {
         effect.setValue(Effect.REMOVE);
       }
     }
-    return new Removed(
-        live, Arrays.equals(to, behind) ? ByteString.EMPTY : RowKey.parse(to).rest());
+    return new Removed(live, Arrays.equals(to, end) ? ByteString.EMPTY : RowKey.parse(to).rest());
   }
 
   /**
@@ -194,10 +193,10 @@ final class PendingRows implements Rows, AutoCloseable {
   private void add(RowKey rowKey, Effect effect, RowStore.Batch batch) {
     byte[] diskKey = rowKey.toBytes();
     if (effect instanceof Effect.Store stored) {
-      moveNote(rowKey, stored.row().expiryMillis(), batch);
+      moveIndexEntry(rowKey, stored.row().expiryMillis(), batch);
       batch.put(diskKey, RowCodec.encode(diskKey, stored.row()));
     } else if (effect instanceof Effect.Remove) {
-      moveNote(rowKey, 0, batch);
+      moveIndexEntry(rowKey, 0, batch);
       batch.delete(diskKey);
     } else {
       throw new AssertionError(effect);
@@ -205,7 +204,7 @@ final class PendingRows implements Rows, AutoCloseable {
   }
 
   /** Moves a row's expiry index entry to a new expiry, or removes it if the new expiry is 0. */
-  private void moveNote(RowKey rowKey, long after, RowStore.Batch batch) {
+  private void moveIndexEntry(RowKey rowKey, long after, RowStore.Batch batch) {
     int keyspace = rowKey.keyspaceIncarnation();
     long before = index.has(keyspace) ? storedExpiry(rowKey) : 0;
     if (before == after) {
@@ -221,9 +220,9 @@ final class PendingRows implements Rows, AutoCloseable {
   }
 
   private long storedExpiry(RowKey rowKey) {
-    Long known = storedExpiries.get(rowKey);
-    if (known != null) {
-      return known;
+    Long cached = storedExpiries.get(rowKey);
+    if (cached != null) {
+      return cached;
     }
     Row row = read(rowKey);
     return row == null ? 0 : row.expiryMillis();

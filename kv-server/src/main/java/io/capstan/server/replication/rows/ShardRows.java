@@ -69,7 +69,7 @@ public final class ShardRows implements RowReader, HistoryReader {
   public @Nullable Row get(int keyspaceIncarnation, ByteString key) {
     byte[] diskKey = keys.row(keyspaceIncarnation, key).toBytes();
     byte[] value = store.get(diskKey);
-    requireKept(keyspaceIncarnation);
+    requireReadable(keyspaceIncarnation);
     Row row = value == null ? null : RowCodec.decode(diskKey, value);
     return row == null || row.expiryMillis() == 0
         ? row
@@ -94,7 +94,7 @@ public final class ShardRows implements RowReader, HistoryReader {
                 .filter(row -> row.isLiveAt(time.millis()))
                 .map(time::withWallExpiry));
       }
-      requireKept(keyspaceIncarnation);
+      requireReadable(keyspaceIncarnation);
       return new At<>(List.copyOf(rows), position(applied));
     }
   }
@@ -104,7 +104,7 @@ public final class ShardRows implements RowReader, HistoryReader {
     try (RowStore.View view = store.snapshot()) {
       AppliedRecord applied = applied(view);
       Page page = scan(view, range, limit, ShardTime.of(applied));
-      requireKept(range.keyspaceIncarnation());
+      requireReadable(range.keyspaceIncarnation());
       return new At<>(page, position(applied));
     }
   }
@@ -117,7 +117,7 @@ public final class ShardRows implements RowReader, HistoryReader {
   @Override
   public <T> T read(int keyspaceIncarnation, Function<HistoryView, T> reading) {
     try (RowStore.View view = store.snapshot()) {
-      requireKept(keyspaceIncarnation); // if this passes, the view predates any drop
+      requireReadable(keyspaceIncarnation); // if this passes, the view predates any drop
       return reading.apply(HistoryView.of(new StoredRecords(view, keys, keyspaceIncarnation)));
     }
   }
@@ -138,7 +138,7 @@ public final class ShardRows implements RowReader, HistoryReader {
    * Throws if the reader is closed or the keyspace was dropped. Must be called after reading,
    * because a drop can delete the rows at any time.
    */
-  private void requireKept(int keyspaceIncarnation) {
+  private void requireReadable(int keyspaceIncarnation) {
     if (closed) {
       throw CapstanException.of(
           Failure.UNAVAILABLE,
@@ -189,12 +189,12 @@ public final class ShardRows implements RowReader, HistoryReader {
   }
 
   static byte[] endKey(ShardKeys keys, ScanRange range) {
-    byte[] behindPrefix = keys.row(range.keyspaceIncarnation(), range.prefix()).toPrefixEndBytes();
+    byte[] prefixEnd = keys.row(range.keyspaceIncarnation(), range.prefix()).toPrefixEndBytes();
     if (range.end().isEmpty()) {
-      return behindPrefix;
+      return prefixEnd;
     }
     byte[] end = keys.row(range.keyspaceIncarnation(), range.end()).toBytes();
-    return Arrays.compareUnsigned(end, behindPrefix) < 0 ? end : behindPrefix;
+    return Arrays.compareUnsigned(end, prefixEnd) < 0 ? end : prefixEnd;
   }
 
   private static KeyedRow row(Entry entry, boolean keyOnly) {

@@ -35,7 +35,7 @@ public final class ShardSnapshots {
   private static final PageLimit STEP = new PageLimit(1000, PART_BYTES);
 
   private final Supplier<RowStore> rows;
-  private final UnaryOperator<List<RowKey>> copied;
+  private final UnaryOperator<List<RowKey>> prefixFilter;
   private final LogHolds holds;
   private final Ticker ticker;
   private final RandomGenerator random;
@@ -61,15 +61,15 @@ public final class ShardSnapshots {
    * Creates an instance with no open snapshots.
    *
    * @param rows supplies the current store
-   * @param copied selects which of a shard's key prefixes are transferred
+   * @param prefixFilter selects which of a shard's key prefixes are transferred
    */
   public ShardSnapshots(
       Supplier<RowStore> rows,
-      UnaryOperator<List<RowKey>> copied,
+      UnaryOperator<List<RowKey>> prefixFilter,
       Ticker ticker,
       RandomGenerator random) {
     this.rows = rows;
-    this.copied = copied;
+    this.prefixFilter = prefixFilter;
     this.ticker = ticker;
     this.holds = new LogHolds(ticker);
     this.random = random;
@@ -101,7 +101,8 @@ public final class ShardSnapshots {
     try {
       ShardKeys keys = new ShardKeys(shard);
       Open snapshot =
-          new Open(keys, view, copied.apply(ShardContents.prefixes(view, keys)), ticker.nanos());
+          new Open(
+              keys, view, prefixFilter.apply(ShardContents.prefixes(view, keys)), ticker.nanos());
       open.put(id, snapshot);
       return snapshot;
     } catch (RuntimeException e) {

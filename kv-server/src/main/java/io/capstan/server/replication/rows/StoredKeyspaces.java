@@ -27,8 +27,8 @@ public final class StoredKeyspaces {
 
   private static OptionalInt from(RowStore.View view, RowKey.Kind kind, int incarnation) {
     byte[] from = new RowKey(kind, incarnation, 0, ByteString.EMPTY).toBytes();
-    byte[] behindLast = new RowKey(kind, -1, RowKey.SHARD_MAX, ByteString.EMPTY).toPrefixEndBytes();
-    List<Entry> first = view.scan(from, behindLast, PageLimit.FIRST);
+    byte[] end = new RowKey(kind, -1, RowKey.SHARD_MAX, ByteString.EMPTY).toPrefixEndBytes();
+    List<Entry> first = view.scan(from, end, PageLimit.FIRST);
     return first.isEmpty()
         ? OptionalInt.empty()
         : OptionalInt.of(RowKey.parse(first.get(0).key()).keyspaceIncarnation());

@@ -41,7 +41,7 @@ public final class AntiEntropy implements AutoCloseable {
   /** The errors returned by a node that has a different placement for the slice. */
   private static final Set<Failure> MOVED = Set.of(Failure.EPOCH_STALE, Failure.NOT_A_REPLICA);
 
-  private final Replica here;
+  private final Replica local;
   private final Function<String, Optional<Replica>> replicas;
   private final Function<String, List<KeyspaceSlice>> shared;
   private final Supplier<List<String>> others;
@@ -55,7 +55,7 @@ public final class AntiEntropy implements AutoCloseable {
   private final AtomicLong repaired = new AtomicLong();
   private final AtomicLong failed = new AtomicLong();
   // Keyed by node id.
-  private final Map<String, AntiEntropySchedule> plans = new ConcurrentHashMap<>();
+  private final Map<String, AntiEntropySchedule> schedules = new ConcurrentHashMap<>();
   // Nodes for which a warning was logged and no comparison has succeeded since.
   private final Set<String> failing = new HashSet<>();
 
@@ -68,7 +68,7 @@ public final class AntiEntropy implements AutoCloseable {
    * @param background runs blocking work
    */
   public AntiEntropy(
-      Replica here,
+      Replica local,
       Function<String, Optional<Replica>> replicas,
       Function<String, List<KeyspaceSlice>> shared,
       Supplier<List<String>> others,
@@ -78,7 +78,7 @@ public final class AntiEntropy implements AutoCloseable {
       Ticker ticker,
       Executor background,
       ScheduledExecutorService timers) {
-    this.here = here;
+    this.local = local;
     this.replicas = replicas;
     this.shared = shared;
     this.others = others;
@@ -104,23 +104,23 @@ public final class AntiEntropy implements AutoCloseable {
 
   /** Returns, for each peer, the number of slices that are due or have failed. */
   public Map<String, Long> slicesLeft() {
-    return byNode(plan -> plan.left(ticker.nanos()));
+    return byNode(schedule -> schedule.left(ticker.nanos()));
   }
 
   /** Returns, for each peer, the longest that a shared slice has gone without a successful pass. */
   public Map<String, Long> agreementAgeSeconds() {
-    return byNode(plan -> TimeUnit.NANOSECONDS.toSeconds(plan.ageNanos(ticker.nanos())));
+    return byNode(schedule -> TimeUnit.NANOSECONDS.toSeconds(schedule.ageNanos(ticker.nanos())));
   }
 
-  private Map<String, Long> byNode(ToLongFunction<AntiEntropySchedule> figure) {
-    Map<String, Long> figures = new HashMap<>();
+  private Map<String, Long> byNode(ToLongFunction<AntiEntropySchedule> metric) {
+    Map<String, Long> values = new HashMap<>();
     for (String node : others.get()) {
-      AntiEntropySchedule plan = plans.get(node);
-      if (plan != null && !plan.isEmpty()) {
-        figures.put(node, figure.applyAsLong(plan));
+      AntiEntropySchedule schedule = schedules.get(node);
+      if (schedule != null && !schedule.isEmpty()) {
+        values.put(node, metric.applyAsLong(schedule));
       }
     }
-    return figures;
+    return values;
   }
 
   private void round() {
@@ -137,14 +137,14 @@ public final class AntiEntropy implements AutoCloseable {
   }
 
   private void compareIfDue(String node) {
-    AntiEntropySchedule plan =
-        plans.computeIfAbsent(node, unused -> new AntiEntropySchedule(interval));
+    AntiEntropySchedule schedule =
+        schedules.computeIfAbsent(node, unused -> new AntiEntropySchedule(interval));
     Optional<Replica> replica = replicas.apply(node).filter(Replica::isReachable);
     if (replica.isEmpty()) {
-      plan.away();
-    } else if (plan.isDue(ticker.nanos())) {
+      schedule.away();
+    } else if (schedule.isDue(ticker.nanos())) {
       long before = repaired.get();
-      compare(node, replica.get(), plan);
+      compare(node, replica.get(), schedule);
       long rows = repaired.get() - before;
       if (rows > 0) {
         LOG.info(
@@ -153,18 +153,18 @@ public final class AntiEntropy implements AutoCloseable {
     }
   }
 
-  private void compare(String node, Replica there, AntiEntropySchedule plan) {
-    SliceComparison comparison = SliceComparison.forRepair(here, there, timeout, pace);
-    for (KeyspaceSlice each : plan.due(shared.apply(node), ticker.nanos())) {
+  private void compare(String node, Replica remote, AntiEntropySchedule schedule) {
+    SliceComparison comparison = SliceComparison.forRepair(local, remote, timeout, pace);
+    for (KeyspaceSlice each : schedule.due(shared.apply(node), ticker.nanos())) {
       try {
         repaired.addAndGet(comparison.compare(each.keyspaceIncarnation(), each.slice()));
-        plan.compared(each, ticker.nanos());
+        schedule.compared(each, ticker.nanos());
         failing.remove(node);
         pace.afterPage();
       } catch (ReplicaLostException | RuntimeException e) {
         failed.incrementAndGet();
-        boolean first = plan.failed(each, ticker.nanos()) == 1;
-        if (first && !hasMoved(e) && there.isReachable() && failing.add(node)) {
+        boolean first = schedule.failed(each, ticker.nanos()) == 1;
+        if (first && !hasMoved(e) && remote.isReachable() && failing.add(node)) {
           warn(each, node, e);
         }
         return;

@@ -20,9 +20,9 @@ final class AntiEntropySchedule {
 
   private final long intervalNanos;
   private final Map<KeyspaceSlice, Turn> turns = new HashMap<>();
-  private boolean away = true;
+  private boolean peerWasUnreachable = true;
   // When to refresh the set of shared slices.
-  private long lookNanos;
+  private long refreshAtNanos;
 
   /**
    * A slice's due time and number of consecutive failures.
@@ -43,24 +43,24 @@ final class AntiEntropySchedule {
 
   /** Records that the peer is unreachable, so that all slices are compared when it returns. */
   synchronized void away() {
-    away = true;
+    peerWasUnreachable = true;
   }
 
   /** Returns true if a slice is due or the set of shared slices needs refreshing. */
   synchronized boolean isDue(long nowNanos) {
-    return away
-        || lookNanos - nowNanos <= 0
+    return peerWasUnreachable
+        || refreshAtNanos - nowNanos <= 0
         || turns.values().stream().anyMatch(turn -> turn.dueNanos - nowNanos <= 0);
   }
 
   /** Returns the due slices among those that both nodes now hold, the most overdue first. */
   synchronized List<KeyspaceSlice> due(List<KeyspaceSlice> shared, long nowNanos) {
-    lookNanos = nowNanos + intervalNanos;
+    refreshAtNanos = nowNanos + intervalNanos;
     turns.keySet().retainAll(Set.copyOf(shared));
     shared.forEach(each -> turns.putIfAbsent(each, new Turn(nowNanos, 0, nowNanos)));
-    if (away) {
+    if (peerWasUnreachable) {
       turns.replaceAll((slice, turn) -> turn.by(nowNanos));
-      away = false;
+      peerWasUnreachable = false;
     }
     return shared.stream()
         .filter(each -> waitedNanos(each, nowNanos) >= 0)
@@ -94,7 +94,7 @@ final class AntiEntropySchedule {
   /** Returns the number of slices that are due or have failed. */
   synchronized long left(long nowNanos) {
     return turns.values().stream()
-        .filter(turn -> away || turn.failures > 0 || turn.dueNanos - nowNanos <= 0)
+        .filter(turn -> peerWasUnreachable || turn.failures > 0 || turn.dueNanos - nowNanos <= 0)
         .count();
   }
 

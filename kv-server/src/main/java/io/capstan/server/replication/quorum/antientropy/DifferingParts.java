@@ -33,16 +33,16 @@ public record DifferingParts(Replica here, Replica there, PeerTimeout timeout, b
     try {
       while (parts.bits() < leafBits && !parts.isEmpty()) {
         int below = Math.min(STEP_BITS, leafBits - parts.bits());
-        MerkleRequest question =
+        MerkleRequest request =
             new MerkleRequest(keyspaceIncarnation, slice, parts, below, salt, isProof);
-        Answers answers = ask(question);
-        parts = answers.differing(question);
+        Answers answers = fetchDigests(request);
+        parts = answers.differing(request);
         leafBits = Math.min(answers.mine().leafBits(), answers.theirs().leafBits());
       }
       if (!parts.isEmpty()) {
-        MerkleRequest again =
+        MerkleRequest recheck =
             new MerkleRequest(keyspaceIncarnation, slice, parts, 0, salt, isProof);
-        parts = ask(again).differing(again);
+        parts = fetchDigests(recheck).differing(recheck);
       }
     } catch (ReplicaLostException e) {
       if (e.refusal().filter(why -> why.failure() == Failure.OPERATION_UNSUPPORTED).isPresent()) {
@@ -53,15 +53,16 @@ public record DifferingParts(Replica here, Replica there, PeerTimeout timeout, b
     return parts;
   }
 
-  private Answers ask(MerkleRequest question) throws ReplicaLostException, InterruptedException {
-    CompletionStage<MerkleResponse> ours = here.tree(question);
-    MerkleResponse theirs = timeout.answer(there.tree(question));
+  private Answers fetchDigests(MerkleRequest request)
+      throws ReplicaLostException, InterruptedException {
+    CompletionStage<MerkleResponse> ours = here.tree(request);
+    MerkleResponse theirs = timeout.answer(there.tree(request));
     return new Answers(timeout.answer(ours), theirs);
   }
 
   private record Answers(MerkleResponse mine, MerkleResponse theirs) {
-    SliceParts differing(MerkleRequest question) {
-      return question.parts().differing(question.below(), mine.sums(), theirs.sums());
+    SliceParts differing(MerkleRequest request) {
+      return request.parts().differing(request.below(), mine.sums(), theirs.sums());
     }
   }
 }

@@ -47,10 +47,10 @@ public final class FileRepair implements AutoCloseable {
   private static final Logger LOG = LoggerFactory.getLogger(FileRepair.class);
   private static final Duration ROUND = Duration.ofSeconds(5);
 
-  private static final Duration AFTER_OBSTACLE = Duration.ofSeconds(30);
+  private static final Duration RETRY_DELAY = Duration.ofSeconds(30);
 
   /** Limits how often a repeatedly failing disk takes the node out of its quorums. */
-  private static final Duration BETWEEN_COPIES = Duration.ofHours(1);
+  private static final Duration REPAIR_INTERVAL_MIN = Duration.ofHours(1);
 
   /** With fewer other replicas, there is no majority without this one. */
   private static final int OTHERS_MIN = 2;
@@ -73,8 +73,8 @@ public final class FileRepair implements AutoCloseable {
 
   // Guarded by busy.
   private long dueNanos;
-  private boolean noticed;
-  private String told = "";
+  private boolean treesInvalidated;
+  private String lastLoggedObstacle = "";
 
   /**
    * Starts monitoring the store.
@@ -112,8 +112,8 @@ public final class FileRepair implements AutoCloseable {
   }
 
   /** Wraps the local replica to reject digest requests while a repair is starting or running. */
-  public Replica guard(Replica own) {
-    return new ForwardingReplica(own) {
+  public Replica guard(Replica local) {
+    return new ForwardingReplica(local) {
       @Override
       public CompletionStage<SliceSum> sum(int keyspaceIncarnation, int slice) {
         return inFlight
@@ -153,48 +153,48 @@ public final class FileRepair implements AutoCloseable {
   }
 
   private void repairIfDue() throws InterruptedException, ExecutionException {
-    Optional<String> damage = store.damage();
-    if (damage.isEmpty() || ticker.nanos() - dueNanos < 0) {
+    Optional<String> corruption = store.damage();
+    if (corruption.isEmpty() || ticker.nanos() - dueNanos < 0) {
       return;
     }
-    if (!noticed) {
-      noticed = true;
+    if (!treesInvalidated) {
+      treesInvalidated = true;
       // force a rescan, so that peers learn which slices are corrupt
       writer.trees().forget(slice -> true);
     }
     inFlight = true;
-    dueNanos = ticker.nanos() + AFTER_OBSTACLE.toNanos();
+    dueNanos = ticker.nanos() + RETRY_DELAY.toNanos();
     Optional<String> obstacle = obstacle();
     if (obstacle.isPresent()) {
-      tell(obstacle.get());
+      logObstacle(obstacle.get());
     } else {
-      repair(damage.get());
+      repair(corruption.get());
     }
   }
 
-  private void repair(String damage) throws InterruptedException, ExecutionException {
-    LOG.warn("A file is corrupt ({}); copying the readable rows to a new store", damage);
+  private void repair(String corruption) throws InterruptedException, ExecutionException {
+    LOG.warn("A file is corrupt ({}); copying the readable rows to a new store", corruption);
     try {
-      timeout.awaitEnd(writer.salvage(() -> noteLoss(damage)));
+      timeout.awaitEnd(writer.salvage(() -> recordLoss(corruption)));
       repairs.incrementAndGet();
-      noticed = false;
-      told = "";
+      treesInvalidated = false;
+      lastLoggedObstacle = "";
     } finally {
-      dueNanos = ticker.nanos() + BETWEEN_COPIES.toNanos();
+      dueNanos = ticker.nanos() + REPAIR_INTERVAL_MIN.toNanos();
     }
   }
 
-  private void noteLoss(String damage) {
+  private void recordLoss(String corruption) {
     try {
-      completeness.lost("a file was corrupt: " + damage, random);
+      completeness.lost("a file was corrupt: " + corruption, random);
     } catch (IOException e) {
       throw new UncheckedIOException(e);
     }
   }
 
-  private void tell(String obstacle) {
-    if (!obstacle.equals(told)) {
-      told = obstacle;
+  private void logObstacle(String obstacle) {
+    if (!obstacle.equals(lastLoggedObstacle)) {
+      lastLoggedObstacle = obstacle;
       LOG.warn("A file of EVENTUAL rows is corrupt, but its repair is postponed: {}", obstacle);
     }
   }
@@ -215,7 +215,7 @@ public final class FileRepair implements AutoCloseable {
         return Optional.of("a slice has fewer than three replicas, so a majority needs this one");
       }
       for (String node : slice.others()) {
-        if (!isWholeAt(node, slice.slice())) {
+        if (!isIntactOn(node, slice.slice())) {
           return Optional.of(
               node + " is not responding, has lost rows, or also has a corrupt file");
         }
@@ -224,13 +224,13 @@ public final class FileRepair implements AutoCloseable {
     return Optional.empty();
   }
 
-  private boolean isWholeAt(String node, KeyspaceSlice slice) throws InterruptedException {
-    Optional<Replica> there = replicas.apply(node).filter(Replica::isReachable);
-    if (there.isEmpty()) {
+  private boolean isIntactOn(String node, KeyspaceSlice slice) throws InterruptedException {
+    Optional<Replica> remote = replicas.apply(node).filter(Replica::isReachable);
+    if (remote.isEmpty()) {
       return false;
     }
     try {
-      var unused = timeout.answer(there.get().sum(slice.keyspaceIncarnation(), slice.slice()));
+      var unused = timeout.answer(remote.get().sum(slice.keyspaceIncarnation(), slice.slice()));
       return true;
     } catch (ReplicaLostException e) {
       return false;

@@ -57,7 +57,7 @@ public final class Rebuild implements AutoCloseable {
   public static final int THREADS = 1 + SLICES_AT_ONCE;
 
   private final Completeness completeness;
-  private final Replica here;
+  private final Replica local;
   private final Function<String, Optional<Replica>> replicas;
   private final Supplier<Optional<List<Held>>> held;
   private final PeerTimeout timeout;
@@ -98,7 +98,7 @@ public final class Rebuild implements AutoCloseable {
    */
   public Rebuild(
       Completeness completeness,
-      Replica here,
+      Replica local,
       Function<String, Optional<Replica>> replicas,
       Supplier<Optional<List<Held>>> held,
       PeerTimeout timeout,
@@ -107,7 +107,7 @@ public final class Rebuild implements AutoCloseable {
       Executor background,
       ScheduledExecutorService timers) {
     this.completeness = completeness;
-    this.here = here;
+    this.local = local;
     this.replicas = replicas;
     this.held = held;
     this.timeout = timeout;
@@ -153,18 +153,19 @@ public final class Rebuild implements AutoCloseable {
   }
 
   private void merge(List<Held> slices) throws InterruptedException, IOException {
-    Set<String> silent = ConcurrentHashMap.newKeySet();
+    Set<String> skippedPeers = ConcurrentHashMap.newKeySet();
     long before = count();
-    List<CompletableFuture<Boolean>> each = new ArrayList<>();
+    List<CompletableFuture<Boolean>> merges = new ArrayList<>();
     for (Held slice : slices) {
-      Set<String> with = merged.computeIfAbsent(slice.slice(), unused -> new HashSet<>());
-      each.add(CompletableFuture.supplyAsync(() -> merge(slice, with, silent), background));
+      Set<String> mergedPeers = merged.computeIfAbsent(slice.slice(), unused -> new HashSet<>());
+      merges.add(
+          CompletableFuture.supplyAsync(() -> merge(slice, mergedPeers, skippedPeers), background));
     }
-    boolean whole = true;
-    for (CompletableFuture<Boolean> slice : each) {
-      whole &= result(slice);
+    boolean complete = true;
+    for (CompletableFuture<Boolean> slice : merges) {
+      complete &= result(slice);
     }
-    if (whole && completeness.regained(loss.orElseThrow())) {
+    if (complete && completeness.regained(loss.orElseThrow())) {
       obstacles.clear();
       LOG.info(
           "Rebuild complete after merging {} rows; this node counts toward quorums again", rows);
@@ -186,15 +187,19 @@ public final class Rebuild implements AutoCloseable {
     }
   }
 
-  /** Merges a slice with peers not yet in {@code with}. Returns true once there are enough. */
-  private boolean merge(Held slice, Set<String> with, Set<String> silent) {
+  /**
+   * Merges a slice with peers not yet in {@code mergedPeers}. Returns true once there are enough.
+   */
+  private boolean merge(Held slice, Set<String> mergedPeers, Set<String> skippedPeers) {
     try {
       for (String node : slice.others()) {
-        if (!with.contains(node) && !silent.contains(node) && merge(slice.slice(), node, silent)) {
-          with.add(node);
+        if (!mergedPeers.contains(node)
+            && !skippedPeers.contains(node)
+            && merge(slice.slice(), node, skippedPeers)) {
+          mergedPeers.add(node);
         }
       }
-      return with.size() >= slice.needed();
+      return mergedPeers.size() >= slice.needed();
     } catch (InterruptedException e) {
       Thread.currentThread().interrupt(); // the node is shutting down
       return false;
@@ -208,40 +213,40 @@ public final class Rebuild implements AutoCloseable {
   /**
    * Merges a slice with one peer, and returns true on success.
    *
-   * @param silent receives the peer if it should be skipped for the other slices in this pass
+   * @param skippedPeers receives the peer if it should be skipped for the other slices in this pass
    */
-  private boolean merge(KeyspaceSlice slice, String node, Set<String> silent)
+  private boolean merge(KeyspaceSlice slice, String node, Set<String> skippedPeers)
       throws InterruptedException {
-    Optional<Replica> there = replicas.apply(node).filter(Replica::isReachable);
-    if (there.isEmpty()) {
-      silent.add(node);
+    Optional<Replica> remote = replicas.apply(node).filter(Replica::isReachable);
+    if (remote.isEmpty()) {
+      skippedPeers.add(node);
       return false;
     }
     try {
       rows.addAndGet(
-          SliceComparison.forRebuild(here, there.get(), timeout, pace)
+          SliceComparison.forRebuild(local, remote.get(), timeout, pace)
               .compare(slice.keyspaceIncarnation(), slice.slice()));
       obstacles.remove(new Pair(slice, node));
       pace.afterPage();
       return true;
     } catch (ReplicaLostException e) {
-      if (e.getCause() instanceof TimeoutException || refusesAll(e)) {
-        silent.add(node);
+      if (e.getCause() instanceof TimeoutException || hasLostRows(e)) {
+        skippedPeers.add(node);
       }
-      note(new Pair(slice, node), e);
+      recordObstacle(new Pair(slice, node), e);
       return false;
     }
   }
 
   /** Returns true if the peer has also lost rows. */
-  private static boolean refusesAll(ReplicaLostException failure) {
+  private static boolean hasLostRows(ReplicaLostException failure) {
     return failure
         .refusal()
         .filter(refusal -> refusal.failure() == Failure.NOT_CAUGHT_UP)
         .isPresent();
   }
 
-  private void note(Pair pair, ReplicaLostException failure) {
+  private void recordObstacle(Pair pair, ReplicaLostException failure) {
     String why =
         "slice %d of keyspace incarnation %s cannot be merged with %s: %s"
             .formatted(

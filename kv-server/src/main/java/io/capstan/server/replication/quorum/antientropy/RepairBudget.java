@@ -14,7 +14,7 @@ public final class RepairBudget implements SliceComparison.Pace {
   private static final long SECOND_NANOS = Duration.ofSeconds(1).toNanos();
 
   private final long bytesPerSecond;
-  private final LongSupplier movedBytes;
+  private final LongSupplier transferredBytes;
   private final Ticker ticker;
   private final PeerTimeout timeout;
 
@@ -25,12 +25,12 @@ public final class RepairBudget implements SliceComparison.Pace {
   /**
    * Creates a limiter that starts with its maximum burst of one second's worth of bytes.
    *
-   * @param movedBytes supplies the total number of bytes transferred so far
+   * @param transferredBytes supplies the total number of bytes transferred so far
    */
   public RepairBudget(
-      long bytesPerSecond, LongSupplier movedBytes, Ticker ticker, PeerTimeout timeout) {
+      long bytesPerSecond, LongSupplier transferredBytes, Ticker ticker, PeerTimeout timeout) {
     this.bytesPerSecond = bytesPerSecond;
-    this.movedBytes = movedBytes;
+    this.transferredBytes = transferredBytes;
     this.ticker = ticker;
     this.timeout = timeout;
     this.paidUntilNanos = ticker.nanos() - SECOND_NANOS;
@@ -46,7 +46,7 @@ public final class RepairBudget implements SliceComparison.Pace {
 
   private synchronized long charge() {
     long now = ticker.nanos();
-    long bytes = movedBytes.getAsLong() - chargedBytes;
+    long bytes = transferredBytes.getAsLong() - chargedBytes;
     chargedBytes += bytes;
     long costNanos = (long) ((double) bytes * SECOND_NANOS / bytesPerSecond);
     long debtNanos = Math.max(paidUntilNanos - now, -SECOND_NANOS) + costNanos;

@@ -42,7 +42,7 @@ public final class SliceComparison {
   private static final int COPIES_AT_ONCE = 16;
 
   /** The lower limit on concurrent row copies, for comparisons that run in parallel. */
-  private static final int COPIES_OF_ONE = 4;
+  private static final int COPIES_AT_ONCE_PARALLEL = 4;
 
   /** The maximum size of the rows in flight during a bulk copy. */
   private static final long PAGE_BYTES = 256 << 10;
@@ -50,8 +50,8 @@ public final class SliceComparison {
   /** A final page with fewer rows than this is not followed by a pause. */
   private static final int FEW_ROWS = 32;
 
-  private final Replica here;
-  private final Replica there;
+  private final Replica local;
+  private final Replica remote;
   private final PeerTimeout timeout;
   private final Purpose purpose;
   private final Pace pace;
@@ -69,34 +69,34 @@ public final class SliceComparison {
   }
 
   /** Creates an unthrottled comparison, with a timeout for each request. */
-  public SliceComparison(Replica here, Replica there, PeerTimeout timeout) {
-    this(here, there, timeout, Purpose.REPAIR, () -> {});
+  public SliceComparison(Replica local, Replica remote, PeerTimeout timeout) {
+    this(local, remote, timeout, Purpose.REPAIR, () -> {});
   }
 
   private SliceComparison(
-      Replica here, Replica there, PeerTimeout timeout, Purpose purpose, Pace pace) {
-    this.here = here;
-    this.there = there;
+      Replica local, Replica remote, PeerTimeout timeout, Purpose purpose, Pace pace) {
+    this.local = local;
+    this.remote = remote;
     this.timeout = timeout;
     this.purpose = purpose;
     this.pace = pace;
   }
 
   /** Returns a comparison for routine anti-entropy. */
-  static SliceComparison forRepair(Replica here, Replica there, PeerTimeout timeout, Pace pace) {
-    return new SliceComparison(here, there, timeout, Purpose.REPAIR, pace);
+  static SliceComparison forRepair(Replica local, Replica remote, PeerTimeout timeout, Pace pace) {
+    return new SliceComparison(local, remote, timeout, Purpose.REPAIR, pace);
   }
 
   /** Returns a comparison for a slice that is moving to this node. Several may run in parallel. */
   public static SliceComparison forMove(
-      Replica here, Replica there, PeerTimeout timeout, Pace pace) {
-    return new SliceComparison(here, there, timeout, Purpose.MOVE, pace);
+      Replica local, Replica remote, PeerTimeout timeout, Pace pace) {
+    return new SliceComparison(local, remote, timeout, Purpose.MOVE, pace);
   }
 
   /** Returns a comparison for a slice that has moved off this node. Never bulk-copies it back. */
   public static SliceComparison forLeaving(
-      Replica here, Replica there, PeerTimeout timeout, Pace pace) {
-    return new SliceComparison(here, there, timeout, Purpose.LEAVE, pace);
+      Replica local, Replica remote, PeerTimeout timeout, Pace pace) {
+    return new SliceComparison(local, remote, timeout, Purpose.LEAVE, pace);
   }
 
   /**
@@ -104,8 +104,8 @@ public final class SliceComparison {
    * the peer's disk is full or failing. It fails, to be retried, if the peer cannot yet tell
    * whether an old row was purged.
    */
-  static SliceComparison forRebuild(Replica here, Replica there, PeerTimeout timeout, Pace pace) {
-    return new SliceComparison(here, there, timeout, Purpose.REBUILD, pace);
+  static SliceComparison forRebuild(Replica local, Replica remote, PeerTimeout timeout, Pace pace) {
+    return new SliceComparison(local, remote, timeout, Purpose.REBUILD, pace);
   }
 
   /**
@@ -121,9 +121,9 @@ public final class SliceComparison {
       return repairDifferences(keyspaceIncarnation, slice, sums);
     }
     if (purpose == Purpose.LEAVE) {
-      return giveAll(keyspaceIncarnation, slice);
+      return pushAll(keyspaceIncarnation, slice);
     }
-    int taken = takeAll(keyspaceIncarnation, slice);
+    int taken = pullAll(keyspaceIncarnation, slice);
     return sums.mine().rows() == 0
         ? taken
         : taken + repairDifferences(keyspaceIncarnation, slice, sums(keyspaceIncarnation, slice));
@@ -146,7 +146,7 @@ public final class SliceComparison {
       return 0;
     }
     SliceParts parts =
-        new DifferingParts(here, there, timeout, false)
+        new DifferingParts(local, remote, timeout, false)
             .find(keyspaceIncarnation, slice, sums.salt());
     if (parts.isEmpty() && sums.equals(sums(keyspaceIncarnation, slice))) {
       parts = SliceParts.ALL; // the roots are unchanged, so the short digests collided
@@ -166,9 +166,9 @@ public final class SliceComparison {
 
   private Sums sums(int keyspaceIncarnation, int slice)
       throws ReplicaLostException, InterruptedException {
-    CompletionStage<SliceSum> ours = here.sum(keyspaceIncarnation, slice);
+    CompletionStage<SliceSum> ours = local.sum(keyspaceIncarnation, slice);
     // Wait for the peer first, because a rejection arrives immediately.
-    SliceSum theirs = timeout.answer(there.sum(keyspaceIncarnation, slice));
+    SliceSum theirs = timeout.answer(remote.sum(keyspaceIncarnation, slice));
     return new Sums(timeout.answer(ours), theirs);
   }
 
@@ -180,17 +180,17 @@ public final class SliceComparison {
   }
 
   /** Copies all of the peer's rows page by page, for a local replica that lacks most of them. */
-  private int takeAll(int keyspaceIncarnation, int slice)
+  private int pullAll(int keyspaceIncarnation, int slice)
       throws ReplicaLostException, InterruptedException {
     int taken = 0;
     ByteString from = ByteString.EMPTY;
     while (from != null) {
       RowPage page =
-          timeout.answer(there.page(page(keyspaceIncarnation, slice, from, PAGE_BYTES, false)));
+          timeout.answer(remote.page(page(keyspaceIncarnation, slice, from, PAGE_BYTES, false)));
       List<CompletionStage<Boolean>> copies = new ArrayList<>();
       for (RowPage.Entry row : page.rows()) {
         ReplicaKey key = new ReplicaKey(keyspaceIncarnation, slice, row.key());
-        copies.add(stored(key, row.row(), there, here));
+        copies.add(stored(key, row.row(), remote, local));
       }
       taken += awaitAll(copies);
       from = page.next();
@@ -202,13 +202,13 @@ public final class SliceComparison {
   }
 
   /** Copies the few local rows to the peer without fetching any. */
-  private int giveAll(int keyspaceIncarnation, int slice)
+  private int pushAll(int keyspaceIncarnation, int slice)
       throws ReplicaLostException, InterruptedException {
     int given = 0;
     ByteString from = ByteString.EMPTY;
     while (from != null) {
       RowPage mine =
-          timeout.answer(here.page(page(keyspaceIncarnation, slice, from, PAGE_BYTES, true)));
+          timeout.answer(local.page(page(keyspaceIncarnation, slice, from, PAGE_BYTES, true)));
       given += repair(keyspaceIncarnation, slice, before(mine, null), new TreeMap<>(ORDER));
       from = mine.next();
     }
@@ -222,9 +222,9 @@ public final class SliceComparison {
     ByteString from = ByteString.EMPTY;
     while (from != null) {
       PageRequest page = page(keyspaceIncarnation, slice, from, Limits.SCAN_BYTES_MAX, true);
-      CompletionStage<RowPage> remote = there.page(page);
-      RowPage mine = timeout.answer(here.page(page));
-      RowPage other = timeout.answer(remote);
+      CompletionStage<RowPage> remotePage = remote.page(page);
+      RowPage mine = timeout.answer(local.page(page));
+      RowPage other = timeout.answer(remotePage);
       ByteString end = earlier(mine.next(), other.next());
       NavigableMap<ByteString, Row> ours = before(mine, end);
       NavigableMap<ByteString, Row> theirs = before(other, end);
@@ -243,9 +243,11 @@ public final class SliceComparison {
     while (from != null) {
       RowPage mine =
           timeout.answer(
-              here.page(KnownRows.page(keyspaceIncarnation, slice, parts, from, ByteString.EMPTY)));
+              local.page(
+                  KnownRows.page(keyspaceIncarnation, slice, parts, from, ByteString.EMPTY)));
       KnownRows.Others others =
-          timeout.answer(there.others(KnownRows.of(keyspaceIncarnation, slice, parts, from, mine)));
+          timeout.answer(
+              remote.others(KnownRows.of(keyspaceIncarnation, slice, parts, from, mine)));
       List<RowPage.Entry> missing =
           mine.rows().stream()
               .filter(entry -> others.missing().contains(KnownRows.hash(entry)))
@@ -314,18 +316,18 @@ public final class SliceComparison {
       int order = order(mine.get(key), other.get(key));
       ReplicaKey at = new ReplicaKey(incarnation, slice, key);
       if (order >= 0) {
-        copies.add(copyThere(at));
+        copies.add(copyToRemote(at));
       }
       if (order <= 0) {
-        copies.add(copy(at, there, here));
+        copies.add(copy(at, remote, local));
       }
-      if (copies.size() >= (purpose == Purpose.REPAIR ? COPIES_AT_ONCE : COPIES_OF_ONE)) {
+      if (copies.size() >= (purpose == Purpose.REPAIR ? COPIES_AT_ONCE : COPIES_AT_ONCE_PARALLEL)) {
         repaired += awaitAll(copies);
-        keepToBudget();
+        throttle();
       }
     }
     repaired += awaitAll(copies);
-    keepToBudget();
+    throttle();
     return repaired;
   }
 
@@ -333,7 +335,7 @@ public final class SliceComparison {
    * Applies the throttle, except during a move, which has no byte budget and whose pauses are too
    * long for a few rows.
    */
-  private void keepToBudget() throws InterruptedException {
+  private void throttle() throws InterruptedException {
     if (purpose != Purpose.MOVE && purpose != Purpose.LEAVE) {
       pace.afterPage();
     }
@@ -346,8 +348,8 @@ public final class SliceComparison {
     return LastWriteWins.stamp(a).time().compareTo(LastWriteWins.stamp(b).time());
   }
 
-  private CompletionStage<Boolean> copyThere(ReplicaKey key) {
-    CompletionStage<Boolean> copy = copy(key, here, there);
+  private CompletionStage<Boolean> copyToRemote(ReplicaKey key) {
+    CompletionStage<Boolean> copy = copy(key, local, remote);
     return purpose == Purpose.REBUILD
         ? copy.exceptionallyCompose(
             refusal ->
@@ -390,12 +392,12 @@ public final class SliceComparison {
   /** Waits for the copies, clears the list, and returns how many of them changed a row. */
   private int awaitAll(List<CompletionStage<Boolean>> copies)
       throws ReplicaLostException, InterruptedException {
-    int news = 0;
+    int changed = 0;
     for (CompletionStage<Boolean> copy : copies) {
-      news += timeout.answer(copy) ? 1 : 0;
+      changed += timeout.answer(copy) ? 1 : 0;
     }
     copies.clear();
-    return news;
+    return changed;
   }
 
   private static @Nullable ByteString earlier(@Nullable ByteString a, @Nullable ByteString b) {

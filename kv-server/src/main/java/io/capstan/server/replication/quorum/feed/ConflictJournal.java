@@ -55,7 +55,7 @@ public final class ConflictJournal {
   private final AtomicLong journalled = new AtomicLong();
   private final AtomicLong evicted = new AtomicLong();
   // Keyed by keyspace incarnation.
-  private final Map<Integer, Kept> kept = new HashMap<>();
+  private final Map<Integer, Kept> journals = new HashMap<>();
   private final Set<Stamp> seen = Collections.newSetFromMap(new Latest());
 
   private static final class Latest extends LinkedHashMap<Stamp, Boolean> {
@@ -84,8 +84,8 @@ public final class ConflictJournal {
       return size != null;
     }
 
-    boolean isMoreThan(int most, long mostBytes) {
-      return writes.size() > most || bytes > mostBytes;
+    boolean isMoreThan(int capacity, long capacityBytes) {
+      return writes.size() > capacity || bytes > capacityBytes;
     }
   }
 
@@ -149,15 +149,15 @@ public final class ConflictJournal {
 
   /** Removes a write from the journal: a later writer had seen it, so it is not a conflict. */
   private void withdraw(RowStore.Batch batch, VersionKey write) {
-    Kept journal = kept.get(write.keyspaceIncarnation());
+    Kept journal = journals.get(write.keyspaceIncarnation());
     if (journal != null && journal.remove(write)) {
       batch.delete(write.toRowKey().toBytes());
     }
   }
 
-  private void add(RowStore.Batch batch, RowKey row, Row lost, Row holds) {
+  private void add(RowStore.Batch batch, RowKey row, Row lost, Row winner) {
     VersionKey write = version(row, LastWriteWins.stamp(lost));
-    Kept journal = kept.computeIfAbsent(row.keyspaceIncarnation(), unused -> new Kept());
+    Kept journal = journals.computeIfAbsent(row.keyspaceIncarnation(), unused -> new Kept());
     if (journal.writes.containsKey(write)) {
       return;
     }
@@ -167,7 +167,7 @@ public final class ConflictJournal {
             .setFlags(lost.flags())
             .setExpiresAtMillis(lost.expiryMillis())
             .setPayload(lost.payload())
-            .setLostTo(ByteString.copyFrom(holds.version().toBytes()))
+            .setLostTo(ByteString.copyFrom(winner.version().toBytes()))
             .build();
     byte[] value = RecordCodec.encode(key, record);
     batch.put(key, value);
@@ -177,10 +177,10 @@ public final class ConflictJournal {
 
   /** Adds evictions to the batch, oldest first, until every journal is within its limits. */
   public void trim(RowStore.Batch batch) {
-    kept.forEach(
+    journals.forEach(
         (incarnation, journal) -> {
-          int most = writesMax.applyAsInt(incarnation);
-          while (most >= 0 && journal.isMoreThan(most, bytesMax)) {
+          int capacity = writesMax.applyAsInt(incarnation);
+          while (capacity >= 0 && journal.isMoreThan(capacity, bytesMax)) {
             evict(batch, journal, journal.writes.keySet().iterator().next());
           }
         });
@@ -195,10 +195,10 @@ public final class ConflictJournal {
   /** Deletes the journals of dropped keyspaces and trims those whose limit was lowered. */
   public void removeDropped(IntPredicate isDropped) {
     RowStore.Batch batch = new RowStore.Batch();
-    for (int incarnation : kept.keySet().stream().filter(isDropped::test).toList()) {
+    for (int incarnation : journals.keySet().stream().filter(isDropped::test).toList()) {
       RowKey all = VersionKey.prefix(incarnation, ByteString.EMPTY);
       batch.deleteRange(all.toBytes(), all.toPrefixEndBytes());
-      kept.remove(incarnation);
+      journals.remove(incarnation);
     }
     trim(batch);
     write(batch);
@@ -207,7 +207,7 @@ public final class ConflictJournal {
   /** Evicts the writes of a slice that is moving off this node. */
   public void removeSlice(int slice) {
     RowStore.Batch batch = new RowStore.Batch();
-    for (Kept journal : kept.values()) {
+    for (Kept journal : journals.values()) {
       journal.writes.keySet().stream()
           .filter(write -> Token.sliceOf(write.key().toByteArray()) == slice)
           .toList()
@@ -224,11 +224,11 @@ public final class ConflictJournal {
 
   /** Reloads the journal from the store, which may have lost recent batches in a failure. */
   public void readAgain() {
-    kept.clear();
+    journals.clear();
     seen.clear();
     try (RowStore.View view = store.uncachedSnapshot()) {
       for (int keyspace : StoredKeyspaces.of(view, Kind.VERSION)) {
-        kept.put(keyspace, read(view, keyspace));
+        journals.put(keyspace, read(view, keyspace));
       }
     } catch (StoreException e) {
       LOG.warn("Part of the conflict journal is unreadable and remains on disk", e);

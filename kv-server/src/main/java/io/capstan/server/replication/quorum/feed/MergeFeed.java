@@ -28,7 +28,7 @@ final class MergeFeed {
   /** The estimated memory overhead per change, in addition to its key and value. */
   private static final int OVERHEAD_BYTES = 200;
 
-  private static final int LOOKED_AT_MAX = 10_000;
+  private static final int SCANNED_MAX = 10_000;
 
   private final long id;
 
@@ -102,7 +102,7 @@ final class MergeFeed {
     for (Change change : changes.tailMap(from).values()) {
       if (page.getChangesCount() == Limits.SCAN_ROWS_MAX
           || pageBytes >= Limits.SCAN_BYTES_MAX
-          || reached - from == LOOKED_AT_MAX) {
+          || reached - from == SCANNED_MAX) {
         break;
       }
       reached++;

@@ -40,13 +40,13 @@ public final class MergeFeeds {
   /** Returns a page of changes, long-polling if there are none. */
   public CompletionStage<ReadMergesResponse> read(int keyspace, ReadMergesRequest request) {
     long now = ticker.nanos();
-    forgetUnread(now);
+    evictIdle(now);
     MergeFeed feed =
         feeds
             .compute(
                 keyspace,
-                (unused, known) ->
-                    new InUse(known == null ? new MergeFeed(now) : known.feed(), now))
+                (unused, existing) ->
+                    new InUse(existing == null ? new MergeFeed(now) : existing.feed(), now))
             .feed();
     long millis = Math.min(WAIT_MILLIS_MAX, Integer.toUnsignedLong(request.getWaitMillis()));
     return read(feed, request, now + TimeUnit.MILLISECONDS.toNanos(millis));
@@ -69,7 +69,7 @@ public final class MergeFeeds {
     if (feeds.isEmpty()) {
       return;
     }
-    forgetUnread(ticker.nanos());
+    evictIdle(ticker.nanos());
     Set<MergeFeed> changed = new HashSet<>();
     for (MerkleTrees.Change change : rows) {
       RowKey key = RowKey.parse(change.diskKey());
@@ -83,7 +83,7 @@ public final class MergeFeeds {
     changed.forEach(MergeFeed::wake);
   }
 
-  private void forgetUnread(long nowNanos) {
+  private void evictIdle(long nowNanos) {
     feeds.values().removeIf(used -> nowNanos - used.readNanos() > UNREAD_MAX.toNanos());
   }
 }

@@ -75,7 +75,7 @@ public final class HintDelivery implements AutoCloseable {
           CompletableFuture.allOf(all)
               .whenComplete((done, failure) -> next(node, replica, page.size(), failure));
     } catch (CorruptRowException | StoreUnreadableException e) {
-      giveUp(node, e);
+      discardUnreadable(node, e);
     } catch (RuntimeException e) {
       if (warned.add(node)) {
         LOG.warn("Cannot read the hints for {}; will retry", node, e);
@@ -85,7 +85,7 @@ public final class HintDelivery implements AutoCloseable {
   }
 
   /** Discards a node's hints, because a retry could not get past the corruption. */
-  private void giveUp(String node, RuntimeException damage) {
+  private void discardUnreadable(String node, RuntimeException corruption) {
     var unused =
         hints
             .discard(node)
@@ -96,7 +96,7 @@ public final class HintDelivery implements AutoCloseable {
                         "Discarded the unreadable hints for {}; anti-entropy will deliver those"
                             + " rows",
                         node,
-                        damage);
+                        corruption);
                   }
                   busy.remove(node);
                 });
@@ -104,12 +104,12 @@ public final class HintDelivery implements AutoCloseable {
 
   private CompletableFuture<?> deliver(String node, Replica replica, HintStore.Hint hint) {
     if (!replica.hasRoomFor(hint.row())) {
-      return later(node).toCompletableFuture();
+      return retryLater(node).toCompletableFuture();
     }
     return replica
         .store(hint.key(), hint.row())
-        .handle((stored, failure) -> failure == null || isOver(failure))
-        .thenCompose(over -> over ? hints.delivered(node, hint) : later(node))
+        .handle((stored, failure) -> failure == null || isObsolete(failure))
+        .thenCompose(over -> over ? hints.delivered(node, hint) : retryLater(node))
         .toCompletableFuture();
   }
 
@@ -118,7 +118,7 @@ public final class HintDelivery implements AutoCloseable {
    * has moved off the node, it is older than the purge time, or the node stored it without counting
    * toward quorums.
    */
-  private static boolean isOver(Throwable failure) {
+  private static boolean isObsolete(Throwable failure) {
     Failure refusal = CapstanException.from(failure).failure();
     return refusal == Failure.KEYSPACE_GONE
         || refusal == Failure.NOT_A_REPLICA
@@ -126,7 +126,7 @@ public final class HintDelivery implements AutoCloseable {
         || CountedReplica.isStoredUncounted(failure);
   }
 
-  private static CompletionStage<Void> later(String node) {
+  private static CompletionStage<Void> retryLater(String node) {
     return CompletableFuture.failedFuture(
         CapstanException.of(Failure.UNAVAILABLE, node + " did not accept a hint"));
   }

@@ -124,11 +124,11 @@ public final class HintStore implements HintKeeper {
   }
 
   /** Returns the first page of a node's hints, in key order. */
-  public List<Hint> some(String node, int most) {
+  public List<Hint> some(String node, int rowLimit) {
     RowKey prefix = prefix(node);
     List<Hint> hints = new ArrayList<>();
     try (RowStore.View view = store.snapshot()) {
-      PageLimit limit = new PageLimit(most, PAGE_BYTES);
+      PageLimit limit = new PageLimit(rowLimit, PAGE_BYTES);
       for (var entry : view.scan(prefix.toBytes(), prefix.toPrefixEndBytes(), limit)) {
         hints.add(hint(prefix, entry));
       }

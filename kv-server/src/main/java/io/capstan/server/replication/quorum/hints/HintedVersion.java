@@ -26,9 +26,9 @@ record HintedVersion(VersionKey write, @Nullable Stamp seen) {
 
   static HintedVersion parse(RowKey key) {
     VersionKey write = VersionKey.parse(key);
-    ByteString behind = key.rest().substring(write.toRowKey().rest().size());
+    ByteString suffix = key.rest().substring(write.toRowKey().rest().size());
     return new HintedVersion(
-        write, behind.isEmpty() ? null : Stamp.read(behind.asReadOnlyByteBuffer()));
+        write, suffix.isEmpty() ? null : Stamp.read(suffix.asReadOnlyByteBuffer()));
   }
 
   byte[] toBytes() {

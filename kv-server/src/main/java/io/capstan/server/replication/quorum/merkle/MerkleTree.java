@@ -19,7 +19,7 @@ public final class MerkleTree {
   public static final int BITS_MAX = 14;
 
   private static final int BITS_MIN = 4;
-  private static final int ROWS_OF_A_LEAF = 2;
+  private static final int ROWS_PER_LEAF = 2;
 
   // Guarded by this. Two words per leaf, allocated lazily because many slices are empty.
   private int bits = BITS_MAX;
@@ -55,22 +55,22 @@ public final class MerkleTree {
   /** Shrinks the tree to a depth that suits the row count. */
   synchronized void fit() {
     int wanted = BITS_MIN;
-    while (wanted < bits && total.rows() > (long) ROWS_OF_A_LEAF << wanted) {
+    while (wanted < bits && total.rows() > (long) ROWS_PER_LEAF << wanted) {
       wanted++;
     }
-    long[] fewer = new long[2 << wanted];
+    long[] folded = new long[2 << wanted];
     for (int leaf = 0; leaf < leaves.length / 2; leaf++) {
       int into = leaf >>> (bits - wanted);
-      fewer[2 * into] += leaves[2 * leaf];
-      fewer[2 * into + 1] += leaves[2 * leaf + 1];
+      folded[2 * into] += leaves[2 * leaf];
+      folded[2 * into + 1] += leaves[2 * leaf + 1];
     }
-    leaves = fewer;
+    leaves = folded;
     bits = wanted;
   }
 
   /** Returns true if the row count far exceeds what the tree was sized for. */
   synchronized boolean isOutgrown() {
-    return bits < BITS_MAX && total.rows() > (long) ROWS_OF_A_LEAF << (bits + 2);
+    return bits < BITS_MAX && total.rows() > (long) ROWS_PER_LEAF << (bits + 2);
   }
 
   /** Returns the root digest. */
@@ -99,24 +99,24 @@ public final class MerkleTree {
   }
 
   /** Returns the salted digests of the requested parts. */
-  public synchronized MerkleResponse answer(MerkleRequest question) {
-    int wanted = question.parts().bits() + question.below();
-    if (question.below() < 0 || wanted > bits) {
+  public synchronized MerkleResponse answer(MerkleRequest request) {
+    int wanted = request.parts().bits() + request.below();
+    if (request.below() < 0 || wanted > bits) {
       throw CapstanException.of(
           Failure.UNAVAILABLE,
           "the Merkle tree of slice %d has depth %d, but depth %d was requested; restart from the root"
-              .formatted(question.slice(), bits, wanted));
+              .formatted(request.slice(), bits, wanted));
     }
     allocate();
     List<Long> sums = new ArrayList<>();
-    question.parts().numbers().stream()
+    request.parts().numbers().stream()
         .forEach(
             part -> {
-              for (int child = part << question.below();
-                  child < (part + 1) << question.below();
+              for (int child = part << request.below();
+                  child < (part + 1) << request.below();
                   child++) {
-                long sum = sum(child, bits - wanted, question.salt());
-                sums.add(question.isProof() ? sum : sum >>> 48);
+                long sum = sum(child, bits - wanted, request.salt());
+                sums.add(request.isProof() ? sum : sum >>> 48);
               }
             });
     return new MerkleResponse(bits, sums);

@@ -35,15 +35,15 @@ import org.slf4j.LoggerFactory;
 public final class MerkleTrees {
   private static final Logger LOG = LoggerFactory.getLogger(MerkleTrees.class);
   private static final PageLimit STEP = new PageLimit(256, 256 << 10);
-  private static final long READ_AGAIN_NANOS = Duration.ofDays(1).toNanos();
+  private static final long RESCAN_NANOS = Duration.ofDays(1).toNanos();
 
   private final RowStore store;
   private final Ticker ticker;
   private final ReentrantLock lock = new ReentrantLock();
   // Allows one slice scan at a time.
-  private final ReentrantLock reading = new ReentrantLock();
+  private final ReentrantLock scanLock = new ReentrantLock();
   // The storage keys of unreadable rows.
-  private final Set<ByteString> damaged =
+  private final Set<ByteString> corruptKeys =
       new ConcurrentSkipListSet<>(ByteString.unsignedLexicographicalComparator());
 
   // Guarded by lock.
@@ -137,7 +137,7 @@ public final class MerkleTrees {
 
   /** Returns the tree of a slice, scanning the slice if necessary. */
   public MerkleTree of(KeyspaceSlice slice) {
-    reading.lock();
+    scanLock.lock();
     try {
       MerkleTree tree = fresh(slice);
       while (tree == null) {
@@ -145,7 +145,7 @@ public final class MerkleTrees {
       }
       return tree;
     } finally {
-      reading.unlock();
+      scanLock.unlock();
     }
   }
 
@@ -155,7 +155,7 @@ public final class MerkleTrees {
       Kept kept = trees.get(slice);
       if (kept == null
           || kept.tree().isOutgrown()
-          || ticker.nanos() - kept.readNanos() >= READ_AGAIN_NANOS) {
+          || ticker.nanos() - kept.readNanos() >= RESCAN_NANOS) {
         return null;
       }
       return kept.tree();
@@ -166,23 +166,23 @@ public final class MerkleTrees {
 
   /** Builds a tree by scanning its slice. Returns null if it was discarded during the scan. */
   private @Nullable MerkleTree read(KeyspaceSlice slice) {
-    Growing begun = new Growing(slice, new MerkleTree());
+    Growing started = new Growing(slice, new MerkleTree());
     RowStore.View view;
     lock.lock();
     try {
       view = store.uncachedSnapshot();
-      growing = begun;
+      growing = started;
     } finally {
       lock.unlock();
     }
     try (view) {
-      read(slice, view, begun.tree());
+      read(slice, view, started.tree());
     } catch (RuntimeException e) {
-      end(begun);
+      abort(started);
       throw e;
     }
-    begun.tree().fit();
-    return keep(begun);
+    started.tree().fit();
+    return publish(started);
   }
 
   private void read(KeyspaceSlice slice, RowStore.View view, MerkleTree tree) {
@@ -194,7 +194,7 @@ public final class MerkleTrees {
         Row row = RowCodec.decode(entry.key(), entry.value());
         tree.add(HashedRow.of(entry.key(), entry.value(), row, sha256));
       } catch (CorruptRowException e) {
-        damaged.add(ByteString.copyFrom(entry.key()));
+        corruptKeys.add(ByteString.copyFrom(entry.key()));
         unreadable.add(e);
       }
     }
@@ -203,16 +203,16 @@ public final class MerkleTrees {
     }
   }
 
-  private void end(Growing begun) {
+  private void abort(Growing started) {
     lock.lock();
     try {
-      growing = begun.equals(growing) ? null : growing;
+      growing = started.equals(growing) ? null : growing;
     } finally {
       lock.unlock();
     }
   }
 
-  private @Nullable MerkleTree keep(Growing grown) {
+  private @Nullable MerkleTree publish(Growing grown) {
     lock.lock();
     try {
       if (!grown.equals(growing)) {
@@ -235,7 +235,7 @@ public final class MerkleTrees {
   /** Returns the storage keys of the corrupt rows found since the last call. */
   public List<ByteString> takeDamaged() {
     List<ByteString> taken = new ArrayList<>();
-    damaged.removeIf(taken::add);
+    corruptKeys.removeIf(taken::add);
     return taken;
   }
 }

@@ -18,8 +18,8 @@ public record SliceSum(long rows, long high, long low) {
     return new SliceSum(rows + other.rows, high + other.high, low + other.low);
   }
 
-  SliceSum minus(SliceSum some) {
-    return new SliceSum(rows - some.rows, high - some.high, low - some.low);
+  SliceSum minus(SliceSum subset) {
+    return new SliceSum(rows - subset.rows, high - subset.high, low - subset.low);
   }
 
   /**

@@ -56,10 +56,10 @@ public final class Purge {
   private final ClosedStamps closed;
   private final BooleanSupplier lacksRows;
   private final ReplicaWriter writer;
-  private final LocalReplica own;
+  private final LocalReplica local;
   private final Replica repairing;
   private final LongSupplier youngestMillis;
-  private final Supplier<Optional<CapstanException>> newRefused;
+  private final Supplier<Optional<CapstanException>> newFeatureRefusal;
   private final PeerTimeout timeout;
   private final Executor blocking;
   private final AtomicLong removed = new AtomicLong();
@@ -75,28 +75,28 @@ public final class Purge {
    * @param repairing a view of the local replica that repairs corrupt rows
    * @param youngestMillis supplies the latest time, by the local clock, before which no write can
    *     still be in flight; throws if the clock is unreliable
-   * @param newRefused supplies the reason why features unknown to release 1 are disallowed, or
-   *     empty if they are allowed
+   * @param newFeatureRefusal supplies the reason why features unknown to release 1 are disallowed,
+   *     or empty if they are allowed
    * @param blocking a serial executor for blocking work
    */
   public Purge(
       ClosedStamps closed,
       BooleanSupplier lacksRows,
       ReplicaWriter writer,
-      LocalReplica own,
+      LocalReplica local,
       Replica repairing,
       LongSupplier youngestMillis,
-      Supplier<Optional<CapstanException>> newRefused,
+      Supplier<Optional<CapstanException>> newFeatureRefusal,
       PeerTimeout timeout,
       Ticker ticker,
       Executor blocking) {
     this.closed = closed;
     this.lacksRows = lacksRows;
     this.writer = writer;
-    this.own = own;
+    this.local = local;
     this.repairing = repairing;
     this.youngestMillis = youngestMillis;
-    this.newRefused = newRefused;
+    this.newFeatureRefusal = newFeatureRefusal;
     this.timeout = timeout;
     this.ticker = ticker;
     this.blocking = blocking;
@@ -110,16 +110,16 @@ public final class Purge {
   public CompletionStage<Void> close(int keyspaceIncarnation, long round, long throughMillis) {
     return CompletableFuture.supplyAsync(
             () -> {
-              requireMayClose(throughMillis);
-              keep(() -> closed.close(keyspaceIncarnation, round, throughMillis));
+              checkCanClose(throughMillis);
+              persist(() -> closed.close(keyspaceIncarnation, round, throughMillis));
               return writer.flush();
             },
             blocking)
         .thenCompose(flushed -> flushed);
   }
 
-  private void requireMayClose(long throughMillis) {
-    newRefused
+  private void checkCanClose(long throughMillis) {
+    newFeatureRefusal
         .get()
         .ifPresent(
             refusal -> {
@@ -141,14 +141,14 @@ public final class Purge {
   /** Undoes {@link #close} for a failed round. */
   public CompletionStage<Void> release(int keyspaceIncarnation, long round) {
     return CompletableFuture.runAsync(
-        () -> keep(() -> closed.release(keyspaceIncarnation, round)), blocking);
+        () -> persist(() -> closed.release(keyspaceIncarnation, round)), blocking);
   }
 
   private interface FileWork {
     void run() throws IOException;
   }
 
-  private static void keep(FileWork work) {
+  private static void persist(FileWork work) {
     try {
       work.run();
     } catch (IOException e) {
@@ -191,21 +191,21 @@ public final class Purge {
    * @param held the slices that this node holds
    */
   public void run(List<KeyspaceSlice> held) throws InterruptedException {
-    long begun = ticker.nanos();
-    if (begun - restsUntilNanos < 0) {
+    long startNanos = ticker.nanos();
+    if (startNanos - restsUntilNanos < 0) {
       return;
     }
     Map<KeyspaceSlice, MerkleTree> trees = writer.trees().present();
-    for (int i = 0; i < held.size() && ticker.nanos() - begun < RUN_NANOS; i++) {
+    for (int i = 0; i < held.size() && ticker.nanos() - startNanos < RUN_NANOS; i++) {
       next = (next + 1) % held.size();
       KeyspaceSlice slice = held.get(next);
       try {
-        look(slice, trees.get(slice));
+        collect(slice, trees.get(slice));
       } catch (ReplicaLostException | RuntimeException e) {
         LOG.debug("Cannot remove the tombstones of {} now; will retry", slice, e);
       }
     }
-    restsUntilNanos = ticker.nanos() + restNanos(ticker.nanos() - begun);
+    restsUntilNanos = ticker.nanos() + restNanos(ticker.nanos() - startNanos);
   }
 
   /**
@@ -217,7 +217,7 @@ public final class Purge {
     return Math.min(REST * workNanos, Math.max(REST_NANOS_MAX, workNanos));
   }
 
-  private void look(KeyspaceSlice slice, @Nullable MerkleTree tree)
+  private void collect(KeyspaceSlice slice, @Nullable MerkleTree tree)
       throws ReplicaLostException, InterruptedException {
     if (tree == null) {
       var unused = timeout.answer(repairing.sum(slice.keyspaceIncarnation(), slice.slice()));
@@ -243,13 +243,13 @@ public final class Purge {
     tree.resetRemovableFrom();
     ByteString from = ByteString.EMPTY;
     while (from != null) {
-      RowPage page = timeout.answer(own.page(page(slice, from)));
+      RowPage page = timeout.answer(local.page(page(slice, from)));
       List<CompletionStage<Stored>> removals = new ArrayList<>();
       for (RowPage.Entry entry : page.rows()) {
         long removable = LastWriteWins.removableFromMillis(entry.row());
         if (removable < purgedMillis) {
           ReplicaKey key = new ReplicaKey(slice.keyspaceIncarnation(), slice.slice(), entry.key());
-          removals.add(own.remove(key, entry.row().version()));
+          removals.add(local.remove(key, entry.row().version()));
         } else {
           tree.removableFrom(removable);
         }

@@ -48,7 +48,7 @@ public record PurgeCheck(PeerTimeout timeout, RandomGenerator random) {
   public boolean areSame(
       int keyspaceIncarnation, int slice, List<Replica> replicas, long throughMillis)
       throws ReplicaLostException, InterruptedException {
-    if (haveSameSums(keyspaceIncarnation, slice, replicas)) {
+    if (haveSameDigests(keyspaceIncarnation, slice, replicas)) {
       return true;
     }
     SliceParts parts = differing(keyspaceIncarnation, slice, replicas);
@@ -62,13 +62,13 @@ public record PurgeCheck(PeerTimeout timeout, RandomGenerator random) {
         .allMatch(each -> isSettled(each, replicas.size(), throughMillis));
   }
 
-  private boolean haveSameSums(int keyspaceIncarnation, int slice, List<Replica> replicas)
+  private boolean haveSameDigests(int keyspaceIncarnation, int slice, List<Replica> replicas)
       throws ReplicaLostException, InterruptedException {
-    List<CompletionStage<SliceSum>> asked =
+    List<CompletionStage<SliceSum>> digests =
         replicas.stream().map(replica -> replica.sum(keyspaceIncarnation, slice)).toList();
-    SliceSum first = timeout.answer(asked.get(0));
+    SliceSum first = timeout.answer(digests.get(0));
     boolean same = true;
-    for (CompletionStage<SliceSum> other : asked) {
+    for (CompletionStage<SliceSum> other : digests) {
       same &= first.equals(timeout.answer(other));
     }
     return same;

@@ -81,7 +81,7 @@ public final class RemoteReplica implements Replica {
   @Override
   public CompletionStage<Stored> store(ReplicaKey key, Row row) {
     var mutation = Mutation.newBuilder().setKey(key.key()).setRow(ReplicaCodec.encode(row));
-    return ask(key.keyspaceIncarnation(), ReplicaRequest.newBuilder().setMutation(mutation))
+    return send(key.keyspaceIncarnation(), ReplicaRequest.newBuilder().setMutation(mutation))
         .thenApply(RemoteReplica::stored)
         .whenComplete((stored, failure) -> room.note(row, failure));
   }
@@ -93,7 +93,7 @@ public final class RemoteReplica implements Replica {
 
   @Override
   public CompletionStage<Optional<Row>> read(ReplicaKey key) {
-    return ask(key.keyspaceIncarnation(), ReplicaRequest.newBuilder().setRead(key.key()))
+    return send(key.keyspaceIncarnation(), ReplicaRequest.newBuilder().setRead(key.key()))
         .thenApply(answer -> ReplicaCodec.decode(answer.getRow()));
   }
 
@@ -114,20 +114,20 @@ public final class RemoteReplica implements Replica {
     if (request.timeoutMillis() <= Integer.MAX_VALUE) {
       page.setTimeoutMillis((int) request.timeoutMillis());
     }
-    var asked = ReplicaRequest.newBuilder();
+    var message = ReplicaRequest.newBuilder();
     if (request.order() == ScanOrder.FORWARD) {
-      asked.setPage(page);
+      message.setPage(page);
     } else {
-      asked.setReversePage(page);
+      message.setReversePage(page);
     }
-    return ask(request.keyspaceIncarnation(), asked)
+    return send(request.keyspaceIncarnation(), message)
         .thenApply(answer -> ReplicaCodec.decode(answer.getPage()));
   }
 
   @Override
   public CompletionStage<SliceSum> sum(int keyspaceIncarnation, int slice) {
     var wanted = io.capstan.peer.v1.SliceSum.newBuilder().setSlice(slice);
-    return ask(keyspaceIncarnation, ReplicaRequest.newBuilder().setSum(wanted))
+    return send(keyspaceIncarnation, ReplicaRequest.newBuilder().setSum(wanted))
         .thenApply(ReplicaAnswer::getSum)
         .thenApply(RemoteReplica::sum);
   }
@@ -142,7 +142,7 @@ public final class RemoteReplica implements Replica {
             .setBelow(question.below())
             .setSalt(question.salt())
             .setProof(question.isProof());
-    return ask(question.keyspaceIncarnation(), ReplicaRequest.newBuilder().setTree(wanted))
+    return send(question.keyspaceIncarnation(), ReplicaRequest.newBuilder().setTree(wanted))
         .thenApply(ReplicaAnswer::getTree)
         .thenApply(answer -> new MerkleResponse(answer.getLeafBits(), sums(answer)));
   }
@@ -159,7 +159,7 @@ public final class RemoteReplica implements Replica {
 
   @Override
   public CompletionStage<KnownRows.Others> others(KnownRows known) {
-    var asked =
+    var message =
         io.capstan.peer.v1.KnownRows.newBuilder()
             .setSlice(known.slice())
             .setPartBits(known.parts().bits())
@@ -168,7 +168,7 @@ public final class RemoteReplica implements Replica {
             .setEnd(known.end())
             .addAllRows(known.rows())
             .setTimesOnly(true);
-    return ask(known.keyspaceIncarnation(), ReplicaRequest.newBuilder().setKnown(asked))
+    return send(known.keyspaceIncarnation(), ReplicaRequest.newBuilder().setKnown(message))
         .thenApply(ReplicaAnswer::getOthers)
         .thenApply(ReplicaCodec::decode);
   }
@@ -177,7 +177,7 @@ public final class RemoteReplica implements Replica {
     return new SliceSum(answer.getRows(), answer.getHigh(), answer.getLow());
   }
 
-  private CompletionStage<ReplicaAnswer> ask(
+  private CompletionStage<ReplicaAnswer> send(
       int keyspaceIncarnation, ReplicaRequest.Builder request) {
     return peer.apply(request.setKeyspaceIncarnation(keyspaceIncarnation));
   }

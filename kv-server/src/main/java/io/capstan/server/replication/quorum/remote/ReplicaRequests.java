@@ -40,7 +40,7 @@ import java.util.concurrent.CompletionStage;
  * outdated placement may no longer form a valid quorum (protocols.md Q6). Thread-safe.
  */
 public final class ReplicaRequests {
-  private final Replica own;
+  private final Replica localReplica;
   private final Fence fence;
   private final Tracing tracing;
   private final Purge purge;
@@ -57,8 +57,8 @@ public final class ReplicaRequests {
     void check(int keyspaceIncarnation, int slice, long epoch);
   }
 
-  public ReplicaRequests(Replica own, Fence fence, Tracing tracing, Purge purge) {
-    this.own = own;
+  public ReplicaRequests(Replica localReplica, Fence fence, Tracing tracing, Purge purge) {
+    this.localReplica = localReplica;
     this.fence = fence;
     this.tracing = tracing;
     this.purge = purge;
@@ -68,7 +68,7 @@ public final class ReplicaRequests {
   public CompletionStage<ReplicaAnswer> answer(ReplicaRequest request) {
     CompletionStage<ReplicaAnswer.Builder> answer;
     try {
-      answer = carryOut(request);
+      answer = dispatch(request);
     } catch (RuntimeException e) {
       answer = CompletableFuture.failedFuture(e);
     }
@@ -77,9 +77,9 @@ public final class ReplicaRequests {
         .thenApply(done -> done.setId(request.getId()).build());
   }
 
-  private CompletionStage<ReplicaAnswer.Builder> carryOut(ReplicaRequest request) {
+  private CompletionStage<ReplicaAnswer.Builder> dispatch(ReplicaRequest request) {
     int incarnation = request.getKeyspaceIncarnation();
-    Replica local = own.under(tracing.sender(request.getTraceparent()));
+    Replica local = localReplica.under(tracing.sender(request.getTraceparent()));
     return switch (request.getKindCase()) {
       case MUTATION -> store(local, request, request.getMutation());
       case READ ->
@@ -98,7 +98,7 @@ public final class ReplicaRequests {
       case TREE -> {
         fence.check(incarnation, request.getTree().getSlice(), request.getEpoch());
         yield local
-            .tree(question(incarnation, request.getTree()))
+            .tree(merkleRequest(incarnation, request.getTree()))
             .thenApply(
                 answer ->
                     ReplicaAnswer.newBuilder()
@@ -107,7 +107,7 @@ public final class ReplicaRequests {
       case KNOWN -> {
         fence.check(incarnation, request.getKnown().getSlice(), request.getEpoch());
         yield local
-            .others(known(incarnation, request.getKnown()))
+            .others(knownRows(incarnation, request.getKnown()))
             .thenApply(
                 others ->
                     ReplicaAnswer.newBuilder()
@@ -123,11 +123,12 @@ public final class ReplicaRequests {
     };
   }
 
-  private CompletionStage<ReplicaAnswer.Builder> close(int keyspaceIncarnation, CloseStamps asked) {
+  private CompletionStage<ReplicaAnswer.Builder> close(
+      int keyspaceIncarnation, CloseStamps message) {
     CompletionStage<Void> done =
-        asked.getRelease()
-            ? purge.release(keyspaceIncarnation, asked.getRound())
-            : purge.close(keyspaceIncarnation, asked.getRound(), asked.getThroughMillis());
+        message.getRelease()
+            ? purge.release(keyspaceIncarnation, message.getRound())
+            : purge.close(keyspaceIncarnation, message.getRound(), message.getThroughMillis());
     return done.thenApply(
         closed -> ReplicaAnswer.newBuilder().setStampsClosed(StampsClosed.getDefaultInstance()));
   }
@@ -214,14 +215,14 @@ public final class ReplicaRequests {
     }
   }
 
-  private static MerkleRequest question(int keyspaceIncarnation, TreeParts asked) {
+  private static MerkleRequest merkleRequest(int keyspaceIncarnation, TreeParts message) {
     return new MerkleRequest(
         keyspaceIncarnation,
-        asked.getSlice(),
-        SliceParts.of(asked.getPartBits(), asked.getPartsList()),
-        asked.getBelow(),
-        asked.getSalt(),
-        asked.getProof());
+        message.getSlice(),
+        SliceParts.of(message.getPartBits(), message.getPartsList()),
+        message.getBelow(),
+        message.getSalt(),
+        message.getProof());
   }
 
   private static TreeSums encode(MerkleResponse answer, boolean isProof) {
@@ -234,14 +235,15 @@ public final class ReplicaRequests {
     return sums.setSums(ByteString.copyFrom(bytes.flip())).build();
   }
 
-  private static KnownRows known(int keyspaceIncarnation, io.capstan.peer.v1.KnownRows asked) {
+  private static KnownRows knownRows(
+      int keyspaceIncarnation, io.capstan.peer.v1.KnownRows message) {
     return new KnownRows(
         keyspaceIncarnation,
-        asked.getSlice(),
-        SliceParts.of(asked.getPartBits(), asked.getPartsList()),
-        asked.getStart(),
-        asked.getEnd(),
-        Set.copyOf(asked.getRowsList()));
+        message.getSlice(),
+        SliceParts.of(message.getPartBits(), message.getPartsList()),
+        message.getStart(),
+        message.getEnd(),
+        Set.copyOf(message.getRowsList()));
   }
 
   private static SliceSumAnswer encode(SliceSum sum) {

@@ -12,8 +12,8 @@ import java.util.concurrent.atomic.LongAdder;
 public final class ArrivingRows extends ForwardingReplica {
   private final LongAdder bytes = new LongAdder();
 
-  public ArrivingRows(Replica own) {
-    super(own);
+  public ArrivingRows(Replica local) {
+    super(local);
   }
 
   /** Returns the total size of the keys and values copied so far. */

@@ -154,7 +154,7 @@ public final class ClosedStamps {
   public synchronized void unbind() throws IOException {
     Map<Integer, Marks> all = new TreeMap<>(keyspaces);
     all.replaceAll((keyspace, marks) -> marks.unbound());
-    keep(all);
+    persist(all);
   }
 
   /** Rejects rows stamped before the given time until the GC round is decided. */
@@ -164,7 +164,7 @@ public final class ClosedStamps {
       throw CapstanException.of(Failure.EPOCH_STALE, "the purge round was already abandoned");
     }
     Closing closing = new Closing(throughMillis, ticker.nanos());
-    keep(keyspaceIncarnation, with(marks(keyspaceIncarnation), round, closing));
+    persist(keyspaceIncarnation, with(marks(keyspaceIncarnation), round, closing));
   }
 
   /** Cancels the closing of a GC round that has definitely failed. */
@@ -173,7 +173,7 @@ public final class ClosedStamps {
     if (marks.closings().containsKey(round)) {
       Map<Long, Closing> closings = new TreeMap<>(marks.closings());
       closings.remove(round);
-      keep(keyspaceIncarnation, marks.with(closings));
+      persist(keyspaceIncarnation, marks.with(closings));
     }
   }
 
@@ -191,7 +191,7 @@ public final class ClosedStamps {
     Map<Long, Closing> closings = new TreeMap<>(marks.closings());
     closings.values().removeIf(closing -> closing.throughMillis() <= Math.max(purged, known));
     if (purged != marks.purgedMillis() || closings.size() != marks.closings().size()) {
-      keep(keyspaceIncarnation, new Marks(purged, marks.unboundMillis(), closings));
+      persist(keyspaceIncarnation, new Marks(purged, marks.unboundMillis(), closings));
     }
   }
 
@@ -199,7 +199,7 @@ public final class ClosedStamps {
   public synchronized void forget(int keyspaceIncarnation) throws IOException {
     abandoned.remove(keyspaceIncarnation);
     if (keyspaces.containsKey(keyspaceIncarnation)) {
-      keep(keyspaceIncarnation, Marks.NONE);
+      persist(keyspaceIncarnation, Marks.NONE);
     }
   }
 
@@ -234,20 +234,20 @@ public final class ClosedStamps {
     return overdue;
   }
 
-  private void keep(int keyspaceIncarnation, Marks marks) throws IOException {
+  private void persist(int keyspaceIncarnation, Marks marks) throws IOException {
     Map<Integer, Marks> all = new TreeMap<>(keyspaces);
     if (marks.isNone()) {
       all.remove(keyspaceIncarnation);
     } else {
       all.put(keyspaceIncarnation, marks);
     }
-    keep(all);
+    persist(all);
   }
 
   /**
    * Persists the watermarks before publishing them, so that a crash cannot undo a visible change.
    */
-  private void keep(Map<Integer, Marks> all) throws IOException {
+  private void persist(Map<Integer, Marks> all) throws IOException {
     files.writeAtomically(file, toBytes(all));
     keyspaces = Map.copyOf(all);
   }

@@ -71,12 +71,12 @@ public final class Completeness {
    */
   public synchronized void lost(String found, RandomGenerator random) throws IOException {
     Loss before = loss;
-    Loss noted = new Loss("%08x".formatted(random.nextInt()), found.replace('\n', ' '));
+    Loss recorded = new Loss("%08x".formatted(random.nextInt()), found.replace('\n', ' '));
     if (before != null) {
-      noted = noted.with(before);
+      recorded = recorded.with(before);
     }
-    files.writeAtomically(file, noted.toBytes());
-    loss = noted;
+    files.writeAtomically(file, recorded.toBytes());
+    loss = recorded;
     LOG.error(
         "This node has lost acknowledged rows of EVENTUAL keyspaces: {}. It does not count toward"
             + " quorums until it has rebuilt them from the other replicas",
@@ -85,11 +85,11 @@ public final class Completeness {
 
   /** Clears the loss if it is still the given one, and returns whether it was cleared. */
   public synchronized boolean regained(Loss merged) throws IOException {
-    boolean isAll = merged.equals(loss);
-    if (isAll) {
+    boolean isCurrent = merged.equals(loss);
+    if (isCurrent) {
       regained();
     }
-    return isAll;
+    return isCurrent;
   }
 
   /** Clears the loss, so that the node counts toward quorums again. */

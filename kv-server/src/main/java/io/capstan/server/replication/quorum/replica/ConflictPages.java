@@ -61,8 +61,11 @@ public final class ConflictPages {
     byte[] start = new RowKey(Kind.VERSION, incarnation, 0, request.getStart()).toBytes();
     byte[] first = wanted.toBytes();
     byte[] from = Arrays.compareUnsigned(start, first) > 0 ? start : first;
-    int most = request.getLimit();
-    int limit = most <= 0 || most > Limits.SCAN_ROWS_MAX ? Limits.SCAN_ROWS_MAX : most;
+    int requestedLimit = request.getLimit();
+    int limit =
+        requestedLimit <= 0 || requestedLimit > Limits.SCAN_ROWS_MAX
+            ? Limits.SCAN_ROWS_MAX
+            : requestedLimit;
     var page = ListConflictsResponse.newBuilder();
     long bytes = 0;
     try (RowStore.View view = store.uncachedSnapshot()) {
@@ -88,21 +91,21 @@ public final class ConflictPages {
         Conflict.newBuilder()
             .setPosition(key.rest())
             .setKey(write.key())
-            .setLost(told(row, valueBytesMax))
+            .setLost(toConflictingWrite(row, valueBytesMax))
             .setLostTo(lost.getLostTo());
     int slice = Token.sliceOf(write.key().toByteArray());
     rows.get(new ReplicaKey(write.keyspaceIncarnation(), slice, write.key()))
-        .ifPresent(present -> conflict.setPresent(told(present, valueBytesMax)));
+        .ifPresent(present -> conflict.setPresent(toConflictingWrite(present, valueBytesMax)));
     return conflict.build();
   }
 
-  private static ConflictingWrite told(Row row, int valueBytesMax) {
+  private static ConflictingWrite toConflictingWrite(Row row, int valueBytesMax) {
     ByteString value = row.payload();
-    boolean whole = valueBytesMax <= 0 || value.size() <= valueBytesMax;
+    boolean fits = valueBytesMax <= 0 || value.size() <= valueBytesMax;
     return ConflictingWrite.newBuilder()
         .setVersion(bytes(row.version()))
         .setDeleted(row.isDeleted())
-        .setValue(whole ? value : value.substring(0, valueBytesMax))
+        .setValue(fits ? value : value.substring(0, valueBytesMax))
         .setValueBytes(value.size())
         .setExpiresAtMillis(row.expiryMillis())
         .build();

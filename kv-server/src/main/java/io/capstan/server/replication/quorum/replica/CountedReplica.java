@@ -29,8 +29,8 @@ import java.util.function.Supplier;
 public final class CountedReplica extends ForwardingReplica {
   private final Completeness completeness;
 
-  public CountedReplica(Replica own, Completeness completeness) {
-    super(own);
+  public CountedReplica(Replica local, Completeness completeness) {
+    super(local);
     this.completeness = completeness;
   }
 
@@ -46,17 +46,17 @@ public final class CountedReplica extends ForwardingReplica {
 
   @Override
   public CompletionStage<Stored> store(ReplicaKey key, Row row) {
-    return super.store(key, row).thenApply(this::counted);
+    return super.store(key, row).thenApply(this::requireComplete);
   }
 
   @Override
   public CompletionStage<Optional<Row>> read(ReplicaKey key) {
-    return whole(() -> super.read(key));
+    return readIfComplete(() -> super.read(key));
   }
 
   @Override
   public CompletionStage<RowPage> page(PageRequest request) {
-    return whole(() -> super.page(request));
+    return readIfComplete(() -> super.page(request));
   }
 
   /**
@@ -65,27 +65,27 @@ public final class CountedReplica extends ForwardingReplica {
    */
   @Override
   public CompletionStage<SliceSum> sum(int keyspaceIncarnation, int slice) {
-    return whole(() -> super.sum(keyspaceIncarnation, slice));
+    return readIfComplete(() -> super.sum(keyspaceIncarnation, slice));
   }
 
   @Override
   public CompletionStage<MerkleResponse> tree(MerkleRequest question) {
-    return whole(() -> super.tree(question));
+    return readIfComplete(() -> super.tree(question));
   }
 
   @Override
   public CompletionStage<KnownRows.Others> others(KnownRows known) {
-    return whole(() -> super.others(known));
+    return readIfComplete(() -> super.others(known));
   }
 
   /** Checks for a loss before and after the read, as a rebuild or salvage may run concurrently. */
-  private <T> CompletionStage<T> whole(Supplier<CompletionStage<T>> read) {
+  private <T> CompletionStage<T> readIfComplete(Supplier<CompletionStage<T>> read) {
     return completeness.loss().isPresent()
         ? CompletableFuture.failedFuture(refusal())
-        : read.get().thenApply(this::counted);
+        : read.get().thenApply(this::requireComplete);
   }
 
-  private <T> T counted(T answer) {
+  private <T> T requireComplete(T answer) {
     if (completeness.loss().isPresent()) {
       throw refusal();
     }

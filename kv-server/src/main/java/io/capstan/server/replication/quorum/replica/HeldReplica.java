@@ -19,8 +19,8 @@ import java.util.function.IntPredicate;
 public final class HeldReplica extends ForwardingReplica {
   private final IntPredicate holds;
 
-  public HeldReplica(Replica own, IntPredicate holds) {
-    super(own);
+  public HeldReplica(Replica local, IntPredicate holds) {
+    super(local);
     this.holds = holds;
   }
 

@@ -55,13 +55,13 @@ public final class HintTotals {
   /** Reloads the totals from the store, which may have lost recent writes in a failure. */
   void readAgain(RowStore store) {
     totals.clear();
-    if (!takeNoted(store)) {
+    if (!loadStored(store)) {
       count(store);
     }
   }
 
   /** Loads the stored totals. Returns false if they are missing or unreadable. */
-  private boolean takeNoted(RowStore store) {
+  private boolean loadStored(RowStore store) {
     try {
       if (store.get(key("").toBytes()) == null) {
         return false;

@@ -43,7 +43,7 @@ public final class LocalReplica implements Replica {
   private final SliceRows rows;
   private final IntFunction<Duration> syncWithin;
   private final Executor readers;
-  private final Executor summers;
+  private final Executor scanners;
   private final Supplier<Optional<String>> full;
   private final Ticker ticker;
   private final Source source;
@@ -55,17 +55,17 @@ public final class LocalReplica implements Replica {
    * @param syncWithin maps a keyspace incarnation to its maximum sync delay; zero means sync before
    *     responding
    * @param readers runs page reads
-   * @param summers runs full-slice scans, so that they do not delay page reads
+   * @param scanners runs full-slice scans, so that they do not delay page reads
    */
   public LocalReplica(
       ReplicaWriter writer,
       SliceRows rows,
       IntFunction<Duration> syncWithin,
       Executor readers,
-      Executor summers,
+      Executor scanners,
       Supplier<Optional<String>> full,
       Ticker ticker) {
-    this(writer, rows, syncWithin, readers, summers, full, ticker, Source.WRITE);
+    this(writer, rows, syncWithin, readers, scanners, full, ticker, Source.WRITE);
   }
 
   private LocalReplica(
@@ -73,7 +73,7 @@ public final class LocalReplica implements Replica {
       SliceRows rows,
       IntFunction<Duration> syncWithin,
       Executor readers,
-      Executor summers,
+      Executor scanners,
       Supplier<Optional<String>> full,
       Ticker ticker,
       Source source) {
@@ -81,7 +81,7 @@ public final class LocalReplica implements Replica {
     this.rows = rows;
     this.syncWithin = syncWithin;
     this.readers = readers;
-    this.summers = summers;
+    this.scanners = scanners;
     this.full = full;
     this.ticker = ticker;
     this.source = source;
@@ -93,7 +93,7 @@ public final class LocalReplica implements Replica {
    */
   public LocalReplica takingOldRows() {
     return new LocalReplica(
-        writer, rows, syncWithin, readers, summers, full, ticker, Source.REPLICA);
+        writer, rows, syncWithin, readers, scanners, full, ticker, Source.REPLICA);
   }
 
   @Override
@@ -143,7 +143,7 @@ public final class LocalReplica implements Replica {
   @Override
   public CompletionStage<Optional<Row>> read(ReplicaKey key) {
     try {
-      Optional<Row> row = whole(() -> rows.get(key));
+      Optional<Row> row = translatingFailures(() -> rows.get(key));
       long bytes = row.map(found -> found.payload().size()).orElse(0);
       return writer.unsynced().once(row, bytes, Stream.of(key).map(ReplicaKey::toBytes));
     } catch (RuntimeException e) {
@@ -154,17 +154,17 @@ public final class LocalReplica implements Replica {
   /** Skips requests that time out while queued, so that no work is wasted under overload. */
   @Override
   public CompletionStage<RowPage> page(PageRequest request) {
-    long askedNanos = ticker.nanos();
+    long enqueuedNanos = ticker.nanos();
     return CompletableFuture.supplyAsync(
             () -> {
-              long waitedMillis = Duration.ofNanos(ticker.nanos() - askedNanos).toMillis();
+              long waitedMillis = Duration.ofNanos(ticker.nanos() - enqueuedNanos).toMillis();
               if (waitedMillis >= request.timeoutMillis()) {
                 throw CapstanException.of(
                     Failure.OVERLOADED,
                     "the page read was queued for longer than its timeout of %d ms"
                         .formatted(request.timeoutMillis()));
               }
-              return whole(() -> rows.page(request));
+              return translatingFailures(() -> rows.page(request));
             },
             readers)
         .thenCompose(page -> writer.unsynced().once(page, page.bytes(), keys(request, page)));
@@ -184,7 +184,7 @@ public final class LocalReplica implements Replica {
   @Override
   public CompletionStage<SliceSum> sum(int keyspaceIncarnation, int slice) {
     return CompletableFuture.supplyAsync(
-            () -> whole(() -> tree(keyspaceIncarnation, slice).total()), summers)
+            () -> translatingFailures(() -> tree(keyspaceIncarnation, slice).total()), scanners)
         .thenCompose(writer.unsynced()::onceAll);
   }
 
@@ -192,9 +192,9 @@ public final class LocalReplica implements Replica {
   public CompletionStage<MerkleResponse> tree(MerkleRequest question) {
     return CompletableFuture.supplyAsync(
             () ->
-                whole(
+                translatingFailures(
                     () -> tree(question.keyspaceIncarnation(), question.slice()).answer(question)),
-            summers)
+            scanners)
         .thenCompose(writer.unsynced()::onceAll);
   }
 
@@ -203,7 +203,7 @@ public final class LocalReplica implements Replica {
   }
 
   /** Runs a read, translating storage failures into errors for the caller. */
-  private <T> T whole(Supplier<T> read) {
+  private <T> T translatingFailures(Supplier<T> read) {
     try {
       return read.get();
     } catch (CorruptRowException | StoreException e) {

@@ -195,12 +195,12 @@ final class MergedBatch {
     long writtenMillis = LastWriteWins.stamp(row).time().millis();
     boolean hadValue = before != null && before.isLiveAt(writtenMillis);
     Merged merged = LastWriteWins.merge(before, row);
-    boolean isNews = !merged.row().equals(before);
-    if (isNews && isForgotten(task, row, before)) {
+    boolean isChanged = !merged.row().equals(before);
+    if (isChanged && isAlreadyPurged(task, row, before)) {
       return new Stored(LastWriteWins.Fate.SUPERSEDED, false);
     }
     conflicts.merged(changes, task.key(), before, row);
-    if (isNews) {
+    if (isChanged) {
       changes.put(task.key(), RowCodec.encode(task.key(), merged.row()));
       changed(task, before, merged.row());
     }
@@ -213,7 +213,7 @@ final class MergedBatch {
    * @throws CapstanException STAMP_TOO_OLD if the row is older than the purge time, or UNAVAILABLE
    *     if a pending GC round has closed its time
    */
-  private boolean isForgotten(Task task, Row row, @Nullable Row before) {
+  private boolean isAlreadyPurged(Task task, Row row, @Nullable Row before) {
     RowKey key = RowKey.parse(task.key());
     long written = LastWriteWins.stamp(row).time().millis();
     if (key.kind() != Kind.ROW
@@ -229,8 +229,8 @@ final class MergedBatch {
           "the row's stamp is in a time range that is being checked for a purge; try again"
               + " shortly");
     }
-    if (before == null || isGone(before, purged)) {
-      if (isGone(row, purged)) {
+    if (before == null || isPurgeable(before, purged)) {
+      if (isPurgeable(row, purged)) {
         return true;
       }
       if (row.isDeleted()) {
@@ -247,7 +247,7 @@ final class MergedBatch {
   }
 
   /** Returns true if the row was deleted or expired before the purge time. */
-  private static boolean isGone(Row row, long purgedMillis) {
+  private static boolean isPurgeable(Row row, long purgedMillis) {
     return LastWriteWins.removableFromMillis(row) < purgedMillis;
   }
 

@@ -41,11 +41,11 @@ final class ReadAhead {
     if (batch.size() < ROWS_MIN) {
       return;
     }
-    long begun = ticker.nanos();
+    long startNanos = ticker.nanos();
     for (int i = 0; i < PROBES; i++) {
       read(batch.get(i));
     }
-    if (ticker.nanos() - begun < PROBES * COLD_NANOS) {
+    if (ticker.nanos() - startNanos < PROBES * COLD_NANOS) {
       return;
     }
     try {

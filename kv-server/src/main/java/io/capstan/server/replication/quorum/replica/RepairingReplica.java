@@ -79,7 +79,7 @@ public final class RepairingReplica extends ForwardingReplica {
 
   @Override
   public CompletionStage<Stored> store(ReplicaKey key, Row row) {
-    return judged(key, row)
+    return storeVerified(key, row)
         .exceptionallyCompose(
             failure ->
                 CapstanException.from(failure).failure() == Failure.CORRUPT_ROW
@@ -88,12 +88,12 @@ public final class RepairingReplica extends ForwardingReplica {
   }
 
   /** Stores a row. A row that is too old is accepted only if enough other replicas have it. */
-  private CompletionStage<Stored> judged(ReplicaKey key, Row row) {
+  private CompletionStage<Stored> storeVerified(ReplicaKey key, Row row) {
     return own.store(key, row)
         .exceptionallyCompose(
             failure ->
                 CapstanException.from(failure).failure() == Failure.STAMP_TOO_OLD
-                    ? judge(key, row, failure)
+                    ? verifyOldRow(key, row, failure)
                     : CompletableFuture.failedFuture(failure));
   }
 
@@ -103,20 +103,20 @@ public final class RepairingReplica extends ForwardingReplica {
    * stores their latest row. If a majority lacks it, it was purged and is rejected. Incomplete
    * replicas, including this one, do not vote.
    */
-  private CompletionStage<Stored> judge(ReplicaKey key, Row row, Throwable refusal) {
-    Others asked = others.apply(key);
-    return ask(key, asked)
+  private CompletionStage<Stored> verifyOldRow(ReplicaKey key, Row row, Throwable refusal) {
+    Others peers = others.apply(key);
+    return readFromAll(key, peers)
         .thenCompose(
             found -> {
               int own = parts.apply(key.slice()) == Part.WHOLE ? 1 : 0;
-              long voting = (long) asked.replicas().size() - found.incomplete() + own;
-              List<Row> having = found.asLateAs(row);
-              Row latest = having.stream().reduce(row, RepairingReplica::later);
-              if (!having.isEmpty() && 2L * having.size() >= voting) {
-                return take(key, row, latest, refusal);
+              long voting = (long) peers.replicas().size() - found.incomplete() + own;
+              List<Row> matching = found.asLateAs(row);
+              Row latest = matching.stream().reduce(row, RepairingReplica::later);
+              if (!matching.isEmpty() && 2L * matching.size() >= voting) {
+                return storeLatest(key, row, latest, refusal);
               }
               boolean wasDeleted = latest.isDeleted() && !row.isDeleted();
-              if (wasDeleted || 2L * (found.rows().size() + own - having.size()) > voting) {
+              if (wasDeleted || 2L * (found.rows().size() + own - matching.size()) > voting) {
                 return refuse(key, refusal);
               }
               return CompletableFuture.failedFuture(
@@ -131,8 +131,9 @@ public final class RepairingReplica extends ForwardingReplica {
    * Stores the other replicas' latest row. If that is a tombstone, the incoming row is still
    * rejected, so that the sender deletes it.
    */
-  private CompletionStage<Stored> take(ReplicaKey key, Row row, Row latest, Throwable refusal) {
-    CompletionStage<Stored> taken = held(key, () -> takingOldRows.store(key, latest));
+  private CompletionStage<Stored> storeLatest(
+      ReplicaKey key, Row row, Row latest, Throwable refusal) {
+    CompletionStage<Stored> taken = storeIfHeld(key, () -> takingOldRows.store(key, latest));
     if (latest.isDeleted() && !row.isDeleted()) {
       return taken.thenCompose(done -> refuse(key, refusal));
     }
@@ -142,7 +143,8 @@ public final class RepairingReplica extends ForwardingReplica {
   }
 
   /** Stores a row, unless the slice moved away while the other replicas were polled. */
-  private CompletionStage<Stored> held(ReplicaKey key, Supplier<CompletionStage<Stored>> store) {
+  private CompletionStage<Stored> storeIfHeld(
+      ReplicaKey key, Supplier<CompletionStage<Stored>> store) {
     return parts.apply(key.slice()) == Part.NONE
         ? CompletableFuture.failedFuture(
             CapstanException.of(
@@ -194,19 +196,22 @@ public final class RepairingReplica extends ForwardingReplica {
    * @param row the incoming row, or null if there is none
    */
   private CompletionStage<Stored> repair(ReplicaKey key, @Nullable Row row, Throwable failure) {
-    Others asked = others.apply(key);
-    return ask(key, asked)
+    Others peers = others.apply(key);
+    return readFromAll(key, peers)
         .thenCompose(
             found -> {
-              if (found.rows().size() < asked.needed()) {
+              if (found.rows().size() < peers.needed()) {
                 return CompletableFuture.failedFuture(failure);
               }
               Row latest =
                   found.rows().stream()
                       .flatMap(Optional::stream)
                       .reduce(NOTHING, RepairingReplica::later);
-              CompletionStage<Stored> mended = held(key, () -> own.overwriteCorrupt(key, latest));
-              return row == null ? mended : mended.thenCompose(stored -> judged(key, row));
+              CompletionStage<Stored> repaired =
+                  storeIfHeld(key, () -> own.overwriteCorrupt(key, latest));
+              return row == null
+                  ? repaired
+                  : repaired.thenCompose(stored -> storeVerified(key, row));
             });
   }
 
@@ -226,10 +231,10 @@ public final class RepairingReplica extends ForwardingReplica {
     }
   }
 
-  private static CompletionStage<Found> ask(ReplicaKey key, Others asked) {
+  private static CompletionStage<Found> readFromAll(ReplicaKey key, Others peers) {
     CompletionStage<Found> answers =
         CompletableFuture.completedFuture(new Found(new ArrayList<>(), 0));
-    for (Replica replica : asked.replicas()) {
+    for (Replica replica : peers.replicas()) {
       CompletionStage<Found> answer =
           replica
               .read(key)

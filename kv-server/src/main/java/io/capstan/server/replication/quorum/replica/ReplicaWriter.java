@@ -174,9 +174,9 @@ public final class ReplicaWriter implements AutoCloseable {
    * Replaces the store with a copy of its readable rows. Writes are rejected in the meantime, as
    * after a disk failure.
    *
-   * @param noteLoss runs before the copy replaces the store
+   * @param recordLoss runs before the copy replaces the store
    */
-  public CompletionStage<Void> salvage(Runnable noteLoss) {
+  public CompletionStage<Void> salvage(Runnable recordLoss) {
     return CompletableFuture.runAsync(
         () -> {
           refuseUntilReopened(new StoreException("a corrupt file is being repaired", null));
@@ -184,7 +184,7 @@ public final class ReplicaWriter implements AutoCloseable {
             store.salvage(
                 copy -> {
                   HintTotals.invalidate(copy);
-                  noteLoss.run();
+                  recordLoss.run();
                 });
           } finally {
             queue.wake();

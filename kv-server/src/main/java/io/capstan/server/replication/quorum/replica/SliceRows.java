@@ -35,7 +35,7 @@ public final class SliceRows {
   private static final long STEP_BYTES = 256 << 10;
 
   /** A page that is restricted to some parts of a slice ends after skipping this many rows. */
-  private static final int LEFT_OUT_MAX = 1 << 16;
+  private static final int SKIPPED_MAX = 1 << 16;
 
   private final RowStore store;
 
@@ -77,25 +77,25 @@ public final class SliceRows {
     ShardKeys keys = new ShardKeys(slice);
     int incarnation = request.keyspaceIncarnation();
     byte[] from = keys.row(incarnation, first(request)).toBytes();
-    byte[] behindPrefix = keys.row(incarnation, request.prefix()).toPrefixEndBytes();
+    byte[] prefixEnd = keys.row(incarnation, request.prefix()).toPrefixEndBytes();
     byte[] end = keys.row(incarnation, request.end()).toBytes();
-    boolean whole = request.end().isEmpty() || Arrays.compareUnsigned(end, behindPrefix) > 0;
-    return new KeyRange(from, whole ? behindPrefix : end);
+    boolean toPrefixEnd = request.end().isEmpty() || Arrays.compareUnsigned(end, prefixEnd) > 0;
+    return new KeyRange(from, toPrefixEnd ? prefixEnd : end);
   }
 
   private static ByteString first(PageRequest request) {
-    boolean behind =
+    boolean startsAfterPrefix =
         ByteString.unsignedLexicographicalComparator().compare(request.start(), request.prefix())
             > 0;
-    return behind ? request.start() : request.prefix();
+    return startsAfterPrefix ? request.start() : request.prefix();
   }
 
   private static RowPage merge(PriorityQueue<Cursor> cursors, PageRequest request) {
     List<RowPage.Entry> rows = new ArrayList<>();
     long bytes = 0;
-    int leftOut = 0;
+    int skipped = 0;
     for (Cursor first = cursors.poll(); first != null; first = cursors.poll()) {
-      if (rows.size() == request.rows() || bytes >= request.bytes() || leftOut == LEFT_OUT_MAX) {
+      if (rows.size() == request.rows() || bytes >= request.bytes() || skipped == SKIPPED_MAX) {
         return new RowPage(rows, first.key());
       }
       if (request.parts().include(first.key())) {
@@ -103,7 +103,7 @@ public final class SliceRows {
         rows.add(row);
         bytes += row.bytes();
       } else {
-        leftOut++;
+        skipped++;
       }
       if (first.advance()) {
         cursors.add(first);
@@ -124,7 +124,7 @@ public final class SliceRows {
     RowKey prefix = new ShardKeys(slice).row(keyspaceIncarnation, ByteString.EMPTY);
     try (RowStore.View view = store.uncachedSnapshot()) {
       for (Entry entry : view.entries(prefix, limit(STEP_ROWS))) {
-        if (purgedMillis == 0 || !isGone(entry, purgedMillis)) {
+        if (purgedMillis == 0 || !isPurgeable(entry, purgedMillis)) {
           sum = sum.plus(entry.key(), entry.value(), sha256);
         }
       }
@@ -132,7 +132,7 @@ public final class SliceRows {
     return sum;
   }
 
-  private static boolean isGone(Entry entry, long purgedMillis) {
+  private static boolean isPurgeable(Entry entry, long purgedMillis) {
     Row row = RowCodec.decode(entry.key(), entry.value());
     return LastWriteWins.removableFromMillis(row) < purgedMillis;
   }

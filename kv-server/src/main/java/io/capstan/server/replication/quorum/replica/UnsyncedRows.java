@@ -67,10 +67,11 @@ final class UnsyncedRows {
    *
    * @param bytes the approximate in-memory size of the response
    */
-  <T> CompletionStage<T> once(T answer, long bytes, Stream<byte[]> shown) {
+  <T> CompletionStage<T> once(T response, long bytes, Stream<byte[]> responseKeys) {
     Batch now = batch;
-    if (now.keys().isEmpty() || shown.noneMatch(key -> now.keys().contains(ByteBuffer.wrap(key)))) {
-      return CompletableFuture.completedFuture(answer);
+    if (now.keys().isEmpty()
+        || responseKeys.noneMatch(key -> now.keys().contains(ByteBuffer.wrap(key)))) {
+      return CompletableFuture.completedFuture(response);
     }
     if (waitingBytes.addAndGet(bytes) > WAITING_BYTES_MAX) {
       waitingBytes.addAndGet(-bytes);
@@ -80,11 +81,11 @@ final class UnsyncedRows {
     }
     return now.synced()
         .whenComplete((done, failure) -> waitingBytes.addAndGet(-bytes))
-        .thenApply(done -> answer);
+        .thenApply(done -> response);
   }
 
   /** Returns the response once the current batch, if any, is synced. */
-  <T> CompletionStage<T> onceAll(T answer) {
-    return batch.synced().thenApply(done -> answer);
+  <T> CompletionStage<T> onceAll(T response) {
+    return batch.synced().thenApply(done -> response);
   }
 }

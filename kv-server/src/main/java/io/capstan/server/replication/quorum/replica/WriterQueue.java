@@ -34,7 +34,7 @@ final class WriterQueue {
   private boolean closed;
   private boolean removalDue;
   // Whether a turn is scheduled or running.
-  private boolean turning;
+  private boolean turnActive;
 
   /** A pending removal of a slice's rows. */
   record Leaving(int slice, CompletableFuture<Void> removed) {}
@@ -77,7 +77,7 @@ final class WriterQueue {
     lock.lock();
     try {
       if (!tasks.isEmpty()) {
-        takeTurn();
+        scheduleTurn();
       }
     } finally {
       lock.unlock();
@@ -103,7 +103,7 @@ final class WriterQueue {
         return CompletableFuture.failedFuture(stopped());
       }
       chores.addLast(chore.apply(done));
-      takeTurn();
+      scheduleTurn();
       return done;
     } finally {
       lock.unlock();
@@ -119,7 +119,7 @@ final class WriterQueue {
     lock.lock();
     try {
       removalDue = true;
-      takeTurn();
+      scheduleTurn();
     } finally {
       lock.unlock();
     }
@@ -129,16 +129,16 @@ final class WriterQueue {
   void wake() {
     lock.lock();
     try {
-      takeTurn();
+      scheduleTurn();
     } finally {
       lock.unlock();
     }
   }
 
   /** Schedules a turn unless one is active. Requires the lock. */
-  private void takeTurn() {
-    if (!turning && !closed) {
-      turning = true;
+  private void scheduleTurn() {
+    if (!turnActive && !closed) {
+      turnActive = true;
       turns.execute(turn);
     }
   }
@@ -146,16 +146,16 @@ final class WriterQueue {
   /**
    * Ends a turn, and schedules another if work remains.
    *
-   * @param isDiskWell if false, only queued rows trigger another turn, which rejects them
+   * @param isDiskHealthy if false, only queued rows trigger another turn, which rejects them
    * @param idle runs if no turn is scheduled and the queue is open
    */
-  void endTurn(boolean isDiskWell, Runnable idle) {
+  void endTurn(boolean isDiskHealthy, Runnable idle) {
     lock.lock();
     try {
-      turning = false;
+      turnActive = false;
       boolean chores = removalDue || !leaving.isEmpty() || !flushes.isEmpty();
-      if (!tasks.isEmpty() || (chores && isDiskWell)) {
-        takeTurn();
+      if (!tasks.isEmpty() || (chores && isDiskHealthy)) {
+        scheduleTurn();
       } else if (!closed) {
         idle.run();
       }

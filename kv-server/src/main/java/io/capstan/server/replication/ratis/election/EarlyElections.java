@@ -45,7 +45,7 @@ public final class EarlyElections implements PeerCalls.Listener {
   /** The time to wait for the port to close, which follows a dying process's connections. */
   private static final Duration CLOSING_MAX = Duration.ofMillis(500);
 
-  private static final Duration LOOK_EVERY = Duration.ofMillis(20);
+  private static final Duration POLL_INTERVAL = Duration.ofMillis(20);
   private static final int CONNECT_MILLIS_MAX = 100;
 
   /** The delay before the next follower campaigns unprompted; much longer than an election. */
@@ -87,20 +87,20 @@ public final class EarlyElections implements PeerCalls.Listener {
     refusals.put(group, new Refusal(candidate, ticker.nanos()));
     LeaderlessReplica orphan = orphans.get(group);
     if (orphan != null && orphan.comesAfter(candidate)) {
-      stand(orphan);
+      campaign(orphan);
     }
   }
 
   private void investigate(RaftPeerId leader) {
     try {
-      List<LeaderlessReplica> left =
+      List<LeaderlessReplica> leaderless =
           groups.get().stream()
               .map(RaftGroup::division)
               .filter(replica -> mayReplace(leader, replica))
               .map(replica -> LeaderlessReplica.of(replica, leader))
               .toList();
-      if (!left.isEmpty() && isGone(left.get(0).leaderAddress(addresses))) {
-        replace(left.stream().filter(LeaderlessReplica::waits).toList());
+      if (!leaderless.isEmpty() && isGone(leaderless.get(0).leaderAddress(addresses))) {
+        replace(leaderless.stream().filter(LeaderlessReplica::waits).toList());
       }
     } finally {
       suspects.remove(leader);
@@ -125,7 +125,7 @@ public final class EarlyElections implements PeerCalls.Listener {
   }
 
   private boolean isGone(Endpoint address) {
-    return new Poll(ticker, LOOK_EVERY).until(CLOSING_MAX, () -> refuses(address));
+    return new Poll(ticker, POLL_INTERVAL).until(CLOSING_MAX, () -> refuses(address));
   }
 
   private static boolean refuses(Endpoint address) {
@@ -139,44 +139,44 @@ public final class EarlyElections implements PeerCalls.Listener {
     }
   }
 
-  private void replace(List<LeaderlessReplica> left) {
-    if (left.isEmpty()) {
+  private void replace(List<LeaderlessReplica> leaderless) {
+    if (leaderless.isEmpty()) {
       return; // the leader transferred leadership before exiting
     }
     LOG.info(
         "{} is down; starting early elections in {} Raft groups",
-        left.get(0).leader(),
-        left.size());
-    left.forEach(orphan -> orphans.put(orphan.group(), orphan));
+        leaderless.get(0).leader(),
+        leaderless.size());
+    leaderless.forEach(orphan -> orphans.put(orphan.group(), orphan));
     try {
-      for (LeaderlessReplica orphan : left) {
-        if (hasJustRefusedTheOneBefore(orphan)) {
-          stand(orphan);
+      for (LeaderlessReplica orphan : leaderless) {
+        if (hasJustRejectedPredecessor(orphan)) {
+          campaign(orphan);
         }
       }
       Poll turns = new Poll(ticker, TURN);
       int turn = 0;
       do {
-        for (LeaderlessReplica orphan : left) {
+        for (LeaderlessReplica orphan : leaderless) {
           if (orphan.isItsTurn(turn)) {
-            stand(orphan);
+            campaign(orphan);
           }
         }
         turn++;
       } while (turn < TURNS && turns.pause());
     } finally {
-      left.forEach(orphan -> orphans.remove(orphan.group(), orphan));
+      leaderless.forEach(orphan -> orphans.remove(orphan.group(), orphan));
     }
   }
 
-  private boolean hasJustRefusedTheOneBefore(LeaderlessReplica orphan) {
+  private boolean hasJustRejectedPredecessor(LeaderlessReplica orphan) {
     Refusal last = refusals.get(orphan.group());
     return last != null
         && ticker.nanos() - last.nanos() < TURN.toNanos()
         && orphan.comesAfter(last.candidate());
   }
 
-  private static void stand(LeaderlessReplica orphan) {
+  private static void campaign(LeaderlessReplica orphan) {
     try {
       if (orphan.waits()) {
         Candidacy.startElection(orphan.replica(), orphan.term());

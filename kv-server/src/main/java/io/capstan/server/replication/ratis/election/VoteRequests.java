@@ -55,7 +55,7 @@ public final class VoteRequests implements ServerInterceptor {
 
       @Override
       public void onMessage(Q request) {
-        vote = request instanceof RequestVoteRequestProto asked ? asked : null;
+        vote = request instanceof RequestVoteRequestProto voteRequest ? voteRequest : null;
         super.onMessage(request);
       }
 

@@ -168,8 +168,8 @@ final class GroupServer {
 
   RaftGroup openToJoin(long lineage) throws IOException {
     RaftServer running = running();
-    RaftGroup there = groups.get(lineage);
-    return there != null ? there : open(running, lineage, List.of());
+    RaftGroup existing = groups.get(lineage);
+    return existing != null ? existing : open(running, lineage, List.of());
   }
 
   /** Opens a stopped group again with the same voters. */
@@ -182,9 +182,9 @@ final class GroupServer {
   }
 
   private RaftGroup open(RaftServer running, GroupSpec spec) throws IOException {
-    RaftGroup there = groups.get(spec.lineage());
-    if (there != null && there.hasPeers()) {
-      return there;
+    RaftGroup existing = groups.get(spec.lineage());
+    if (existing != null && existing.hasPeers()) {
+      return existing;
     }
     // The group may have been opened earlier, and stopped before a leader logged its voters.
     return open(running, spec.lineage(), spec.peers().stream().map(RaftPeerSpec::toRatis).toList());
@@ -198,8 +198,8 @@ final class GroupServer {
     if (before != null) {
       before.requireEnded();
     }
-    boolean comesBack = directory.hasLeft(lineage);
-    if (comesBack) {
+    boolean rejoining = directory.hasLeft(lineage);
+    if (rejoining) {
       deleteData(lineage);
       directory.rejoin(lineage);
     }
@@ -207,7 +207,7 @@ final class GroupServer {
     directory.create(lineage);
     try {
       // on rejoining, the leader supplies the peers
-      management.add(running, id, comesBack ? List.of() : peers);
+      management.add(running, id, rejoining ? List.of() : peers);
     } catch (IOException e) {
       machine.unlock();
       DivisionThreads.endCacheEviction(RaftGroupMemberId.valueOf(peerId(), id));

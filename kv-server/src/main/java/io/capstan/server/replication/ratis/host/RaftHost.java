@@ -67,14 +67,15 @@ public final class RaftHost implements AutoCloseable {
   /**
    * Throws if the directory was rolled back to an older copy. Must be called before {@link #start}.
    *
-   * @param had for each lineage, the highest index that other nodes know this node to have had
+   * @param knownIndexes for each lineage, the highest index that other nodes know this node to have
+   *     had
    * @throws IOException with a message for the operator
    */
-  public void requireLatest(Map<Long, Long> had) throws IOException {
+  public void requireLatest(Map<Long, Long> knownIndexes) throws IOException {
     directory.check();
     for (long lineage : directory.lineages()) {
-      if (had.containsKey(lineage)) {
-        directory.requireLatest(lineage, had.get(lineage));
+      if (knownIndexes.containsKey(lineage)) {
+        directory.requireLatest(lineage, knownIndexes.get(lineage));
       }
     }
   }
@@ -121,7 +122,7 @@ public final class RaftHost implements AutoCloseable {
    * @throws IOException if the group cannot be closed yet
    */
   public synchronized void closeToLeave(long lineage) throws IOException {
-    var unused = closeForNow(lineage);
+    var unused = closeAndHold(lineage);
   }
 
   /** Deletes this node's replica of a group. The node must no longer be needed as a voter. */
@@ -169,7 +170,7 @@ public final class RaftHost implements AutoCloseable {
    * @throws IOException if the installation fails or the snapshot is too old
    */
   public void install(long lineage) throws IOException {
-    RaftGroup stopped = closeForNow(lineage);
+    RaftGroup stopped = closeAndHold(lineage);
     boolean used = false;
     try {
       used = SnapshotInstall.run(appliers, lineage, directory.log(lineage));
@@ -194,7 +195,7 @@ public final class RaftHost implements AutoCloseable {
     return server.hasStagedSnapshot(group);
   }
 
-  private synchronized RaftGroup closeForNow(long lineage) throws IOException {
+  private synchronized RaftGroup closeAndHold(long lineage) throws IOException {
     if (reopener.isKeptClosed(lineage)) {
       throw new IOException("group " + lineage + " is already closed by another operation");
     }

@@ -13,7 +13,7 @@ final class Retries {
   private static final Duration FIRST = Duration.ofSeconds(1);
 
   private final Ticker ticker;
-  private long triedNanos;
+  private long lastAttemptNanos;
   private long pauseNanos;
 
   Retries(Ticker ticker) {
@@ -23,13 +23,13 @@ final class Retries {
   /** Returns true, and records an attempt, if the backoff has elapsed. */
   boolean begin() {
     long now = ticker.nanos();
-    long passed = now - triedNanos;
-    if (pauseNanos > 0 && passed < pauseNanos) {
+    long elapsed = now - lastAttemptNanos;
+    if (pauseNanos > 0 && elapsed < pauseNanos) {
       return false;
     }
-    boolean anew = pauseNanos == 0 || passed > pauseNanos + LONGEST.toNanos();
-    pauseNanos = anew ? FIRST.toNanos() : Math.min(2 * pauseNanos, LONGEST.toNanos());
-    triedNanos = now;
+    boolean reset = pauseNanos == 0 || elapsed > pauseNanos + LONGEST.toNanos();
+    pauseNanos = reset ? FIRST.toNanos() : Math.min(2 * pauseNanos, LONGEST.toNanos());
+    lastAttemptNanos = now;
     return true;
   }
 }

@@ -84,13 +84,13 @@ public final class LogPurge {
 
   /** Returns the lowest commit index among the voters, or -1 if any voter's is unknown. */
   private static long committedByAll(RaftServer.Division division) {
-    Map<RaftPeerId, Long> known = new HashMap<>();
+    Map<RaftPeerId, Long> commitIndexes = new HashMap<>();
     for (CommitInfoProto info : division.getCommitInfos()) {
-      known.put(RaftPeerId.valueOf(info.getServer().getId()), info.getCommitIndex());
+      commitIndexes.put(RaftPeerId.valueOf(info.getServer().getId()), info.getCommitIndex());
     }
     return division.getRaftConf().getAllPeers().stream()
         .map(RaftPeer::getId)
-        .mapToLong(id -> known.getOrDefault(id, -1L))
+        .mapToLong(id -> commitIndexes.getOrDefault(id, -1L))
         .min()
         .orElse(-1);
   }

@@ -55,7 +55,7 @@ public final class LogSegments {
   public void requireIntact(LogPosition applied) throws IOException {
     long next = Math.min(start(), applied.index() + 1);
     if (segments.isEmpty() && next < start()) {
-      throw damaged(
+      throw corrupt(
           "it starts after entry "
               + (start() - 1)
               + ", but the rows are at entry "
@@ -76,16 +76,16 @@ public final class LogSegments {
         next = segment.end() + 1;
       }
       if (!segment.isOpen() && next != segment.end() + 1) {
-        boolean mayBeCutOff = last && next > Math.max(segment.start(), applied.index());
-        requireCutOff(segment, next, mayBeCutOff);
+        boolean mayBeTruncated = last && next > Math.max(segment.start(), applied.index());
+        finishTruncation(segment, next, mayBeTruncated);
       }
     }
     if (next <= applied.index()) {
-      throw damaged(
+      throw corrupt(
           "it ends before entry " + next + ", but the rows are at entry " + applied.index());
     }
     if (term != applied.term()) {
-      throw damaged(
+      throw corrupt(
           "its entry %d has term %d, but the rows were applied up to that entry with term %d"
               .formatted(applied.index(), term, applied.term()));
     }
@@ -157,10 +157,11 @@ public final class LogSegments {
    * and then renames it. Truncation never removes applied entries, and always affects the last
    * segment.
    */
-  private void requireCutOff(Segment segment, long next, boolean mayBe) throws IOException {
+  private void finishTruncation(Segment segment, long next, boolean truncationPossible)
+      throws IOException {
     Path file = segment.path();
-    if (!mayBe || !SegmentTail.isWhole(file)) {
-      throw damaged("its segment " + segment.name() + " ends early, before entry " + next);
+    if (!truncationPossible || !SegmentTail.isWhole(file)) {
+      throw corrupt("its segment " + segment.name() + " ends early, before entry " + next);
     }
     Path named = file.resolveSibling("log_" + segment.start() + "-" + (next - 1));
     Files.move(file, named, StandardCopyOption.ATOMIC_MOVE);
@@ -172,7 +173,7 @@ public final class LogSegments {
 
   private void requireNoGap(long next, long start) throws IOException {
     if (next != start) {
-      throw damaged("the segment with entries " + next + " to " + (start - 1) + " is missing");
+      throw corrupt("the segment with entries " + next + " to " + (start - 1) + " is missing");
     }
   }
 
@@ -211,13 +212,13 @@ public final class LogSegments {
           entries);
     } catch (IOException | RuntimeException e) {
       throw new IOException(
-          damaged("its segment " + segment.name() + " cannot be read: " + e.getMessage())
+          corrupt("its segment " + segment.name() + " cannot be read: " + e.getMessage())
               .getMessage(),
           e);
     }
   }
 
-  private IOException damaged(String how) {
+  private IOException corrupt(String how) {
     return new IOException("the log in " + directory + " is corrupt: " + how + ". " + ADVICE);
   }
 }

@@ -28,7 +28,7 @@ record LogStart(Path file) {
     String[] parts = Files.readString(file, US_ASCII).split(" ", -1);
     try {
       return new LogPosition(Long.parseLong(parts[0]), Long.parseLong(parts[1]));
-    } catch (NumberFormatException | ArrayIndexOutOfBoundsException damaged) {
+    } catch (NumberFormatException | ArrayIndexOutOfBoundsException malformed) {
       return LogPosition.NOTHING;
     }
   }

@@ -88,13 +88,13 @@ public record RaftDirectory(Path root, long clusterFingerprint) {
    */
   public void leave(long lineage) throws IOException {
     Path ended = group(lineage).resolve(ENDED);
-    noteEnd(ended, Math.max(ended(ended), end(lineage)));
+    writeEnd(ended, Math.max(ended(ended), end(lineage)));
     Files.move(group(lineage), left(lineage)); // the commit point of the removal
     clean(lineage);
   }
 
   /** Atomically records the last index of a log. */
-  private static void noteEnd(Path ended, long last) throws IOException {
+  private static void writeEnd(Path ended, long last) throws IOException {
     Path written = ended.resolveSibling(ENDED + ".tmp");
     try (FileChannel file =
         FileChannel.open(
@@ -115,7 +115,7 @@ public record RaftDirectory(Path root, long clusterFingerprint) {
     }
     try {
       return Long.parseLong(Files.readString(ended, US_ASCII));
-    } catch (NumberFormatException damaged) {
+    } catch (NumberFormatException unreadable) {
       return Long.MAX_VALUE;
     }
   }
@@ -124,7 +124,7 @@ public record RaftDirectory(Path root, long clusterFingerprint) {
   private long end(long lineage) {
     try {
       return LogSegments.in(log(lineage)).end().last().index();
-    } catch (IOException damaged) {
+    } catch (IOException unreadable) {
       return Long.MAX_VALUE;
     }
   }
@@ -159,7 +159,7 @@ public record RaftDirectory(Path root, long clusterFingerprint) {
     clean(lineage);
     Path ended = left(lineage).resolve(ENDED);
     if (!Files.exists(ended)) { // earlier releases did not record the index
-      noteEnd(ended, Long.MAX_VALUE);
+      writeEnd(ended, Long.MAX_VALUE);
     }
     Files.move(left(lineage), group(lineage));
   }
@@ -179,19 +179,19 @@ public record RaftDirectory(Path root, long clusterFingerprint) {
    * Throws if the log is shorter than peers know it to have been. Allows for a group that this node
    * left and rejoined, where peers may remember the deleted log.
    *
-   * @param had the highest index that other nodes know this node to have had
+   * @param knownIndex the highest index that other nodes know this node to have had
    */
-  public void requireLatest(long lineage, long had) throws IOException {
+  public void requireLatest(long lineage, long knownIndex) throws IOException {
     long last = LogSegments.in(log(lineage)).end().last().index();
     Path ended = group(lineage).resolve(ENDED);
     long before = ended(ended);
-    if (before == Long.MAX_VALUE && had >= 0 && last >= had) {
+    if (before == Long.MAX_VALUE && knownIndex >= 0 && last >= knownIndex) {
       Files.delete(ended); // the new log has caught up
     }
-    if (last < had && had > before) {
+    if (last < knownIndex && knownIndex > before) {
       throw new IOException(
           "the log in %s ends at entry %d, but other nodes know that this node had entry %d. This directory is an outdated copy: restore the latest one, or let the node rejoin with an empty one; see 'A node is lost' in docs/operations/recovery.md"
-              .formatted(group(lineage), last, had));
+              .formatted(group(lineage), last, knownIndex));
     }
   }
 

@@ -46,9 +46,9 @@ final class SegmentTail {
   static void finish(Path file) throws IOException {
     try (FileChannel channel = FileChannel.open(file, StandardOpenOption.WRITE)) {
       SegmentTail tail = new SegmentTail(file, Files.readAllBytes(file));
-      int cut = tail.unfinished();
+      int cut = tail.tornRecordOffset();
       if (cut >= 0) {
-        tail.keep(cut);
+        tail.saveTornBytes(cut);
         channel.truncate(cut);
       }
       channel.write(ByteBuffer.wrap(tail.bytes, 0, cut >= 0 ? cut : tail.bytes.length), 0);
@@ -59,15 +59,15 @@ final class SegmentTail {
   /** Returns true if the segment consists of a header and valid records, with no trailing bytes. */
   static boolean isWhole(Path file) throws IOException {
     SegmentTail tail = new SegmentTail(file, Files.readAllBytes(file));
-    return tail.startsWithHeader() && tail.wholeRecordsEnd() == tail.bytes.length;
+    return tail.startsWithHeader() && tail.validRecordsEnd() == tail.bytes.length;
   }
 
   /** Returns the offset of the torn final record, or -1 if there is none. */
-  private int unfinished() throws IOException {
+  private int tornRecordOffset() throws IOException {
     if (bytes.length < HEADER.length || !startsWithHeader()) {
       return -1;
     }
-    int at = wholeRecordsEnd();
+    int at = validRecordsEnd();
     int written = written();
     if (at >= written) {
       return -1;
@@ -83,7 +83,7 @@ final class SegmentTail {
   }
 
   /** Returns the offset after the last of the leading valid records. */
-  private int wholeRecordsEnd() {
+  private int validRecordsEnd() {
     int at = HEADER.length;
     while (at < bytes.length && isRecord(at)) {
       at = (int) end(at);
@@ -112,11 +112,11 @@ final class SegmentTail {
     int sum = (int) end - CHECKSUM_BYTES;
     CRC32C calculated = new CRC32C();
     calculated.update(bytes, at, sum - at);
-    int kept = 0;
+    int stored = 0;
     for (int i = 0; i < CHECKSUM_BYTES; i++) {
-      kept = (kept << 8) | Byte.toUnsignedInt(bytes[sum + i]);
+      stored = (stored << 8) | Byte.toUnsignedInt(bytes[sum + i]);
     }
-    return kept == (int) calculated.getValue();
+    return stored == (int) calculated.getValue();
   }
 
   /** Returns the end offset of a record, or {@code Long.MAX_VALUE} if its length is invalid. */
@@ -152,7 +152,7 @@ final class SegmentTail {
     return -1;
   }
 
-  private void keep(int cut) throws IOException {
+  private void saveTornBytes(int cut) throws IOException {
     Path aside = file.resolveSibling("../torn-" + file.getFileName() + "-" + cut).normalize();
     byte[] torn = Arrays.copyOfRange(bytes, cut, Math.max(cut, written()));
     Files.write(aside, torn);

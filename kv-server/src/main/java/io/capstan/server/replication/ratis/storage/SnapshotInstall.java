@@ -12,18 +12,18 @@ public final class SnapshotInstall {
 
   /** Installs the staged snapshot. Returns false if none is staged or it is too old. */
   public static boolean run(LogAppliers appliers, long lineage, Path log) throws IOException {
-    Optional<LogPosition> copy = appliers.copy(lineage);
-    if (copy.isEmpty()) {
+    Optional<LogPosition> snapshot = appliers.copy(lineage);
+    if (snapshot.isEmpty()) {
       return false;
     }
     LogSegments segments = LogSegments.in(log);
-    boolean used = segments.canContinueFrom(copy.get());
+    boolean used = segments.canContinueFrom(snapshot.get());
     if (used) {
       // check first, so a corrupt log fails before the rows are replaced
-      boolean goesOn = segments.has(copy.get());
+      boolean logContainsSnapshot = segments.has(snapshot.get());
       appliers.installCopy(lineage);
-      if (!goesOn) {
-        segments.resetTo(copy.get());
+      if (!logContainsSnapshot) {
+        segments.resetTo(snapshot.get());
       }
     }
     appliers.removeCopy(lineage);

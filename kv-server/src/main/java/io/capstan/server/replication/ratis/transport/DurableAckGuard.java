@@ -50,10 +50,10 @@ public final class DurableAckGuard implements ServerInterceptor {
       if (ended) {
         return;
       }
-      if (message instanceof AppendEntriesReplyProto answer && ahead(answer)) {
+      if (message instanceof AppendEntriesReplyProto reply && isAheadOfDisk(reply)) {
         close(
             Status.UNAVAILABLE.withDescription(
-                "entry " + answer.getMatchIndex() + " is not on disk yet"),
+                "entry " + reply.getMatchIndex() + " is not on disk yet"),
             new Metadata());
       } else {
         super.sendMessage(withDurableCommit(message));
@@ -69,24 +69,23 @@ public final class DurableAckGuard implements ServerInterceptor {
     }
   }
 
-  private boolean ahead(AppendEntriesReplyProto answer) {
-    return answer.getResult() == AppendResult.SUCCESS
-        && answer.getMatchIndex() > flushedIndex(answer);
+  private boolean isAheadOfDisk(AppendEntriesReplyProto reply) {
+    return reply.getResult() == AppendResult.SUCCESS && reply.getMatchIndex() > flushedIndex(reply);
   }
 
   @SuppressWarnings("unchecked") // the result has the argument's class
   private <P> P withDurableCommit(P message) {
-    if (!(message instanceof AppendEntriesReplyProto answer)) {
+    if (!(message instanceof AppendEntriesReplyProto reply)) {
       return message;
     }
-    long durable = flushedIndex(answer);
-    return answer.getFollowerCommit() <= durable
+    long durable = flushedIndex(reply);
+    return reply.getFollowerCommit() <= durable
         ? message
-        : (P) answer.toBuilder().setFollowerCommit(durable).build();
+        : (P) reply.toBuilder().setFollowerCommit(durable).build();
   }
 
-  private long flushedIndex(AppendEntriesReplyProto answer) {
+  private long flushedIndex(AppendEntriesReplyProto reply) {
     return flushed.applyAsLong(
-        RaftGroupId.valueOf(answer.getServerReply().getRaftGroupId().getId()));
+        RaftGroupId.valueOf(reply.getServerReply().getRaftGroupId().getId()));
   }
 }

@@ -30,15 +30,15 @@ public record Endpoint(String host, int port) {
       probe.setReuseAddress(true);
       probe.bind(address);
     } catch (IOException e) {
-      BindException clear =
+      BindException explained =
           new BindException(
               "cannot listen for Raft peers on "
                   + this
                   + " ("
                   + e.getMessage()
                   + "). Stop the process that uses the port, or choose another with --raft-port=…");
-      clear.initCause(e);
-      throw clear;
+      explained.initCause(e);
+      throw explained;
     }
   }
 

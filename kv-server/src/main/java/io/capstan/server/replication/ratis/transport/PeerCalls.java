@@ -56,17 +56,17 @@ public final class PeerCalls implements ServerInterceptor {
 
       @Override
       public void onHalfClose() {
-        tellOfLeader();
+        reportDisconnect();
         super.onHalfClose();
       }
 
       @Override
       public void onCancel() {
-        tellOfLeader();
+        reportDisconnect();
         super.onCancel();
       }
 
-      private void tellOfLeader() {
+      private void reportDisconnect() {
         if (leader != null) {
           events.leaderHungUp(leader);
           leader = null;
@@ -86,11 +86,11 @@ public final class PeerCalls implements ServerInterceptor {
     public void sendMessage(P message) {
       super.sendMessage(message);
       if (toPreVote
-          && message instanceof RequestVoteReplyProto answer
-          && !answer.getServerReply().getSuccess()) {
+          && message instanceof RequestVoteReplyProto reply
+          && !reply.getServerReply().getSuccess()) {
         events.preVoteRefused(
-            RaftGroupId.valueOf(answer.getServerReply().getRaftGroupId().getId()),
-            RaftPeerId.valueOf(answer.getServerReply().getRequestorId()));
+            RaftGroupId.valueOf(reply.getServerReply().getRaftGroupId().getId()),
+            RaftPeerId.valueOf(reply.getServerReply().getRequestorId()));
       }
     }
   }

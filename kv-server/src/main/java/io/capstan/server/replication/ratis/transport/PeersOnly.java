@@ -53,13 +53,13 @@ public final class PeersOnly implements GrpcServices.Customizer, ServerIntercept
     if (served && (tls.isEmpty() || hasCertificate(call))) {
       return peers.interceptCall(call, headers, next);
     }
-    String because = served ? "only nodes may call this port" : service + " is not served";
+    String reason = served ? "only nodes may call this port" : service + " is not served";
     Audit.refused(
         "an unauthenticated caller",
         String.valueOf(call.getAttributes().get(Grpc.TRANSPORT_ATTR_REMOTE_ADDR)),
         call.getMethodDescriptor().getFullMethodName(),
-        because);
-    call.close(Status.PERMISSION_DENIED.withDescription(because), new Metadata());
+        reason);
+    call.close(Status.PERMISSION_DENIED.withDescription(reason), new Metadata());
     return new ServerCall.Listener<>() {};
   }
 

@@ -84,14 +84,14 @@ public final class RequestGuard implements ServerInterceptor {
 
   private @Nullable Status refusal(Object request) {
     if (request instanceof AppendEntriesRequestProto append) {
-      return ofLeader(append.getServerRequest());
+      return checkLeaderRequest(append.getServerRequest());
     }
     if (request instanceof InstallSnapshotRequestProto install) {
       RaftRpcRequestProto header = install.getServerRequest();
       return install.getLeaderTerm()
               < term.applyAsLong(RaftGroupId.valueOf(header.getRaftGroupId().getId()))
           ? Status.FAILED_PRECONDITION.withDescription("the sender's term is stale")
-          : ofLeader(header);
+          : checkLeaderRequest(header);
     }
     if (request instanceof RequestVoteRequestProto vote) {
       return misdirected(vote.getServerRequest());
@@ -101,7 +101,7 @@ public final class RequestGuard implements ServerInterceptor {
         : null;
   }
 
-  private @Nullable Status ofLeader(RaftRpcRequestProto header) {
+  private @Nullable Status checkLeaderRequest(RaftRpcRequestProto header) {
     boolean runs = started.test(RaftGroupId.valueOf(header.getRaftGroupId().getId()));
     return runs
         ? misdirected(header)

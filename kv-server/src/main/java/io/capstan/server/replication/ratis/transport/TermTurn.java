@@ -17,8 +17,8 @@ final class TermTurn {
   private int running;
 
   /** Runs a step once every earlier step has finished or is running in the same term. */
-  void run(long ofTerm, Runnable step) {
-    enter(ofTerm);
+  void run(long stepTerm, Runnable step) {
+    enter(stepTerm);
     try {
       step.run();
     } finally {
@@ -26,16 +26,16 @@ final class TermTurn {
     }
   }
 
-  private void enter(long ofTerm) {
+  private void enter(long stepTerm) {
     lock.lock();
     try {
       long place = arrived++;
-      while (place != admitted || (running > 0 && term != ofTerm)) {
+      while (place != admitted || (running > 0 && term != stepTerm)) {
         changed.awaitUninterruptibly();
       }
       admitted++;
       running++;
-      term = ofTerm;
+      term = stepTerm;
       changed.signalAll();
     } finally {
       lock.unlock();

@@ -11,19 +11,19 @@ import java.util.function.Function;
  * each voter had when it was added. Thread-safe.
  */
 public final class VoterAddresses {
-  private static final AtomicLong MADE = new AtomicLong();
+  private static final AtomicLong INSTANCES = new AtomicLong();
 
-  private final String name = Long.toString(MADE.incrementAndGet());
-  private final Function<String, Optional<String>> known;
+  private final String name = Long.toString(INSTANCES.incrementAndGet());
+  private final Function<String, Optional<String>> lookup;
   private final Set<Runnable> listeners = ConcurrentHashMap.newKeySet();
 
   /**
    * Creates a node's address book.
    *
-   * @param known maps a peer id to {@code host:port}, or to empty to use the address in the log
+   * @param lookup maps a peer id to {@code host:port}, or to empty to use the address in the log
    */
-  public VoterAddresses(Function<String, Optional<String>> known) {
-    this.known = known;
+  public VoterAddresses(Function<String, Optional<String>> lookup) {
+    this.lookup = lookup;
   }
 
   /** Returns a name that is unique within the process. */
@@ -32,7 +32,7 @@ public final class VoterAddresses {
   }
 
   public Optional<String> of(String peerId) {
-    return known.apply(peerId);
+    return lookup.apply(peerId);
   }
 
   void listen(Runnable listener) {

@@ -26,7 +26,7 @@ import org.apache.ratis.util.ProtoUtils;
  */
 public final class VoterConnections {
   /** The warm-up interval. Connections close when they are idle or the peer restarts. */
-  private static final Duration AGAIN_AFTER = Duration.ofMinutes(1);
+  private static final Duration WARM_UP_INTERVAL = Duration.ofMinutes(1);
 
   private static final Duration RETRY_AFTER = Duration.ofSeconds(5);
 
@@ -48,13 +48,13 @@ public final class VoterConnections {
       long now = ticker.nanos();
       Long due = dueNanos.get(voter.getId());
       if (!voter.getId().equals(self.getPeerId()) && (due == null || now - due >= 0)) {
-        dueNanos.put(voter.getId(), now + AGAIN_AFTER.toNanos());
-        Threads.daemon("connect-" + voter.getId(), () -> ask(rpc, self, voter.getId())).start();
+        dueNanos.put(voter.getId(), now + WARM_UP_INTERVAL.toNanos());
+        Threads.daemon("connect-" + voter.getId(), () -> warmUp(rpc, self, voter.getId())).start();
       }
     }
   }
 
-  private void ask(RaftServerRpc rpc, RaftGroupMemberId self, RaftPeerId voter) {
+  private void warmUp(RaftServerRpc rpc, RaftGroupMemberId self, RaftPeerId voter) {
     RaftRpcRequestProto.Builder request =
         RaftRpcRequestProto.newBuilder()
             .setRequestorId(self.getPeerId().toByteString())

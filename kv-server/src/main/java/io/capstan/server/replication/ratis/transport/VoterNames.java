@@ -95,8 +95,8 @@ final class VoterNames extends NameResolverProvider {
     }
 
     @Override
-    public void start(Listener2 told) {
-      listener = told;
+    public void start(Listener2 newListener) {
+      listener = newListener;
       book.listen(changed);
       resolveIfMoved();
     }
