@@ -34,7 +34,6 @@ final class BackupCommand implements Callable<Integer> {
     this.spec = CommandSpec.create();
   }
 
-  /** Creates the group with its subcommands. */
   static CommandLine create(Terminal terminal) {
     return new CommandLine(new BackupCommand())
         .addSubcommand(new CreateCommand(terminal))

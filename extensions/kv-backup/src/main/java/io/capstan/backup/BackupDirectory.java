@@ -59,10 +59,7 @@ final class BackupDirectory {
     return new BackupDirectory(root);
   }
 
-  /**
-   * Opens a directory, creating it if necessary. Rejects a non-empty directory that is not a backup
-   * directory.
-   */
+  /** Opens or creates a backup directory. Rejects a directory with unrelated contents. */
   static BackupDirectory openOrMake(Path root) {
     try {
       Path parent = root.toAbsolutePath().getParent();
@@ -90,10 +87,7 @@ final class BackupDirectory {
     }
   }
 
-  /**
-   * Converts an I/O failure. A wrong path or missing permission is a usage error; a full disk is
-   * not.
-   */
+  /** Converts an I/O failure. A bad path or permission is a usage error; a full disk is not. */
   static CommandFailed failure(IOException e) {
     String message = "the backup directory cannot be used: " + FileErrors.reason(e);
     String hint = "check that it is writable and has free space, then run the same command again";
@@ -155,11 +149,7 @@ final class BackupDirectory {
     }
   }
 
-  /**
-   * Reads the manifest of a backup.
-   *
-   * @throws IOException if the manifest is corrupt or missing
-   */
+  /** Reads the manifest of a backup, and throws if it is corrupt or missing. */
   BackupManifest read(String id) throws IOException {
     return Manifests.parse(Files.readAllBytes(manifest(id)));
   }

@@ -3,7 +3,7 @@ package io.capstan.backup;
 import io.capstan.client.shell.KvCommand;
 import io.capstan.client.shell.Terminal;
 
-/** The provider of {@code kv backup}. Thread safety: stateless. */
+/** The provider of {@code kv backup}. */
 public final class BackupProvider implements KvCommand {
   @Override
   public String name() {

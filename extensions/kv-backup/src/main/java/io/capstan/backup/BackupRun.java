@@ -43,12 +43,8 @@ import java.util.function.IntPredicate;
 
 /**
  * The creation of one backup. It checkpoints one node at a time and copies the files that the
- * backup directory does not have yet.
- *
- * <p>The manifest is written as the copy progresses, so that the next backup can reuse the files of
- * an interrupted one.
- *
- * <p>Not thread-safe.
+ * backup directory lacks. The manifest is written as the copy progresses, so that the next backup
+ * can reuse the files of an interrupted one. Not thread-safe.
  */
 final class BackupRun {
   private static final DateTimeFormatter ID =
@@ -72,12 +68,10 @@ final class BackupRun {
   private long newBytes;
   private long notedBytes;
 
-  /** A listener for the progress of a backup. */
   interface Watcher {
     /** Called when the copy of one store of a node starts. */
     void copies(String node, Store store, int files, long bytes);
 
-    /** Called when more bytes have been copied. */
     void copied(long bytes);
 
     /** Called when a node cannot provide its rows and will be retried. */
@@ -91,12 +85,7 @@ final class BackupRun {
 
   private record FileId(String incarnation, Store store, String name, long size, String print) {}
 
-  /**
-   * Creates a run without starting it.
-   *
-   * @param without the nodes to skip, whose rows of EVENTUAL keyspaces may be missing from the
-   *     backup
-   */
+  /** Creates a run that skips the {@code without} nodes, and any EVENTUAL rows only they have. */
   BackupRun(
       CapstanClient client,
       BackupDirectory directory,
@@ -112,7 +101,6 @@ final class BackupRun {
     this.watcher = watcher;
   }
 
-  /** Creates the backup and returns its manifest. */
   BackupManifest run() throws IOException {
     Instant begun = clock.instant();
     // Connect first: on a busy machine, the first contact can use up a request's whole deadline.
@@ -139,7 +127,8 @@ final class BackupRun {
       discard(e);
       throw e;
     }
-    var unused = directory.remove(List.copyOf(unfinished)); // the command does its own check
+    // unreadable manifests are reported by list, verify and --keep
+    var unused = directory.remove(List.copyOf(unfinished));
     return done;
   }
 
@@ -190,11 +179,7 @@ final class BackupRun {
     return cluster.keyspaces().stream().anyMatch(keyspace -> keyspace.getMode() == mode);
   }
 
-  /**
-   * Indexes the files of earlier backups for reuse.
-   *
-   * @return the ids of this cluster's interrupted backups
-   */
+  /** Indexes earlier files for reuse, and returns the IDs of this cluster's interrupted backups. */
   private Set<String> indexEarlierBackups(List<BackupManifest> earlier, ClusterView cluster) {
     Set<String> unfinished = new HashSet<>();
     for (BackupManifest backup : earlier) {
@@ -394,10 +379,7 @@ final class BackupRun {
     }
   }
 
-  /**
-   * Records the progress in the manifest, so that the next backup can reuse the files if this one
-   * is interrupted.
-   */
+  /** Writes the partial manifest, so that the next backup can reuse an interrupted one's files. */
   private void saveProgress(StoredCheckpoint.Builder inFlight) throws IOException {
     directory.write(manifest.clone().addCheckpoints(inFlight).build());
     notedBytes = newBytes;

@@ -30,11 +30,7 @@ final class Copy {
 
   private Copy() {}
 
-  /**
-   * Copies one file, fetching the next chunk while the current one is written.
-   *
-   * @param copied called with the size of each chunk
-   */
+  /** Copies one file, prefetching the next chunk. Reports each chunk's size to {@code copied}. */
   static StoredFile file(
       NodeCheckpoint from, CheckpointFile file, BackupDirectory to, LongConsumer copied)
       throws IOException {

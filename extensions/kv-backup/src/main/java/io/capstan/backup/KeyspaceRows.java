@@ -29,9 +29,7 @@ import org.jspecify.annotations.Nullable;
 /**
  * A merging iterator over the live rows of one keyspace in a backup. If replicas differ, the last
  * write wins. Deleted and expired rows are skipped. A row with a lease counts as expired, because
- * no client renews that lease in another cluster.
- *
- * <p>Not thread-safe.
+ * no client renews that lease in another cluster. Not thread-safe.
  */
 final class KeyspaceRows implements RowLoad.Rows {
   private static final PageLimit STEP = new PageLimit(1000, 1 << 20);
@@ -43,11 +41,7 @@ final class KeyspaceRows implements RowLoad.Rows {
   private final PriorityQueue<Cursor> cursors = new PriorityQueue<>();
   private long expired;
 
-  /**
-   * A store that holds some of the rows.
-   *
-   * @param parts the shards or slices to read from the store, in ascending order
-   */
+  /** A store and the shards or slices to read from it, in ascending order. */
   record Source(RowStore.View view, List<Integer> parts) {}
 
   KeyspaceRows(Keyspace keyspace, List<Source> sources, InstantSource clock) {

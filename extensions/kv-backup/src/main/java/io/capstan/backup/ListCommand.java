@@ -80,7 +80,6 @@ final class ListCommand implements Callable<Integer> {
         .collect(Collectors.joining(" "));
   }
 
-  /** Writes the fields of a backup's JSON object. */
   static void write(BackupManifest backup, JsonGenerator json) throws IOException {
     json.writeStringField("backup", backup.getId());
     json.writeStringField("cluster", backup.getCluster().getClusterId());

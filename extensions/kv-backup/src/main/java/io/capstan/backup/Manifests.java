@@ -11,10 +11,7 @@ import io.capstan.util.Sha256;
 import java.io.IOException;
 import java.util.regex.Pattern;
 
-/**
- * The file format of manifests: the Protocol Buffers text format, followed by a line with the hash
- * of the preceding text.
- */
+/** The manifest file format: Protocol Buffers text, followed by a line with its SHA-256 hash. */
 final class Manifests {
   /** The format version of the whole backup directory. */
   static final int FORMAT = 1;
@@ -24,10 +21,7 @@ final class Manifests {
 
   private Manifests() {}
 
-  /**
-   * Returns the name and incarnation of a backup's cluster, which distinguishes clusters that reuse
-   * a name.
-   */
+  /** Returns the name and incarnation of a backup's cluster, because names can be reused. */
   static String cluster(BackupManifest backup) {
     return cluster(new ClusterView(backup.getCluster()));
   }
@@ -45,11 +39,7 @@ final class Manifests {
     return all;
   }
 
-  /**
-   * Parses the output of {@link #toBytes}.
-   *
-   * @throws IOException if the file is corrupt or was written by a later release
-   */
+  /** Parses the output of {@link #toBytes}. Throws if it is corrupt or from a later format. */
   static BackupManifest parse(byte[] bytes) throws IOException {
     String all = new String(bytes, UTF_8);
     int last = all.lastIndexOf(HASH);

@@ -22,9 +22,7 @@ import java.util.List;
 
 /**
  * The stores of a backup, opened for reading. They are assembled in a temporary directory, with
- * symbolic links to the immutable data files.
- *
- * <p>Not thread-safe.
+ * symbolic links to the immutable data files. Not thread-safe.
  */
 final class OpenBackup implements AutoCloseable {
   private final Path temporary;

@@ -5,11 +5,7 @@ import io.capstan.client.shell.output.ByteSizes;
 import io.capstan.client.shell.output.ProgressLine;
 import io.capstan.v1.Store;
 
-/**
- * The terminal progress display of a backup.
- *
- * <p>Not thread-safe.
- */
+/** The terminal progress display of a backup. Not thread-safe. */
 final class Progress implements BackupRun.Watcher, AutoCloseable {
   private static final int PERCENT = 100;
 

@@ -232,10 +232,7 @@ final class RestoreCommand implements Callable<Integer> {
     }
   }
 
-  /**
-   * Rejects a target keyspace of a different kind or, without {@code --overwrite}, one that has
-   * rows.
-   */
+  /** Rejects a target keyspace of another kind or, without {@code --overwrite}, one with rows. */
   private void requireUsableTarget(CapstanClient client, Keyspace keyspace, String name) {
     ClusterView cluster = client.cluster().toCompletableFuture().join();
     Optional<Keyspace> present = cluster.keyspace(name);
@@ -385,10 +382,7 @@ final class RestoreCommand implements Callable<Integer> {
     return Optional.of(new Restored(loaded.rows(), rows.expired()));
   }
 
-  /**
-   * Raises a STRONG keyspace's versions above those in the backup. EVENTUAL versions are timestamps
-   * and need no raising.
-   */
+  /** Raises a STRONG keyspace's versions above the backup's. EVENTUAL versions are timestamps. */
   private void raiseVersions(
       CapstanClient client, OpenBackup open, Keyspace keyspace, String name) {
     if (keyspace.getMode() != Mode.MODE_STRONG) {

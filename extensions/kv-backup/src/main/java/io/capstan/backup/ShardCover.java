@@ -14,11 +14,10 @@ final class ShardCover {
   private ShardCover() {}
 
   /**
-   * Chooses the node that holds the most remaining shards.
+   * Returns the available node that holds the most remaining shards, and those shards.
    *
    * @param left the shards that still have to be copied, at least one
    * @param lost the nodes that are unavailable
-   * @return the node's id and the remaining shards that it holds
    */
   static Map.Entry<String, List<Integer>> next(Collection<Shard> left, Set<String> lost) {
     // Sorted, so that the next backup chooses the same nodes and can reuse their files.

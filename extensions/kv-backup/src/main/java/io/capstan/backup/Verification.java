@@ -14,21 +14,16 @@ import java.util.List;
 import java.util.Map;
 
 /**
- * A checker of backup files against their hashes. Each file is read only once.
+ * A checker of backup files against their hashes. Each file is read only once. Not thread-safe.
  *
  * <p>A corrupt file is renamed, so that the next backup copies it again if the node still has it.
  * That repairs every backup that references the file.
- *
- * <p>Not thread-safe.
  */
 final class Verification {
   private final BackupDirectory directory;
   private final Progress progress;
 
-  /**
-   * The problem with each file checked so far, by hash. An empty string means that the file is
-   * intact.
-   */
+  /** The problem with each file checked so far, by hash; an empty string if the file is intact. */
   private final Map<String, String> found = new HashMap<>();
 
   Verification(BackupDirectory directory, Progress progress) {

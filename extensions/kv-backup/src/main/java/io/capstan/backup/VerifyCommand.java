@@ -73,12 +73,7 @@ final class VerifyCommand implements Callable<Integer> {
     return (damaged || whole == 0 ? Exit.REFUSED : Exit.OK).code();
   }
 
-  /**
-   * The problems found in one backup.
-   *
-   * @param interrupted whether the backup never completed, in which case the next backup reuses its
-   *     files
-   */
+  /** The problems found in one backup. An interrupted backup is one that never completed. */
   private record Findings(boolean interrupted, List<String> problems) {}
 
   private static Findings look(BackupDirectory backups, String id, Verification verification) {

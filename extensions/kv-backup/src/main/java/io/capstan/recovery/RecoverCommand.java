@@ -33,10 +33,7 @@ import picocli.CommandLine.Command;
 import picocli.CommandLine.Option;
 import picocli.CommandLine.Parameters;
 
-/**
- * The {@code kv admin recover} command, which forms a new cluster from one node after the majority
- * is lost.
- */
+/** The {@code kv admin recover} command, which forms a new cluster from one surviving node. */
 @Command(
     name = "recover",
     description = {

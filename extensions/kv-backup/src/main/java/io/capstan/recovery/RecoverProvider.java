@@ -3,7 +3,7 @@ package io.capstan.recovery;
 import io.capstan.client.shell.KvCommand;
 import io.capstan.client.shell.Terminal;
 
-/** The provider of {@code kv admin recover}. Thread safety: stateless. */
+/** The provider of {@code kv admin recover}. */
 public final class RecoverProvider implements KvCommand {
   @Override
   public String name() {

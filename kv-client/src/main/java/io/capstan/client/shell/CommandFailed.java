@@ -57,7 +57,6 @@ public final class CommandFailed extends RuntimeException {
     return failure;
   }
 
-  /** Returns a one-line suggestion for resolving the failure. */
   public String hint() {
     return hint;
   }

@@ -5,7 +5,7 @@ import picocli.AutoComplete;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Parameters;
 
-/** The {@code kv completion} command, which prints a completion script for bash or zsh. */
+/** The {@code kv completion} command. */
 @Command(
     name = "completion",
     description = "Prints the shell completion script for kv.",

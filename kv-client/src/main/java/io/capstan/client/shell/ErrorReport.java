@@ -29,11 +29,7 @@ final class ErrorReport implements IExecutionExceptionHandler, IParameterExcepti
     this.terminal = terminal;
   }
 
-  /**
-   * A failure to be printed.
-   *
-   * @param requestId the request ID of a write whose outcome can be looked up
-   */
+  /** A failure to print. The request ID identifies a write whose outcome can be looked up. */
   private record Report(
       int exitCode, Failure failure, String message, String hint, Optional<String> requestId) {
     Report(int exitCode, Failure failure, String message, String hint) {

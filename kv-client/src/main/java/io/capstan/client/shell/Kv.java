@@ -136,7 +136,6 @@ public final class Kv implements Callable<Integer> {
     return code == Exit.OK.code() ? Exit.OUTPUT_LOST.code() : code;
   }
 
-  /** Prints the usage help when no subcommand is given. */
   @Override
   public Integer call() {
     spec.commandLine().usage(spec.commandLine().getOut());
@@ -151,11 +150,7 @@ public final class Kv implements Callable<Integer> {
     return commandLine(terminal, firstWord, builtIns());
   }
 
-  /**
-   * Creates the parser for a command line, using the given built-in commands.
-   *
-   * @param builtIns command factories by name, in help order
-   */
+  /** Creates the parser from the given command factories, which are keyed by name in help order. */
   public static CommandLine commandLine(
       Terminal terminal, String firstWord, Map<String, Function<Terminal, Object>> builtIns) {
     CommandSpec spec = CommandSpec.create();

@@ -17,11 +17,6 @@ public interface KvCommand {
     return "";
   }
 
-  /**
-   * Creates the command.
-   *
-   * @return a {@code Callable<Integer>} annotated with picocli's {@code @Command}, whose result is
-   *     one of the {@link Exit} codes
-   */
+  /** Returns a picocli {@code @Command}: a {@code Callable<Integer>} of an {@link Exit} code. */
   Object command(Terminal terminal);
 }

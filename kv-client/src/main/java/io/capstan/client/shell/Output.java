@@ -9,10 +9,8 @@ import java.util.Optional;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A UTF-8 {@link PrintStream} for command output that records the first I/O exception instead of
- * swallowing it.
- *
- * <p>Thread safety: same as {@code PrintStream}.
+ * A UTF-8 {@link PrintStream} that records the first I/O exception instead of swallowing it. As
+ * thread-safe as its superclass.
  */
 public final class Output extends PrintStream {
   private final Sink sink;

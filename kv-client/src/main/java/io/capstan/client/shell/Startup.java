@@ -39,7 +39,7 @@ public final class Startup {
   /** Prepares this process to run a command. Call it once, before anything else. */
   public static void begin(String command) {
     Map<Object, Object> properties = System.getProperties();
-    // closure support searches every jar for Groovy
+    // Closure support searches every jar for Groovy.
     properties.putIfAbsent("picocli.disable.closures", "true");
     properties.putIfAbsent("picocli.converters.excludes", "java\\.sql\\..*");
     properties.putIfAbsent("io.grpc.netty.shaded.io.netty.jfr.enabled", "false");
@@ -52,7 +52,7 @@ public final class Startup {
     }
   }
 
-  /** Blocks until the second thread has ended, so that two threads never initialize one library. */
+  /** Blocks until the startup thread ends, so that two threads never initialize one library. */
   static void await() {
     if (begun) {
       INITIALIZED.join();

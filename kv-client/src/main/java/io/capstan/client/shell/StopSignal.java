@@ -5,11 +5,8 @@ import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.TimeUnit;
 
 /**
- * A flag that is set on Ctrl-C or any other orderly JVM shutdown, for long-running commands to
- * poll. Shutdown is delayed until {@link #close} is called, for at most {@value #SECONDS_MAX}
- * seconds.
- *
- * <p>Thread safety: {@link #asked} may be called from any thread. Close only once.
+ * A flag that is set on Ctrl-C or any other orderly JVM shutdown. Shutdown then waits up to {@value
+ * #SECONDS_MAX} seconds for {@link #close}. Any thread may poll {@link #asked}; close only once.
  */
 public final class StopSignal implements AutoCloseable {
   private static final int SECONDS_MAX = 5;

@@ -16,8 +16,6 @@ import java.util.Optional;
 /**
  * The standard streams and environment of a command. Text is UTF-8 regardless of the locale.
  *
- * @param interactive which of the standard streams are terminals
- * @param environment the environment variables
  * @param shared the client of the enclosing kv shell, or empty for a standalone command
  */
 public record Terminal(
@@ -58,7 +56,6 @@ public record Terminal(
     }
   }
 
-  /** Returns a terminal for this process's standard streams and environment. */
   public static Terminal system() {
     var buffered = new BufferedOutputStream(new FileOutputStream(FileDescriptor.out), 1 << 16);
     return new Terminal(
@@ -97,7 +94,6 @@ public record Terminal(
     err.println(line);
   }
 
-  /** Prints a warning to standard error. */
   public void warn(String line) {
     say("kv: warning: " + line);
   }

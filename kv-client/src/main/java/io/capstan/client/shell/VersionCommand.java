@@ -6,7 +6,7 @@ import picocli.CommandLine.Command;
 import picocli.CommandLine.IVersionProvider;
 import picocli.CommandLine.Option;
 
-/** The {@code kv version} command, which prints the Capstan and Java versions. */
+/** The {@code kv version} command. */
 @Command(
     name = "version",
     description = "Shows the version of Capstan and of Java.",

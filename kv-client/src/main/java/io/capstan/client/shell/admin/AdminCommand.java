@@ -29,7 +29,7 @@ public final class AdminCommand implements Callable<Integer> {
     this.spec = CommandSpec.create();
   }
 
-  /** Creates the command group with its subcommands, including those from service providers. */
+  /** Creates the command group, including the subcommands from service providers. */
   public static CommandLine create(Terminal terminal) {
     CommandLine admin =
         new CommandLine(new AdminCommand())

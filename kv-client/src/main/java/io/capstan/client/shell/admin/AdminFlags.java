@@ -17,7 +17,6 @@ final class AdminFlags {
   @Option(names = "--json", description = "Prints JSON, one object per line.")
   private boolean json;
 
-  /** Returns the request timeout, or empty if {@code --timeout} was not given. */
   Optional<Duration> timeout() {
     return connection.timeout();
   }

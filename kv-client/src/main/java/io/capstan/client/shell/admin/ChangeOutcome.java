@@ -15,11 +15,7 @@ import java.util.Optional;
 final class ChangeOutcome {
   private ChangeOutcome() {}
 
-  /**
-   * Verifies that the cluster reflects the change.
-   *
-   * @throws CommandFailed if the change was overridden
-   */
+  /** Throws {@link CommandFailed} if the change was overridden. */
   static void require(Change change, ClusterView cluster) {
     Optional<Node> member = cluster.node(change.getId());
     if (!member

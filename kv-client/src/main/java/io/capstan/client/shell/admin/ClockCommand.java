@@ -14,10 +14,7 @@ import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Option;
 
-/**
- * The {@code kv admin clock} command, which shows and resets shard time that a faulty clock has
- * advanced into the future.
- */
+/** The {@code kv admin clock} command, which repairs shard time that a faulty clock advanced. */
 @Command(
     name = "clock",
     description = {

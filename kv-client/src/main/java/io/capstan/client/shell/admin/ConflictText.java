@@ -20,9 +20,7 @@ final class ConflictText {
   /** The maximum number of value bytes needed for one row of the table. */
   static final int VALUE_BYTES_MAX = 128;
 
-  /**
-   * Hex digits of a version's type and timestamp, which almost always identify a write of a key.
-   */
+  /** Hex digits of a version's type and timestamp: almost always enough to identify a write. */
   private static final int STAMP_DIGITS = 2 * (1 + Long.BYTES);
 
   private static final int CHARS_MAX = 32;

@@ -25,10 +25,7 @@ import picocli.CommandLine.Option;
 import picocli.CommandLine.Parameters;
 import picocli.CommandLine.Spec;
 
-/**
- * The {@code kv conflicts} command group, which lists and restores writes lost to last-write-wins
- * conflict resolution.
- */
+/** The {@code kv conflicts} commands, which list and restore writes lost to last-write-wins. */
 @Command(
     name = "conflicts",
     description = "Lists writes of EVENTUAL keyspaces that were lost, and restores them.",
@@ -46,7 +43,6 @@ public final class ConflictsCommand implements Callable<Integer> {
 
   private ConflictsCommand() {}
 
-  /** Creates the command group with its subcommands. */
   public static CommandLine create(Terminal terminal) {
     return new CommandLine(new ConflictsCommand())
         .addSubcommand(new ListAll(terminal))

@@ -15,10 +15,7 @@ import java.util.stream.Stream;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
 
-/**
- * The {@code kv admin digest} command, which hashes all replicas of each shard at the same log
- * index and compares the digests.
- */
+/** The {@code kv admin digest} command, which compares a shard's replicas at one log index. */
 @Command(
     name = "digest",
     description = "Compares the contents of all replicas of each shard at the same log index.",
@@ -72,10 +69,7 @@ final class DigestCommand implements Callable<Integer> {
     return comparison.equal() ? Exit.OK : Exit.UNAVAILABLE;
   }
 
-  /**
-   * Collects the digests of all nodes. Fails, naming the unresponsive nodes, if any node does not
-   * respond.
-   */
+  /** Collects the digests of all nodes, or fails with the names of those that do not respond. */
   private CompletionStage<List<NodeDigest>> digest(CapstanClient client, List<Node> nodes) {
     CompletionStage<List<String>> silent = CompletableFuture.completedFuture(List.of());
     for (Node node : nodes) {

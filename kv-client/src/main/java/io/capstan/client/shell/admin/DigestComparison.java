@@ -16,21 +16,18 @@ import java.util.Map;
 import java.util.TreeMap;
 
 /**
- * A comparison of the replica digests of every shard.
+ * A comparison of the replica digests of every shard and EVENTUAL slice.
  *
  * @param shards the replicas by shard ID, in node order
  * @param missing replicas in the placement for which no digest was returned, in shard order
- * @param slices the comparison for EVENTUAL keyspaces
  */
 record DigestComparison(
     Map<Integer, List<Replica>> shards, List<Missing> missing, SliceComparison slices) {
   private static final String NOT_COMPARED = "NOT COMPARED";
   private static final int SHOWN_HEX_DIGITS = 16;
 
-  /** The digest of one node's replica of a shard. */
   record Replica(String node, ShardDigest digest) {}
 
-  /** A replica in the placement for which no digest was returned. */
   record Missing(int shard, String node) {
     @Override
     public String toString() {
@@ -38,11 +35,7 @@ record DigestComparison(
     }
   }
 
-  /**
-   * Groups the nodes' digests by shard and slice.
-   *
-   * @param view the placement, which determines the digests expected from each node
-   */
+  /** Groups the digests by shard and slice. The view determines which digests are expected. */
   static DigestComparison of(List<NodeDigest> nodes, ClusterView view) {
     Map<Integer, List<Replica>> shards = new TreeMap<>();
     for (NodeDigest node : nodes) {

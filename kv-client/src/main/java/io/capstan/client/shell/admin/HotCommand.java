@@ -41,11 +41,7 @@ public final class HotCommand implements Callable<Integer> {
     this.terminal = terminal;
   }
 
-  /**
-   * A hot key and its requests per second on each node.
-   *
-   * @param key the key, with its rate field cleared
-   */
+  /** A hot key, with its own rate field cleared, and its requests per second on each node. */
   private record Hot(HotKey key, Map<String, Long> byNode) {
     long total() {
       return byNode.values().stream().mapToLong(Long::longValue).sum();

@@ -26,7 +26,6 @@ public final class KeyspaceCommand implements Callable<Integer> {
     this.spec = CommandSpec.create();
   }
 
-  /** Creates the command group with its subcommands. */
   public static CommandLine create(Terminal terminal) {
     return new CommandLine(new KeyspaceCommand())
         .addSubcommand(new KeyspaceListCommand(terminal))

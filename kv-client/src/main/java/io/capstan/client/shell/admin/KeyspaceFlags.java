@@ -92,11 +92,7 @@ final class KeyspaceFlags {
         .map(AlterKeyspaceRequest.Builder::build);
   }
 
-  /**
-   * Throws if the requested conflict journal size was not applied.
-   *
-   * @param changed the keyspace as returned by the metadata leader
-   */
+  /** Throws if the metadata leader's response lacks the requested conflict journal size. */
   static void requireJournal(AlterKeyspaceRequest asked, Keyspace changed) {
     if (asked.hasConflictJournal()
         && asked.getConflictJournal() != changed.getOptions().getConflictJournal()) {

@@ -44,12 +44,7 @@ final class KeyspaceText {
     table.print(terminal.out());
   }
 
-  /**
-   * Returns the keyspace with the given name.
-   *
-   * @throws CapstanException KEYSPACE_UNKNOWN if it does not exist; the message suggests a similar
-   *     name, if any
-   */
+  /** Returns the named keyspace, or throws KEYSPACE_UNKNOWN and suggests a similar name. */
   static Keyspace require(ClusterView view, String name) {
     return view.keyspace(name)
         .orElseThrow(

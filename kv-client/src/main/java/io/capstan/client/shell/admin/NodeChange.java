@@ -44,14 +44,9 @@ abstract class NodeChange implements Callable<Integer> {
     this.terminal = terminal;
   }
 
-  /** Returns the membership changes to request. */
   abstract List<Change> changes();
 
-  /**
-   * Performs any final step after all moves have finished.
-   *
-   * @return the completion message
-   */
+  /** Performs any final step after all moves have finished, and returns the message to print. */
   String finish() {
     return "done";
   }

@@ -34,7 +34,6 @@ final class NodeCommand implements Callable<Integer> {
     this.spec = CommandSpec.create();
   }
 
-  /** Creates the command group with its subcommands. */
   static CommandLine create(Terminal terminal) {
     return new CommandLine(new NodeCommand())
         .addSubcommand(new NodeAddCommand(terminal))

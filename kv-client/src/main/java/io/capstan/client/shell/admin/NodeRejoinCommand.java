@@ -8,10 +8,7 @@ import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Parameters;
 
-/**
- * The {@code kv admin node rejoin} command, which allows a member that lost its disk to rejoin
- * under the same ID.
- */
+/** The {@code kv admin node rejoin} command, which readmits a member that lost its disk. */
 @Command(
     name = "rejoin",
     description = {

@@ -9,10 +9,7 @@ import picocli.CommandLine.Command;
 import picocli.CommandLine.Option;
 import picocli.CommandLine.Parameters;
 
-/**
- * The {@code kv admin node replace} command, which adds one node while draining another, then
- * removes the drained node.
- */
+/** The {@code kv admin node replace} command, which adds one node and removes another. */
 @Command(
     name = "replace",
     description = {

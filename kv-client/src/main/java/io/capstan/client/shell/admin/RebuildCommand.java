@@ -16,10 +16,7 @@ import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Option;
 import picocli.CommandLine.Parameters;
 
-/**
- * The {@code kv admin rebuild} command, which replaces a node's replicas of STRONG shards with
- * snapshots from other nodes.
- */
+/** The {@code kv admin rebuild} command, which restores a node's STRONG replicas from peers. */
 @Command(
     name = "rebuild",
     description = {

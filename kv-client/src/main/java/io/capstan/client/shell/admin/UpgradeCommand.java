@@ -16,10 +16,7 @@ import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Option;
 
-/**
- * The {@code kv admin upgrade} command, which shows whether nodes can still be downgraded and
- * finalizes an upgrade.
- */
+/** The {@code kv admin upgrade} command, which shows or ends the ability to downgrade nodes. */
 @Command(
     name = "upgrade",
     description = {

@@ -27,9 +27,7 @@ import picocli.CommandLine.Option;
 import picocli.CommandLine.Parameters;
 import picocli.CommandLine.Spec;
 
-/**
- * The {@code kv user} command group, which manages users, grants and tokens of a secured cluster.
- */
+/** The {@code kv user} command group, which manages users, grants and tokens. */
 @Command(
     name = "user",
     description = "Lists, creates, changes and removes users of a secured cluster.",
@@ -47,7 +45,6 @@ public final class UserCommand implements Callable<Integer> {
 
   private UserCommand() {}
 
-  /** Creates the command group with its subcommands. */
   public static CommandLine create(Terminal terminal) {
     return new CommandLine(new UserCommand())
         .addSubcommand(new ListAll(terminal))
@@ -151,7 +148,7 @@ public final class UserCommand implements Callable<Integer> {
     private static void add(SetUserRequest.Grants.Builder grants, Role role, List<String> lists) {
       for (String keyspace :
           lists.isEmpty() ? new String[0] : String.join(",", lists).split(",", -1)) {
-        if (keyspace.isEmpty()) { // on the wire that would mean all keyspaces
+        if (keyspace.isEmpty()) { // on the wire, an empty name means all keyspaces
           throw CommandFailed.usage(
               "--%s has an empty keyspace name".formatted(name(role)),
               "check for an unset variable or a stray comma; for all keyspaces give '*'");

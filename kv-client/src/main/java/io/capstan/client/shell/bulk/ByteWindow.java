@@ -6,10 +6,8 @@ import java.nio.channels.FileChannel;
 import java.util.Arrays;
 
 /**
- * A buffered file reader with arbitrary lookahead. The file size is fixed at construction, so data
- * appended later is ignored.
- *
- * <p>Thread safety: confined to one thread.
+ * A buffered file reader with arbitrary lookahead. Ignores data that is appended after
+ * construction. Not thread-safe.
  */
 final class ByteWindow {
   private static final int BYTES_AT_FIRST = 1 << 16;
@@ -24,7 +22,6 @@ final class ByteWindow {
   /** The file offset of {@code bytes[start]}. */
   private long offset;
 
-  /** Creates a window positioned at the given file offset. */
   ByteWindow(FileChannel file, long offset) throws IOException {
     this.file = file;
     this.fileBytes = file.size();

@@ -11,14 +11,13 @@ record Checkpoint(Target target, Fingerprint file, LoadProgress progress) {
   /**
    * The destination and parsing options of a load.
    *
-   * @param cluster the cluster ID
    * @param clusterIncarnation distinguishes clusters with the same ID; may be unknown
    * @param incarnation the keyspace's incarnation
    * @param options all options that affect how the file is parsed into rows
    */
   record Target(
       String cluster, long clusterIncarnation, String keyspace, int incarnation, String options) {
-    /** Describes how this target differs from another, or returns an empty string if they match. */
+    /** Describes how this target differs from another. The result is empty if they match. */
     String differenceFrom(Target other) {
       if (!cluster.equals(other.cluster)) {
         return "into cluster " + cluster + ", and this is " + other.cluster;

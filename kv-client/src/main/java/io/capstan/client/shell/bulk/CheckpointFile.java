@@ -22,9 +22,7 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * A file that stores a checkpoint as one JSON object. Each update is synced to disk and then
- * atomically renamed into place.
- *
- * <p>Thread safety: confined to one thread.
+ * atomically renamed into place. Not thread-safe.
  */
 record CheckpointFile(Path path) {
   private static final String FORMAT = "1";
@@ -43,9 +41,7 @@ record CheckpointFile(Path path) {
     return new CheckpointFile(loaded.resolveSibling(loaded.getFileName() + SUFFIX));
   }
 
-  /**
-   * Returns the checkpoint, or empty if there is none. Throws a usage error if the file is invalid.
-   */
+  /** Returns the checkpoint, if there is one. Throws a usage error if the file is invalid. */
   Optional<Checkpoint> read() {
     if (!isKept()) {
       return Optional.empty();

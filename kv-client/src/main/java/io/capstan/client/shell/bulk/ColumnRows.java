@@ -33,7 +33,6 @@ record ColumnRows(int key, int value, @Nullable TextRecord header, boolean quote
     return record.isBlank() && !hasKey;
   }
 
-  /** Returns the number of columns in the header, or 0 if there is no header. */
   private int most() {
     return header == null ? 0 : header.fields().size();
   }

@@ -15,7 +15,6 @@ record Dialect(int delimiter, int quote, boolean spaces) {
     this(delimiter, quote, false);
   }
 
-  /** Returns a copy that trims spaces around delimiters. */
   Dialect withSpaces() {
     return new Dialect(delimiter, quote, true);
   }

@@ -105,10 +105,7 @@ final class DialectDetector {
     return true;
   }
 
-  /**
-   * Returns true if the record has several fields and each after the first is empty or starts with
-   * a space.
-   */
+  /** Returns true if the record has delimiters and a space starts each nonempty field after one. */
   private static boolean spaced(TextRecord record) {
     return record.fields().size() > 1
         && record.fields().stream().skip(1).allMatch(field -> field.length == 0 || field[0] == ' ');

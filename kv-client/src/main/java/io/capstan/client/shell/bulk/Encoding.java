@@ -31,9 +31,7 @@ record Encoding(@Nullable Charset charset, int markBytes) {
     }
   }
 
-  /**
-   * Detects the encoding from a BOM or from the zero bytes typical of UTF-16. Defaults to UTF-8.
-   */
+  /** Detects the encoding from a BOM or the zero bytes typical of UTF-16. Defaults to UTF-8. */
   static Encoding of(byte[] head) {
     if (beginsWith(head, 0xef, 0xbb, 0xbf)) {
       return new Encoding(StandardCharsets.UTF_8, 3);

@@ -134,7 +134,6 @@ public final class ExportCommand implements Callable<Integer> {
     }
   }
 
-  /** An operation that consumes the scanned pages. */
   private interface Job {
     Exit run(Pages pages, ProgressMeter pace) throws IOException, InterruptedException;
   }
@@ -143,7 +142,7 @@ public final class ExportCommand implements Callable<Integer> {
     try (CapstanClient client = connection.open(terminal);
         var stop = new StopSignal();
         var pace = new ProgressMeter(terminal, ticker, Amount.NOTHING, 0)) {
-      // Fail fast if the cluster is unreachable, instead of retrying for --retryTimeout.
+      // Fail fast if the cluster is unreachable, instead of retrying for --patience.
       ClusterView cluster = client.cluster().toCompletableFuture().join();
       if (!verify
           && cluster.keyspace(keyspace.keyspace()).filter(each -> each.hasHistory()).isPresent()) {

@@ -14,9 +14,7 @@ import java.util.zip.GZIPOutputStream;
 
 /**
  * An output file that is written under a temporary name and atomically renamed on commit. An
- * existing file at the target path is untouched unless the commit succeeds.
- *
- * <p>Thread safety: confined to one thread.
+ * existing target file is untouched unless the commit succeeds. Not thread-safe.
  */
 final class ExportFile implements AutoCloseable {
   private static final String SUFFIX = ".capstan-export";

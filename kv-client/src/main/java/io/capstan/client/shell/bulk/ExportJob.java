@@ -16,11 +16,7 @@ import java.nio.file.Path;
 import java.util.Locale;
 import org.jspecify.annotations.Nullable;
 
-/**
- * A single run of an export or of {@code kv export --verify}, with progress reporting.
- *
- * <p>Thread safety: confined to one thread.
- */
+/** A single run of {@code kv export}, with or without {@code --verify}. Not thread-safe. */
 final class ExportJob {
   private static final int BUFFER_BYTES = 1 << 16;
 

@@ -18,14 +18,10 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * A merge-style comparison of a keyspace with an export file, both in key order. Prints one line
- * per differing row. Rows that have expired since the export are not reported.
- *
- * <p>Thread safety: confined to one thread.
+ * per differing row, ignoring rows that have expired since the export. Not thread-safe.
  */
 final class ExportVerifier implements RowWriter {
-  /**
-   * Tolerance for expiry times. A load writes the remaining TTL, so put latency shifts the expiry.
-   */
+  /** The expiry tolerance. A load writes the remaining TTL, so put latency shifts the expiry. */
   static final Duration EXPIRY_SLACK = Duration.ofSeconds(10);
 
   private final RecordReader file;
@@ -37,13 +33,7 @@ final class ExportVerifier implements RowWriter {
   private long equal;
   private long different;
 
-  /**
-   * Creates a comparison and reads the first exported row.
-   *
-   * @param file the export
-   * @param expiries whether the export contains expiry times
-   * @param clock determines which exported rows have expired
-   */
+  /** Reads the first exported row. {@code expiries} is true if the export has expiry times. */
   private ExportVerifier(
       RecordReader file, RowMaker maker, boolean expiries, InstantSource clock, Terminal terminal)
       throws IOException {
@@ -85,9 +75,7 @@ final class ExportVerifier implements RowWriter {
     next = read();
   }
 
-  /**
-   * Reports the remaining exported rows as missing, prints a summary, and returns the exit code.
-   */
+  /** Reports the remaining exported rows as missing, and prints a summary. */
   Exit finish() throws IOException {
     skipTo(null);
     terminal.out().flush();
@@ -98,9 +86,7 @@ final class ExportVerifier implements RowWriter {
     return different == 0 ? Exit.OK : Exit.REFUSED;
   }
 
-  /**
-   * Reports unexpired exported rows before {@code key} as missing; null means all remaining rows.
-   */
+  /** Reports unexpired exported rows as missing, up to {@code key} or, if null, to the end. */
   private void skipTo(byte @Nullable [] key) throws IOException {
     while (next != null && (key == null || Arrays.compareUnsigned(next.key(), key) < 0)) {
       Instant almost = clock.instant().plus(EXPIRY_SLACK);

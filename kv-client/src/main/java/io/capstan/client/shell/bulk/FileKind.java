@@ -35,20 +35,14 @@ enum FileKind {
     this.remedy = remedy;
   }
 
-  /**
-   * Shared hints. A separate class, because enum constants cannot reference later static fields.
-   */
+  /** A separate class, because enum constants cannot reference later static fields. */
   private static final class Remedy {
     static final String UNPACK = "unpack it first";
     static final String LOOK = "look at it: it may say why the download failed";
     static final String UNPACK_OR_SAVE = "unpack it, or save it as csv";
   }
 
-  /**
-   * Throws a usage error if the file matches any of the signatures.
-   *
-   * @param head the first bytes of the file
-   */
+  /** Throws a usage error if the first bytes of a file match any of the signatures. */
   static void requireText(byte[] head) {
     for (FileKind kind : values()) {
       if (kind.isOf(head)) {

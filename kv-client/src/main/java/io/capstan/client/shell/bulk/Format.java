@@ -15,7 +15,6 @@ enum Format {
   /** Values only, one per line. */
   LINES;
 
-  /** The file name suffix for gzip compression. */
   static final String GZIP = ".gz";
 
   /** Returns the format implied by the file extension, ignoring a gzip suffix. */
@@ -33,7 +32,6 @@ enum Format {
     return name.endsWith(GZIP) ? name.substring(0, name.length() - GZIP.length()) : name;
   }
 
-  /** Returns the default dialect of this format. */
   Dialect dialect() {
     return switch (this) {
       case CSV -> new Dialect(',', '"');

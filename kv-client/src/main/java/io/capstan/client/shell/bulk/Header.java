@@ -54,9 +54,7 @@ record Header(List<String> names, List<String> asTheyStand) {
     return names.stream().anyMatch(name -> name.equalsIgnoreCase(column));
   }
 
-  /**
-   * Resolves a column name or index to an index. Prefers an exact match to a case-insensitive one.
-   */
+  /** Resolves a column name or index. Prefers an exact match to a case-insensitive one. */
   int column(String column) {
     return exactly(column, names)
         .or(() -> exactly(column, asTheyStand))

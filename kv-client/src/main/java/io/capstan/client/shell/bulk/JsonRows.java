@@ -67,9 +67,7 @@ record JsonRows(String key, @Nullable String value) implements RowMaker {
     return members.row(record);
   }
 
-  /**
-   * Strips advice about parser settings from a Jackson message, because kv users cannot act on it.
-   */
+  /** Strips Jackson's advice about parser settings, which kv users cannot act on. */
   private static String withoutAdvice(String message) {
     return message
         .replaceFirst("Unexpected character \\(('.+?') .*", "unexpected character $1")

@@ -22,11 +22,7 @@ import java.util.Locale;
 import java.util.Optional;
 import org.jspecify.annotations.Nullable;
 
-/**
- * A single run of a load, starting from the checkpoint or from the beginning of the file.
- *
- * <p>Thread safety: confined to one thread.
- */
+/** A single run of a load, from the checkpoint or the start of the file. Not thread-safe. */
 record LoadJob(
     Terminal terminal,
     Ticker ticker,

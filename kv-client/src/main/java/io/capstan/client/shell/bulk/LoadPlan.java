@@ -46,11 +46,7 @@ record LoadPlan(Format format, Dialect dialect, boolean header, String key, Stri
     }
   }
 
-  /**
-   * Creates the converter for the records after the header.
-   *
-   * @param header the header record, or null if there is none
-   */
+  /** Creates the converter for the records after the header, which is null if there is none. */
   RowMaker rows(@Nullable TextRecord header) {
     boolean wholeLine = value.equals(LINE);
     if (!format.isDelimited()) {
@@ -88,7 +84,6 @@ record LoadPlan(Format format, Dialect dialect, boolean header, String key, Stri
     return Stream.of(key, value).filter(column -> !column.equals(LINE) && !Header.isNumber(column));
   }
 
-  /** Returns a copy with a different dialect. */
   LoadPlan with(Dialect other) {
     return new LoadPlan(format, other, header, key, value);
   }

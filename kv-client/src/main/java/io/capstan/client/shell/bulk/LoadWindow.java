@@ -7,10 +7,8 @@ import java.util.ArrayDeque;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A sliding window over the records of a load in file order, starting at the oldest unfinished
- * record. Records finish out of order; progress advances only over a contiguous finished prefix.
- *
- * <p>Thread safety: confined to one thread.
+ * A sliding window over a load's records, starting at the oldest unfinished one. Records finish out
+ * of order; progress advances only over a contiguous finished prefix. Not thread-safe.
  */
 final class LoadWindow {
   private final ArrayDeque<Slot> slots = new ArrayDeque<>();
@@ -26,7 +24,6 @@ final class LoadWindow {
     private @Nullable RowToPut row;
     private Fate fate = Fate.KEPT;
 
-    /** The number of failed attempts. */
     int failures;
 
     /** The ticker time of the first failure. {@code dueNanos} is the time of the next retry. */

@@ -11,14 +11,9 @@ sealed interface LoadedLine {
   /** Returns the line number at which the record starts. */
   long line();
 
-  /** Returns the position of the next record. */
   Position next();
 
-  /**
-   * A row to write, within the key and value size limits.
-   *
-   * @param expiresAt the expiry time, or empty if the row never expires
-   */
+  /** A row to write, within the key and value size limits. */
   @SuppressWarnings("ArrayRecordComponent") // never compared
   record RowToPut(long line, Position next, byte[] key, byte[] value, Optional<Instant> expiresAt)
       implements LoadedLine {
@@ -39,7 +34,6 @@ sealed interface LoadedLine {
     }
   }
 
-  /** A rejected record and the reason. */
   record Rejected(long line, Position next, String reason) implements LoadedLine {}
 
   /** Returns a row, or a rejection if the key is empty or a size limit is exceeded. */
@@ -47,7 +41,6 @@ sealed interface LoadedLine {
     return of(record, key, value, Optional.empty());
   }
 
-  /** Returns a row with an optional expiry time, or a rejection if a limit is violated. */
   static LoadedLine of(TextRecord record, byte[] key, byte[] value, Optional<Instant> expiresAt) {
     String reason = broken(key, value);
     return reason == null

@@ -83,7 +83,6 @@ final class Loader {
     this.rejected = begin.rejected();
   }
 
-  /** A source of records. */
   @FunctionalInterface
   interface Source {
     /** Returns the next record, or null at the end. */
@@ -100,13 +99,7 @@ final class Loader {
     }
   }
 
-  /**
-   * The limits of a load.
-   *
-   * @param inFlight the maximum number of rows in flight
-   * @param retryTimeout how long to retry a failing row
-   * @param rejects the maximum number of rejected records
-   */
+  /** The limits on rows in flight, on the time to retry one row, and on rejected records. */
   record Bounds(int inFlight, Duration retryTimeout, long rejects) {}
 
   /** A listener for load events. Called on the loader's thread. */

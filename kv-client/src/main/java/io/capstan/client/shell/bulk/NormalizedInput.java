@@ -34,18 +34,14 @@ import org.jspecify.annotations.Nullable;
 /**
  * An input file, normalized to uncompressed UTF-8 with {@code \n} line endings. A file already in
  * that form is read in place; any other is converted to a temporary copy. The conversion is
- * deterministic, so checkpoints remain valid across runs.
- *
- * <p>Thread safety: confined to one thread.
+ * deterministic, so checkpoints remain valid across runs. Not thread-safe.
  */
 final class NormalizedInput implements Closeable {
   private static final int HEAD_BYTES = 4096;
   private static final int PIECE_BYTES = 1 << 20;
   private static final char REPLACEMENT = '\uFFFD';
 
-  /**
-   * Control characters allowed in text: tabs, line and page breaks, and the DOS end-of-file mark.
-   */
+  /** Control characters allowed in text: tab, line and page breaks, and the DOS end-of-file. */
   private static final String IN_TEXTS = "\t\n\013\f\r\032";
 
   private FileChannel channel;
@@ -57,12 +53,7 @@ final class NormalizedInput implements Closeable {
     this.channel = channel;
   }
 
-  /**
-   * Opens a file.
-   *
-   * @param encoding the encoding specified by the user, or null to detect it
-   * @throws CommandFailed if the file is not valid text in that encoding
-   */
+  /** Opens a file, detecting the encoding if it is null. Throws a usage error for invalid text. */
   static NormalizedInput open(Path file, @Nullable Encoding encoding) throws IOException {
     return open(FileChannel.open(file), encoding);
   }

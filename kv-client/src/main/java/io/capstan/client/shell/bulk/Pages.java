@@ -15,11 +15,7 @@ import java.util.function.BooleanSupplier;
 import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
-/**
- * A blocking iterator over the pages of a scan that retries retryable failures until a timeout.
- *
- * <p>Thread safety: confined to one thread.
- */
+/** A blocking iterator over scan pages that retries until a timeout. Not thread-safe. */
 final class Pages {
   private static final int TICK_MILLIS = 100;
 
@@ -30,11 +26,7 @@ final class Pages {
   private final Consumer<CapstanException> waiting;
   private final CountDownLatch never = new CountDownLatch(1);
 
-  /**
-   * Creates an iterator over the scanner's pages.
-   *
-   * @param waiting notified once per page, before its first retry
-   */
+  /** Creates an iterator that calls {@code waiting} once per page, before the first retry. */
   Pages(
       Scanner scanner,
       Duration retryTimeout,

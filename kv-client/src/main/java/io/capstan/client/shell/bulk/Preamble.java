@@ -13,11 +13,7 @@ import java.util.Optional;
 record Preamble(Position rows, Optional<Integer> delimiter) {
   private static final String SEP = "sep=";
 
-  /**
-   * Skips the given number of lines and then an optional {@code sep=} line.
-   *
-   * @param lines the value of {@code --skip}
-   */
+  /** Skips the {@code --skip} lines and then an optional {@code sep=} line. */
   static Preamble read(FileChannel file, Position start, long lines) throws IOException {
     ByteWindow window = new ByteWindow(file, start.offset());
     long line = start.line();

@@ -11,11 +11,7 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.stream.Collectors;
 
-/**
- * A sample of the first records of a file, used for warnings and {@code --dry-run}.
- *
- * @param records up to 100 records, excluding empty ones
- */
+/** Up to 100 nonempty records from the start of a file, for warnings and {@code --dry-run}. */
 record Preview(LoadPlan plan, List<TextRecord> records) {
   private static final int ROWS = 5;
   private static final int RECORDS = 100;
@@ -50,7 +46,6 @@ record Preview(LoadPlan plan, List<TextRecord> records) {
         .warnings(maker).stream().map(text -> "warning: " + text).toList();
   }
 
-  /** Returns true if the first record is a header. */
   private boolean named() {
     return plan.header() && !records.isEmpty();
   }

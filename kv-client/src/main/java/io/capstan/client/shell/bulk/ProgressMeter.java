@@ -8,9 +8,7 @@ import java.util.Locale;
 
 /**
  * A progress and throughput display on standard error. Redraws a single line on a terminal;
- * otherwise prints a line every {@value #LINE_SECONDS} seconds.
- *
- * <p>Thread safety: confined to one thread.
+ * otherwise prints a line every {@value #LINE_SECONDS} seconds. Not thread-safe.
  */
 final class ProgressMeter implements AutoCloseable {
   private static final long REDRAW_NANOS = Duration.ofMillis(200).toNanos();
@@ -26,11 +24,7 @@ final class ProgressMeter implements AutoCloseable {
   private final long begunNanos;
   private long shownNanos;
 
-  /**
-   * The numbers of rows and bytes processed.
-   *
-   * @param bytes the bytes read or written
-   */
+  /** The numbers of rows and bytes processed. */
   record Amount(long rows, long bytes) {
     static final Amount NOTHING = new Amount(0, 0);
   }

@@ -9,15 +9,12 @@ import org.jspecify.annotations.Nullable;
 /**
  * A byte-oriented parser that splits a file into records and fields, following RFC 4180 if the
  * dialect has a quote. A record ends with {@code \n}, {@code \r\n}, or {@code \r\r\n} (the result
- * of converting line endings twice).
+ * of converting line endings twice). Not thread-safe.
  *
  * <p>A quote is special only at the start of a field. If a record's quotes are unbalanced, only its
  * first line is reported as malformed, and parsing resumes on the next line.
- *
- * <p>Thread safety: confined to one thread.
  */
 final class RecordReader {
-  /** The maximum record length in bytes. */
   static final int RECORD_BYTES_MAX = 8 << 20;
 
   private static final String TOO_LONG = "longer than " + (RECORD_BYTES_MAX >> 20) + " MiB";

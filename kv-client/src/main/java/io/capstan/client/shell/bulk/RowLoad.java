@@ -15,30 +15,21 @@ import java.time.Duration;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A pipelined bulk writer with progress reporting, for commands whose rows do not come from a text
- * file.
- *
- * <p>Thread safety: confined to one thread.
+ * A pipelined bulk writer for rows that do not come from a text file. Not thread-safe.
  *
  * @param retryTimeout how long to retry a failing row
- * @param retry tells the user how to continue after a failure
+ * @param retry the hint that tells the user how to continue after a failure
  */
 public record RowLoad(Terminal terminal, Duration retryTimeout, String retry) {
   private static final int IN_FLIGHT = 1024;
 
-  /** A source of rows. */
   @FunctionalInterface
   public interface Rows {
     /** Returns the next row, or null at the end. */
     @Nullable Row next() throws IOException;
   }
 
-  /**
-   * The result of a load.
-   *
-   * @param rows the number of rows written
-   * @param complete false if the load was interrupted
-   */
+  /** The number of rows written. {@code complete} is false if the load was interrupted. */
   public record Loaded(long rows, boolean complete) {}
 
   /**

@@ -1,11 +1,9 @@
 package io.capstan.client.shell.bulk;
 
-/** A stateless converter from records to rows. */
+/** A converter from records to rows. */
 interface RowMaker {
   LoadedLine rowOf(TextRecord record);
 
-  /**
-   * Returns true if the record is blank. Editors and spreadsheets often leave such trailing lines.
-   */
+  /** Returns true for a blank record, such as editors and spreadsheets leave at the end. */
   boolean isBlank(TextRecord record);
 }

@@ -25,7 +25,6 @@ interface RowWriter {
     return "";
   }
 
-  /** Returns a writer for the given format. */
   static RowWriter of(Format format, Dialect dialect) {
     return switch (format) {
       case CSV, TSV -> new Delimited(dialect);
@@ -129,11 +128,7 @@ interface RowWriter {
     }
   }
 
-  /**
-   * A writer of one JSON object per row, with {@code key}, {@code value} and any expiry time.
-   *
-   * @param versions whether to include each row's version
-   */
+  /** A writer of one JSON object per row: key, value, any expiry, and optionally the version. */
   record JsonLines(boolean versions) implements RowWriter {
     @Override
     public void write(Row row, OutputStream out) throws IOException {

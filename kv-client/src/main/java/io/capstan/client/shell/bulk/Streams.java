@@ -13,9 +13,7 @@ final class Streams {
 
   private Streams() {}
 
-  /**
-   * Returns true if the path refers to standard output, which may be redirected to a shared file.
-   */
+  /** Returns true if the path names standard output, which may be redirected to a shared file. */
   static boolean isStandardOutput(Path named) {
     return named.equals(STANDARD) || isDescriptor(named, OUT);
   }
@@ -24,17 +22,12 @@ final class Streams {
     return named.equals(STANDARD) || isDescriptor(named, IN);
   }
 
-  /**
-   * Returns true if the path is a pipe, terminal or other device, which a rename must not replace.
-   */
+  /** Returns true for a pipe, terminal or other device, which a rename must not replace. */
   static boolean isDevice(Path named) {
     return Files.exists(named) && !Files.isRegularFile(named) && !Files.isDirectory(named);
   }
 
-  /**
-   * Returns true if the path may name an open file descriptor, as under {@code /dev/fd} or {@code
-   * /proc}.
-   */
+  /** Returns true if the path may name an open file descriptor, as under {@code /dev/fd}. */
   static boolean isOpenElsewhere(Path named) {
     return isUnder(named, "/dev/fd")
         || isUnder(named, "/proc")

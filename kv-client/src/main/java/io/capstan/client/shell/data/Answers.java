@@ -16,12 +16,7 @@ import java.util.Optional;
  * to standard error, or into the JSON object.
  */
 record Answers(Terminal terminal, boolean json) {
-  /**
-   * Prints one result.
-   *
-   * @param fields writes the result as JSON
-   * @param text prints the result as text
-   */
+  /** Prints one result, using {@code fields} for JSON output and {@code text} otherwise. */
   void print(List<Receipt> receipts, Json.Fields fields, Runnable text) {
     if (json) {
       Json.print(

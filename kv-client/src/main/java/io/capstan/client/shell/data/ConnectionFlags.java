@@ -78,17 +78,14 @@ public final class ConnectionFlags {
           "A file with the user's token: $$KV_TOKEN_FILE. Or the token itself: $$KV_TOKEN.")
   private @Nullable Path tokenFile;
 
-  /** Returns the local cluster's directory, or empty if {@code --dir} was not given. */
   public Optional<Path> directory() {
     return Optional.ofNullable(dir);
   }
 
-  /** Returns the preferred node, or empty if {@code --node} was not given. */
   public Optional<String> node() {
     return Optional.ofNullable(node);
   }
 
-  /** Returns the request timeout, or empty if {@code --timeout} was not given. */
   public Optional<Duration> timeout() {
     return Optional.ofNullable(timeout);
   }
@@ -112,7 +109,6 @@ public final class ConnectionFlags {
         || Stream.of(node, authority, certificate, key, tokenFile).anyMatch(Objects::nonNull);
   }
 
-  /** Returns true if an option selects a cluster. */
   boolean namesCluster() {
     return server != null || dir != null;
   }

@@ -6,9 +6,7 @@ import java.util.Base64;
 import java.util.HexFormat;
 import picocli.CommandLine.Option;
 
-/**
- * The options that select the encoding of keys on the command line: UTF-8 (default), hex or base64.
- */
+/** The options that select how command-line keys are encoded: UTF-8 (default), hex or base64. */
 public final class KeyForm {
   @Option(names = "--key-hex", description = "Keys are given in hexadecimal.")
   private boolean hex;
@@ -16,7 +14,6 @@ public final class KeyForm {
   @Option(names = "--key-base64", description = "Keys are given in base64.")
   private boolean base64;
 
-  /** Decodes a key in the selected encoding. */
   public byte[] bytes(String key) {
     return bytes(key, hex, base64);
   }

@@ -6,10 +6,7 @@ import java.util.Locale;
 import picocli.CommandLine.ITypeConverter;
 import picocli.CommandLine.TypeConversionException;
 
-/**
- * A parser for read levels: {@code strong}, {@code session}, {@code bounded:500ms} or {@code
- * eventual}.
- */
+/** A parser for read levels, such as {@code strong} or {@code bounded:500ms}. */
 public final class LevelConverter implements ITypeConverter<Level> {
   private static final String BOUNDED = "bounded:";
 

@@ -16,15 +16,9 @@ import java.util.List;
 import java.util.Locale;
 import java.util.concurrent.CompletionException;
 
-/**
- * A range deletion for {@code kv del} that reports its progress even if it is interrupted or fails.
- */
+/** A range deletion for {@code kv del} that reports its progress even if interrupted or failed. */
 record RangeDeleter(Terminal terminal, Keyspace rows, ScanRange range, boolean json) {
-  /**
-   * Prompts the user for confirmation.
-   *
-   * @throws io.capstan.client.shell.CommandFailed if the terminal is not interactive
-   */
+  /** Prompts for confirmation. Throws a usage error if the terminal is not interactive. */
   boolean isConfirmed() {
     String consequence = "all rows of \"" + rows.name() + "\"" + described() + " would be lost";
     boolean yes = Confirmation.given(terminal, consequence, "Delete them?");

@@ -97,9 +97,7 @@ public final class RequestFlags {
     return Optional.of(SessionFile.of(terminal, cluster, session));
   }
 
-  /**
-   * Saves the session token. A failure only prints a warning, because the request has already run.
-   */
+  /** Saves the session token. Only warns on failure, because the request has already run. */
   public static void remember(SessionStore store, SessionToken seen, Terminal terminal) {
     try {
       store.merge(seen);

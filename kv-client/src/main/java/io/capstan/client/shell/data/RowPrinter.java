@@ -5,11 +5,7 @@ import io.capstan.client.shell.Terminal;
 import io.capstan.client.shell.output.Bytes;
 import io.capstan.client.shell.output.Json;
 
-/**
- * A printer for rows that warns once if line-based output cannot represent them faithfully.
- *
- * <p>Thread safety: confined to one thread.
- */
+/** A printer for rows that warns once if some do not fit line-based output. Not thread-safe. */
 final class RowPrinter {
   private final Terminal terminal;
   private final boolean json;

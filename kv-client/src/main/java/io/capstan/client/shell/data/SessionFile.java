@@ -29,23 +29,14 @@ public final class SessionFile implements SessionStore {
   private final Terminal terminal;
   private boolean unusable;
 
-  /**
-   * Creates a store backed by the given file.
-   *
-   * @param newSession the empty session token of the target cluster
-   * @param terminal receives a notice if the stored session cannot be continued
-   */
+  /** Creates a store that falls back to {@code newSession}, the cluster's empty token. */
   SessionFile(Path path, SessionToken newSession, Terminal terminal) {
     this.path = path.toAbsolutePath();
     this.newSession = newSession;
     this.terminal = terminal;
   }
 
-  /**
-   * Returns the session file for a cluster.
-   *
-   * @param given the path chosen by the user, or null for a per-cluster file in the state directory
-   */
+  /** Returns the given file or, if that is null, the cluster's file in the state directory. */
   public static SessionFile of(Terminal terminal, ClusterView cluster, @Nullable String given) {
     SessionToken newSession = cluster.newSession();
     long fingerprint = newSession.clusterFingerprint();

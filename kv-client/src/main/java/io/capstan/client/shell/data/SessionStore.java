@@ -5,7 +5,6 @@ import java.io.IOException;
 
 /** Storage for the session token that successive commands share. */
 public interface SessionStore {
-  /** Returns the token saved by earlier commands. */
   SessionToken read();
 
   /** Merges a token into the saved token. */

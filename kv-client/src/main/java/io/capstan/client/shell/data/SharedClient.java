@@ -4,11 +4,7 @@ import io.capstan.client.CapstanClient;
 import java.util.Optional;
 import java.util.function.Function;
 
-/**
- * The kv shell's client, shared with the commands that run in the shell.
- *
- * <p>Thread safety: safe for concurrent use.
- */
+/** The kv shell's client, shared with the commands that run in the shell. Thread-safe. */
 public interface SharedClient {
   /** Runs {@code work} with the client and leaves the client open. */
   <T> T use(Function<CapstanClient, T> work);

@@ -160,11 +160,7 @@ record SiblingValues(Terminal terminal, boolean json, Keyspace rows) {
     return ByteString.copyFromUtf8(text).toByteArray();
   }
 
-  /**
-   * Writes a value that replaces the siblings that the user has seen.
-   *
-   * @param told the {@code --seen} argument, or null to replace all current siblings
-   */
+  /** Writes a value that replaces the siblings named by {@code --seen}, or all if that is null. */
   int put(byte[] key, byte[] value, Duration ttl, @Nullable String told) {
     // Always read first, so that the new write is ordered after all existing siblings.
     Seen now = await(siblings().get(key)).seen();
@@ -220,11 +216,7 @@ record SiblingValues(Terminal terminal, boolean json, Keyspace rows) {
     return (existed ? Exit.OK : Exit.NOT_FOUND).code();
   }
 
-  /**
-   * Adds to a counter and prints its new value.
-   *
-   * @param requestId the deduplication ID, or null to count every call
-   */
+  /** Adds to a counter and prints its new value. A non-null request ID deduplicates retries. */
   int count(byte[] key, long delta, @Nullable String requestId) {
     AsyncCounters counters = new AsyncCounters(rows.async());
     if (requestId != null) {

@@ -104,7 +104,6 @@ public final class ValueInput {
     }
   }
 
-  /** Returns true if {@code --file} was given. */
   boolean hasFile() {
     return file != null;
   }

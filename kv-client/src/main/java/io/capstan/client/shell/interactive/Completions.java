@@ -17,22 +17,11 @@ import picocli.CommandLine.Model.ArgSpec;
 import picocli.CommandLine.Model.CommandSpec;
 import picocli.CommandLine.Model.OptionSpec;
 
-/**
- * Tab completion of commands, options and their values.
- *
- * @param root the parser that contains all commands
- * @param view supplies the cluster view, for keyspace and node names
- */
+/** Tab completion of commands, options and values, including keyspace and node names. */
 record Completions(CommandLine root, Supplier<Optional<ClusterView>> view) {
   private static final Set<String> TAKE_A_COMMAND = Set.of("help", "explain");
 
-  /**
-   * A completion candidate.
-   *
-   * @param text the whole word
-   * @param description the text shown beside the candidate; may be empty
-   * @param complete whether to append a space
-   */
+  /** A whole word to offer, with a possibly empty description. If complete, a space follows. */
   record Candidate(String text, String description, boolean complete) {
     private static Candidate of(String text) {
       return new Candidate(text, "", !text.endsWith(":"));

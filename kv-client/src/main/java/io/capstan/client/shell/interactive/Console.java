@@ -21,11 +21,7 @@ import org.jline.terminal.Terminal.Signal;
 import org.jline.terminal.TerminalBuilder;
 import org.jline.utils.InfoCmp.Capability;
 
-/**
- * The interactive line editor, with a prompt, history and completion.
- *
- * <p>Thread safety: confined to one thread, except for the signal handler that stops a command.
- */
+/** The interactive line editor. Confined to one thread, except for the Ctrl-C handler. */
 final class Console implements Screen {
   /** The maximum time to wait for the cluster before showing the first prompt. */
   private static final Duration GREETING_WAIT = Duration.ofSeconds(3);
@@ -43,12 +39,7 @@ final class Console implements Screen {
     this.history = history;
   }
 
-  /**
-   * Runs a shell until the user exits.
-   *
-   * @param make creates the shell that executes the lines
-   * @param keepsHistory whether to save the history for later runs
-   */
+  /** Runs a shell until the user exits. If {@code keepsHistory}, saves the history to a file. */
   static int run(Terminal terminal, Function<Screen, Shell> make, boolean keepsHistory)
       throws IOException {
     try (var tty = TerminalBuilder.builder().system(true).nativeSignals(true).build()) {

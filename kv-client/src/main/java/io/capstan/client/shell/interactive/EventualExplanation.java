@@ -12,10 +12,7 @@ import java.util.List;
 import java.util.Locale;
 import java.util.stream.IntStream;
 
-/**
- * The {@code explain} output for an EVENTUAL keyspace, where a request waits for R or W of a
- * slice's N replicas.
- */
+/** The {@code explain} output for an EVENTUAL keyspace, which uses R and W quorums. */
 record EventualExplanation(
     Explanation to, RequestDescription request, Keyspace keyspace, SessionToken session) {
   private static final String SEEN_MAYBE =

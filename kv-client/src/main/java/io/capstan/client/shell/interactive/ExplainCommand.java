@@ -13,10 +13,7 @@ import picocli.CommandLine.Command;
 import picocli.CommandLine.Parameters;
 import picocli.CommandLine.ParseResult;
 
-/**
- * The shell's {@code explain} command, which describes how a request would be served without
- * sending it.
- */
+/** The shell's {@code explain} command, which describes a request without sending it. */
 @Command(
     name = "explain",
     description = "Shows which nodes a command would contact, and how many must answer.",

@@ -13,9 +13,7 @@ import java.util.Locale;
 
 /**
  * A description of how a request would be served according to the client's cluster view: the key's
- * replicas, the node contacted first, and the required quorum.
- *
- * <p>Thread safety: not thread-safe; each instance is used once.
+ * replicas, the node contacted first, and the required quorum. Single-use; not thread-safe.
  */
 final class Explanation {
   private final ClusterView view;
@@ -25,11 +23,7 @@ final class Explanation {
     this.view = view;
   }
 
-  /**
-   * Returns the lines of the explanation.
-   *
-   * @param session the session token, which sets the minimum freshness of reads
-   */
+  /** Returns the lines of the explanation. The session sets the minimum freshness of reads. */
   static List<String> of(RequestDescription request, ClusterView view, SessionToken session) {
     Keyspace keyspace =
         view.keyspace(request.keyspace()).orElseThrow(() -> unknown(request.keyspace()));

@@ -4,11 +4,7 @@ import java.io.IOException;
 import java.io.OutputStream;
 import java.io.PrintStream;
 
-/**
- * An output stream that forwards writes until {@link #shut} is called, and fails them afterward.
- *
- * <p>Thread safety: safe for concurrent use.
- */
+/** An output stream that fails all writes after {@link #shut} is called. Thread-safe. */
 final class GatedOutputStream extends OutputStream {
   private final PrintStream to;
   private volatile boolean shut;

@@ -11,10 +11,7 @@ final class Prompt {
 
   private Prompt() {}
 
-  /**
-   * Returns the prompt. It shows the effective read level if known, and a star if a session is
-   * active.
-   */
+  /** Returns the prompt, with the effective read level if known and a star if in a session. */
   static String of(
       ShellSettings settings, Optional<ClusterView> view, Optional<SessionStore> session) {
     return "capstan("

@@ -10,10 +10,8 @@ import java.util.concurrent.CompletableFuture;
 import java.util.function.ToIntFunction;
 
 /**
- * A command running on its own thread so that it can be abandoned. Stopping it suppresses further
- * output and interrupts the thread without waiting for it.
- *
- * <p>Thread safety: safe for concurrent use.
+ * A command that runs on its own thread so that it can be abandoned. Stopping it suppresses further
+ * output and interrupts the thread without waiting. Thread-safe.
  */
 final class RunningCommand {
   private final CompletableFuture<OptionalInt> end = new CompletableFuture<>();

@@ -7,7 +7,6 @@ interface Screen {
   /** Returns the history, oldest line first. */
   List<String> history();
 
-  /** Clears the screen. */
   void clear();
 
   /** A no-op implementation for scripts. */

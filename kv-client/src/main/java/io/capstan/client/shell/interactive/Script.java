@@ -6,12 +6,7 @@ import io.capstan.client.shell.Terminal;
 import java.io.IOException;
 import org.jspecify.annotations.Nullable;
 
-/**
- * A non-interactive runner that executes lines without a prompt and, by default, stops at the first
- * failure.
- *
- * @param keepGoing whether to continue after a line fails
- */
+/** A non-interactive runner of shell lines. Stops at a failure unless {@code keepGoing} is set. */
 record Script(Terminal terminal, Shell shell, boolean keepGoing) {
   /** Runs the script and returns the first nonzero exit code, or 0. */
   int run(LineSource lines) {

@@ -11,9 +11,8 @@ import org.jspecify.annotations.Nullable;
 import picocli.CommandLine;
 
 /**
- * An interpreter that runs input lines sequentially as commands on one connection.
- *
- * <p>Thread safety: call {@link #run} from one thread; {@link #stop} may be called from any.
+ * An interpreter that runs input lines sequentially as commands on one connection. Call {@link
+ * #run} from one thread; {@link #stop} may be called from any.
  */
 final class Shell {
   /** Read-only commands, which need no unknown-outcome warning when stopped. */

@@ -17,10 +17,7 @@ import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Option;
 
-/**
- * The {@code kv shell} command, which runs commands on one connection, interactively or from a
- * script.
- */
+/** The {@code kv shell} command, which runs typed or scripted commands on one connection. */
 @Command(
     name = "shell",
     description = "Runs commands on one connection, typed or from a script.",
@@ -99,10 +96,7 @@ public final class ShellCommand implements Callable<Integer> {
     }
   }
 
-  /**
-   * Returns the terminal for commands. It shares the connection but has no standard input, which
-   * the shell itself reads.
-   */
+  /** Returns the terminal for commands: it shares the connection, but not the shell's input. */
   private Terminal lending(ShellConnection shared) {
     return new Terminal(
         new NoInput(),

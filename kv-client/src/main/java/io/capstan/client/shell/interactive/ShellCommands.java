@@ -27,11 +27,7 @@ final class ShellCommands {
     this.screen = screen;
   }
 
-  /**
-   * Creates the parser for one command line.
-   *
-   * @param words the words of the line; not empty
-   */
+  /** Creates the parser for one command line, which must have at least one word. */
   CommandLine line(Terminal terminal, List<String> words) {
     CommandLine line =
         Kv.commandLine(terminal, words.get(0), commands())
@@ -86,7 +82,6 @@ final class ShellCommands {
     off
   }
 
-  /** A command that turns a setting on or off. */
   private static final class SwitchCommand implements Callable<Integer> {
     @Parameters(paramLabel = "on|off", description = "${COMPLETION-CANDIDATES}.")
     private Switch state = Switch.on;

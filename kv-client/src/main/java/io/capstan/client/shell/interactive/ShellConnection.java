@@ -25,11 +25,8 @@ import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A shell's shared client, its session, and its cached cluster view.
- *
- * <p>As for standalone commands, the session is loaded from and saved to the session file.
- *
- * <p>Thread safety: safe for concurrent use.
+ * A shell's shared client, session and cached cluster view. As for standalone commands, the session
+ * is loaded from and saved to the session file. Thread-safe.
  */
 final class ShellConnection implements SharedClient, AutoCloseable {
   /** The maximum age of the cached cluster view before completion refreshes it. */
@@ -96,9 +93,7 @@ final class ShellConnection implements SharedClient, AutoCloseable {
     }
   }
 
-  /**
-   * Locates the session file and merges in the token of earlier runs, unless the session was reset.
-   */
+  /** Finds the session file and merges in its token, unless the session was reset. */
   private void recall(Session session) {
     SessionFile found = SessionFile.of(terminal, refresh().join(), sessionChoice);
     if (recallsEarlierRuns()) {

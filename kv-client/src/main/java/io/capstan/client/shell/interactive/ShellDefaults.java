@@ -6,9 +6,7 @@ import picocli.CommandLine.IDefaultValueProvider;
 import picocli.CommandLine.Model.ArgSpec;
 import picocli.CommandLine.Model.OptionSpec;
 
-/**
- * A provider of the shell's defaults for {@code --keyspace}, {@code --level} and {@code --receipt}.
- */
+/** The shell's defaults for {@code --keyspace}, {@code --level} and {@code --receipt}. */
 record ShellDefaults(ShellSettings settings, List<String> words) implements IDefaultValueProvider {
   private static final String RECEIPT = "--receipt";
 

@@ -1,10 +1,6 @@
 package io.capstan.client.shell.interactive;
 
-/**
- * The mutable settings of a shell.
- *
- * <p>Thread safety: safe for concurrent use.
- */
+/** The mutable settings of a shell. Thread-safe. */
 final class ShellSettings {
   /** The level value that selects each keyspace's default level. */
   static final String KEYSPACE_LEVEL = "";

@@ -5,11 +5,7 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
 
-/**
- * A tokenizer that splits one input into {@link Words}.
- *
- * <p>Thread safety: not thread-safe; each instance is used once.
- */
+/** A tokenizer that splits one input into {@link Words}. Single-use; not thread-safe. */
 final class WordScanner {
   private static final String BLOCK = "\"\"\"";
 

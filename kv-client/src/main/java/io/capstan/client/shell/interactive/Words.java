@@ -13,7 +13,6 @@ import java.util.Optional;
  * next character, or continues the line if a newline follows. A line that starts with {@code #} is
  * a comment.
  *
- * @param words the words, in order
  * @param missing the delimiter that incomplete input still needs, or empty if it is complete
  */
 record Words(List<Word> words, Optional<String> missing) {
@@ -21,13 +20,7 @@ record Words(List<Word> words, Optional<String> missing) {
     words = List.copyOf(words);
   }
 
-  /**
-   * A word and its location in the input.
-   *
-   * @param text the unquoted text
-   * @param start the start index, inclusive
-   * @param end the end index, exclusive
-   */
+  /** An unquoted word and its range {@code [start, end)} in the input. */
   record Word(String text, int start, int end) {}
 
   /** Tokenizes the input. For incomplete input, returns the words so far. */

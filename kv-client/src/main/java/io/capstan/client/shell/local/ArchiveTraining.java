@@ -38,10 +38,7 @@ public final class ArchiveTraining {
 
   private ArchiveTraining() {}
 
-  /**
-   * Runs the training and halts. A graceful shutdown would take seconds and add little to the
-   * archive.
-   */
+  /** Trains and halts. A graceful shutdown would take seconds and add little to the archive. */
   public static void main(String[] arguments) {
     int code = 1;
     try {
@@ -88,9 +85,7 @@ public final class ArchiveTraining {
         id, LocalNode.HOST, UnusedPorts.one(), UnusedPorts.one(), UnusedPorts.one());
   }
 
-  /**
-   * Starts a node and waits until it listens. Concurrent starts would race to configure logging.
-   */
+  /** Starts a node and waits until it listens, because concurrent starts race to set up logging. */
   private static void start(LocalNode node, List<LocalNode> all) {
     String[] arguments = {
       "--node-id=" + node.id(),
@@ -106,9 +101,7 @@ public final class ArchiveTraining {
     require(Poll.system().until(TIMEOUT, () -> Ports.isListening(node)), "start of " + node.id());
   }
 
-  /**
-   * Runs the server by reflection: it is on the class path, but is not a dependency of this module.
-   */
+  /** Runs the server by reflection: it is on the class path, but not a compile dependency. */
   private static void serve(String[] arguments) {
     try {
       Class.forName(ServerCommand.MAIN)

@@ -27,11 +27,11 @@ import org.jspecify.annotations.Nullable;
  *
  * <pre>
  * DIR/cluster.properties
- * DIR/certs                    of a cluster with TLS
+ * DIR/certs                    the certificates, if TLS is enabled
  * DIR/n1/capstan.properties    the node's configuration
- * DIR/n1/pid                   the process, while there is one
- * DIR/n1/logs/console.log      what the process printed
- * DIR/n1/data                  belongs to the node
+ * DIR/n1/pid                   the process ID, while the node runs
+ * DIR/n1/logs/console.log      the node's standard output and error
+ * DIR/n1/data                  the node's data directory
  * </pre>
  */
 public record ClusterDirectory(Path root) {
@@ -53,9 +53,7 @@ public record ClusterDirectory(Path root) {
     return new ClusterDirectory(path);
   }
 
-  /**
-   * Returns true if the directory was chosen explicitly, so no other cluster may be used instead.
-   */
+  /** Returns true if the directory was chosen explicitly, which rules out any fallback cluster. */
   public static boolean isNamed(@Nullable Path given, Terminal terminal) {
     return given != null || !terminal.environment().getOrDefault(VARIABLE, "").isEmpty();
   }
@@ -67,11 +65,7 @@ public record ClusterDirectory(Path root) {
         "start one with: kv up   (or name its directory: --dir DIR, or KV_HOME)");
   }
 
-  /**
-   * Returns the nodes' client addresses, or an empty list if there is no cluster.
-   *
-   * @param preferred the node to list first, or null for n1
-   */
+  /** Returns the client addresses, starting with {@code preferred} or n1; empty if no cluster. */
   public List<String> seeds(@Nullable String preferred) {
     return read().map(LocalCluster::nodes).orElse(List.of()).stream()
         .sorted(Comparator.comparing(node -> !node.id().equals(preferred)))
@@ -79,12 +73,10 @@ public record ClusterDirectory(Path root) {
         .toList();
   }
 
-  /** Returns the absolute path of the directory. */
   Path path() {
     return root.toAbsolutePath().normalize();
   }
 
-  /** Returns true if the cluster has a node with this ID. */
   public boolean hasNode(String id) {
     return read().stream()
         .flatMap(cluster -> cluster.nodes().stream())
@@ -102,9 +94,7 @@ public record ClusterDirectory(Path root) {
                     .orElseGet(() -> new TlsFiles(Path.of(authority), Optional.empty())));
   }
 
-  /**
-   * Returns a factory for channels to the nodes, authenticated as the administrator if TLS is on.
-   */
+  /** Returns a factory for channels to the nodes. With TLS, they authenticate as administrator. */
   ChannelFactory channels() {
     return administrator()
         .<ChannelFactory>map(files -> new TlsChannels(1, files, Optional.empty()))
@@ -144,7 +134,6 @@ public record ClusterDirectory(Path root) {
     replace(file(), ClusterFile.write(cluster));
   }
 
-  /** Returns the path of {@code cluster.properties}. */
   Path file() {
     return root.resolve(FILE);
   }

@@ -13,10 +13,7 @@ import java.util.Map;
 import java.util.Properties;
 import java.util.TreeMap;
 
-/**
- * The text form of {@link LocalCluster}: Java properties, sorted, without the date that {@link
- * Properties#store} adds.
- */
+/** The text form of {@link LocalCluster}: sorted Java properties, without a timestamp comment. */
 final class ClusterFile {
   private static final String ID = "cluster.id";
   private static final String CREATED = "created";
@@ -42,11 +39,7 @@ final class ClusterFile {
     return properties("A local Capstan cluster, made by kv up.", lines);
   }
 
-  /**
-   * Parses the output of {@link #write}.
-   *
-   * @param source the file name, for error messages
-   */
+  /** Parses the output of {@link #write}. {@code source} names the file in error messages. */
   static LocalCluster read(String text, String source) {
     Properties lines = new Properties();
     try {

@@ -19,9 +19,8 @@ import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A single attempt to launch nodes and wait until the cluster is ready.
- *
- * <p>Thread safety: confined to one thread, except for the shutdown hook that reports an interrupt.
+ * A single attempt to launch nodes and wait until the cluster is ready. Confined to one thread,
+ * except for the shutdown hook that reports an interrupt.
  */
 final class ClusterStart {
   private static final int LOG_LINES = 15;
@@ -221,9 +220,7 @@ final class ClusterStart {
         "its log is above; the other nodes keep running (kv down stops them)" + settingsHint());
   }
 
-  /**
-   * Returns a hint listing the saved settings, because a bad one would also fail every later start.
-   */
+  /** Returns a hint that lists the saved settings: a bad one would also fail every later start. */
   private String settingsHint() {
     return directory
         .read()

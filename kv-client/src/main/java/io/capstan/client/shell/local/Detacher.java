@@ -12,11 +12,7 @@ import java.util.stream.Stream;
 public final class Detacher {
   private Detacher() {}
 
-  /**
-   * Returns the prefix that detaches a command, or an empty list if neither program is found.
-   *
-   * @param environment the environment whose {@code PATH} is searched
-   */
+  /** Returns the prefix that detaches a command; empty if neither program is on the PATH. */
   public static List<String> find(Map<String, String> environment) {
     String path = environment.getOrDefault("PATH", "");
     return Stream.of("setsid", "nohup")

@@ -13,7 +13,6 @@ public final class DirectoryFlag {
       description = "The cluster's directory: $$KV_HOME or .kv.")
   private @Nullable Path dir;
 
-  /** Returns the given directory, or the default of {@link ClusterDirectory#choose}. */
   public ClusterDirectory choose(Terminal terminal) {
     return ClusterDirectory.choose(dir, terminal);
   }

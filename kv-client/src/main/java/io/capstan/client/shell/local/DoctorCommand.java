@@ -18,10 +18,7 @@ import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Option;
 
-/**
- * The {@code kv doctor} command, which diagnoses problems that would prevent a local cluster from
- * working and suggests fixes.
- */
+/** The {@code kv doctor} command, which diagnoses a local cluster and suggests fixes. */
 @Command(
     name = "doctor",
     description = "Checks the prerequisites of a local cluster, and suggests fixes.",

@@ -102,10 +102,7 @@ public final class DownCommand implements Callable<Integer> {
     return Exit.OK.code();
   }
 
-  /**
-   * Throws if a node is still serving from a process that kv did not find, such as another user's
-   * or one in a container.
-   */
+  /** Throws if a node still serves from a process that kv cannot find, as in a container. */
   private static void requireSilent(ClusterDirectory directory, List<LocalNode> nodes) {
     List<LocalNode> serving;
     try (var channels = directory.channels()) {

@@ -7,7 +7,6 @@ import java.util.Locale;
 /**
  * The result of one {@code kv doctor} check.
  *
- * @param check the name of the check
  * @param found the observed value, with the limit if there is one
  * @param advice the suggested fix, or empty if the check passed
  */

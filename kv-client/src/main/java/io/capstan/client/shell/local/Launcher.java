@@ -19,11 +19,7 @@ final class Launcher {
   private final ServerCommand server;
   private final Set<LocalNode> joining;
 
-  /**
-   * Creates a launcher.
-   *
-   * @param joining nodes with empty disks, which must join the running cluster
-   */
+  /** Creates a launcher. The {@code joining} nodes have empty disks and must join the cluster. */
   Launcher(
       ClusterDirectory directory,
       LocalCluster cluster,

@@ -55,10 +55,7 @@ record LocalCluster(
         .map(first -> Integer.parseInt(first) + nodes.indexOf(node));
   }
 
-  /**
-   * Lays out the nodes: client ports from {@code basePort}, raft ports 100 above, admin ports 200
-   * above.
-   */
+  /** Assigns client ports from {@code basePort}, Raft ports 100 higher, admin ports 200 higher. */
   static List<LocalNode> layOut(int count, String host, int basePort) {
     if (count < 1 || count > NODES_MAX) {
       throw CommandFailed.usage(
@@ -77,10 +74,7 @@ record LocalCluster(
     return nodes;
   }
 
-  /**
-   * Returns a copy with the given heap size and settings. A new setting overrides one with the same
-   * key, and an empty value removes it.
-   */
+  /** Returns a copy with the given heap size and merged settings. An empty value removes a key. */
   LocalCluster with(String newHeap, Map<String, String> moreSettings) {
     var merged = new LinkedHashMap<>(settings);
     merged.putAll(moreSettings);
@@ -94,7 +88,6 @@ record LocalCluster(
     return new LocalCluster(id, created, all, first, strongShards, heap, settings);
   }
 
-  /** Returns a copy without any {@code --set} settings. */
   LocalCluster withoutSettings() {
     return new LocalCluster(id, created, nodes, first, strongShards, heap, Map.of());
   }

@@ -16,7 +16,6 @@ record LocalNode(String id, String host, int clientPort, int raftPort, int admin
   private static final Pattern ENDPOINTS =
       Pattern.compile("(\\[.+]|[^:]+):(\\d{1,5}):(\\d{1,5}):(\\d{1,5})");
 
-  /** A port and its purpose. */
   record Port(int number, String use) {}
 
   /** Returns the client address. */
@@ -47,11 +46,7 @@ record LocalNode(String id, String host, int clientPort, int raftPort, int admin
     return host.indexOf(':') < 0 ? host : "[" + host + "]";
   }
 
-  /**
-   * Parses the output of {@link #endpoints}.
-   *
-   * @throws IllegalArgumentException if the text is malformed
-   */
+  /** Parses the output of {@link #endpoints}, or throws {@link IllegalArgumentException}. */
   static LocalNode parse(String id, String endpoints) {
     Matcher parts = ENDPOINTS.matcher(endpoints);
     if (!parts.matches()) {

@@ -8,11 +8,7 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.List;
 
-/**
- * A reader that tails and follows a log file.
- *
- * <p>Thread safety: confined to one thread.
- */
+/** A reader that tails and follows a log file. Not thread-safe. */
 final class LogTail {
   /** The maximum number of bytes read per call. */
   private static final int TAIL_BYTES_MAX = 1 << 20;

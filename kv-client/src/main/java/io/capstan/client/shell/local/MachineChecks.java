@@ -58,11 +58,7 @@ final class MachineChecks {
         : Finding.ok("disk space", found);
   }
 
-  /**
-   * Checks the open file limit, which matters to RocksDB and the Raft log.
-   *
-   * @param limits a file in the format of /proc/PID/limits
-   */
+  /** Checks the open file limit in a /proc/PID/limits file, for RocksDB and the Raft log. */
   static Finding openFiles(Path limits) {
     String soft;
     try {

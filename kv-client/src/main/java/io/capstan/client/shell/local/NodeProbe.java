@@ -18,11 +18,8 @@ import java.util.function.Function;
 import java.util.function.Supplier;
 
 /**
- * A client that queries nodes by address for their status and cluster view. Each method sends its
- * request immediately and returns a supplier that blocks for the response, so many requests can be
- * in flight at once.
- *
- * <p>Thread safety: confined to one thread.
+ * A client that queries nodes by address. Each method sends its request immediately and returns a
+ * supplier that blocks for the response, so many requests can be in flight. Not thread-safe.
  */
 final class NodeProbe {
   /** The default timeout for a local node, which may be busy. */
@@ -32,12 +29,7 @@ final class NodeProbe {
   private final Duration timeout;
   private final Map<String, ManagedChannel> channels = new HashMap<>();
 
-  /**
-   * Creates a probe.
-   *
-   * @param factory the channel factory, which the caller closes
-   * @param timeout the timeout of each request
-   */
+  /** Creates a probe with a per-request timeout. The caller closes the factory. */
   NodeProbe(ChannelFactory factory, Duration timeout) {
     this.factory = factory;
     this.timeout = timeout;

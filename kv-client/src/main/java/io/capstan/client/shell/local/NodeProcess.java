@@ -35,10 +35,7 @@ final class NodeProcess {
     return readPid(pidFile).flatMap(ProcessHandle::of).filter(ProcessHandle::isAlive);
   }
 
-  /**
-   * Returns true if the process has a file open under the directory, resolving symlinks. Linux
-   * only.
-   */
+  /** Returns true if the process has a file open under the directory's real path. Linux only. */
   private static boolean hasOpenFileIn(Path directory, ProcessHandle process) {
     Path files = Path.of("/proc", Long.toString(process.pid()), "fd");
     try (DirectoryStream<Path> links = Files.newDirectoryStream(files)) {

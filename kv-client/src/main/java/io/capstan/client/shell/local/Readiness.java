@@ -8,10 +8,7 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
 
-/**
- * The readiness check for a local cluster: every node reports ready, and every shard replica knows
- * its leader.
- */
+/** The readiness check: every node reports ready, and every shard replica knows its leader. */
 final class Readiness {
   private static final String STARTING = "does not answer yet";
 
@@ -26,10 +23,7 @@ final class Readiness {
     return missing(nodes, GetNodeStatusRequest.getDefaultInstance());
   }
 
-  /**
-   * Behaves like {@link #missing}, but a listening node briefly delays its response until it is
-   * ready (long polling).
-   */
+  /** Like {@link #missing}, but each listening node briefly waits to become ready (long poll). */
   List<String> await(List<LocalNode> nodes) {
     List<String> starting =
         nodes.stream()

@@ -8,10 +8,7 @@ import java.util.Map;
 /**
  * The command line that runs one node.
  *
- * @param java the Java launcher
  * @param feature the Java feature release, 17 or later
- * @param classPath the server's class path
- * @param processors the number of available CPUs
  * @param archive the JVM options that select a class-data archive, if any
  * @param detach the command prefix that detaches the node from this terminal, if any
  */
@@ -43,7 +40,6 @@ public record ServerCommand(
         Detacher.find(environment));
   }
 
-  /** Returns the command line for a node with the given configuration file and heap size. */
   List<String> line(Path configuration, String heap) {
     List<String> line = new ArrayList<>(detach);
     line.add(java.toString());

@@ -56,11 +56,7 @@ public final class StatusCommand implements Callable<Integer> {
     this.terminal = terminal;
   }
 
-  /**
-   * The state of one node: its process if it is running, and its status if it responded.
-   *
-   * @param member false if the node is known to have been removed from the cluster
-   */
+  /** A node's process and reported status. {@code member} is false if it is known to be removed. */
   record NodeLine(
       LocalNode node,
       Optional<ProcessHandle> process,

@@ -21,10 +21,7 @@ import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Option;
 import picocli.CommandLine.Parameters;
 
-/**
- * The {@code kv up} command, which creates a local cluster or starts its stopped nodes, and waits
- * until it is ready.
- */
+/** The {@code kv up} command, which creates or restarts a local cluster and waits until ready. */
 @Command(
     name = "up",
     description = "Starts a cluster on this machine, or its nodes that are not running.",

@@ -25,9 +25,7 @@ public final class Bytes {
     return utf8(bytes).filter(text -> text.chars().noneMatch(Character::isISOControl)).isPresent();
   }
 
-  /**
-   * Returns the bytes as text if they {@linkplain #fitOneLine fit on one line}, otherwise as hex.
-   */
+  /** Returns the bytes as text if they {@linkplain #fitOneLine fit on one line}, or else as hex. */
   public static String printed(byte[] bytes) {
     return utf8(bytes).filter(text -> fitOneLine(bytes)).orElseGet(() -> "0x" + hex(bytes));
   }

@@ -22,21 +22,12 @@ public final class Durations implements ITypeConverter<Duration> {
     return parse(text);
   }
 
-  /**
-   * Parses a positive duration of at most one day.
-   *
-   * @throws TypeConversionException if the text is malformed or out of range
-   */
+  /** Parses a positive duration of at most one day, or throws {@link TypeConversionException}. */
   public static Duration parse(String text) {
     return parse(text, MAX);
   }
 
-  /**
-   * Parses a positive duration.
-   *
-   * @param max the maximum, a whole number of hours
-   * @throws TypeConversionException if the text is malformed or out of range
-   */
+  /** Like {@link #parse(String)}, but with a maximum that is a whole number of hours. */
   public static Duration parse(String text, Duration max) {
     long millis = FORM.matcher(text).matches() ? Quantities.parse(text, MILLIS) : 0;
     if (millis == 0) {

@@ -26,7 +26,6 @@ public final class Json {
     out.println(text(fields));
   }
 
-  /** Serializes one object to a string. */
   public static String text(Fields fields) {
     var text = new StringWriter();
     try (JsonGenerator json = FACTORY.createGenerator(text)) {

@@ -50,11 +50,7 @@ public final class JsonBinding<T extends Record> {
   private final Class<T> type;
   private final JsonMapper mapper;
 
-  /**
-   * Creates a binding.
-   *
-   * @param stringTypes the results of {@link #asString} for component types that Jackson lacks
-   */
+  /** Creates a binding, with {@link #asString} modules for types that Jackson does not support. */
   public JsonBinding(Class<T> type, SimpleModule... stringTypes) {
     this.type = type;
     this.mapper =
@@ -121,7 +117,6 @@ public final class JsonBinding<T extends Record> {
     }
   }
 
-  /** Serializes a record on one line, or with indentation. */
   public String write(T value, boolean indent) {
     try {
       return (indent ? mapper.writerWithDefaultPrettyPrinter() : mapper.writer())
@@ -131,11 +126,7 @@ public final class JsonBinding<T extends Record> {
     }
   }
 
-  /**
-   * Parses text that consists of exactly one object.
-   *
-   * @throws MalformedException if the text is not JSON or does not match the record
-   */
+  /** Parses exactly one object that matches the record, or throws {@link MalformedException}. */
   public T read(String text) throws IOException {
     checkSyntax(text);
     try (JsonParser json = mapper.createParser(text)) {
@@ -147,7 +138,7 @@ public final class JsonBinding<T extends Record> {
     }
   }
 
-  /** Also rejects nulls, which binding cannot distinguish from missing fields. */
+  /** Checks the syntax and rejects nulls, which binding cannot distinguish from missing fields. */
   private void checkSyntax(String text) throws IOException {
     try (JsonParser json = mapper.createParser(text)) {
       try {

@@ -2,12 +2,7 @@ package io.capstan.client.shell.output;
 
 import io.capstan.client.shell.Terminal;
 
-/**
- * A progress line on standard error that is rewritten in place. Prints nothing unless standard
- * error is a terminal.
- *
- * <p>Thread safety: confined to one thread.
- */
+/** A line on standard error that is rewritten in place, only on a terminal. Not thread-safe. */
 public final class ProgressLine implements AutoCloseable {
   private static final String REWRITE = "\r\033[K";
 

@@ -5,11 +5,7 @@ import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.List;
 
-/**
- * A text table with aligned columns separated by two spaces.
- *
- * <p>Thread safety: confined to one thread.
- */
+/** A text table with aligned columns separated by two spaces. Not thread-safe. */
 public final class Table {
   private final List<List<String>> lines = new ArrayList<>();
   private final int[] widths;

@@ -11,10 +11,7 @@ final class Availability {
 
   private Availability() {}
 
-  /**
-   * Returns the probability that fewer than {@code needed} of {@code parts} identical components
-   * are up.
-   */
+  /** Returns the probability that fewer than {@code needed} of {@code parts} components are up. */
   static double fewerThan(int needed, int parts, double partDown) {
     double down = 0;
     for (int up = 0; up < needed; up++) {

@@ -9,13 +9,7 @@ package io.capstan.client.shell.plan;
  * @param replicas nodes required to place each replica on a separate node
  */
 record Capacity(long nodes, long forLoad, long forLoss, int replicas) {
-  /**
-   * Computes the required number of nodes.
-   *
-   * @param rate the load, in requests per second
-   * @param nodeRate the capacity of one node, in requests per second
-   * @param use the target utilization, in (0, 1]
-   */
+  /** Computes the node count for rates in requests/s and a utilization {@code use} in (0, 1]. */
   static Capacity of(double rate, double nodeRate, double use, int replicas) {
     long forLoad = (long) Math.ceil(rate / (nodeRate * use));
     long forLoss = (long) Math.ceil(rate / nodeRate) + 1;

@@ -25,7 +25,6 @@ public final class PlanCommand implements Callable<Integer> {
     this.spec = CommandSpec.create();
   }
 
-  /** Creates the command group with its subcommands. */
   public static CommandLine create(Terminal terminal) {
     return new CommandLine(new PlanCommand())
         .addSubcommand(new RingCommand(terminal))

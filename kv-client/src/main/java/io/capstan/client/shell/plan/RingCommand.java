@@ -12,9 +12,7 @@ import java.util.concurrent.Callable;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Option;
 
-/**
- * The {@code kv plan ring} command, which shows balance and data movement as nodes join or leave.
- */
+/** The {@code kv plan ring} command, which simulates rebalancing as nodes join or leave. */
 @Command(
     name = "ring",
     description = {

@@ -28,11 +28,7 @@ record RingPlan(Loads before, Loads after, long moved, long leastMoved) {
     }
   }
 
-  /**
-   * Places the slices, applies the membership change, and rebalances.
-   *
-   * @param remove the number of nodes to remove, less than {@code nodes}
-   */
+  /** Places the slices, adds and removes nodes, and rebalances. Requires {@code remove < nodes}. */
   static RingPlan of(int nodes, int zones, int slices, int replicas, int add, int remove) {
     List<Member> members = new ArrayList<>();
     for (int i = 0; i < nodes + add; i++) {

@@ -24,7 +24,6 @@ public final class CertCommand implements Callable<Integer> {
 
   private CertCommand() {}
 
-  /** Creates the command group with its subcommands. */
   public static CommandLine create(Terminal terminal) {
     return new CommandLine(new CertCommand()).addSubcommand(new Dev(terminal));
   }

@@ -47,9 +47,7 @@ public record DevCertificates(Path directory) {
   private static final Set<PosixFilePermission> OWNER_ONLY =
       Set.of(PosixFilePermission.OWNER_READ, PosixFilePermission.OWNER_WRITE);
 
-  /**
-   * Returns the TLS files for connecting as a user, or empty if the user has no certificate here.
-   */
+  /** Returns the TLS files for connecting as a user, or empty if the user has no certificate. */
   public Optional<TlsFiles> of(String name) {
     return Files.exists(certificate(name))
         ? Optional.of(
@@ -67,11 +65,7 @@ public record DevCertificates(Path directory) {
     return directory.resolve(name + ".key");
   }
 
-  /**
-   * Creates the CA unless it already exists.
-   *
-   * @return true if the CA was created
-   */
+  /** Creates the CA and returns true, or returns false if it already exists. */
   public boolean makeAuthority() {
     if (Files.exists(store())) {
       return false;

@@ -1,4 +1,4 @@
-/** Commands for certificates and users. */
+/** The {@code kv cert} command and its development certificate authority. */
 @NullMarked
 package io.capstan.client.shell.security;
 
