@@ -82,8 +82,8 @@ final class BackupDirectory {
   }
 
   private static boolean isEmpty(Path directory) throws IOException {
-    try (Stream<Path> inside = Files.list(directory)) {
-      return inside.allMatch(path -> path.endsWith("lost+found") || path.endsWith(LOCK));
+    try (Stream<Path> entries = Files.list(directory)) {
+      return entries.allMatch(path -> path.endsWith("lost+found") || path.endsWith(LOCK));
     }
   }
 
@@ -137,8 +137,8 @@ final class BackupDirectory {
 
   /** Returns the ids of all backups, including interrupted ones, oldest first. */
   List<String> ids() {
-    try (Stream<Path> inside = Files.list(root)) {
-      return inside
+    try (Stream<Path> entries = Files.list(root)) {
+      return entries
           .map(path -> String.valueOf(path.getFileName()))
           .filter(name -> name.endsWith(SUFFIX))
           .map(name -> name.substring(0, name.length() - SUFFIX.length()))
@@ -170,7 +170,7 @@ final class BackupDirectory {
     for (String id : ids()) {
       try {
         found.add(read(id));
-      } catch (IOException damaged) {
+      } catch (IOException corrupt) {
         // kv backup list and kv backup verify report this manifest.
       }
     }
@@ -319,8 +319,8 @@ final class BackupDirectory {
 
   private void removeAllBut(Set<String> used) throws IOException {
     List<Path> all;
-    try (Stream<Path> inside = Files.list(root.resolve(FILES))) {
-      all = inside.toList();
+    try (Stream<Path> entries = Files.list(root.resolve(FILES))) {
+      all = entries.toList();
     }
     for (Path file : all) {
       if (!used.contains(String.valueOf(file.getFileName()))) {

@@ -52,7 +52,7 @@ final class BackupRun {
   private static final int ATTEMPTS = 10;
   private static final Duration PAUSE = Duration.ofSeconds(3);
   private static final int PASSES = 10;
-  private static final long NOTED_EVERY_BYTES = 1L << 30;
+  private static final long SAVE_INTERVAL_BYTES = 1L << 30;
 
   private final CapstanClient client;
   private final BackupDirectory directory;
@@ -63,10 +63,10 @@ final class BackupRun {
   private final BackupManifest.Builder manifest = BackupManifest.newBuilder();
 
   /** The files of earlier backups, keyed by their identity on the source node. */
-  private final Map<FileId, StoredFile> known = new HashMap<>();
+  private final Map<FileId, StoredFile> storedFiles = new HashMap<>();
 
   private long newBytes;
-  private long notedBytes;
+  private long savedBytes;
 
   interface Watcher {
     /** Called when the copy of one store of a node starts. */
@@ -102,16 +102,16 @@ final class BackupRun {
   }
 
   BackupManifest run() throws IOException {
-    Instant begun = clock.instant();
+    Instant start = clock.instant();
     // Connect first: on a busy machine, the first contact can use up a request's whole deadline.
-    var unusedView = ask(client.cluster());
-    ClusterView cluster = ask(client.admin().latestCluster());
+    var unusedView = await(client.cluster());
+    ClusterView cluster = await(client.admin().latestCluster());
     requireMembers(cluster);
     Set<String> unfinished = indexEarlierBackups(directory.readable(), cluster);
     manifest
         .setFormat(Manifests.FORMAT)
-        .setId(ID.format(begun))
-        .setBegun(begun.toString())
+        .setId(ID.format(start))
+        .setBegun(start.toString())
         .setCluster(cluster.toProto())
         .addAllWithout(new TreeSet<>(without));
     if (directory.ids().contains(manifest.getId())) {
@@ -156,7 +156,7 @@ final class BackupRun {
 
   private List<ExportedUser> users() {
     try {
-      return ask(client.admin().exportUsers());
+      return await(client.admin().exportUsers());
     } catch (CapstanException e) {
       if (e.failure() != Failure.VERSION_UNSUPPORTED) {
         throw e;
@@ -196,7 +196,7 @@ final class BackupRun {
       for (StoredCheckpoint checkpoint : backup.getCheckpointsList()) {
         for (StoredFile file : checkpoint.getFilesList()) {
           if (!file.getFingerprint().isEmpty() && directory.has(file)) {
-            known.put(
+            storedFiles.put(
                 new FileId(
                     checkpoint.getIncarnation(),
                     checkpoint.getStore(),
@@ -245,7 +245,7 @@ final class BackupRun {
       if (pass > 1) {
         pause();
       }
-      ClusterView cluster = ask(client.admin().latestCluster());
+      ClusterView cluster = await(client.admin().latestCluster());
       Map<String, List<Integer>> wanted =
           holders(cluster, pass == 1 ? slice -> true : left::contains);
       wanted.values().forEach(left::addAll);
@@ -256,12 +256,12 @@ final class BackupRun {
       }
       Set<Integer> moved = new HashSet<>();
       for (Map.Entry<String, List<Integer>> node : wanted.entrySet()) {
-        StoredCheckpoint.Builder one = copyEventual(cluster, node.getKey(), node.getValue());
-        Set<Integer> whole = Set.copyOf(one.getShardsList());
-        node.getValue().stream().filter(slice -> !whole.contains(slice)).forEach(moved::add);
+        StoredCheckpoint.Builder checkpoint = copyEventual(cluster, node.getKey(), node.getValue());
+        Set<Integer> provided = Set.copyOf(checkpoint.getShardsList());
+        node.getValue().stream().filter(slice -> !provided.contains(slice)).forEach(moved::add);
         // Keep the slices that moved too: this node may have had the only copy of a row, and a
         // restore merges replicas.
-        keep(one.clearShards().addAllShards(node.getValue()).build());
+        keep(checkpoint.clearShards().addAllShards(node.getValue()).build());
       }
       left.retainAll(moved);
     }
@@ -289,11 +289,11 @@ final class BackupRun {
     try {
       return copy(cluster, node, Store.STORE_EVENTUAL, slices);
     } catch (CapstanException e) {
-      boolean silent =
+      boolean unreachable =
           e.failure() == Failure.UNAVAILABLE || e.failure() == Failure.DEADLINE_EXCEEDED;
       throw CommandFailed.unavailable(
           "cannot read the EVENTUAL keyspaces from node %s: %s".formatted(node, e.getMessage()),
-          silent
+          unreachable
               ? ("start it, or wait until it is ready; or add --without %s, which omits rows that"
                       + " only that node has")
                   .formatted(node)
@@ -309,7 +309,7 @@ final class BackupRun {
     int attempts = store == Store.STORE_STRONG ? 2 : ATTEMPTS;
     for (int attempt = 1; ; attempt++) {
       try {
-        NodeCheckpoint from = ask(client.admin().checkpoint(cluster, node, store, shards));
+        NodeCheckpoint from = await(client.admin().checkpoint(cluster, node, store, shards));
         StoredCheckpoint.Builder copied =
             StoredCheckpoint.newBuilder()
                 .setNode(node)
@@ -359,17 +359,17 @@ final class BackupRun {
                 file.getName(),
                 file.getSize(),
                 HexFormat.of().formatHex(file.getFingerprint().toByteArray()));
-        StoredFile stored = known.get(id);
+        StoredFile stored = storedFiles.get(id);
         if (stored == null) {
           stored = copyFile(from, file, to.getNode());
           if (!id.print().isEmpty()) {
-            known.put(id, stored);
+            storedFiles.put(id, stored);
           }
         } else {
           watcher.copied(file.getSize());
         }
         to.addFiles(stored);
-        if (newBytes - notedBytes > NOTED_EVERY_BYTES) {
+        if (newBytes - savedBytes > SAVE_INTERVAL_BYTES) {
           saveProgress(to);
         }
       }
@@ -382,7 +382,7 @@ final class BackupRun {
   /** Writes the partial manifest, so that the next backup can reuse an interrupted one's files. */
   private void saveProgress(StoredCheckpoint.Builder inFlight) throws IOException {
     directory.write(manifest.clone().addCheckpoints(inFlight).build());
-    notedBytes = newBytes;
+    savedBytes = newBytes;
   }
 
   private StoredFile copyFile(NodeCheckpoint from, CheckpointFile file, String node)
@@ -403,9 +403,9 @@ final class BackupRun {
     }
   }
 
-  private static <T> T ask(CompletionStage<T> question) {
+  private static <T> T await(CompletionStage<T> request) {
     try {
-      return question.toCompletableFuture().join();
+      return request.toCompletableFuture().join();
     } catch (CompletionException e) {
       throw CapstanException.from(e);
     }

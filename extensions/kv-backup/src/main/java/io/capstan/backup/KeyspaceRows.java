@@ -79,14 +79,14 @@ final class KeyspaceRows implements RowLoad.Rows {
       if (row.isLiveAt(time.millis())
           && time.withWallExpiry(row).isLiveAt(clock.millis())
           && !first.isLeased(key)) {
-        return told(key, time.withWallExpiry(row));
+        return toClientRow(key, time.withWallExpiry(row));
       }
       expired += row.isDeleted() ? 0 : 1;
     }
     return null;
   }
 
-  private static Row told(byte[] key, io.capstan.server.core.Row row) {
+  private static Row toClientRow(byte[] key, io.capstan.server.core.Row row) {
     Optional<Instant> expiry =
         row.expiryMillis() == 0
             ? Optional.empty()

@@ -35,9 +35,9 @@ final class OpenBackup implements AutoCloseable {
     this.temporary = Files.createTempDirectory("capstan-restore");
     try {
       for (StoredCheckpoint checkpoint : manifest.getCheckpointsList()) {
-        Path own = temporary.resolve(String.valueOf(stores.size()));
-        link(directory, checkpoint, own);
-        RowStore store = RocksRowStore.openCheckpoint(own);
+        Path storeDirectory = temporary.resolve(String.valueOf(stores.size()));
+        link(directory, checkpoint, storeDirectory);
+        RowStore store = RocksRowStore.openCheckpoint(storeDirectory);
         stores.add(new OpenStore(checkpoint, store, store.uncachedSnapshot()));
       }
     } catch (IOException | RuntimeException e) {
@@ -50,12 +50,12 @@ final class OpenBackup implements AutoCloseable {
       throws IOException {
     Files.createDirectory(to);
     for (StoredFile file : checkpoint.getFilesList()) {
-      Path kept = directory.file(file.getSha256()).toAbsolutePath();
+      Path stored = directory.file(file.getSha256()).toAbsolutePath();
       Path name = to.resolve(file.getName());
       if (file.getFingerprint().isEmpty()) {
-        Files.copy(kept, name); // RocksDB modifies these files on open
+        Files.copy(stored, name); // RocksDB modifies these files on open
       } else {
-        Files.createSymbolicLink(name, kept);
+        Files.createSymbolicLink(name, stored);
       }
     }
   }

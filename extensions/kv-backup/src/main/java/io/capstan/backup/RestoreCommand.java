@@ -144,7 +144,7 @@ final class RestoreCommand implements Callable<Integer> {
       requireComplete(backup);
       ClusterView cluster = client.cluster().toCompletableFuture().join();
       if (replace) {
-        requireSwaps(cluster);
+        requireReplaceSupport(cluster);
       } else {
         names.forEach((keyspace, name) -> requireUsableTarget(client, keyspace, name));
       }
@@ -179,7 +179,7 @@ final class RestoreCommand implements Callable<Integer> {
     }
   }
 
-  private static void requireSwaps(ClusterView cluster) {
+  private static void requireReplaceSupport(ClusterView cluster) {
     if (cluster.toProto().getFormat() == 0) {
       throw CommandFailed.unavailable(
           "--replace is not available while the cluster can be downgraded to release 2",
@@ -411,8 +411,8 @@ final class RestoreCommand implements Callable<Integer> {
    * user may have been removed on purpose.
    */
   private void restoreUsers(CapstanClient client, BackupManifest backup, boolean sameCluster) {
-    boolean whole = !sameCluster && !replace && wanted.isEmpty() && as == null;
-    if (backup.getUsersCount() == 0 || !(users == null ? whole : users)) {
+    boolean fullRestore = !sameCluster && !replace && wanted.isEmpty() && as == null;
+    if (backup.getUsersCount() == 0 || !(users == null ? fullRestore : users)) {
       return;
     }
     List<ExportedUser> missing = UserRestore.missing(client, backup.getUsersList());

@@ -23,14 +23,15 @@ final class ShardCover {
     // Sorted, so that the next backup chooses the same nodes and can reuse their files.
     Map<String, List<Integer>> byNode = new TreeMap<>();
     for (Shard shard : left) {
-      List<String> able =
+      List<String> available =
           shard.getReplicasList().stream().filter(node -> !lost.contains(node)).toList();
-      if (able.isEmpty()) {
+      if (available.isEmpty()) {
         throw CommandFailed.unavailable(
             "no node that holds shard " + shard.getId() + " is available",
             "see: kv admin node list");
       }
-      able.forEach(node -> byNode.computeIfAbsent(node, n -> new ArrayList<>()).add(shard.getId()));
+      available.forEach(
+          node -> byNode.computeIfAbsent(node, n -> new ArrayList<>()).add(shard.getId()));
     }
     Map.Entry<String, List<Integer>> best = null;
     for (Map.Entry<String, List<Integer>> node : byNode.entrySet()) {

@@ -43,12 +43,12 @@ final class TargetKeyspaces {
       return;
     }
     if (keyspace.hasHistory()) {
-      var made =
+      var created =
           client
               .admin()
               .createHistoryKeyspace(
                   name, keyspace.getHistory(), keyspace.getHashTags(), unlimited);
-      var unused = made.toCompletableFuture().join();
+      var unused = created.toCompletableFuture().join();
       return;
     }
     if (keyspace.getLinearizableRegister() || keyspace.getSiblings()) {
@@ -59,11 +59,11 @@ final class TargetKeyspaces {
       var unused = special.toCompletableFuture().join();
       return;
     }
-    var made =
+    var created =
         keyspace.getHashTags()
             ? client.admin().createTaggedKeyspace(name, unlimited)
             : client.admin().createKeyspace(name, keyspace.getMode(), unlimited);
-    var unused = made.toCompletableFuture().join();
+    var unused = created.toCompletableFuture().join();
   }
 
   /** Changes the keyspace options that differ from the wanted ones. */

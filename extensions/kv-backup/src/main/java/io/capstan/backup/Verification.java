@@ -24,7 +24,7 @@ final class Verification {
   private final Progress progress;
 
   /** The problem with each file checked so far, by hash; an empty string if the file is intact. */
-  private final Map<String, String> found = new HashMap<>();
+  private final Map<String, String> problemsByHash = new HashMap<>();
 
   Verification(BackupDirectory directory, Progress progress) {
     this.directory = directory;
@@ -37,7 +37,7 @@ final class Verification {
     List<String> problems = new ArrayList<>();
     for (StoredCheckpoint checkpoint : backup.getCheckpointsList()) {
       for (StoredFile file : checkpoint.getFilesList()) {
-        String problem = found.computeIfAbsent(file.getSha256(), hash -> problem(file));
+        String problem = problemsByHash.computeIfAbsent(file.getSha256(), hash -> problem(file));
         progress.copied(file.getSize());
         if (!problem.isEmpty()) {
           problems.add(

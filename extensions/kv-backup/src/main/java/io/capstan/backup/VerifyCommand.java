@@ -53,30 +53,30 @@ final class VerifyCommand implements Callable<Integer> {
   public Integer call() throws Exception {
     BackupDirectory backups = BackupDirectory.open(directory);
     chosen.forEach(backups::requireId);
-    boolean damaged = false;
-    int whole = 0;
+    boolean corrupt = false;
+    int intact = 0;
     try (AutoCloseable lock = backups.lockToRead();
         Progress progress = new Progress(terminal)) {
       Verification verification = new Verification(backups, progress);
       for (String id : chosen.isEmpty() ? backups.ids() : chosen) {
-        Findings findings = look(backups, id, verification);
+        Findings findings = inspect(backups, id, verification);
         progress.close();
         print(id, findings.problems());
         boolean counts = !findings.interrupted() || !chosen.isEmpty();
-        damaged |= counts && !findings.problems().isEmpty();
-        whole += findings.problems().isEmpty() ? 1 : 0;
+        corrupt |= counts && !findings.problems().isEmpty();
+        intact += findings.problems().isEmpty() ? 1 : 0;
       }
     }
-    if (whole == 0 && chosen.isEmpty()) {
+    if (intact == 0 && chosen.isEmpty()) {
       terminal.warn("there is no backup in " + directory + " that can be restored");
     }
-    return (damaged || whole == 0 ? Exit.REFUSED : Exit.OK).code();
+    return (corrupt || intact == 0 ? Exit.REFUSED : Exit.OK).code();
   }
 
   /** The problems found in one backup. An interrupted backup is one that never completed. */
   private record Findings(boolean interrupted, List<String> problems) {}
 
-  private static Findings look(BackupDirectory backups, String id, Verification verification) {
+  private static Findings inspect(BackupDirectory backups, String id, Verification verification) {
     BackupManifest backup;
     try {
       backup = backups.read(id);

@@ -18,9 +18,9 @@ import java.util.Optional;
  * arguments are rejected.
  */
 final class CommandWords {
-  private static final Path TYPED = Path.of("/proc/self/cmdline");
+  private static final Path PROC_CMDLINE = Path.of("/proc/self/cmdline");
   private static final char REPLACEMENT = '\uFFFD';
-  private static final String OWN_VARIABLES = "KV_";
+  private static final String VARIABLE_PREFIX = "KV_";
 
   private CommandWords() {}
 
@@ -32,21 +32,23 @@ final class CommandWords {
    */
   static String[] ofProcess(String[] decoded, Map<String, String> environment) {
     environment.forEach(CommandWords::requireReadable);
-    boolean plain = true;
+    boolean ascii = true;
     for (String word : decoded) {
-      plain &= word.chars().allMatch(c -> c < 0x80 && c != '?');
+      ascii &= word.chars().allMatch(c -> c < 0x80 && c != '?');
     }
-    return plain ? decoded : typed(decoded);
+    return ascii ? decoded : fromProcCmdline(decoded);
   }
 
-  private static String[] typed(String[] decoded) {
+  private static String[] fromProcCmdline(String[] decoded) {
     byte[] line;
     try {
-      line = Files.readAllBytes(TYPED);
+      line = Files.readAllBytes(PROC_CMDLINE);
     } catch (IOException notLinux) {
-      return readable(decoded);
+      return requireDecoded(decoded);
     }
-    return last(decoded.length, line).map(CommandWords::utf8).orElseGet(() -> readable(decoded));
+    return last(decoded.length, line)
+        .map(CommandWords::utf8)
+        .orElseGet(() -> requireDecoded(decoded));
   }
 
   /** Returns the last {@code count} NUL-terminated arguments, or empty if there are fewer. */
@@ -77,7 +79,7 @@ final class CommandWords {
   }
 
   /** Rejects arguments containing U+FFFD. Used when the raw bytes are unavailable. */
-  private static String[] readable(String[] decoded) {
+  private static String[] requireDecoded(String[] decoded) {
     for (String word : decoded) {
       if (word.indexOf(REPLACEMENT) >= 0) {
         throw notUtf8("'" + word + "'");
@@ -87,7 +89,7 @@ final class CommandWords {
   }
 
   private static void requireReadable(String variable, String value) {
-    if (variable.startsWith(OWN_VARIABLES) && value.indexOf(REPLACEMENT) >= 0) {
+    if (variable.startsWith(VARIABLE_PREFIX) && value.indexOf(REPLACEMENT) >= 0) {
       throw notUtf8(variable + "='" + value + "'");
     }
   }

@@ -94,7 +94,7 @@ public final class Kv implements Callable<Integer> {
     return terminal
         .out()
         .failure()
-        .map(failure -> withoutOutput(terminal, code, failure))
+        .map(failure -> reportOutputFailure(terminal, code, failure))
         .orElse(code);
   }
 
@@ -103,7 +103,7 @@ public final class Kv implements Callable<Integer> {
       return commandLine(terminal, args.length == 0 ? "" : args[0]).execute(args);
     } catch (OutOfMemoryError | StackOverflowError e) {
       // The JVM would exit with code 1, which kv reserves for "no such row".
-      return new ErrorReport(terminal).refused(tooLarge(e), args);
+      return new ErrorReport(terminal).refused(outOfMemory(e), args);
     } catch (Error e) {
       return new ErrorReport(terminal)
           .refused(
@@ -115,7 +115,7 @@ public final class Kv implements Callable<Integer> {
     }
   }
 
-  private static CommandFailed tooLarge(Error error) {
+  private static CommandFailed outOfMemory(Error error) {
     return CommandFailed.unknown(
         "Java ran out of memory: "
             + Objects.requireNonNullElse(error.getMessage(), error.getClass().getSimpleName()),
@@ -126,7 +126,7 @@ public final class Kv implements Callable<Integer> {
    * Reports an output failure and returns the exit code. A broken pipe (as with {@code head}) is
    * not an error.
    */
-  private static int withoutOutput(Terminal terminal, int code, IOException failure) {
+  private static int reportOutputFailure(Terminal terminal, int code, IOException failure) {
     String reason = String.valueOf(failure.getMessage());
     if (reason.contains("Broken pipe")) {
       return code;
@@ -205,7 +205,7 @@ public final class Kv implements Callable<Integer> {
   }
 
   private static CommandLine configure(CommandLine kv, Terminal terminal) {
-    describe(kv);
+    addHelp(kv);
     var errors = new ErrorReport(terminal);
     var ansi = terminal.colours() ? Help.Ansi.ON : Help.Ansi.OFF;
     return kv.setOut(new PrintWriter(terminal.out(), true, StandardCharsets.UTF_8))
@@ -241,7 +241,7 @@ public final class Kv implements Callable<Integer> {
   }
 
   /** Recursively adds {@code --help}, and the default exit code list to commands that have none. */
-  private static void describe(CommandLine command) {
+  private static void addHelp(CommandLine command) {
     CommandSpec spec = command.getCommandSpec();
     spec.addOption(
         OptionSpec.builder("-h", "--help").usageHelp(true).description("Shows this help.").build());
@@ -255,6 +255,6 @@ public final class Kv implements Callable<Integer> {
     command.getSubcommands().values().stream()
         .distinct() // an aliased command is listed twice
         .filter(sub -> !(sub.getCommand() instanceof HelpCommand))
-        .forEach(Kv::describe);
+        .forEach(Kv::addHelp);
   }
 }

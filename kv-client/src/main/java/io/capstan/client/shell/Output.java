@@ -40,20 +40,20 @@ public final class Output extends PrintStream {
 
     @Override
     public void write(byte[] bytes, int offset, int length) throws IOException {
-      keepFailure(() -> out.write(bytes, offset, length));
+      recordFailure(() -> out.write(bytes, offset, length));
     }
 
     @Override
     public void write(int b) throws IOException {
-      keepFailure(() -> out.write(b));
+      recordFailure(() -> out.write(b));
     }
 
     @Override
     public void flush() throws IOException {
-      keepFailure(out::flush);
+      recordFailure(out::flush);
     }
 
-    private void keepFailure(Action action) throws IOException {
+    private void recordFailure(Action action) throws IOException {
       try {
         action.run();
       } catch (IOException e) {

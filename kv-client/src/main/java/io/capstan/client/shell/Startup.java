@@ -27,7 +27,7 @@ public final class Startup {
   private static final String UNUSED_ADDRESS = "127.0.0.1:1";
 
   private static final CompletableFuture<Void> INITIALIZED = new CompletableFuture<>();
-  private static volatile boolean begun;
+  private static volatile boolean started;
 
   /** Holds the logger, because java.util.logging forgets the level of one that is unreferenced. */
   private static final class GrpcLog {
@@ -45,7 +45,7 @@ public final class Startup {
     properties.putIfAbsent("io.grpc.netty.shaded.io.netty.jfr.enabled", "false");
     properties.putIfAbsent("io.grpc.netty.shaded.io.netty.transport.noNative", "true");
     if (CONNECTING.contains(command)) {
-      begun = true;
+      started = true;
       var unused = Threads.start("kv-startup", Startup::initializeNetwork);
     } else {
       silenceLibraries();
@@ -54,7 +54,7 @@ public final class Startup {
 
   /** Blocks until the startup thread ends, so that two threads never initialize one library. */
   static void await() {
-    if (begun) {
+    if (started) {
       INITIALIZED.join();
     }
   }

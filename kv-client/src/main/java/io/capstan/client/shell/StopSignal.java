@@ -13,7 +13,7 @@ public final class StopSignal implements AutoCloseable {
 
   private final CountDownLatch ended = new CountDownLatch(1);
   private final Thread hook = Threads.daemon("kv-stop", this::stop);
-  private volatile boolean asked;
+  private volatile boolean requested;
 
   public StopSignal() {
     Runtime.getRuntime().addShutdownHook(hook);
@@ -21,11 +21,11 @@ public final class StopSignal implements AutoCloseable {
 
   /** Returns true if shutdown has been requested. */
   public boolean asked() {
-    return asked;
+    return requested;
   }
 
   private void stop() {
-    asked = true;
+    requested = true;
     try {
       boolean unused = ended.await(SECONDS_MAX, TimeUnit.SECONDS);
     } catch (InterruptedException e) {
@@ -39,7 +39,7 @@ public final class StopSignal implements AutoCloseable {
     ended.countDown();
     try {
       Runtime.getRuntime().removeShutdownHook(hook);
-    } catch (IllegalStateException theProcessIsEnding) {
+    } catch (IllegalStateException alreadyShuttingDown) {
       // The hook is already running, and the latch has released it.
     }
   }

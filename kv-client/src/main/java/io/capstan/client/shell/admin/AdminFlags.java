@@ -26,7 +26,7 @@ final class AdminFlags {
   }
 
   /** Sends a request with a client of the selected cluster and blocks for the response. */
-  <T> T ask(Terminal terminal, Function<CapstanClient, CompletionStage<T>> question) {
-    return connection.use(terminal, client -> question.apply(client).toCompletableFuture().join());
+  <T> T ask(Terminal terminal, Function<CapstanClient, CompletionStage<T>> request) {
+    return connection.use(terminal, client -> request.apply(client).toCompletableFuture().join());
   }
 }

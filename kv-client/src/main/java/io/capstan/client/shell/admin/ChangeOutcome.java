@@ -32,13 +32,13 @@ final class ChangeOutcome {
     return (!change.hasDuty() || change.getDuty() == node.getDuty())
         && (!change.hasWeight() || change.getWeight() == node.getWeight())
         && (!change.hasZone() || change.getZone().equals(node.getZone()))
-        && !(change.getDuty() == Duty.DUTY_LEAVES && holdsAnything(node.getId(), cluster));
+        && !(change.getDuty() == Duty.DUTY_LEAVES && hasReplicas(node.getId(), cluster));
   }
 
   /** Returns a warning if the change was recorded but the node still holds no replicas. */
   static Optional<String> caveat(Change change, ClusterView cluster) {
     String id = change.getId();
-    if (change.getDuty() == Duty.DUTY_LEAVES || holdsAnything(id, cluster)) {
+    if (change.getDuty() == Duty.DUTY_LEAVES || hasReplicas(id, cluster)) {
       return Optional.empty();
     }
     return Optional.of(
@@ -48,7 +48,7 @@ final class ChangeOutcome {
                 .formatted(id, id));
   }
 
-  private static boolean holdsAnything(String node, ClusterView cluster) {
+  private static boolean hasReplicas(String node, ClusterView cluster) {
     GetClusterResponse placement = cluster.toProto();
     return placement.getMetadataGroup().getReplicasList().contains(node)
         || placement.getShardsList().stream()

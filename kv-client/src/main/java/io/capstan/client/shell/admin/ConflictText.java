@@ -24,7 +24,7 @@ final class ConflictText {
   private static final int STAMP_DIGITS = 2 * (1 + Long.BYTES);
 
   private static final int CHARS_MAX = 32;
-  private static final int BYTES_OF_A_CHAR = 4;
+  private static final int UTF8_CHAR_BYTES_MAX = 4;
 
   private final Terminal terminal;
   private final long nowMillis = Clocks.system().millis();
@@ -76,7 +76,7 @@ final class ConflictText {
 
   /** Returns the truncated value, or a placeholder if the write is absent or a delete. */
   String shortened(ConflictingWrite write) {
-    return value(write, cut(Bytes.visible(beginning(write))));
+    return value(write, truncate(Bytes.visible(wholeCharacters(write))));
   }
 
   private String value(ConflictingWrite write, String text) {
@@ -91,11 +91,11 @@ final class ConflictText {
   }
 
   /** Returns the value, without any partial UTF-8 character left at its end by truncation. */
-  private static byte[] beginning(ConflictingWrite write) {
+  private static byte[] wholeCharacters(ConflictingWrite write) {
     ByteString value = write.getValue();
     if (value.size() < write.getValueBytes()) {
-      for (int less = 0; less < BYTES_OF_A_CHAR && less < value.size(); less++) {
-        byte[] bytes = value.substring(0, value.size() - less).toByteArray();
+      for (int dropped = 0; dropped < UTF8_CHAR_BYTES_MAX && dropped < value.size(); dropped++) {
+        byte[] bytes = value.substring(0, value.size() - dropped).toByteArray();
         if (Bytes.utf8(bytes).isPresent()) {
           return bytes;
         }
@@ -104,7 +104,7 @@ final class ConflictText {
     return value.toByteArray();
   }
 
-  private static String cut(String text) {
+  private static String truncate(String text) {
     if (text.codePointCount(0, text.length()) <= CHARS_MAX) {
       return text;
     }

@@ -56,7 +56,7 @@ public final class ConflictsCommand implements Callable<Integer> {
     return Exit.USAGE.code();
   }
 
-  private abstract static class OfConflicts implements Callable<Integer> {
+  private abstract static class Subcommand implements Callable<Integer> {
     @Mixin AdminFlags flags = new AdminFlags();
     @Mixin KeyForm form = new KeyForm();
 
@@ -65,14 +65,14 @@ public final class ConflictsCommand implements Callable<Integer> {
 
     final Terminal terminal;
 
-    OfConflicts(Terminal terminal) {
+    Subcommand(Terminal terminal) {
       this.terminal = terminal;
     }
 
     /** Queries the nodes' conflict journals, and warns about nodes that did not respond. */
-    Conflicts.Found find(Function<Conflicts, CompletionStage<Conflicts.Found>> question) {
+    Conflicts.Found find(Function<Conflicts, CompletionStage<Conflicts.Found>> request) {
       Conflicts.Found found =
-          flags.ask(terminal, (CapstanClient client) -> question.apply(client.conflicts(keyspace)));
+          flags.ask(terminal, (CapstanClient client) -> request.apply(client.conflicts(keyspace)));
       found
           .silent()
           .forEach(
@@ -93,7 +93,7 @@ public final class ConflictsCommand implements Callable<Integer> {
         "  kv conflicts list carts --prefix cart:7 --json   whole values",
         "%nEach node keeps the lost writes of its own replicas; each is listed once."
       })
-  private static final class ListAll extends OfConflicts {
+  private static final class ListAll extends Subcommand {
     @Option(
         names = "--prefix",
         paramLabel = "PREFIX",
@@ -138,7 +138,7 @@ public final class ConflictsCommand implements Callable<Integer> {
       name = "show",
       description = "Shows the lost writes of one key; exits with 1 when there are none.",
       footer = {"%nExamples:", "  kv conflicts show carts cart:7"})
-  private static final class Show extends OfConflicts {
+  private static final class Show extends Subcommand {
     @Parameters(index = "1", paramLabel = "KEY", description = "The key.")
     private String key = "";
 
@@ -173,7 +173,7 @@ public final class ConflictsCommand implements Callable<Integer> {
         "  kv conflicts restore carts cart:7 0201983be0a4d10000",
         "%nExits with 1 when there is no such write."
       })
-  private static final class Restore extends OfConflicts {
+  private static final class Restore extends Subcommand {
     @Parameters(index = "1", paramLabel = "KEY", description = "The key.")
     private String key = "";
 

@@ -71,14 +71,14 @@ final class DigestCommand implements Callable<Integer> {
 
   /** Collects the digests of all nodes, or fails with the names of those that do not respond. */
   private CompletionStage<List<NodeDigest>> digest(CapstanClient client, List<Node> nodes) {
-    CompletionStage<List<String>> silent = CompletableFuture.completedFuture(List.of());
+    CompletionStage<List<String>> failedNodes = CompletableFuture.completedFuture(List.of());
     for (Node node : nodes) {
-      silent =
-          silent.thenCombine(
+      failedNodes =
+          failedNodes.thenCombine(
               client.admin().nodeStatus(node.getId()).handle((status, failure) -> failure == null),
               (names, answered) -> answered ? names : with(names, node.getId()));
     }
-    return silent.thenCompose(
+    return failedNodes.thenCompose(
         names -> {
           if (names.isEmpty()) {
             return client.admin().digest(flags.timeout().orElse(Admin.DIGEST_DEADLINE));

@@ -52,9 +52,9 @@ record DigestComparison(
   private static List<Missing> missing(Map<Integer, List<Replica>> shards, List<Shard> placement) {
     List<Missing> missing = new ArrayList<>();
     for (Shard shard : placement) {
-      List<Replica> told = shards.getOrDefault(shard.getId(), List.of());
+      List<Replica> reported = shards.getOrDefault(shard.getId(), List.of());
       for (String node : shard.getReplicasList()) {
-        if (told.stream().noneMatch(replica -> replica.node().equals(node))) {
+        if (reported.stream().noneMatch(replica -> replica.node().equals(node))) {
           missing.add(new Missing(shard.getId(), node));
         }
       }

@@ -125,31 +125,32 @@ final class KeyspaceCreateCommand implements Callable<Integer> {
     if (siblings) {
       return createSiblings(chosen);
     }
-    Keyspace made =
+    Keyspace created =
         flags.ask(
             terminal,
             client ->
                 hashTags
                     ? client.admin().createTaggedKeyspace(name, chosen)
                     : client.admin().createKeyspace(name, mode.proto, chosen));
-    if (hashTags && !made.getHashTags()) {
+    if (hashTags && !created.getHashTags()) {
       throw CommandFailed.unavailable(
           "keyspace '" + name + "' was created without hash tags: a node runs an earlier release",
           "upgrade all nodes, drop the keyspace, and create it again");
     }
-    return print(made);
+    return print(created);
   }
 
-  private int createWithHistory(Retention kept, KeyspaceOptions chosen) {
-    Keyspace made =
+  private int createWithHistory(Retention retention, KeyspaceOptions chosen) {
+    Keyspace created =
         flags.ask(
-            terminal, client -> client.admin().createHistoryKeyspace(name, kept, hashTags, chosen));
-    if (!made.hasHistory()) {
+            terminal,
+            client -> client.admin().createHistoryKeyspace(name, retention, hashTags, chosen));
+    if (!created.hasHistory()) {
       throw CommandFailed.unavailable(
           "keyspace '" + name + "' was created without history: a node runs an earlier release",
           "upgrade all nodes, drop the keyspace, and create it again");
     }
-    return print(made);
+    return print(created);
   }
 
   private int createRegisters(KeyspaceOptions chosen) {
@@ -159,14 +160,14 @@ final class KeyspaceCreateCommand implements Callable<Integer> {
               + " linearizable",
           "give --mode eventual, or leave it out");
     }
-    Keyspace made =
+    Keyspace created =
         flags.ask(terminal, client -> client.admin().createRegisterKeyspace(name, chosen));
-    if (!made.getLinearizableRegister()) {
+    if (!created.getLinearizableRegister()) {
       throw CommandFailed.unavailable(
           "keyspace '" + name + "' was created without registers: a node runs an earlier release",
           "upgrade all nodes, drop the keyspace, and create it again");
     }
-    return print(made);
+    return print(created);
   }
 
   private int createSiblings(KeyspaceOptions chosen) {
@@ -175,20 +176,20 @@ final class KeyspaceCreateCommand implements Callable<Integer> {
           "--siblings is for EVENTUAL keyspaces; STRONG keyspaces have no concurrent writes",
           "give --mode eventual, or leave it out");
     }
-    Keyspace made =
+    Keyspace created =
         flags.ask(terminal, client -> client.admin().createSiblingsKeyspace(name, chosen));
-    if (!made.getSiblings()) {
+    if (!created.getSiblings()) {
       throw CommandFailed.unavailable(
           "keyspace '" + name + "' was created without siblings: a node runs an earlier release",
           "upgrade all nodes, drop the keyspace, and create it again");
     }
-    return print(made);
+    return print(created);
   }
 
   /** Enables the conflict journal if requested, then prints the new keyspace. */
-  private int print(Keyspace made) {
-    Keyspace whole = options.journal(name).map(this::alter).orElse(made);
-    KeyspaceText.print(terminal, flags.json(), List.of(whole));
+  private int print(Keyspace created) {
+    Keyspace configured = options.journal(name).map(this::alter).orElse(created);
+    KeyspaceText.print(terminal, flags.json(), List.of(configured));
     return Exit.OK.code();
   }
 

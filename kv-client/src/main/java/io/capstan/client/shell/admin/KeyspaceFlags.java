@@ -87,20 +87,20 @@ final class KeyspaceFlags {
           "--conflict-journal", conflictJournal, 0, Limits.CONFLICTS_MAX, "0 disables the journal");
     }
     return Optional.ofNullable(conflictJournal)
-        .filter(kept -> kept != 0)
-        .map(kept -> AlterKeyspaceRequest.newBuilder().setName(name).setConflictJournal(kept))
+        .filter(size -> size != 0)
+        .map(size -> AlterKeyspaceRequest.newBuilder().setName(name).setConflictJournal(size))
         .map(AlterKeyspaceRequest.Builder::build);
   }
 
   /** Throws if the metadata leader's response lacks the requested conflict journal size. */
-  static void requireJournal(AlterKeyspaceRequest asked, Keyspace changed) {
-    if (asked.hasConflictJournal()
-        && asked.getConflictJournal() != changed.getOptions().getConflictJournal()) {
+  static void requireJournal(AlterKeyspaceRequest request, Keyspace changed) {
+    if (request.hasConflictJournal()
+        && request.getConflictJournal() != changed.getOptions().getConflictJournal()) {
       throw CommandFailed.unavailable(
           "the conflict journal of keyspace '%s' was not changed: a node runs an earlier release"
-              .formatted(asked.getName()),
+              .formatted(request.getName()),
           "upgrade all nodes, then: kv keyspace alter %s --conflict-journal %d"
-              .formatted(asked.getName(), asked.getConflictJournal()));
+              .formatted(request.getName(), request.getConflictJournal()));
     }
   }
 

@@ -49,13 +49,13 @@ final class KeyspaceText {
     return view.keyspace(name)
         .orElseThrow(
             () -> {
-              List<String> known = view.keyspaces().stream().map(Keyspace::getName).toList();
-              String near =
-                  Spelling.nearest(name, known)
-                      .map(alike -> "; did you mean \"" + alike + "\"?")
+              List<String> names = view.keyspaces().stream().map(Keyspace::getName).toList();
+              String suggestion =
+                  Spelling.nearest(name, names)
+                      .map(similar -> "; did you mean \"" + similar + "\"?")
                       .orElse("");
               return CapstanException.of(
-                  Failure.KEYSPACE_UNKNOWN, "there is no keyspace \"" + name + "\"" + near);
+                  Failure.KEYSPACE_UNKNOWN, "there is no keyspace \"" + name + "\"" + suggestion);
             });
   }
 

@@ -21,7 +21,7 @@ import java.util.concurrent.TimeUnit;
  * @param slice the average size in bytes of a slice of the EVENTUAL keyspaces
  */
 record MoveSizes(Map<Integer, Long> shards, long slice) {
-  private static final long ANSWER_SECONDS_MAX = 2;
+  private static final long STATUS_TIMEOUT_SECONDS = 2;
 
   /** The nodes' transfer rate limit, which leaves disk and network bandwidth for clients. */
   private static final long BYTES_PER_SECOND = 64 << 20;
@@ -41,8 +41,10 @@ record MoveSizes(Map<Integer, Long> shards, long slice) {
               .nodeStatus(node.getId())
               .toCompletableFuture()
               .completeOnTimeout(
-                  GetNodeStatusResponse.getDefaultInstance(), ANSWER_SECONDS_MAX, TimeUnit.SECONDS)
-              .exceptionally(silent -> GetNodeStatusResponse.getDefaultInstance()));
+                  GetNodeStatusResponse.getDefaultInstance(),
+                  STATUS_TIMEOUT_SECONDS,
+                  TimeUnit.SECONDS)
+              .exceptionally(failure -> GetNodeStatusResponse.getDefaultInstance()));
     }
     return CompletableFuture.allOf(answers.values().toArray(CompletableFuture<?>[]::new))
         .thenApply(done -> of(view, answers));

@@ -17,12 +17,12 @@ import java.util.function.Function;
 record NodeAnswers<T>(ClusterView view, Map<String, T> said, Map<String, Throwable> silent) {
   /** Sends the request to all nodes in parallel. */
   static <T> CompletionStage<NodeAnswers<T>> ask(
-      CapstanClient client, Function<String, CompletionStage<T>> question) {
-    return client.cluster().thenCompose(view -> ask(view, question));
+      CapstanClient client, Function<String, CompletionStage<T>> request) {
+    return client.cluster().thenCompose(view -> ask(view, request));
   }
 
   private static <T> CompletionStage<NodeAnswers<T>> ask(
-      ClusterView view, Function<String, CompletionStage<T>> question) {
+      ClusterView view, Function<String, CompletionStage<T>> request) {
     Map<String, T> said = new ConcurrentHashMap<>();
     Map<String, Throwable> silent = new ConcurrentHashMap<>();
     CompletableFuture<?>[] calls =
@@ -30,7 +30,7 @@ record NodeAnswers<T>(ClusterView view, Map<String, T> said, Map<String, Throwab
             .map(Node::getId)
             .map(
                 id ->
-                    question
+                    request
                         .apply(id)
                         .handle(
                             (answer, failure) ->

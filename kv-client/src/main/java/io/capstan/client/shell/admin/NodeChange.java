@@ -24,7 +24,7 @@ import picocli.CommandLine.Option;
 /** Base class for membership commands. Prints the planned moves and waits for them to finish. */
 abstract class NodeChange implements Callable<Integer> {
   /** The poll interval. Serving a cluster view costs a node as much as several requests. */
-  private static final Duration LOOK_EVERY = Duration.ofMillis(500);
+  private static final Duration POLL_INTERVAL = Duration.ofMillis(500);
 
   @Mixin private AdminFlags flags = new AdminFlags();
 
@@ -72,9 +72,9 @@ abstract class NodeChange implements Callable<Integer> {
       request
           .getChangesList()
           .forEach(change -> ChangeOutcome.caveat(change, cluster).ifPresent(terminal::warn));
-      String told = finish();
+      String message = finish();
       if (!flags.json()) {
-        terminal.out().println(told);
+        terminal.out().println(message);
       }
     }
     return Exit.OK.code();
@@ -132,7 +132,7 @@ abstract class NodeChange implements Callable<Integer> {
   /** Blocks until no moves remain, ignoring cluster views from stale epochs. */
   private ClusterView await(long plannedEpoch) {
     long epoch = plannedEpoch;
-    String told = "";
+    String message = "";
     while (true) {
       ClusterView cluster = flags.ask(terminal, CapstanClient::cluster);
       if (cluster.epoch() >= epoch) {
@@ -141,12 +141,12 @@ abstract class NodeChange implements Callable<Integer> {
         if (left.none()) {
           return cluster;
         }
-        if (!left.toString().equals(told)) {
-          told = left.toString();
-          terminal.say(told);
+        if (!left.toString().equals(message)) {
+          message = left.toString();
+          terminal.say(message);
         }
       }
-      if (!new Poll(Ticker.system(), LOOK_EVERY).pause()) {
+      if (!new Poll(Ticker.system(), POLL_INTERVAL).pause()) {
         throw CommandFailed.unavailable(
             "interrupted",
             "the moves continue in the background; run the command again to wait for them");

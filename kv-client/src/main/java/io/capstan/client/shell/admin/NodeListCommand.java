@@ -28,7 +28,7 @@ import picocli.CommandLine.Mixin;
     description = "Lists the members, their replicas, and pending moves.",
     footer = {"%nExamples:", "  kv admin node list"})
 final class NodeListCommand implements Callable<Integer> {
-  private static final long ANSWER_SECONDS_MAX = 2;
+  private static final long STATUS_TIMEOUT_SECONDS = 2;
 
   @Mixin private AdminFlags flags = new AdminFlags();
 
@@ -54,7 +54,7 @@ final class NodeListCommand implements Callable<Integer> {
 
   @Override
   public Integer call() {
-    Members members = flags.ask(terminal, NodeListCommand::ask);
+    Members members = flags.ask(terminal, NodeListCommand::fetchMembers);
     members.recoveries().forEach(recovery -> terminal.warn(Recoveries.text(recovery)));
     if (flags.json()) {
       members.all().forEach(this::printJson);
@@ -93,11 +93,11 @@ final class NodeListCommand implements Callable<Integer> {
         });
   }
 
-  private static CompletionStage<Members> ask(CapstanClient client) {
-    return client.cluster().thenCompose(view -> ask(client, view));
+  private static CompletionStage<Members> fetchMembers(CapstanClient client) {
+    return client.cluster().thenCompose(view -> fetchMembers(client, view));
   }
 
-  private static CompletionStage<Members> ask(CapstanClient client, ClusterView view) {
+  private static CompletionStage<Members> fetchMembers(CapstanClient client, ClusterView view) {
     Map<String, CompletableFuture<String>> states = new TreeMap<>();
     for (Node node : view.nodes()) {
       states.put(node.getId(), state(client, node.getId()));
@@ -129,7 +129,7 @@ final class NodeListCommand implements Callable<Integer> {
         .admin()
         .nodeStatus(id)
         .toCompletableFuture()
-        .orTimeout(ANSWER_SECONDS_MAX, TimeUnit.SECONDS)
+        .orTimeout(STATUS_TIMEOUT_SECONDS, TimeUnit.SECONDS)
         .handle((status, failure) -> failure == null ? state(status) : "does not answer");
   }
 

@@ -59,57 +59,57 @@ final class RebuildCommand implements Callable<Integer> {
                 .stream()
                 .map(ShardStatus::getShard)
                 .toList();
-    for (int each : wanted) {
-      rebuild(each);
+    for (int shardId : wanted) {
+      rebuild(shardId);
     }
     return Exit.OK.code();
   }
 
-  private void rebuild(int each) {
-    String from = flags.ask(terminal, client -> client.admin().rebuild(node, each));
-    terminal.say("shard " + each + " is being copied from " + from);
-    ShardStatus status = status(each);
+  private void rebuild(int shardId) {
+    String from = flags.ask(terminal, client -> client.admin().rebuild(node, shardId));
+    terminal.say("shard " + shardId + " is being copied from " + from);
+    ShardStatus status = status(shardId);
     for (int polls = 1; status.hasCopiedBytes(); polls++) {
       if (polls % POLLS_PER_LINE == 0) {
-        terminal.say("shard %d: %d MiB".formatted(each, status.getCopiedBytes() >> 20));
+        terminal.say("shard %d: %d MiB".formatted(shardId, status.getCopiedBytes() >> 20));
       }
       if (!Poll.system().pause()) {
         throw CommandFailed.unavailable(
             "interrupted", "the snapshot transfer continues on the node; see: kv admin node list");
       }
-      status = status(each);
+      status = status(shardId);
     }
     if (!status.getCopyFailure().isEmpty()) {
       throw CommandFailed.unavailable(
-          "shard " + each + " was not replaced: " + status.getCopyFailure(),
+          "shard " + shardId + " was not replaced: " + status.getCopyFailure(),
           "the replica is unchanged; try again, or see the node's log");
     }
     if (flags.json()) {
       Json.print(
           terminal.out(),
           json -> {
-            json.writeNumberField("shard", each);
+            json.writeNumberField("shard", shardId);
             json.writeStringField("from", from);
           });
     } else {
-      terminal.out().println("shard " + each + " of " + node + " is replaced");
+      terminal.out().println("shard " + shardId + " of " + node + " is replaced");
     }
   }
 
   /**
    * Returns the shard's status. Fails if the node has restarted, which loses the transfer state.
    */
-  private ShardStatus status(int each) {
+  private ShardStatus status(int shardId) {
     GetNodeStatusResponse answer =
         flags.ask(terminal, (CapstanClient client) -> client.admin().nodeStatus(node));
     if (answer.getUptimeMillis() < uptimeMillis) {
       throw CommandFailed.unavailable(
-          "%s restarted, and shard %d may not have been replaced".formatted(node, each),
+          "%s restarted, and shard %d may not have been replaced".formatted(node, shardId),
           "run the same command again");
     }
     uptimeMillis = answer.getUptimeMillis();
     return answer.getShardsList().stream()
-        .filter(status -> status.getShard() == each)
+        .filter(status -> status.getShard() == shardId)
         .findFirst()
         .orElse(ShardStatus.getDefaultInstance());
   }

@@ -14,23 +14,26 @@ final class RetentionText implements ITypeConverter<Retention> {
     if (text.equals("all")) {
       return Retention.getDefaultInstance();
     }
-    Retention.Builder kept = Retention.newBuilder();
+    Retention.Builder retention = Retention.newBuilder();
     if (text.matches("[0-9]{1,18}")) {
-      kept.setRevisions(Long.parseLong(text));
+      retention.setRevisions(Long.parseLong(text));
     } else {
-      kept.setMillis(Durations.parse(text, Duration.ofMillis(Limits.TTL_MILLIS_MAX)).toMillis());
+      retention.setMillis(
+          Durations.parse(text, Duration.ofMillis(Limits.TTL_MILLIS_MAX)).toMillis());
     }
-    if (kept.getRevisions() == 0 && kept.getMillis() == 0) {
+    if (retention.getRevisions() == 0 && retention.getMillis() == 0) {
       throw new TypeConversionException(
           "history retention must be positive, for example 10m, 1000 (revisions), or all");
     }
-    return kept.build();
+    return retention.build();
   }
 
-  static String of(Retention kept) {
-    if (kept.getMillis() > 0) {
-      return kept.getMillis() % 1000 == 0 ? kept.getMillis() / 1000 + "s" : kept.getMillis() + "ms";
+  static String of(Retention retention) {
+    if (retention.getMillis() > 0) {
+      return retention.getMillis() % 1000 == 0
+          ? retention.getMillis() / 1000 + "s"
+          : retention.getMillis() + "ms";
     }
-    return kept.getRevisions() > 0 ? Long.toString(kept.getRevisions()) : "all";
+    return retention.getRevisions() > 0 ? Long.toString(retention.getRevisions()) : "all";
   }
 }

@@ -29,30 +29,30 @@ record SliceComparison(
     Map<String, Long> rows, int compared, Set<Integer> different, Set<Integer> missing) {
   static SliceComparison of(List<NodeDigest> nodes, ClusterView view) {
     Map<String, Long> rows = new TreeMap<>();
-    Map<Integer, Set<ByteString>> sums = new TreeMap<>();
-    Map<Integer, Set<String>> told = new TreeMap<>();
+    Map<Integer, Set<ByteString>> digests = new TreeMap<>();
+    Map<Integer, Set<String>> reportedBy = new TreeMap<>();
     for (NodeDigest node : nodes) {
       for (SliceDigest digest : node.slices()) {
         rows.merge(node.nodeId(), digest.getRows(), Long::sum);
-        sums.computeIfAbsent(digest.getSlice(), slice -> new HashSet<>()).add(digest.getSum());
-        told.computeIfAbsent(digest.getSlice(), slice -> new HashSet<>()).add(node.nodeId());
+        digests.computeIfAbsent(digest.getSlice(), slice -> new HashSet<>()).add(digest.getSum());
+        reportedBy.computeIfAbsent(digest.getSlice(), slice -> new HashSet<>()).add(node.nodeId());
       }
     }
     Set<Integer> different = new TreeSet<>();
-    sums.forEach(
+    digests.forEach(
         (slice, each) -> {
           if (each.size() > 1) {
             different.add(slice);
           }
         });
-    return new SliceComparison(rows, sums.size(), different, missing(told, view));
+    return new SliceComparison(rows, digests.size(), different, missing(reportedBy, view));
   }
 
-  private static Set<Integer> missing(Map<Integer, Set<String>> told, ClusterView view) {
+  private static Set<Integer> missing(Map<Integer, Set<String>> reportedBy, ClusterView view) {
     Set<Integer> missing = new TreeSet<>();
     for (int slice = 0; slice < view.toProto().getSliceReplicasCount(); slice++) {
       List<String> holders = view.replicasOf(Target.slices(List.of(slice)));
-      if (!told.getOrDefault(slice, Set.of()).containsAll(holders)) {
+      if (!reportedBy.getOrDefault(slice, Set.of()).containsAll(holders)) {
         missing.add(slice);
       }
     }

@@ -54,22 +54,22 @@ final class UpgradeCommand implements Callable<Integer> {
 
   @Override
   public Integer call() {
-    List<GetNodeStatusResponse> nodes = ask();
+    List<GetNodeStatusResponse> nodes = fetchStatuses();
     if (finish) {
       finish(nodes);
-      nodes = ask();
+      nodes = fetchStatuses();
     }
     if (flags.json()) {
       nodes.forEach(this::print);
       return Exit.OK.code();
     }
     Table table = new Table("NODE", "CAN GO BACK");
-    nodes.forEach(node -> table.row(node.getNodeId(), canGoBack(node)));
+    nodes.forEach(node -> table.row(node.getNodeId(), downgradeText(node)));
     table.print(terminal.out());
     return Exit.OK.code();
   }
 
-  private List<GetNodeStatusResponse> ask() {
+  private List<GetNodeStatusResponse> fetchStatuses() {
     List<String> members =
         flags.ask(terminal, CapstanClient::cluster).nodes().stream().map(Node::getId).toList();
     for (String node : without) {
@@ -96,7 +96,7 @@ final class UpgradeCommand implements Callable<Integer> {
     }
   }
 
-  private static String canGoBack(GetNodeStatusResponse status) {
+  private static String downgradeText(GetNodeStatusResponse status) {
     if (!status.hasUpgradeFinished()) {
       return "runs an earlier release";
     }

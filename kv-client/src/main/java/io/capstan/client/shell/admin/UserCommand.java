@@ -59,11 +59,11 @@ public final class UserCommand implements Callable<Integer> {
     return Exit.USAGE.code();
   }
 
-  private abstract static class OfUsers implements Callable<Integer> {
+  private abstract static class Subcommand implements Callable<Integer> {
     @Mixin AdminFlags flags = new AdminFlags();
     final Terminal terminal;
 
-    OfUsers(Terminal terminal) {
+    Subcommand(Terminal terminal) {
       this.terminal = terminal;
     }
   }
@@ -72,7 +72,7 @@ public final class UserCommand implements Callable<Integer> {
       name = "list",
       description = "Lists the users.",
       footer = {"%nExamples:", "  kv user list"})
-  private static final class ListAll extends OfUsers {
+  private static final class ListAll extends Subcommand {
     ListAll(Terminal terminal) {
       super(terminal);
     }
@@ -96,7 +96,7 @@ public final class UserCommand implements Callable<Integer> {
         "  kv user set operator --admin '*'",
         "  kv user set nightly --backup"
       })
-  private static final class Set extends OfUsers {
+  private static final class Set extends Subcommand {
     @Parameters(paramLabel = "NAME", description = "The user.")
     private String name = "";
 
@@ -140,8 +140,8 @@ public final class UserCommand implements Callable<Integer> {
             "give --read, --write or --admin KEYSPACE, or --backup");
       }
       SetUserRequest request = SetUserRequest.newBuilder().setName(name).setGrants(grants).build();
-      SetUserResponse done = flags.ask(terminal, client -> client.admin().setUser(request));
-      print(terminal, flags.json(), List.of(done.getUser()));
+      SetUserResponse response = flags.ask(terminal, client -> client.admin().setUser(request));
+      print(terminal, flags.json(), List.of(response.getUser()));
       return Exit.OK.code();
     }
 
@@ -166,7 +166,7 @@ public final class UserCommand implements Callable<Integer> {
         "The previous token is revoked immediately."
       },
       footer = {"%nExamples:", "  kv user token shop --expires 90d > shop.token"})
-  private static final class Token extends OfUsers {
+  private static final class Token extends Subcommand {
     @Parameters(paramLabel = "NAME", description = "The user.")
     private String name = "";
 
@@ -195,16 +195,16 @@ public final class UserCommand implements Callable<Integer> {
               .setNewToken(true)
               .setTokenTtlMillis(expires == null ? 0 : expires.toMillis())
               .build();
-      SetUserResponse done = flags.ask(terminal, client -> client.admin().setUser(request));
+      SetUserResponse response = flags.ask(terminal, client -> client.admin().setUser(request));
       if (flags.json()) {
         Json.print(
             terminal.out(),
             json -> {
               json.writeStringField("user", name);
-              json.writeStringField("token", done.getToken());
+              json.writeStringField("token", response.getToken());
             });
       } else {
-        terminal.out().println(done.getToken());
+        terminal.out().println(response.getToken());
       }
       return Exit.OK.code();
     }
@@ -214,7 +214,7 @@ public final class UserCommand implements Callable<Integer> {
       name = "remove",
       description = "Removes a user. Further requests from the user are rejected.",
       footer = {"%nExamples:", "  kv user remove shop"})
-  private static final class Remove extends OfUsers {
+  private static final class Remove extends Subcommand {
     @Parameters(paramLabel = "NAME", description = "The user.")
     private String name = "";
 

@@ -10,12 +10,12 @@ import java.util.Arrays;
  * construction. Not thread-safe.
  */
 final class ByteWindow {
-  private static final int BYTES_AT_FIRST = 1 << 16;
+  private static final int INITIAL_BYTES = 1 << 16;
   static final int END = -1;
 
   private final FileChannel file;
   private final long fileBytes;
-  private byte[] bytes = new byte[BYTES_AT_FIRST];
+  private byte[] bytes = new byte[INITIAL_BYTES];
   private int start;
   private int end;
 
@@ -38,7 +38,7 @@ final class ByteWindow {
 
   /** Returns the unsigned byte {@code ahead} bytes past the current position, or {@link #END}. */
   int at(int ahead) throws IOException {
-    if (start + ahead >= end && !reach(ahead)) {
+    if (start + ahead >= end && !fill(ahead)) {
       return END;
     }
     return bytes[start + ahead] & 0xff;
@@ -60,7 +60,7 @@ final class ByteWindow {
     int ahead = 0;
     int next = at(0);
     while (next != END && next != '\n') {
-      if (++ahead == BYTES_AT_FIRST) {
+      if (++ahead == INITIAL_BYTES) {
         skip(ahead);
         ahead = 0;
       }
@@ -69,7 +69,7 @@ final class ByteWindow {
     skip(next == END ? ahead : ahead + 1);
   }
 
-  private boolean reach(int ahead) throws IOException {
+  private boolean fill(int ahead) throws IOException {
     if (offset + ahead >= fileBytes) {
       return false;
     }

@@ -61,11 +61,11 @@ record CheckpointFile(Path path) {
     if (!isKept()) {
       return;
     }
-    Path fresh = path.resolveSibling(path.getFileName() + ".new");
+    Path temporary = path.resolveSibling(path.getFileName() + ".new");
     byte[] bytes = text(checkpoint).getBytes(StandardCharsets.UTF_8);
     try (FileChannel file =
         FileChannel.open(
-            fresh,
+            temporary,
             StandardOpenOption.CREATE,
             StandardOpenOption.TRUNCATE_EXISTING,
             StandardOpenOption.WRITE)) {
@@ -75,7 +75,8 @@ record CheckpointFile(Path path) {
       }
       file.force(true);
     }
-    Files.move(fresh, path, StandardCopyOption.ATOMIC_MOVE, StandardCopyOption.REPLACE_EXISTING);
+    Files.move(
+        temporary, path, StandardCopyOption.ATOMIC_MOVE, StandardCopyOption.REPLACE_EXISTING);
   }
 
   void remove() throws IOException {
@@ -135,12 +136,12 @@ record CheckpointFile(Path path) {
       @Range(min = 0) long superseded,
       @Range(min = 0) long rejected) {
     Checkpoint toCheckpoint() {
-      long known =
+      long parsedIncarnation =
           clusterIncarnation == null
               ? ClusterIncarnation.UNKNOWN
               : HexFormat.fromHexDigitsToLong(clusterIncarnation);
       return new Checkpoint(
-          new Target(cluster, known, keyspace, (int) incarnation, options),
+          new Target(cluster, parsedIncarnation, keyspace, (int) incarnation, options),
           new Fingerprint(fileBytes, headSha256, tailSha256),
           new LoadProgress(new Position(offset, line), loaded, superseded, rejected));
     }

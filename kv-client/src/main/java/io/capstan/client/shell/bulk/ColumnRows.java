@@ -25,7 +25,7 @@ record ColumnRows(int key, int value, @Nullable TextRecord header, boolean quote
   @Override
   public boolean isBlank(TextRecord record) {
     int columns = record.fields().size();
-    boolean single = key == 0 && value <= 0 && most() <= 1;
+    boolean single = key == 0 && value <= 0 && headerColumns() <= 1;
     boolean hasKey =
         columns > 1
             ? key < columns && record.fields().get(key).length > 0
@@ -33,7 +33,7 @@ record ColumnRows(int key, int value, @Nullable TextRecord header, boolean quote
     return record.isBlank() && !hasKey;
   }
 
-  private int most() {
+  private int headerColumns() {
     return header == null ? 0 : header.fields().size();
   }
 
@@ -42,37 +42,40 @@ record ColumnRows(int key, int value, @Nullable TextRecord header, boolean quote
     if (!record.problem().isEmpty()) {
       return LoadedLine.rejected(record, record.problem());
     }
-    String reason = unfit(record);
+    String reason = rejectionReason(record);
     if (!reason.isEmpty()) {
       return LoadedLine.rejected(record, reason);
     }
-    byte[] whole = value == LINE ? record.text() : record.fields().get(value);
-    return LoadedLine.of(record, record.fields().get(key), whole);
+    byte[] valueBytes = value == LINE ? record.text() : record.fields().get(value);
+    return LoadedLine.of(record, record.fields().get(key), valueBytes);
   }
 
   /** Returns the reason to reject the record, or an empty string if it is valid. */
-  private String unfit(TextRecord record) {
+  private String rejectionReason(TextRecord record) {
     List<byte[]> fields = record.fields();
     int columns = fields.size();
-    int most = most();
-    String under = columns + (columns == 1 ? " field" : " fields") + " but the header has " + most;
+    int expectedColumns = headerColumns();
+    String mismatch =
+        columns + (columns == 1 ? " field" : " fields") + " but the header has " + expectedColumns;
     if (header != null && Arrays.equals(record.text(), header.text())) {
       return "repeated header, as in concatenated files";
     }
-    if (header != null && record.line() == header.line() + 1 && isRuler(record)) {
+    if (header != null && record.line() == header.line() + 1 && isSeparatorLine(record)) {
       return "a separator line under the header";
     }
-    if (most > 0 && columns > most) {
-      return under + "; quote fields that contain the delimiter, and name every column";
+    if (expectedColumns > 0 && columns > expectedColumns) {
+      return mismatch + "; quote fields that contain the delimiter, and name every column";
     }
-    if (most > 1 && columns == 1) {
-      return under;
+    if (expectedColumns > 1 && columns == 1) {
+      return mismatch;
     }
     if (Math.max(key, value) >= columns) {
       return "no column " + (key >= columns ? key : value) + ": there are 0 to " + (columns - 1);
     }
-    if (!quoted && columns < most && fields.stream().anyMatch(ColumnRows::hasOpenQuote)) {
-      return under + ", split inside a quoted field; give --quote '\"'";
+    if (!quoted
+        && columns < expectedColumns
+        && fields.stream().anyMatch(ColumnRows::hasOpenQuote)) {
+      return mismatch + ", split inside a quoted field; give --quote '\"'";
     }
     return quoted && record.hasMark()
         ? "a byte-order mark in the middle, as in concatenated files: remove it, or quote the key"
@@ -80,7 +83,7 @@ record ColumnRows(int key, int value, @Nullable TextRecord header, boolean quote
   }
 
   /** Returns true if the record is a separator line, which some programs print under the header. */
-  private static boolean isRuler(TextRecord record) {
+  private static boolean isSeparatorLine(TextRecord record) {
     String text = new String(record.text(), StandardCharsets.ISO_8859_1);
     return text.matches("[-=:+| ,;\\t]*(--|==)[-=:+| ,;\\t]*");
   }

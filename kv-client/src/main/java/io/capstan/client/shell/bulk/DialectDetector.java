@@ -66,14 +66,14 @@ final class DialectDetector {
    * Returns the dialects to try. Space delimiters and single quotes are tried only if the header
    * starts with the corresponding quote character.
    */
-  private static List<Dialect> candidates(LoadPlan plan, int begin) {
+  private static List<Dialect> candidates(LoadPlan plan, int firstByte) {
     List<Dialect> candidates = new ArrayList<>();
     candidates.add(plan.dialect());
     DELIMITERS.forEach(delimiter -> candidates.add(new Dialect(delimiter, '"')));
-    if (begin == '"') {
+    if (firstByte == '"') {
       candidates.add(new Dialect(' ', '"'));
     }
-    if (begin == '\'') {
+    if (firstByte == '\'') {
       DELIMITERS.forEach(delimiter -> candidates.add(new Dialect(delimiter, '\'')));
     }
     return candidates;

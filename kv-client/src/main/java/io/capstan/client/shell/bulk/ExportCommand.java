@@ -117,7 +117,7 @@ public final class ExportCommand implements Callable<Integer> {
   private Exit export(Format format) throws IOException, InterruptedException {
     RowWriter writer =
         versions ? new RowWriter.JsonLines(true) : RowWriter.of(format, formats.dialect(format));
-    return read((pages, pace) -> new ExportJob(terminal, pages, pace, writer).to(file));
+    return read((pages, meter) -> new ExportJob(terminal, pages, meter, writer).to(file));
   }
 
   private Exit compare(Format format) throws IOException, InterruptedException {
@@ -130,18 +130,18 @@ public final class ExportCommand implements Callable<Integer> {
     try (NormalizedInput export = NormalizedInput.open(file, Encoding.BYTES)) {
       var comparison = ExportVerifier.with(export, plan, Clocks.system(), terminal);
       return read(
-          (pages, pace) -> new ExportJob(terminal, pages, pace, comparison).compare(comparison));
+          (pages, meter) -> new ExportJob(terminal, pages, meter, comparison).compare(comparison));
     }
   }
 
   private interface Job {
-    Exit run(Pages pages, ProgressMeter pace) throws IOException, InterruptedException;
+    Exit run(Pages pages, ProgressMeter meter) throws IOException, InterruptedException;
   }
 
   private Exit read(Job job) throws IOException, InterruptedException {
     try (CapstanClient client = connection.open(terminal);
         var stop = new StopSignal();
-        var pace = new ProgressMeter(terminal, ticker, Amount.NOTHING, 0)) {
+        var meter = new ProgressMeter(terminal, ticker, Amount.NOTHING, 0)) {
       // Fail fast if the cluster is unreachable, instead of retrying for --patience.
       ClusterView cluster = client.cluster().toCompletableFuture().join();
       if (!verify
@@ -162,12 +162,12 @@ public final class ExportCommand implements Callable<Integer> {
               ticker,
               stop::asked,
               why ->
-                  pace.say(
+                  meter.say(
                       "kv: retrying for up to "
                           + retryTimeout.toSeconds()
                           + " s: "
                           + why.getMessage()));
-      return job.run(pages, pace);
+      return job.run(pages, meter);
     }
   }
 

@@ -21,24 +21,24 @@ final class ExportFile implements AutoCloseable {
   private static final int BUFFER_BYTES = 1 << 16;
 
   private final Path path;
-  private final Path fresh;
+  private final Path temporary;
   private final FileChannel channel;
   private final OutputStream stream;
 
-  ExportFile(Path named) throws IOException {
-    path = Files.exists(named) ? named.toRealPath() : named;
-    fresh = path.resolveSibling(path.getFileName() + SUFFIX);
+  ExportFile(Path target) throws IOException {
+    path = Files.exists(target) ? target.toRealPath() : target;
+    temporary = path.resolveSibling(path.getFileName() + SUFFIX);
     channel =
         FileChannel.open(
-            fresh,
+            temporary,
             StandardOpenOption.CREATE,
             StandardOpenOption.TRUNCATE_EXISTING,
             StandardOpenOption.WRITE);
     OutputStream plain = new BufferedOutputStream(Channels.newOutputStream(channel), BUFFER_BYTES);
-    stream = isPacked(path) ? new GZIPOutputStream(plain, BUFFER_BYTES) : plain;
+    stream = isGzip(path) ? new GZIPOutputStream(plain, BUFFER_BYTES) : plain;
   }
 
-  private static boolean isPacked(Path path) {
+  private static boolean isGzip(Path path) {
     return path.toString().toLowerCase(Locale.ROOT).endsWith(Format.GZIP);
   }
 
@@ -48,17 +48,18 @@ final class ExportFile implements AutoCloseable {
 
   /** Flushes and syncs the file, then renames it to the target path. */
   void commit() throws IOException {
-    if (stream instanceof GZIPOutputStream packed) {
-      packed.finish();
+    if (stream instanceof GZIPOutputStream gzip) {
+      gzip.finish();
     }
     stream.flush();
     channel.force(true);
-    Files.move(fresh, path, StandardCopyOption.ATOMIC_MOVE, StandardCopyOption.REPLACE_EXISTING);
+    Files.move(
+        temporary, path, StandardCopyOption.ATOMIC_MOVE, StandardCopyOption.REPLACE_EXISTING);
   }
 
   @Override
   public void close() throws IOException {
     channel.close();
-    Files.deleteIfExists(fresh);
+    Files.deleteIfExists(temporary);
   }
 }

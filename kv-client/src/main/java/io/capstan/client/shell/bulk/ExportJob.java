@@ -22,53 +22,53 @@ final class ExportJob {
 
   private final Terminal terminal;
   private final Pages pages;
-  private final ProgressMeter pace;
+  private final ProgressMeter meter;
   private final RowWriter writer;
   private Amount done = Amount.NOTHING;
   private boolean complete;
 
-  ExportJob(Terminal terminal, Pages pages, ProgressMeter pace, RowWriter writer) {
+  ExportJob(Terminal terminal, Pages pages, ProgressMeter meter, RowWriter writer) {
     this.terminal = terminal;
     this.pages = pages;
-    this.pace = pace;
+    this.meter = meter;
     this.writer = writer;
   }
 
   /** Writes the rows to standard output, a device or a file. */
-  Exit to(@Nullable Path named) throws InterruptedException {
-    if (named == null || Streams.isStandardOutput(named)) {
+  Exit to(@Nullable Path path) throws InterruptedException {
+    if (path == null || Streams.isStandardOutput(path)) {
       return toStandardOutput();
     }
-    if (Streams.isDevice(named)) {
-      return toDevice(named);
+    if (Streams.isDevice(path)) {
+      return toDevice(path);
     }
-    if (Files.isDirectory(named) || Streams.isOpenElsewhere(named)) {
+    if (Files.isDirectory(path) || Streams.isOpenElsewhere(path)) {
       throw CommandFailed.usage(
-          named + " cannot be replaced", "leave it out, and send standard output there");
+          path + " cannot be replaced", "leave it out, and send standard output there");
     }
-    return toFile(named);
+    return toFile(path);
   }
 
   /** Feeds all rows to the comparison and returns its result. */
   Exit compare(ExportVerifier comparison) throws IOException, InterruptedException {
     write(OutputStream.nullOutputStream());
-    pace.close();
+    meter.close();
     return complete ? comparison.finish() : stopped();
   }
 
-  private Exit toDevice(Path named) throws InterruptedException {
-    try (var stream = new BufferedOutputStream(Files.newOutputStream(named), BUFFER_BYTES)) {
+  private Exit toDevice(Path path) throws InterruptedException {
+    try (var stream = new BufferedOutputStream(Files.newOutputStream(path), BUFFER_BYTES)) {
       write(stream);
     } catch (IOException e) {
-      pace.say("kv: cannot write to " + named + ": " + e.getMessage());
+      meter.say("kv: cannot write to " + path + ": " + e.getMessage());
       terminal.say("    check the program that reads from it");
       return Exit.OUTPUT_LOST;
     }
     return complete ? finished() : stopped();
   }
 
-  private Exit toFile(Path named) throws InterruptedException {
-    try (var target = new ExportFile(named)) {
+  private Exit toFile(Path path) throws InterruptedException {
+    try (var target = new ExportFile(path)) {
       write(target.stream());
       if (complete) {
         target.commit();
@@ -76,7 +76,7 @@ final class ExportJob {
     } catch (ClosedByInterruptException e) {
       throw new InterruptedException("interrupted while writing the export");
     } catch (IOException e) {
-      pace.say("kv: cannot write " + named + ": " + e);
+      meter.say("kv: cannot write " + path + ": " + e);
       terminal.say("    the partial file was removed; free disk space, or choose another path");
       return Exit.OUTPUT_LOST;
     }
@@ -108,14 +108,14 @@ final class ExportJob {
       done = new Amount(done.rows() + page.rows().size(), bytes);
       complete = page.last();
       if (!rowsOnTheTerminal) {
-        pace.show(done);
+        meter.show(done);
       }
       page = complete ? page : pages.next();
     }
   }
 
   private Exit finished() {
-    pace.close();
+    meter.close();
     String warning = writer.warning();
     if (!warning.isEmpty()) {
       terminal.warn(warning);
@@ -125,13 +125,13 @@ final class ExportJob {
             Locale.ROOT,
             "%,d rows exported in %.1f s (%s)",
             done.rows(),
-            pace.seconds(),
-            pace.rates(done)));
+            meter.seconds(),
+            meter.rates(done)));
     return Exit.OK;
   }
 
   private Exit stopped() {
-    pace.say(String.format(Locale.ROOT, "kv: stopped after %,d rows; run it again", done.rows()));
+    meter.say(String.format(Locale.ROOT, "kv: stopped after %,d rows; run it again", done.rows()));
     return Exit.UNAVAILABLE;
   }
 }

@@ -62,13 +62,13 @@ final class ExportVerifier implements RowWriter {
     skipTo(row.key());
     RowToPut expected = next;
     if (expected == null || !Arrays.equals(expected.key(), row.key())) {
-      differs("added", row.key());
+      reportDifference("added", row.key());
       return;
     }
     if (!Arrays.equals(expected.value(), row.value())) {
-      differs("changed", row.key());
+      reportDifference("changed", row.key());
     } else if (expiries && !closeTo(expected.expiresAt(), row.expiresAt())) {
-      differs("expiry", row.key());
+      reportDifference("expiry", row.key());
     } else {
       equal++;
     }
@@ -89,15 +89,15 @@ final class ExportVerifier implements RowWriter {
   /** Reports unexpired exported rows as missing, up to {@code key} or, if null, to the end. */
   private void skipTo(byte @Nullable [] key) throws IOException {
     while (next != null && (key == null || Arrays.compareUnsigned(next.key(), key) < 0)) {
-      Instant almost = clock.instant().plus(EXPIRY_SLACK);
-      if (next.expiresAt().filter(expiry -> !expiry.isAfter(almost)).isEmpty()) {
-        differs("missing", next.key());
+      Instant horizon = clock.instant().plus(EXPIRY_SLACK);
+      if (next.expiresAt().filter(expiry -> !expiry.isAfter(horizon)).isEmpty()) {
+        reportDifference("missing", next.key());
       }
       next = read();
     }
   }
 
-  private void differs(String how, byte[] key) {
+  private void reportDifference(String how, byte[] key) {
     different++;
     terminal.out().println(how + "\t" + Bytes.printed(key));
   }
@@ -118,15 +118,15 @@ final class ExportVerifier implements RowWriter {
       return null;
     }
     if (!(maker.rowOf(record) instanceof RowToPut row)) {
-      throw noExport(record, "has no row");
+      throw notAnExport(record, "has no row");
     }
     if (next != null && Arrays.compareUnsigned(row.key(), next.key()) <= 0) {
-      throw noExport(record, "is not in key order");
+      throw notAnExport(record, "is not in key order");
     }
     return row;
   }
 
-  private static CommandFailed noExport(TextRecord record, String why) {
+  private static CommandFailed notAnExport(TextRecord record, String why) {
     return CommandFailed.usage(
         "line " + record.line() + " " + why + ": the file was not written by kv export",
         "name an export with the same --format, --delimiter and --quote");

@@ -21,16 +21,16 @@ enum FileKind {
   PAGE_WITHOUT_A_TYPE("<html", "a web page", Remedy.LOOK),
   PDF("%pdf-", "a PDF document", "save its table as csv");
 
-  private static final int BEGIN_MAX = 100;
+  private static final int HEAD_BYTES_MAX = 100;
 
   /** The file signature, as lowercase ISO-8859-1 characters. */
-  private final String begin;
+  private final String signature;
 
   private final String text;
   private final String remedy;
 
-  FileKind(String begin, String text, String remedy) {
-    this.begin = begin;
+  FileKind(String signature, String text, String remedy) {
+    this.signature = signature;
     this.text = text;
     this.remedy = remedy;
   }
@@ -45,7 +45,7 @@ enum FileKind {
   /** Throws a usage error if the first bytes of a file match any of the signatures. */
   static void requireText(byte[] head) {
     for (FileKind kind : values()) {
-      if (kind.isOf(head)) {
+      if (kind.matches(head)) {
         throw CommandFailed.usage(
             "the file is " + kind.text, kind.remedy + "; --encoding bytes loads it as it is");
       }
@@ -54,12 +54,12 @@ enum FileKind {
 
   /** Returns true if a file that starts with these bytes would match any of the signatures. */
   static boolean isAny(byte[] head) {
-    return Stream.of(values()).anyMatch(kind -> kind.isOf(head));
+    return Stream.of(values()).anyMatch(kind -> kind.matches(head));
   }
 
-  private boolean isOf(byte[] head) {
-    int length = Math.min(head.length, BEGIN_MAX);
+  private boolean matches(byte[] head) {
+    int length = Math.min(head.length, HEAD_BYTES_MAX);
     String first = new String(head, 0, length, StandardCharsets.ISO_8859_1);
-    return first.replaceFirst("^[ \\t\\r\\n]+", "").toLowerCase(Locale.ROOT).startsWith(begin);
+    return first.replaceFirst("^[ \\t\\r\\n]+", "").toLowerCase(Locale.ROOT).startsWith(signature);
   }
 }

@@ -50,10 +50,10 @@ record FirstRows(LoadPlan plan, List<TextRecord> records, @Nullable TextRecord h
   private Optional<String> otherDelimiter() {
     int delimiter = plan.dialect().delimiter();
     boolean undivided = all(record -> record.fields().size() <= 1);
-    boolean doubtful = delimiter == ',' && records.size() > 1;
+    boolean ambiguous = delimiter == ',' && records.size() > 1;
     return DELIMITERS
         .chars()
-        .filter(other -> other != delimiter && (undivided || doubtful))
+        .filter(other -> other != delimiter && (undivided || ambiguous))
         .filter(other -> header == null || (header.fields().size() == 1 && has(header, other)))
         .filter(other -> all(record -> has(record, other)))
         .mapToObj(Preview::named)
@@ -68,14 +68,15 @@ record FirstRows(LoadPlan plan, List<TextRecord> records, @Nullable TextRecord h
   }
 
   private Optional<String> otherQuote() {
-    boolean usual = !plan.dialect().hasQuote() && records.stream().anyMatch(r -> isIn(r, '"'));
-    boolean single = plan.dialect().quote() != '\'' && all(record -> isIn(record, '\''));
-    if (!usual && !single) {
+    boolean doubleQuoted =
+        !plan.dialect().hasQuote() && records.stream().anyMatch(r -> isQuotedWith(r, '"'));
+    boolean single = plan.dialect().quote() != '\'' && all(record -> isQuotedWith(record, '\''));
+    if (!doubleQuoted && !single) {
       return Optional.empty();
     }
     return Optional.of(
         "fields begin with a quote; if they are quoted fields, give --quote "
-            + (usual ? "'\"'" : "\"'\""));
+            + (doubleQuoted ? "'\"'" : "\"'\""));
   }
 
   private Optional<String> escapes() {
@@ -113,11 +114,11 @@ record FirstRows(LoadPlan plan, List<TextRecord> records, @Nullable TextRecord h
   }
 
   /** Returns true if a field starts with the quote and the same or a later field ends with it. */
-  private static boolean isIn(TextRecord record, char quote) {
-    boolean begun = false;
+  private static boolean isQuotedWith(TextRecord record, char quote) {
+    boolean opened = false;
     for (byte[] field : record.fields()) {
-      begun |= field.length > 1 && field[0] == quote;
-      if (begun && field.length > 1 && field[field.length - 1] == quote) {
+      opened |= field.length > 1 && field[0] == quote;
+      if (opened && field.length > 1 && field[field.length - 1] == quote) {
         return true;
       }
     }

@@ -59,11 +59,12 @@ final class FormatFlags {
       throw CommandFailed.usage(
           "--delimiter and --quote do not apply to --format " + of, "leave them out");
     }
-    Dialect usual = of.dialect();
-    int between = delimiter == null ? usual.delimiter() : character("--delimiter", delimiter);
-    int around = quote == null ? usual.quote() : quote(quote);
+    Dialect defaults = of.dialect();
+    int delimiterByte =
+        delimiter == null ? defaults.delimiter() : character("--delimiter", delimiter);
+    int quoteByte = quote == null ? defaults.quote() : quote(quote);
     try {
-      return new Dialect(between, around);
+      return new Dialect(delimiterByte, quoteByte);
     } catch (IllegalArgumentException e) {
       throw CommandFailed.usage(String.valueOf(e.getMessage()), "change --delimiter or --quote");
     }
@@ -77,12 +78,12 @@ final class FormatFlags {
     if (text.equals("\\t")) {
       return '\t';
     }
-    boolean fits =
+    boolean valid =
         text.length() == 1
             && text.charAt(0) < 128
             && text.charAt(0) != '\n'
             && text.charAt(0) != '\r';
-    if (!fits) {
+    if (!valid) {
       throw CommandFailed.usage(
           option + " '" + text + "' is not one ASCII character", "write for example ';' or '\\t'");
     }

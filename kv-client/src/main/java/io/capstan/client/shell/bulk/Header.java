@@ -25,11 +25,11 @@ record Header(List<String> names, List<String> asTheyStand) {
   static Header of(TextRecord record) {
     List<String> names =
         record.fields().stream().map(name -> new String(name, StandardCharsets.UTF_8)).toList();
-    return new Header(names.stream().map(Header::plain).toList(), names);
+    return new Header(names.stream().map(Header::normalize).toList(), names);
   }
 
   /** Normalizes a name to NFC, and removes invisible characters and surrounding whitespace. */
-  private static String plain(String name) {
+  private static String normalize(String name) {
     return Normalizer.normalize(name, Normalizer.Form.NFC)
         .replaceAll("\\p{Cf}", "")
         .replaceAll("\\p{Zs}", " ")
@@ -42,7 +42,7 @@ record Header(List<String> names, List<String> asTheyStand) {
   }
 
   boolean has(String column) {
-    return hasRawName(column) || hasIn(names, plain(column));
+    return hasRawName(column) || hasIn(names, normalize(column));
   }
 
   /** Returns true if an unnormalized column name equals {@code column}, ignoring case. */
@@ -58,7 +58,7 @@ record Header(List<String> names, List<String> asTheyStand) {
   int column(String column) {
     return exactly(column, names)
         .or(() -> exactly(column, asTheyStand))
-        .or(() -> exactly(plain(column).toLowerCase(Locale.ROOT), lowerCase()))
+        .or(() -> exactly(normalize(column).toLowerCase(Locale.ROOT), lowerCase()))
         .orElseGet(() -> number(column));
   }
 

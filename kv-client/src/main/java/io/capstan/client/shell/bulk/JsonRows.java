@@ -59,7 +59,7 @@ record JsonRows(String key, @Nullable String value) implements RowMaker {
           "bad JSON: the object does not end on this line; jq -c . FILE writes one per line");
     } catch (JsonProcessingException e) {
       return LoadedLine.rejected(record, "bad JSON: " + withoutAdvice(e.getOriginalMessage()));
-    } catch (UnfitMember e) {
+    } catch (InvalidMemberException e) {
       return LoadedLine.rejected(record, String.valueOf(e.getMessage()));
     } catch (IOException e) {
       throw new UncheckedIOException("unexpected I/O error on an in-memory buffer", e);
@@ -75,10 +75,10 @@ record JsonRows(String key, @Nullable String value) implements RowMaker {
   }
 
   /** Signals that a line or one of its members cannot be converted to a row. */
-  private static final class UnfitMember extends Exception {
+  private static final class InvalidMemberException extends Exception {
     private static final long serialVersionUID = 1;
 
-    UnfitMember(String message) {
+    InvalidMemberException(String message) {
       super(message, null, false, false);
     }
   }
@@ -94,9 +94,9 @@ record JsonRows(String key, @Nullable String value) implements RowMaker {
       this.line = line;
     }
 
-    void read(JsonParser parser) throws IOException, UnfitMember {
+    void read(JsonParser parser) throws IOException, InvalidMemberException {
       if (parser.nextToken() != JsonToken.START_OBJECT) {
-        throw new UnfitMember(
+        throw new InvalidMemberException(
             parser.hasToken(JsonToken.START_ARRAY)
                 ? "the line is a JSON array; expected one object per line, as from jq -c '.[]'"
                 : "the line is not a JSON object");
@@ -107,11 +107,11 @@ record JsonRows(String key, @Nullable String value) implements RowMaker {
         take(name, parser);
       }
       if (parser.nextToken() != null) {
-        throw new UnfitMember("unexpected text after the JSON object");
+        throw new InvalidMemberException("unexpected text after the JSON object");
       }
     }
 
-    private void take(String name, JsonParser parser) throws IOException, UnfitMember {
+    private void take(String name, JsonParser parser) throws IOException, InvalidMemberException {
       if (name.equals(key) || name.equals(key + BASE64)) {
         keyBytes = once(keyBytes, name, bytes(name, !name.equals(key), parser));
       }
@@ -124,28 +124,29 @@ record JsonRows(String key, @Nullable String value) implements RowMaker {
       parser.skipChildren();
     }
 
-    private byte[] once(byte @Nullable [] before, String name, byte[] bytes) throws UnfitMember {
+    private byte[] once(byte @Nullable [] before, String name, byte[] bytes)
+        throws InvalidMemberException {
       if (before != null) {
-        throw new UnfitMember("\"" + name + "\" is given both as text and as base64");
+        throw new InvalidMemberException("\"" + name + "\" is given both as text and as base64");
       }
       return bytes;
     }
 
     private byte[] bytes(String name, boolean base64, JsonParser parser)
-        throws IOException, UnfitMember {
+        throws IOException, InvalidMemberException {
       if (base64) {
         return fromBase64(name, parser.hasToken(VALUE_STRING) ? parser.getText() : "?");
       }
       return switch (parser.currentToken()) {
         case VALUE_STRING -> utf8(name, parser.getText());
-        case VALUE_NULL -> throw new UnfitMember("\"" + name + "\" is null");
-        case START_OBJECT, START_ARRAY -> asWritten(parser);
+        case VALUE_NULL -> throw new InvalidMemberException("\"" + name + "\" is null");
+        case START_OBJECT, START_ARRAY -> rawBytes(parser);
         default -> utf8(name, parser.getText());
       };
     }
 
     /** Returns the raw text of the current object or array, and leaves the parser at its end. */
-    private byte[] asWritten(JsonParser parser) throws IOException {
+    private byte[] rawBytes(JsonParser parser) throws IOException {
       int from = (int) parser.currentTokenLocation().getByteOffset();
       parser.skipChildren();
       return Arrays.copyOfRange(line, from, (int) parser.currentLocation().getByteOffset());
@@ -164,30 +165,31 @@ record JsonRows(String key, @Nullable String value) implements RowMaker {
     }
   }
 
-  private static Instant instant(String text) throws UnfitMember {
+  private static Instant instant(String text) throws InvalidMemberException {
     try {
       return Instant.parse(text);
     } catch (DateTimeParseException e) {
-      throw new UnfitMember("\"" + EXPIRY + "\" is not a timestamp such as 2030-01-31T12:00:00Z");
+      throw new InvalidMemberException(
+          "\"" + EXPIRY + "\" is not a timestamp such as 2030-01-31T12:00:00Z");
     }
   }
 
-  private static byte[] fromBase64(String name, String text) throws UnfitMember {
+  private static byte[] fromBase64(String name, String text) throws InvalidMemberException {
     try {
       return Base64.getDecoder().decode(text);
     } catch (IllegalArgumentException e) {
-      throw new UnfitMember("\"" + name + "\" is not valid base64");
+      throw new InvalidMemberException("\"" + name + "\" is not valid base64");
     }
   }
 
-  private static byte[] utf8(String name, String text) throws UnfitMember {
+  private static byte[] utf8(String name, String text) throws InvalidMemberException {
     try {
       ByteBuffer encoded = StandardCharsets.UTF_8.newEncoder().encode(CharBuffer.wrap(text));
       byte[] bytes = new byte[encoded.remaining()];
       encoded.get(bytes);
       return bytes;
     } catch (CharacterCodingException e) {
-      throw new UnfitMember("\"" + name + "\" contains an unpaired surrogate");
+      throw new InvalidMemberException("\"" + name + "\" contains an unpaired surrogate");
     }
   }
 }

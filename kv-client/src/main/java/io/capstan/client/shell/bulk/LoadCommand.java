@@ -159,7 +159,7 @@ public final class LoadCommand implements Callable<Integer> {
     CommandFailed.requireRange("--max-rejects", rejectsMax, 0, Long.MAX_VALUE, SEE_HELP);
     try (NormalizedInput source = open(encoding == null ? null : Encoding.named(encoding))) {
       Preamble preamble = Preamble.read(source.channel(), source.start(), skip);
-      LoadPlan told =
+      LoadPlan effectivePlan =
           formats.namesDelimiter()
               ? plan
               : preamble
@@ -168,12 +168,12 @@ public final class LoadCommand implements Callable<Integer> {
                   .map(plan::with)
                   .orElse(plan);
       if (!formats.namesDialect()) {
-        told = DialectDetector.fitting(source.channel(), preamble.rows(), told);
+        effectivePlan = DialectDetector.fitting(source.channel(), preamble.rows(), effectivePlan);
       }
-      Preview preview = Preview.of(source.channel(), preamble.rows(), told);
+      Preview preview = Preview.of(source.channel(), preamble.rows(), effectivePlan);
       terminal.say(preview.recognised(source.form()));
       preview.warnings().forEach(terminal::say);
-      return dryRun ? preview.print(terminal).code() : load(source, preamble, told);
+      return dryRun ? preview.print(terminal).code() : load(source, preamble, effectivePlan);
     } catch (InterruptedException e) {
       Thread.currentThread().interrupt();
       throw CommandFailed.unavailable("interrupted", "run the same command again to resume");

@@ -47,12 +47,12 @@ record LoadJob(
     RecordReader first = reader(source, start);
     RowMaker maker = plan.rows(plan.header() ? header(first) : null);
     LoadProgress begin =
-        earlier(source).orElseGet(() -> LoadProgress.beginningAt(first.position()));
+        resumedProgress(source).orElseGet(() -> LoadProgress.beginningAt(first.position()));
     RecordReader reader = reader(source, begin.acknowledged());
-    try (var pace = new ProgressMeter(terminal, ticker, amount(begin), source.size());
+    try (var meter = new ProgressMeter(terminal, ticker, amount(begin), source.size());
         var stop = new StopSignal()) {
-      var watch = new Watch(source, pace);
-      watch.save(begin);
+      var listener = new Listener(source, meter);
+      listener.save(begin);
       Loader.Source lines =
           () -> {
             TextRecord record = reader.next();
@@ -61,10 +61,10 @@ record LoadJob(
             }
             return record == null ? null : maker.rowOf(record);
           };
-      var loader = new Loader(rows, lines, begin, bounds, watch, stop::asked, ticker);
-      End end = runAndSave(loader, watch);
-      pace.close();
-      return report(end, begin, loader.progress(), pace);
+      var loader = new Loader(rows, lines, begin, bounds, listener, stop::asked, ticker);
+      End end = runAndSave(loader, listener);
+      meter.close();
+      return report(end, begin, loader.progress(), meter);
     }
   }
 
@@ -86,7 +86,7 @@ record LoadJob(
    * Returns the progress of an earlier run, if any. Throws a usage error if the checkpoint belongs
    * to a different load or the file has changed.
    */
-  private Optional<LoadProgress> earlier(FileChannel source) throws IOException {
+  private Optional<LoadProgress> resumedProgress(FileChannel source) throws IOException {
     Optional<Checkpoint> found = choices.restart() ? Optional.empty() : checkpoint.read();
     if (found.isEmpty()) {
       return Optional.empty();
@@ -113,7 +113,8 @@ record LoadJob(
     return Optional.of(progress);
   }
 
-  private End runAndSave(Loader loader, Watch watch) throws IOException, InterruptedException {
+  private End runAndSave(Loader loader, Listener listener)
+      throws IOException, InterruptedException {
     End end = End.STOPPED;
     try {
       end = loader.run();
@@ -122,8 +123,8 @@ record LoadJob(
     } finally {
       if (end == End.COMPLETE) {
         checkpoint.remove();
-      } else if (watch.source.isOpen()) {
-        watch.save(loader.progress());
+      } else if (listener.source.isOpen()) {
+        listener.save(loader.progress());
       }
     }
     return end;
@@ -142,7 +143,7 @@ record LoadJob(
     return new Amount(progress.loaded(), progress.acknowledged().offset());
   }
 
-  private Exit report(End end, LoadProgress begin, LoadProgress done, ProgressMeter pace) {
+  private Exit report(End end, LoadProgress begin, LoadProgress done, ProgressMeter meter) {
     if (choices.json()) {
       Json.print(
           terminal.out(),
@@ -152,12 +153,12 @@ record LoadJob(
             fields.writeNumberField("superseded", done.superseded());
             fields.writeNumberField("rejected", done.rejected());
             fields.writeNumberField("loaded_by_earlier_runs", begin.loaded());
-            fields.writeNumberField("seconds", Math.round(pace.seconds() * 1000) / 1000.0);
+            fields.writeNumberField("seconds", Math.round(meter.seconds() * 1000) / 1000.0);
             fields.writeNumberField(
-                "rows_per_second", Math.round(pace.rowsPerSecond(amount(done))));
+                "rows_per_second", Math.round(meter.rowsPerSecond(amount(done))));
           });
     } else {
-      terminal.out().println(summary(begin, done, pace));
+      terminal.out().println(summary(begin, done, meter));
     }
     terminal.out().flush();
     return switch (end) {
@@ -177,7 +178,7 @@ record LoadJob(
     };
   }
 
-  private static String summary(LoadProgress begin, LoadProgress done, ProgressMeter pace) {
+  private static String summary(LoadProgress begin, LoadProgress done, ProgressMeter meter) {
     return String.format(
         Locale.ROOT,
         "%,d rows loaded%s, %,d lines rejected%s, in %.1f s (%s)",
@@ -190,19 +191,19 @@ record LoadJob(
         begin.loaded() == 0
             ? ""
             : String.format(Locale.ROOT, ", %,d of the rows by earlier runs", begin.loaded()),
-        pace.seconds(),
-        pace.rates(amount(done)));
+        meter.seconds(),
+        meter.rates(amount(done)));
   }
 
   /** A listener that saves checkpoints and reports progress and rejected lines. */
-  private final class Watch implements Loader.Events {
+  private final class Listener implements Loader.Events {
     private final FileChannel source;
-    private final ProgressMeter pace;
+    private final ProgressMeter meter;
     private long savedNanos = ticker.nanos();
 
-    Watch(FileChannel source, ProgressMeter pace) {
+    Listener(FileChannel source, ProgressMeter meter) {
       this.source = source;
-      this.pace = pace;
+      this.meter = meter;
     }
 
     @Override
@@ -210,7 +211,7 @@ record LoadJob(
       String text = "line " + line + ": " + reason;
       Path file = choices.rejects();
       if (file == null) {
-        pace.say(text);
+        meter.say(text);
       } else {
         Files.writeString(
             file,
@@ -226,7 +227,7 @@ record LoadJob(
       if (ticker.nanos() - savedNanos >= CHECKPOINT_NANOS) {
         save(progress);
       }
-      pace.show(amount(progress));
+      meter.show(amount(progress));
     }
 
     void save(LoadProgress progress) throws IOException {

@@ -42,7 +42,7 @@ sealed interface LoadedLine {
   }
 
   static LoadedLine of(TextRecord record, byte[] key, byte[] value, Optional<Instant> expiresAt) {
-    String reason = broken(key, value);
+    String reason = limitViolation(key, value);
     return reason == null
         ? new RowToPut(record.line(), record.next(), key, value, expiresAt)
         : rejected(record, reason);
@@ -52,7 +52,7 @@ sealed interface LoadedLine {
     return new Rejected(record.line(), record.next(), reason);
   }
 
-  private static @Nullable String broken(byte[] key, byte[] value) {
+  private static @Nullable String limitViolation(byte[] key, byte[] value) {
     if (key.length == 0) {
       return "the key is empty";
     }

@@ -42,7 +42,7 @@ final class Loader {
   /** The maximum number of records between the oldest unfinished record and the newest. */
   private static final int SPAN_MAX = 65_536;
 
-  private static final int LINES_AT_ONCE = 1000;
+  private static final int LINES_PER_PASS = 1000;
   private static final long TICK_NANOS = TimeUnit.MILLISECONDS.toNanos(100);
   private static final long BACKOFF_NANOS_MIN = TimeUnit.MILLISECONDS.toNanos(100);
   private static final int BACKOFF_DOUBLINGS_MAX = 5;
@@ -133,7 +133,7 @@ final class Loader {
   End run() throws IOException, InterruptedException {
     while (!stop.getAsBoolean()) {
       sendDueRetries();
-      sendWhatFits();
+      fillWindow();
       events.tick(window.progress());
       if (end != End.UNDER_WAY && keysInFlight.isEmpty()) {
         return end;
@@ -143,8 +143,8 @@ final class Loader {
     return End.STOPPED;
   }
 
-  private void sendWhatFits() throws IOException {
-    for (int i = 0; i < LINES_AT_ONCE && hasRoom(); i++) {
+  private void fillWindow() throws IOException {
+    for (int i = 0; i < LINES_PER_PASS && hasRoom(); i++) {
       LoadedLine line = waiting == null ? source.next() : waiting;
       waiting = null;
       if (line == null) {
@@ -200,8 +200,8 @@ final class Loader {
   }
 
   private void takeAnswers() throws IOException, InterruptedException {
-    boolean mayReadOn = waiting == null && hasRoom();
-    Answer answer = answers.poll(mayReadOn ? 0 : TICK_NANOS, TimeUnit.NANOSECONDS);
+    boolean canReadMore = waiting == null && hasRoom();
+    Answer answer = answers.poll(canReadMore ? 0 : TICK_NANOS, TimeUnit.NANOSECONDS);
     while (answer != null) {
       take(answer);
       answer = answers.poll();
@@ -229,7 +229,7 @@ final class Loader {
   private void failed(Slot slot, Throwable thrown) throws IOException {
     CapstanException cause = GrpcErrors.fromStatus(thrown);
     slot.unknown = UnknownWrite.of(thrown).orElse(null);
-    if (isForThisRow(cause.failure())) {
+    if (isRowSpecific(cause.failure())) {
       RowToPut row = slot.row();
       release(row);
       window.settle(slot, Fate.REJECTED);
@@ -242,7 +242,7 @@ final class Loader {
   }
 
   /** Returns true if the failure is specific to one row, so that other rows may still succeed. */
-  private static boolean isForThisRow(Failure failure) {
+  private static boolean isRowSpecific(Failure failure) {
     return failure == Failure.LIMIT_EXCEEDED || failure == Failure.INVALID_ARGUMENT;
   }
 

@@ -38,11 +38,11 @@ import org.jspecify.annotations.Nullable;
  */
 final class NormalizedInput implements Closeable {
   private static final int HEAD_BYTES = 4096;
-  private static final int PIECE_BYTES = 1 << 20;
+  private static final int CHUNK_BYTES = 1 << 20;
   private static final char REPLACEMENT = '\uFFFD';
 
   /** Control characters allowed in text: tab, line and page breaks, and the DOS end-of-file. */
-  private static final String IN_TEXTS = "\t\n\013\f\r\032";
+  private static final String TEXT_CONTROLS = "\t\n\013\f\r\032";
 
   private FileChannel channel;
   private int markBytes;
@@ -65,16 +65,16 @@ final class NormalizedInput implements Closeable {
 
   private static NormalizedInput open(FileChannel channel, @Nullable Encoding encoding)
       throws IOException {
-    NormalizedInput intake = new NormalizedInput(channel);
+    NormalizedInput normalized = new NormalizedInput(channel);
     try {
-      intake.unpack();
+      normalized.decompress();
       if (encoding == null || encoding.charset() != null) {
-        FileKind.requireText(intake.head());
+        FileKind.requireText(normalized.head());
       }
-      intake.decode(encoding);
-      return intake;
+      normalized.decode(encoding);
+      return normalized;
     } catch (IOException | RuntimeException e) {
-      intake.close();
+      normalized.close();
       throw e;
     }
   }
@@ -93,12 +93,12 @@ final class NormalizedInput implements Closeable {
     return String.join(", ", form);
   }
 
-  private void unpack() throws IOException {
+  private void decompress() throws IOException {
     byte[] head = head();
     if (head.length > 1 && head[0] == 0x1f && (head[1] & 0xff) == 0x8b) {
       try {
-        InputStream packed = new GZIPInputStream(input(0), PIECE_BYTES);
-        replace(copy -> packed.transferTo(copy));
+        InputStream gzip = new GZIPInputStream(input(0), CHUNK_BYTES);
+        replace(copy -> gzip.transferTo(copy));
       } catch (EOFException | ZipException e) {
         throw CommandFailed.usage(
             "the gzip file is truncated or corrupt", "copy or download it again");
@@ -107,9 +107,9 @@ final class NormalizedInput implements Closeable {
     }
   }
 
-  private void decode(@Nullable Encoding asked) throws IOException {
+  private void decode(@Nullable Encoding requested) throws IOException {
     byte[] head = head();
-    Encoding encoding = asked == null ? Encoding.of(head) : asked.withMarkOf(head);
+    Encoding encoding = requested == null ? Encoding.of(head) : requested.withMarkOf(head);
     Charset charset = encoding.charset();
     if (charset == null) {
       form.add("bytes");
@@ -166,45 +166,45 @@ final class NormalizedInput implements Closeable {
    */
   private boolean checkText() throws IOException {
     CharsetDecoder decoder = StandardCharsets.UTF_8.newDecoder();
-    ByteBuffer bytes = ByteBuffer.allocate(PIECE_BYTES);
-    CharBuffer chars = CharBuffer.allocate(PIECE_BYTES);
-    CommandFailed other = null;
-    long[] seen = new long[32];
+    ByteBuffer bytes = ByteBuffer.allocate(CHUNK_BYTES);
+    CharBuffer chars = CharBuffer.allocate(CHUNK_BYTES);
+    CommandFailed invalidUtf8 = null;
+    long[] controlCounts = new long[32];
     long offset = markBytes;
     for (boolean end = false; !end; bytes.compact()) {
       end = channel.read(bytes, offset + bytes.position()) < 0;
       bytes.flip();
-      if (other == null && decoder.decode(bytes, chars.clear(), end).isError()) {
-        count(bytes, 0, bytes.position(), seen);
-        other = notUtf8(Math.max(seen['\n'], seen['\r']) + 1, bytes);
-        count(bytes, bytes.position(), bytes.limit(), seen);
+      if (invalidUtf8 == null && decoder.decode(bytes, chars.clear(), end).isError()) {
+        count(bytes, 0, bytes.position(), controlCounts);
+        invalidUtf8 = notUtf8(Math.max(controlCounts['\n'], controlCounts['\r']) + 1, bytes);
+        count(bytes, bytes.position(), bytes.limit(), controlCounts);
         bytes.position(bytes.limit());
       } else {
-        bytes.position(other == null ? bytes.position() : bytes.limit());
-        count(bytes, 0, bytes.position(), seen);
+        bytes.position(invalidUtf8 == null ? bytes.position() : bytes.limit());
+        count(bytes, 0, bytes.position(), controlCounts);
       }
       offset += bytes.position();
     }
-    isText = other == null || isText(seen);
-    if (other != null && isText) {
-      throw other;
+    isText = invalidUtf8 == null || isText(controlCounts);
+    if (invalidUtf8 != null && isText) {
+      throw invalidUtf8;
     }
-    return seen['\n'] == 0 && seen['\r'] > 0;
+    return controlCounts['\n'] == 0 && controlCounts['\r'] > 0;
   }
 
-  /** Adds the occurrences of each control character in the range to {@code seen}. */
-  private static void count(ByteBuffer bytes, int from, int to, long[] seen) {
+  /** Adds the occurrences of each control character in the range to {@code controlCounts}. */
+  private static void count(ByteBuffer bytes, int from, int to, long[] controlCounts) {
     for (int i = from; i < to; i++) {
       byte each = bytes.get(i);
-      if (each >= 0 && each < seen.length) {
-        seen[each]++;
+      if (each >= 0 && each < controlCounts.length) {
+        controlCounts[each]++;
       }
     }
   }
 
-  private static boolean isText(long[] seen) {
-    return IntStream.range(0, seen.length)
-        .allMatch(control -> seen[control] == 0 || IN_TEXTS.indexOf(control) >= 0);
+  private static boolean isText(long[] controlCounts) {
+    return IntStream.range(0, controlCounts.length)
+        .allMatch(control -> controlCounts[control] == 0 || TEXT_CONTROLS.indexOf(control) >= 0);
   }
 
   private static CommandFailed notUtf8(long line, ByteBuffer bytes) {
@@ -246,12 +246,12 @@ final class NormalizedInput implements Closeable {
 
   private void copyWithLineEnds(OutputStream copy) throws IOException {
     InputStream text = input(0);
-    byte[] piece = new byte[PIECE_BYTES];
-    for (int read = text.read(piece); read >= 0; read = text.read(piece)) {
+    byte[] chunk = new byte[CHUNK_BYTES];
+    for (int read = text.read(chunk); read >= 0; read = text.read(chunk)) {
       for (int i = 0; i < read; i++) {
-        piece[i] = piece[i] == '\r' ? (byte) '\n' : piece[i];
+        chunk[i] = chunk[i] == '\r' ? (byte) '\n' : chunk[i];
       }
-      copy.write(piece, 0, read);
+      copy.write(chunk, 0, read);
     }
   }
 

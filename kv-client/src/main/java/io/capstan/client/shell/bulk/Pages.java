@@ -23,21 +23,21 @@ final class Pages {
   private final Duration retryTimeout;
   private final Ticker ticker;
   private final BooleanSupplier stop;
-  private final Consumer<CapstanException> waiting;
+  private final Consumer<CapstanException> onRetry;
   private final CountDownLatch never = new CountDownLatch(1);
 
-  /** Creates an iterator that calls {@code waiting} once per page, before the first retry. */
+  /** Creates an iterator that calls {@code onRetry} once per page, before the first retry. */
   Pages(
       Scanner scanner,
       Duration retryTimeout,
       Ticker ticker,
       BooleanSupplier stop,
-      Consumer<CapstanException> waiting) {
+      Consumer<CapstanException> onRetry) {
     this.scanner = scanner;
     this.retryTimeout = retryTimeout;
     this.ticker = ticker;
     this.stop = stop;
-    this.waiting = waiting;
+    this.onRetry = onRetry;
   }
 
   /**
@@ -46,19 +46,19 @@ final class Pages {
    * @throws CapstanException if the failure is not retryable or persists beyond the retry timeout
    */
   @Nullable ScanPage next() throws InterruptedException {
-    long begun = ticker.nanos();
-    boolean told = false;
+    long startNanos = ticker.nanos();
+    boolean notified = false;
     while (!stop.getAsBoolean()) {
       try {
         return await(scanner.nextPage().toCompletableFuture());
       } catch (ExecutionException e) {
         CapstanException cause = GrpcErrors.fromStatus(e);
-        if (!cause.failure().retryable() || ticker.nanos() - begun >= retryTimeout.toNanos()) {
+        if (!cause.failure().retryable() || ticker.nanos() - startNanos >= retryTimeout.toNanos()) {
           throw cause;
         }
-        if (!told) {
-          waiting.accept(cause);
-          told = true;
+        if (!notified) {
+          onRetry.accept(cause);
+          notified = true;
         }
         boolean unused = never.await(TICK_MILLIS, TimeUnit.MILLISECONDS);
       }

@@ -37,8 +37,8 @@ record Preamble(Position rows, Optional<Integer> delimiter) {
       }
     }
     int delimiter = window.at(SEP.length());
-    int behind = window.at(SEP.length() + 1);
-    boolean fits = delimiter == '\t' || (delimiter > ' ' && delimiter < 128);
-    return fits && (behind == '\n' || behind == '\r');
+    int next = window.at(SEP.length() + 1);
+    boolean valid = delimiter == '\t' || (delimiter > ' ' && delimiter < 128);
+    return valid && (next == '\n' || next == '\r');
   }
 }

@@ -21,7 +21,7 @@ final class ProgressMeter implements AutoCloseable {
   private final ProgressLine line;
   private final Amount begin;
   private final long bytesTotal;
-  private final long begunNanos;
+  private final long startNanos;
   private long shownNanos;
 
   /** The numbers of rows and bytes processed. */
@@ -41,8 +41,8 @@ final class ProgressMeter implements AutoCloseable {
     this.line = new ProgressLine(terminal);
     this.begin = begin;
     this.bytesTotal = bytesTotal;
-    this.begunNanos = ticker.nanos();
-    this.shownNanos = begunNanos;
+    this.startNanos = ticker.nanos();
+    this.shownNanos = startNanos;
   }
 
   /** Updates the display. Rate-limited, so it may be called frequently. */
@@ -74,7 +74,7 @@ final class ProgressMeter implements AutoCloseable {
   }
 
   double seconds() {
-    return (ticker.nanos() - begunNanos) / NANOS;
+    return (ticker.nanos() - startNanos) / NANOS;
   }
 
   double rowsPerSecond(Amount done) {

@@ -80,12 +80,12 @@ final class RecordReader {
     if (window.at(ahead) != ' ' || dialect.delimiter() == ' ') {
       return;
     }
-    int behind = ahead;
-    while (window.at(behind) == ' ') {
-      behind++;
+    int afterSpaces = ahead;
+    while (window.at(afterSpaces) == ' ') {
+      afterSpaces++;
     }
-    boolean quote = dialect.hasQuote() && window.at(behind) == dialect.quote();
-    ahead = quote || dialect.spaces() ? behind : ahead;
+    boolean quote = dialect.hasQuote() && window.at(afterSpaces) == dialect.quote();
+    ahead = quote || dialect.spaces() ? afterSpaces : ahead;
   }
 
   private byte[] plainField() throws IOException {
@@ -121,11 +121,11 @@ final class RecordReader {
       ahead += next == dialect.quote() ? 2 : 1;
     }
     ahead++;
-    int behind = ahead;
-    while (window.at(behind) == ' ') {
-      behind++;
+    int afterSpaces = ahead;
+    while (window.at(afterSpaces) == ' ') {
+      afterSpaces++;
     }
-    ahead = window.at(behind) == dialect.delimiter() ? behind : ahead;
+    ahead = window.at(afterSpaces) == dialect.delimiter() ? afterSpaces : ahead;
     if (window.at(ahead) != dialect.delimiter() && lineEnd() < 0) {
       problem = "text after a closing quote";
     }

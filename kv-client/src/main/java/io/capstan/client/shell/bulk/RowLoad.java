@@ -41,15 +41,15 @@ public record RowLoad(Terminal terminal, Duration retryTimeout, String retry) {
    */
   public Loaded run(AsyncKeyspace keyspace, Rows rows) throws IOException, InterruptedException {
     Ticker ticker = Ticker.system();
-    try (var pace = new ProgressMeter(terminal, ticker, Amount.NOTHING, 0);
+    try (var meter = new ProgressMeter(terminal, ticker, Amount.NOTHING, 0);
         var stop = new StopSignal()) {
       var loader =
           new Loader(
               keyspace,
-              new Numbered(rows, retry),
+              new NumberedSource(rows, retry),
               LoadProgress.beginningAt(Position.START),
               new Loader.Bounds(IN_FLIGHT, retryTimeout, 0),
-              new Shown(pace, retry),
+              new ProgressListener(meter, retry),
               stop::asked,
               ticker);
       End end = loader.run();
@@ -58,12 +58,12 @@ public record RowLoad(Terminal terminal, Duration retryTimeout, String retry) {
   }
 
   /** An adapter that uses the row number as the line number and the total bytes as the offset. */
-  private static final class Numbered implements Loader.Source {
+  private static final class NumberedSource implements Loader.Source {
     private final Rows rows;
     private final String retry;
     private Position position = Position.START;
 
-    Numbered(Rows rows, String retry) {
+    NumberedSource(Rows rows, String retry) {
       this.retry = retry;
       this.rows = rows;
     }
@@ -90,7 +90,7 @@ public record RowLoad(Terminal terminal, Duration retryTimeout, String retry) {
     }
   }
 
-  private record Shown(ProgressMeter pace, String retry) implements Loader.Events {
+  private record ProgressListener(ProgressMeter pace, String retry) implements Loader.Events {
     @Override
     public void rejected(long line, String reason) {
       throw CommandFailed.usage(

@@ -35,12 +35,12 @@ interface RowWriter {
 
   /** A writer for CSV and TSV: the key, the delimiter, and the value. */
   final class Delimited implements RowWriter {
-    private static final String MARK = "\ufeff";
+    private static final String BOM = "\ufeff";
 
     private final Dialect dialect;
     private long expiring;
     private boolean binary;
-    private boolean begun;
+    private boolean wroteRow;
 
     Delimited(Dialect dialect) {
       this.dialect = dialect;
@@ -66,9 +66,9 @@ interface RowWriter {
       binary = binary || !isText(row.key()) || !isText(row.value());
       boolean marked =
           dialect.hasQuote()
-              && (beginsWith(row.key(), MARK) || (!begun && FileKind.isAny(row.key())));
-      out.write(field(row, row.key(), marked || (!begun && misleads(row))));
-      begun = true;
+              && (beginsWith(row.key(), BOM) || (!wroteRow && FileKind.isAny(row.key())));
+      out.write(field(row, row.key(), marked || (!wroteRow && resemblesFileHeader(row))));
+      wroteRow = true;
       out.write(dialect.delimiter());
       out.write(field(row, row.value(), false));
       out.write('\n');
@@ -101,8 +101,8 @@ interface RowWriter {
      * Returns true if the row, unquoted at the start of a file, could be mistaken for a byte-order
      * mark, a gzip header or a {@code sep=} line.
      */
-    private static boolean misleads(Row row) {
-      return beginsWith(row.key(), MARK)
+    private static boolean resemblesFileHeader(Row row) {
+      return beginsWith(row.key(), BOM)
           || beginsWith(row.key(), "\037")
           || (beginsWith(row.key(), "sep=") && row.value().length == 0);
     }
@@ -151,12 +151,12 @@ interface RowWriter {
 
   /** A writer of values only, one per line. */
   final class Values implements RowWriter {
-    private boolean unfit;
+    private boolean hasLineEnds;
 
     @Override
     public void write(Row row, OutputStream out) throws IOException {
       byte[] value = row.value();
-      unfit |= holdsLineEnd(value);
+      hasLineEnds |= holdsLineEnd(value);
       out.write(value);
       out.write('\n');
     }
@@ -172,7 +172,9 @@ interface RowWriter {
 
     @Override
     public String warning() {
-      return unfit ? "some values contain newlines, so lines do not correspond to values" : "";
+      return hasLineEnds
+          ? "some values contain newlines, so lines do not correspond to values"
+          : "";
     }
   }
 }

@@ -14,35 +14,35 @@ final class Streams {
   private Streams() {}
 
   /** Returns true if the path names standard output, which may be redirected to a shared file. */
-  static boolean isStandardOutput(Path named) {
-    return named.equals(STANDARD) || isDescriptor(named, OUT);
+  static boolean isStandardOutput(Path path) {
+    return path.equals(STANDARD) || isDescriptor(path, OUT);
   }
 
-  static boolean isStandardInput(Path named) {
-    return named.equals(STANDARD) || isDescriptor(named, IN);
+  static boolean isStandardInput(Path path) {
+    return path.equals(STANDARD) || isDescriptor(path, IN);
   }
 
   /** Returns true for a pipe, terminal or other device, which a rename must not replace. */
-  static boolean isDevice(Path named) {
-    return Files.exists(named) && !Files.isRegularFile(named) && !Files.isDirectory(named);
+  static boolean isDevice(Path path) {
+    return Files.exists(path) && !Files.isRegularFile(path) && !Files.isDirectory(path);
   }
 
   /** Returns true if the path may name an open file descriptor, as under {@code /dev/fd}. */
-  static boolean isOpenElsewhere(Path named) {
-    return isUnder(named, "/dev/fd")
-        || isUnder(named, "/proc")
-        || Stream.of("/dev/stdin", "/dev/stdout", "/dev/stderr").anyMatch(d -> isUnder(named, d));
+  static boolean isOpenElsewhere(Path path) {
+    return isUnder(path, "/dev/fd")
+        || isUnder(path, "/proc")
+        || Stream.of("/dev/stdin", "/dev/stdout", "/dev/stderr").anyMatch(d -> isUnder(path, d));
   }
 
-  private static boolean isDescriptor(Path named, Path standard) {
+  private static boolean isDescriptor(Path path, Path standard) {
     try {
-      return isOpenElsewhere(named) && Files.isSameFile(named, standard);
+      return isOpenElsewhere(path) && Files.isSameFile(path, standard);
     } catch (IOException none) {
       return false;
     }
   }
 
-  private static boolean isUnder(Path named, String directory) {
-    return named.toAbsolutePath().normalize().startsWith(directory);
+  private static boolean isUnder(Path path, String directory) {
+    return path.toAbsolutePath().normalize().startsWith(directory);
   }
 }

@@ -49,7 +49,7 @@ import picocli.CommandLine.Option;
       "server is slow because of JIT compilation: warm up before you compare."
     })
 public final class BenchCommand implements Callable<Integer> {
-  private static final int IN_FLIGHT_USUAL = 64;
+  private static final int DEFAULT_IN_FLIGHT = 64;
   private static final int FILL_IN_FLIGHT = 256;
   private static final int BYTES_IN_FLIGHT_MAX = 32 << 20;
   private static final int RATE_MAX = 10_000_000;
@@ -165,8 +165,8 @@ public final class BenchCommand implements Callable<Integer> {
     int fitting =
         Math.min(
             CapstanClient.CALLS_UNDER_WAY_MAX, BYTES_IN_FLIGHT_MAX / Math.max(1, valueBytesMax()));
-    int usual = rate == null ? IN_FLIGHT_USUAL : Math.max(1, fitting);
-    return inFlight == null ? usual : inFlight;
+    int byDefault = rate == null ? DEFAULT_IN_FLIGHT : Math.max(1, fitting);
+    return inFlight == null ? byDefault : inFlight;
   }
 
   private int valueBytesMax() {

@@ -129,10 +129,10 @@ public final class ConnectionFlags {
     merged.timeout = timeout == null ? shell.timeout : timeout;
     merged.node = node == null ? shell.node : node;
     merged.authority = namesCluster() || authority != null ? authority : shell.authority;
-    boolean asAnother = namesCluster() || namesUser(); // if so, ignore the shell's credentials
-    merged.certificate = asAnother ? certificate : shell.certificate;
-    merged.key = asAnother ? key : shell.key;
-    merged.tokenFile = asAnother ? tokenFile : shell.tokenFile;
+    boolean ownCredentials = namesCluster() || namesUser(); // if so, ignore the shell's credentials
+    merged.certificate = ownCredentials ? certificate : shell.certificate;
+    merged.key = ownCredentials ? key : shell.key;
+    merged.tokenFile = ownCredentials ? tokenFile : shell.tokenFile;
     return merged;
   }
 

@@ -8,13 +8,13 @@ public enum QuorumName {
   majority(Quorum.MAJORITY),
   all(Quorum.ALL);
 
-  private final Quorum meant;
+  private final Quorum quorum;
 
-  QuorumName(Quorum meant) {
-    this.meant = meant;
+  QuorumName(Quorum quorum) {
+    this.quorum = quorum;
   }
 
   public Quorum meant() {
-    return meant;
+    return quorum;
   }
 }

@@ -11,7 +11,7 @@ final class RowPrinter {
   private final boolean json;
   private final boolean keys;
   private final boolean values;
-  private boolean unfit;
+  private boolean hasUnprintable;
 
   RowPrinter(Terminal terminal, boolean json, boolean keysOnly, boolean valuesOnly) {
     this.terminal = terminal;
@@ -39,13 +39,13 @@ final class RowPrinter {
 
   /** Prints a warning if any key or value was not single-line text. Call after the last row. */
   void finish() {
-    if (unfit) {
+    if (hasUnprintable) {
       terminal.warn("some keys or values contain newlines or other unprintable bytes; use --json");
     }
   }
 
   private void write(byte[] bytes) {
-    unfit |= !Bytes.fitOneLine(bytes);
+    hasUnprintable |= !Bytes.fitOneLine(bytes);
     terminal.out().write(bytes, 0, bytes.length);
   }
 

@@ -79,13 +79,14 @@ public final class SessionFile implements SessionStore {
     } catch (NoSuchFileException none) {
       return newSession;
     } catch (CapstanException e) {
-      return without(String.valueOf(e.getMessage()), "remove the file: rm '" + path + "'");
+      return fallBackToNewSession(
+          String.valueOf(e.getMessage()), "remove the file: rm '" + path + "'");
     } catch (IOException e) {
-      return without(FileErrors.reason(e), "name another file with --session FILE");
+      return fallBackToNewSession(FileErrors.reason(e), "name another file with --session FILE");
     }
   }
 
-  private SessionToken without(String reason, String remedy) {
+  private SessionToken fallBackToNewSession(String reason, String remedy) {
     if (!unusable) {
       terminal.say("kv: the session file " + path + " cannot be used: " + reason);
       terminal.say("    this run uses a new session; " + remedy);
@@ -119,8 +120,9 @@ public final class SessionFile implements SessionStore {
   }
 
   private void replace(byte[] bytes) throws IOException {
-    Path fresh = path.resolveSibling(path.getFileName() + ".new");
-    Files.write(fresh, bytes);
-    Files.move(fresh, path, StandardCopyOption.ATOMIC_MOVE, StandardCopyOption.REPLACE_EXISTING);
+    Path temporary = path.resolveSibling(path.getFileName() + ".new");
+    Files.write(temporary, bytes);
+    Files.move(
+        temporary, path, StandardCopyOption.ATOMIC_MOVE, StandardCopyOption.REPLACE_EXISTING);
   }
 }

@@ -161,10 +161,13 @@ record SiblingValues(Terminal terminal, boolean json, Keyspace rows) {
   }
 
   /** Writes a value that replaces the siblings named by {@code --seen}, or all if that is null. */
-  int put(byte[] key, byte[] value, Duration ttl, @Nullable String told) {
+  int put(byte[] key, byte[] value, Duration ttl, @Nullable String seenArgument) {
     // Always read first, so that the new write is ordered after all existing siblings.
     Seen now = await(siblings().get(key)).seen();
-    Seen seen = told == null ? now : told.equals(NOTHING) ? Seen.NOTHING : Seen.parse(told);
+    Seen seen =
+        seenArgument == null
+            ? now
+            : seenArgument.equals(NOTHING) ? Seen.NOTHING : Seen.parse(seenArgument);
     Answer<WriteResult.Put> written = await(siblings().put(key, value, ttl, seen));
     String version = Bytes.hex(written.value().version());
     var answers = new Answers(terminal, json);

@@ -79,7 +79,7 @@ public final class ValueInput {
    * Rejects an empty value if standard input is absent and the last argument looks like an option,
    * because that argument may be the intended value.
    */
-  private void requireMeant(byte[] value) {
+  private void rejectAccidentalEmptyValue(byte[] value) {
     if (value.length > 0 || command == null || !isInputNull()) {
       return;
     }
@@ -108,16 +108,16 @@ public final class ValueInput {
     return file != null;
   }
 
-  private byte[] readStandardInput(boolean askedFor, Terminal terminal) throws IOException {
+  private byte[] readStandardInput(boolean explicit, Terminal terminal) throws IOException {
     String setting = terminal.environment().getOrDefault(VALUE_REQUIRED, "");
     boolean required = valueRequired || !setting.matches("(?i)|0|false");
-    if (!askedFor && (required || terminal.interactive().in())) {
+    if (!explicit && (required || terminal.interactive().in())) {
       throw CommandFailed.usage(
           "the value is missing", "give it as an argument, with --file PATH, or through a pipe");
     }
     byte[] value = terminal.in().readNBytes(Limits.VALUE_BYTES_MAX + 1);
-    if (!askedFor) {
-      requireMeant(value);
+    if (!explicit) {
+      rejectAccidentalEmptyValue(value);
       terminal.say(
           "the value is "
               + value.length

@@ -146,7 +146,7 @@ public final class WatchCommand implements Callable<Integer> {
   /** A subscriber that prints changes. Runs on the command's thread. */
   private final class Printer implements Flow.Subscriber<Watches.Page> {
     private Flow.@Nullable Subscription subscription;
-    private boolean begun;
+    private boolean receivedPage;
 
     @Override
     public void onSubscribe(Flow.Subscription given) {
@@ -156,12 +156,12 @@ public final class WatchCommand implements Callable<Integer> {
 
     @Override
     public void onNext(Watches.Page page) {
-      if (!begun && page.next().getNodesCount() > 0) {
+      if (!receivedPage && page.next().getNodesCount() > 0) {
         terminal.say(
             "EVENTUAL keyspace: changes are reported as replicas merge them; a change that is"
                 + " overwritten first may be skipped");
       }
-      begun = true;
+      receivedPage = true;
       for (Change change : page.changes()) {
         if (wantsMore()) {
           print(page.shard(), change);

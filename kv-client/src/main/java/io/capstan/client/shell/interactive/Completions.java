@@ -32,9 +32,9 @@ record Completions(CommandLine root, Supplier<Optional<ClusterView>> view) {
    * Returns the candidates for the word being typed.
    *
    * @param before the preceding words
-   * @param begun the typed prefix of the word, used only to decide whether to offer options
+   * @param prefix the typed prefix of the word, used only to decide whether to offer options
    */
-  List<Candidate> after(List<String> before, String begun) {
+  List<Candidate> after(List<String> before, String prefix) {
     List<String> words = Shell.withoutKv(before);
     while (!words.isEmpty() && TAKE_A_COMMAND.contains(words.get(0))) {
       words = words.subList(1, words.size());
@@ -49,7 +49,7 @@ record Completions(CommandLine root, Supplier<Optional<ClusterView>> view) {
     if (!command.subcommands().isEmpty()) {
       return arguments.isEmpty() ? subcommands(command) : List.of();
     }
-    return arguments(command, arguments, begun);
+    return arguments(command, arguments, prefix);
   }
 
   private static @Nullable CommandLine sub(CommandSpec command, List<String> words, int next) {
@@ -75,14 +75,14 @@ record Completions(CommandLine root, Supplier<Optional<ClusterView>> view) {
     return lines.length == 0 || !ours ? "" : lines[0];
   }
 
-  private List<Candidate> arguments(CommandSpec command, List<String> before, String begun) {
+  private List<Candidate> arguments(CommandSpec command, List<String> before, String prefix) {
     if (!before.isEmpty()) {
       OptionSpec option = command.findOption(before.get(before.size() - 1));
       if (option != null && option.arity().max() > 0) {
         return values(command, option);
       }
     }
-    if (begun.startsWith("-")) {
+    if (prefix.startsWith("-")) {
       return flags(command);
     }
     int position = positionals(command, before);
@@ -125,10 +125,10 @@ record Completions(CommandLine root, Supplier<Optional<ClusterView>> view) {
           .toList();
     }
     if (isKeyspace(command, argument)) {
-      return names(known -> known.keyspaces().stream().map(Keyspace::getName).toList());
+      return names(cluster -> cluster.keyspaces().stream().map(Keyspace::getName).toList());
     }
     if (argument.paramLabel().equals("ID") || argument.paramLabel().equals("NODE")) {
-      return names(known -> known.nodes().stream().map(Node::getId).toList());
+      return names(cluster -> cluster.nodes().stream().map(Node::getId).toList());
     }
     return List.of();
   }

@@ -40,12 +40,12 @@ final class Console implements Screen {
   }
 
   /** Runs a shell until the user exits. If {@code keepsHistory}, saves the history to a file. */
-  static int run(Terminal terminal, Function<Screen, Shell> make, boolean keepsHistory)
+  static int run(Terminal terminal, Function<Screen, Shell> shellFactory, boolean keepsHistory)
       throws IOException {
     try (var tty = TerminalBuilder.builder().system(true).nativeSignals(true).build()) {
       History history = new DefaultHistory();
       var console = new Console(terminal, tty, history);
-      Shell shell = make.apply(console);
+      Shell shell = shellFactory.apply(console);
       Optional<Path> file = keepsHistory ? HistoryFile.prepare(terminal) : Optional.empty();
       tty.handle(Signal.INT, signal -> shell.stop());
       console.loop(shell, console.reader(shell, file));
@@ -88,9 +88,9 @@ final class Console implements Screen {
 
   private static String greeting(Optional<ClusterView> view) {
     return view.map(
-                known ->
+                cluster ->
                     "Connected: %d nodes, %d keyspaces."
-                        .formatted(known.nodes().size(), known.keyspaces().size()))
+                        .formatted(cluster.nodes().size(), cluster.keyspaces().size()))
             .orElse("No node answers yet; see: status.")
         + " help lists the commands, Tab completes, Ctrl-D exits.";
   }

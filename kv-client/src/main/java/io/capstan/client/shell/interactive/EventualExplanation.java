@@ -40,7 +40,7 @@ record EventualExplanation(
           request.verb());
       return;
     }
-    asks(replicas);
+    explainCoordinator(replicas);
     if (request.isWrite()) {
       explainWrite(replicas.size());
     } else {
@@ -48,7 +48,7 @@ record EventualExplanation(
     }
   }
 
-  private void asks(List<String> replicas) {
+  private void explainCoordinator(List<String> replicas) {
     String wanted = request.node().orElse("");
     if (replicas.contains(wanted)) {
       to.line("asks", "%s, as requested, which forwards to the other replicas", to.node(wanted));
@@ -102,7 +102,7 @@ record EventualExplanation(
     }
     boolean seenMaybe = level == Level.LEVEL_SESSION && mayHaveSeen(key);
     int needed = seenMaybe ? replicas : readQuorum(level, replicas);
-    to.line("level", "%s", seenMaybe ? SEEN_MAYBE : promise(level));
+    to.line("level", "%s", seenMaybe ? SEEN_MAYBE : guarantee(level));
     to.line(
         "quorum",
         "R = %d of %d replicas answer, %s; %d may be down",
@@ -118,7 +118,7 @@ record EventualExplanation(
         && session.evicted().isPresent();
   }
 
-  private static String promise(Level level) {
+  private static String guarantee(Level level) {
     return switch (level) {
       case LEVEL_STRONG -> "strong: linearizable; the row is on a majority before it is returned";
       case LEVEL_BOUNDED -> "bounded: the read quorum overlaps every acknowledged write";
@@ -143,11 +143,12 @@ record EventualExplanation(
         : needed;
   }
 
-  private int needed(Quorum usual, int replicas) {
-    String asked = request.quorum().orElse("").toUpperCase(Locale.ROOT);
-    boolean keyspaceDecides = asked.isEmpty() || asked.equals("KEYSPACE_DEFAULT");
-    String meant = keyspaceDecides ? usual.name().substring("QUORUM_".length()) : asked;
-    return switch (meant) {
+  private int needed(Quorum configured, int replicas) {
+    String requested = request.quorum().orElse("").toUpperCase(Locale.ROOT);
+    boolean keyspaceDecides = requested.isEmpty() || requested.equals("KEYSPACE_DEFAULT");
+    String effective =
+        keyspaceDecides ? configured.name().substring("QUORUM_".length()) : requested;
+    return switch (effective) {
       case "ONE" -> 1;
       case "ALL" -> replicas;
       default -> replicas / 2 + 1;
@@ -155,13 +156,14 @@ record EventualExplanation(
   }
 
   private void explainScan() {
-    boolean strongAsked = request.level().kind().proto() == Level.LEVEL_STRONG;
-    Level usual = Explanation.level(request, keyspace);
-    if (strongAsked || (usual == Level.LEVEL_STRONG && !keyspace.getLinearizableRegister())) {
+    boolean strongRequested = request.level().kind().proto() == Level.LEVEL_STRONG;
+    Level configured = Explanation.level(request, keyspace);
+    if (strongRequested
+        || (configured == Level.LEVEL_STRONG && !keyspace.getLinearizableRegister())) {
       to.line("refused", "an EVENTUAL keyspace cannot be scanned at level strong");
       return;
     }
-    Level level = usual == Level.LEVEL_STRONG ? Level.LEVEL_SESSION : usual;
+    Level level = configured == Level.LEVEL_STRONG ? Level.LEVEL_SESSION : configured;
     GetClusterResponse cluster = to.view().toProto();
     int slices = cluster.getSliceReplicasCount();
     to.line("key", "every key: %d of %d slices take part", slices, slices);

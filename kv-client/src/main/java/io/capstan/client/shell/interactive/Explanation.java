@@ -72,10 +72,10 @@ final class Explanation {
 
   /** Returns the effective read level: the request's, else the keyspace default, else SESSION. */
   static Level level(RequestDescription request, Keyspace keyspace) {
-    Level asked = request.level().kind().proto();
-    Level meant =
-        asked == Level.LEVEL_UNSPECIFIED ? keyspace.getOptions().getDefaultLevel() : asked;
-    return meant == Level.LEVEL_UNSPECIFIED ? Level.LEVEL_SESSION : meant;
+    Level requested = request.level().kind().proto();
+    Level effective =
+        requested == Level.LEVEL_UNSPECIFIED ? keyspace.getOptions().getDefaultLevel() : requested;
+    return effective == Level.LEVEL_UNSPECIFIED ? Level.LEVEL_SESSION : effective;
   }
 
   /** Returns the level's command-line name. */

@@ -22,17 +22,17 @@ final class LineCompleter implements Completer {
   @Override
   public void complete(LineReader reader, ParsedLine line, List<Candidate> candidates) {
     List<String> before = line.words().subList(0, line.wordIndex());
-    String begun = line.word().substring(0, line.wordCursor());
-    for (Completions.Candidate one : completions().after(before, begun)) {
+    String prefix = line.word().substring(0, line.wordCursor());
+    for (Completions.Candidate candidate : completions().after(before, prefix)) {
       candidates.add(
           new Candidate(
-              one.text(),
-              one.text(),
+              candidate.text(),
+              candidate.text(),
               null,
-              one.description().isEmpty() ? null : one.description(),
+              candidate.description().isEmpty() ? null : candidate.description(),
               null,
               null,
-              one.complete()));
+              candidate.complete()));
     }
   }
 

@@ -26,7 +26,7 @@ final class Prompt {
     if (!settings.level().equals(ShellSettings.KEYSPACE_LEVEL)) {
       return settings.level();
     }
-    return view.flatMap(known -> known.keyspace(settings.keyspace()))
+    return view.flatMap(cluster -> cluster.keyspace(settings.keyspace()))
         .map(keyspace -> name(keyspace.getOptions().getDefaultLevel()))
         .orElse("default");
   }

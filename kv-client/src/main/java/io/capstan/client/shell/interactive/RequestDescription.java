@@ -71,10 +71,10 @@ record RequestDescription(
     return !verb.equals("get") && !verb.equals(SCAN);
   }
 
-  /** Returns the option's value, else the shell's default, else {@code unless}. */
-  private static <T> T value(ParseResult command, String option, T unless) {
+  /** Returns the option's value, else the shell's default, else {@code fallback}. */
+  private static <T> T value(ParseResult command, String option, T fallback) {
     T value = command.commandSpec().findOption(option).getValue();
-    return value == null ? unless : value;
+    return value == null ? fallback : value;
   }
 
   private static byte[] bytes(ParseResult command, String key) {

@@ -16,7 +16,7 @@ import org.jspecify.annotations.Nullable;
  * because replacing a character would change a key.
  */
 final class ScriptLines implements LineSource {
-  private static final char MARK = '\uFEFF';
+  private static final char BOM = '\uFEFF';
   private static final int AHEAD_MAX = 4096;
 
   private final InputStream in;
@@ -55,7 +55,7 @@ final class ScriptLines implements LineSource {
     afterReturn = next == '\r';
     number++;
     String text = decode(line.toByteArray());
-    return number == 1 && !text.isEmpty() && text.charAt(0) == MARK ? text.substring(1) : text;
+    return number == 1 && !text.isEmpty() && text.charAt(0) == BOM ? text.substring(1) : text;
   }
 
   /**

@@ -16,10 +16,10 @@ import picocli.CommandLine;
  */
 final class Shell {
   /** Read-only commands, which need no unknown-outcome warning when stopped. */
-  private static final Set<String> HARMLESS =
+  private static final Set<String> READ_ONLY =
       Set.of("get", "scan", "status", "logs", "doctor", "version", "help", "explain", "history");
 
-  private static final Set<String> HARMLESS_TWO =
+  private static final Set<String> READ_ONLY_SUBCOMMANDS =
       Set.of("keyspace list", "keyspace describe", "admin digest");
 
   private static final long NANOS_PER_MILLI = 1_000_000;
@@ -56,10 +56,10 @@ final class Shell {
     if (texts.isEmpty()) {
       return Exit.OK.code();
     }
-    long begun = ticker.nanos();
+    long startNanos = ticker.nanos();
     int code = run(texts);
     if (settings.timing()) {
-      terminal.say(dim(duration(ticker.nanos() - begun)));
+      terminal.say(dim(duration(ticker.nanos() - startNanos)));
     }
     terminal.out().flush();
     connection.remember();
@@ -85,14 +85,15 @@ final class Shell {
   }
 
   private int stopped(List<String> words) {
-    boolean harmless =
-        HARMLESS.contains(words.get(0))
-            || HARMLESS_TWO.contains(String.join(" ", words.subList(0, Math.min(2, words.size()))));
+    boolean readOnly =
+        READ_ONLY.contains(words.get(0))
+            || READ_ONLY_SUBCOMMANDS.contains(
+                String.join(" ", words.subList(0, Math.min(2, words.size()))));
     if (terminal.interactive().err()) {
       // End the line on which the terminal echoed ^C.
       terminal.say("");
     }
-    if (harmless) {
+    if (readOnly) {
       terminal.say("kv: stopped");
       return Exit.UNAVAILABLE.code();
     }

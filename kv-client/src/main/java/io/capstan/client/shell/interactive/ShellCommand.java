@@ -79,25 +79,28 @@ public final class ShellCommand implements Callable<Integer> {
 
   @Override
   public Integer call() throws IOException {
-    boolean typed = lines.isEmpty() && terminal.interactive().in() && terminal.interactive().out();
-    ShellSettings settings = new ShellSettings(keyspace, typed);
+    boolean interactive =
+        lines.isEmpty() && terminal.interactive().in() && terminal.interactive().out();
+    ShellSettings settings = new ShellSettings(keyspace, interactive);
     if (!level.equals(LevelCommand.DEFAULT)) {
       settings.setLevel(level);
     }
     Ticker ticker = Ticker.system();
     try (var shared = new ShellConnection(terminal, connection, session, ticker)) {
-      Terminal lending = lending(shared);
-      if (typed) {
+      Terminal commandTerminal = commandTerminal(shared);
+      if (interactive) {
         return Console.run(
-            terminal, screen -> new Shell(lending, shared, settings, screen, ticker), !noHistory);
+            terminal,
+            screen -> new Shell(commandTerminal, shared, settings, screen, ticker),
+            !noHistory);
       }
-      Shell shell = new Shell(lending, shared, settings, Screen.NONE, ticker);
+      Shell shell = new Shell(commandTerminal, shared, settings, Screen.NONE, ticker);
       return new Script(terminal, shell, keepGoing).run(source());
     }
   }
 
   /** Returns the terminal for commands: it shares the connection, but not the shell's input. */
-  private Terminal lending(ShellConnection shared) {
+  private Terminal commandTerminal(ShellConnection shared) {
     return new Terminal(
         new NoInput(),
         terminal.out(),

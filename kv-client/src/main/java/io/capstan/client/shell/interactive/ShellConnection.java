@@ -41,11 +41,11 @@ final class ShellConnection implements SharedClient, AutoCloseable {
   private @Nullable CapstanClient client;
 
   @GuardedBy("this")
-  private boolean recallsEarlierRuns = true;
+  private boolean loadsSavedSession = true;
 
-  private volatile boolean sessionHeld;
+  private volatile boolean sessionEnabled;
   private volatile Optional<SessionFile> file = Optional.empty();
-  private volatile SessionToken remembered = SessionToken.empty(0);
+  private volatile SessionToken savedToken = SessionToken.empty(0);
   private volatile @Nullable ClusterView view;
   private volatile long viewNanos;
 
@@ -60,19 +60,19 @@ final class ShellConnection implements SharedClient, AutoCloseable {
     this.flags = flags;
     this.sessionChoice = sessionChoice;
     this.ticker = ticker;
-    this.sessionHeld = !RequestFlags.NO_SESSION.equals(sessionChoice);
+    this.sessionEnabled = !RequestFlags.NO_SESSION.equals(sessionChoice);
   }
 
   @Override
   public <T> T use(Function<CapstanClient, T> work) {
-    if (!sessionHeld) {
+    if (!sessionEnabled) {
       try (CapstanClient own = flags.open(terminal)) {
         return work.apply(own);
       }
     }
     CapstanClient shared = client();
     if (file.isEmpty() && !RequestFlags.NO_SESSION.equals(sessionChoice)) {
-      recall(shared.session());
+      loadSession(shared.session());
     }
     return resetOnWrongCluster(() -> work.apply(shared));
   }
@@ -94,28 +94,28 @@ final class ShellConnection implements SharedClient, AutoCloseable {
   }
 
   /** Finds the session file and merges in its token, unless the session was reset. */
-  private void recall(Session session) {
+  private void loadSession(Session session) {
     SessionFile found = SessionFile.of(terminal, refresh().join(), sessionChoice);
-    if (recallsEarlierRuns()) {
+    if (loadsSavedSession()) {
       session.merge(found.read());
     }
     file = Optional.of(found);
   }
 
-  private synchronized boolean recallsEarlierRuns() {
-    return recallsEarlierRuns;
+  private synchronized boolean loadsSavedSession() {
+    return loadsSavedSession;
   }
 
   /** Saves the session token for later runs if it has changed. */
   void remember() {
-    Optional<SessionFile> known = file;
-    if (known.isEmpty() || !sessionHeld) {
+    Optional<SessionFile> sessionFile = file;
+    if (sessionFile.isEmpty() || !sessionEnabled) {
       return;
     }
     SessionToken seen = client().session().token();
-    if (!seen.equals(remembered)) {
-      RequestFlags.remember(known.get(), seen, terminal);
-      remembered = seen;
+    if (!seen.equals(savedToken)) {
+      RequestFlags.remember(sessionFile.get(), seen, terminal);
+      savedToken = seen;
     }
   }
 
@@ -126,11 +126,11 @@ final class ShellConnection implements SharedClient, AutoCloseable {
 
   @Override
   public Optional<SessionStore> session() {
-    return sessionHeld ? Optional.of(new Held(client().session())) : Optional.empty();
+    return sessionEnabled ? Optional.of(new SessionAdapter(client().session())) : Optional.empty();
   }
 
   /** An adapter that exposes the shell's session to commands that open their own client. */
-  private record Held(Session session) implements SessionStore {
+  private record SessionAdapter(Session session) implements SessionStore {
     @Override
     public SessionToken read() {
       return session.token();
@@ -145,13 +145,13 @@ final class ShellConnection implements SharedClient, AutoCloseable {
   /** Starts a new, empty session. */
   synchronized void beginSession() {
     close();
-    recallsEarlierRuns = false;
-    sessionHeld = true;
+    loadsSavedSession = false;
+    sessionEnabled = true;
   }
 
   /** Disables the shared session, so that each command uses its own. */
   void dropSession() {
-    sessionHeld = false;
+    sessionEnabled = false;
   }
 
   /** Fetches the current cluster view. */
@@ -160,10 +160,10 @@ final class ShellConnection implements SharedClient, AutoCloseable {
   }
 
   private CompletableFuture<ClusterView> refresh() {
-    return client().cluster().toCompletableFuture().thenApply(this::seen);
+    return client().cluster().toCompletableFuture().thenApply(this::cacheView);
   }
 
-  private ClusterView seen(ClusterView now) {
+  private ClusterView cacheView(ClusterView now) {
     viewNanos = ticker.nanos();
     view = now;
     return now;

@@ -45,7 +45,7 @@ record StrongExplanation(
   private void explainWrite(Shard shard) {
     int replicas = shard.getReplicasCount();
     int majority = replicas / 2 + 1;
-    asksLeader(shard);
+    explainLeaderContact(shard);
     to.line("level", "none: every write is linearizable");
     to.line(
         "quorum",
@@ -59,7 +59,7 @@ record StrongExplanation(
     Level level = Explanation.level(request, keyspace);
     if (level == Level.LEVEL_STRONG) {
       int replicas = shard.getReplicasCount();
-      asksLeader(shard);
+      explainLeaderContact(shard);
       to.line("level", "strong: as of now");
       to.line(
           "quorum",
@@ -68,12 +68,12 @@ record StrongExplanation(
           replicas);
       return;
     }
-    asksAnyone(shard, level == Level.LEVEL_SESSION);
-    to.line("level", "%s", promise(level, shard));
+    explainReplicaContact(shard, level == Level.LEVEL_SESSION);
+    to.line("level", "%s", guarantee(level, shard));
     to.line("quorum", "1: the replica that is asked answers alone");
   }
 
-  private void asksLeader(Shard shard) {
+  private void explainLeaderContact(Shard shard) {
     if (shard.getLeader().isEmpty()) {
       to.line("asks", "%s, which redirects to the leader", to.node(shard.getReplicas(0)));
     } else {
@@ -81,7 +81,7 @@ record StrongExplanation(
     }
   }
 
-  private void asksAnyone(Shard shard, boolean leaderLast) {
+  private void explainReplicaContact(Shard shard, boolean leaderLast) {
     List<String> replicas = shard.getReplicasList();
     String wanted = request.node().orElse("");
     if (replicas.contains(wanted)) {
@@ -96,7 +96,7 @@ record StrongExplanation(
         Explanation.anyOf(first.stream().map(to::node).toList()));
   }
 
-  private String promise(Level level, Shard shard) {
+  private String guarantee(Level level, Shard shard) {
     return switch (level) {
       case LEVEL_BOUNDED ->
           "bounded: at most "

@@ -22,7 +22,7 @@ record ClusterRequest(
     @Nullable String heap,
     Map<String, String> settings) {
 
-  private static final Set<String> OF_EACH_NODE =
+  private static final Set<String> PER_NODE_SETTINGS =
       Set.of("node-id", "port", "raft-port", "admin-port", "initial-nodes", "join");
 
   private static final int NODES = 3;
@@ -32,7 +32,7 @@ record ClusterRequest(
   /** Returns the directory's existing cluster with these options applied, or else a new cluster. */
   LocalCluster in(ClusterDirectory directory) {
     for (String key : settings.keySet()) {
-      if (OF_EACH_NODE.contains(key)) {
+      if (PER_NODE_SETTINGS.contains(key)) {
         throw CommandFailed.usage(
             "--set " + key + ": this setting differs per node and is assigned by kv up",
             "see: kv up --help");
@@ -49,7 +49,7 @@ record ClusterRequest(
             Clocks.system().instant(),
             LocalCluster.layOut(
                 count,
-                host == null ? LocalNode.HOST : requireOwn(host),
+                host == null ? LocalNode.HOST : requireValidHost(host),
                 basePort == null ? BASE_PORT : basePort),
             count,
             shards,
@@ -84,7 +84,7 @@ record ClusterRequest(
     return chosen;
   }
 
-  private static String requireOwn(String host) {
+  private static String requireValidHost(String host) {
     if (!host.matches("[0-9A-Fa-f:.%]+|[A-Za-z0-9.-]+")) {
       throw CommandFailed.usage(
           "--host '" + host + "' is not a valid address",
@@ -102,12 +102,12 @@ record ClusterRequest(
     return shards;
   }
 
-  private static void requireSame(String option, @Nullable Object asked, Object existing) {
-    if (asked != null && !asked.equals(existing)) {
+  private static void requireSame(String option, @Nullable Object requested, Object existing) {
+    if (requested != null && !requested.equals(existing)) {
       throw CommandFailed.usage(
           option
               + " "
-              + asked
+              + requested
               + " differs from the "
               + existing
               + " that this cluster was created with",

@@ -24,7 +24,7 @@ import org.jspecify.annotations.Nullable;
  */
 final class ClusterStart {
   private static final int LOG_LINES = 15;
-  private static final Duration QUIET_MAX = Duration.ofMinutes(1);
+  private static final Duration STALL_TIMEOUT = Duration.ofMinutes(1);
   private static final Duration START_MAX = Duration.ofMinutes(10);
 
   /** The exit code of a node with an invalid configuration. */
@@ -98,9 +98,9 @@ final class ClusterStart {
   private static List<LocalNode> admitted(
       ClusterDirectory directory, LocalCluster cluster, List<LocalNode> chosen) {
     try (var channels = directory.channels()) {
-      RemovedNodes outsiders =
+      RemovedNodes removed =
           new RemovedNodes(directory, cluster, new NodeProbe(channels, NodeProbe.DEFAULT_TIMEOUT));
-      chosen.forEach(outsiders::admit);
+      chosen.forEach(removed::admit);
       return List.copyOf(chosen);
     }
   }
@@ -109,15 +109,15 @@ final class ClusterStart {
   private static List<LocalNode> members(
       Terminal terminal, ClusterDirectory directory, LocalCluster cluster) {
     try (var channels = directory.channels()) {
-      Set<LocalNode> outsiders =
+      Set<LocalNode> removed =
           new RemovedNodes(directory, cluster, new NodeProbe(channels, NodeProbe.DEFAULT_TIMEOUT))
               .among(stopped(directory, cluster.nodes()));
-      outsiders.forEach(
+      removed.forEach(
           node ->
               terminal.say(
                   "%s is not a member of the cluster; to start it as a spare: kv up %s"
                       .formatted(node.id(), node.id())));
-      return cluster.nodes().stream().filter(node -> !outsiders.contains(node)).toList();
+      return cluster.nodes().stream().filter(node -> !removed.contains(node)).toList();
     }
   }
 
@@ -148,14 +148,14 @@ final class ClusterStart {
       List<LocalNode> wanted,
       Readiness readiness,
       @Nullable Duration timeout) {
-    Thread notice = Threads.daemon("interrupted", () -> sayWhatRuns(wanted));
+    Thread notice = Threads.daemon("interrupted", () -> reportInterrupt(wanted));
     Runtime.getRuntime().addShutdownHook(notice);
     try {
       Map<LocalNode, Process> started = new LinkedHashMap<>();
       missing.forEach(node -> started.put(node, launcher.start(node)));
       await(started, wanted, readiness, timeout);
     } finally {
-      withdraw(notice);
+      removeHook(notice);
     }
   }
 
@@ -164,16 +164,16 @@ final class ClusterStart {
       List<LocalNode> all,
       Readiness readiness,
       @Nullable Duration timeout) {
-    Duration quiet = timeout == null ? QUIET_MAX : timeout;
+    Duration stallTimeout = timeout == null ? STALL_TIMEOUT : timeout;
     List<String> waitingFor = new ArrayList<>();
-    long begun = Ticker.system().nanos();
+    long startNanos = Ticker.system().nanos();
     try (var progress = new ProgressLine(terminal)) {
-      boolean serves =
+      boolean ready =
           Poll.system()
               .whileMoving(
-                  quiet,
+                  stallTimeout,
                   timeout == null ? START_MAX : timeout,
-                  () -> List.of(List.copyOf(waitingFor), logged(all)),
+                  () -> List.of(List.copyOf(waitingFor), logBytes(all)),
                   () -> {
                     started.forEach(this::requireAlive);
                     waitingFor.clear();
@@ -181,10 +181,10 @@ final class ClusterStart {
                     progress.show("waiting for " + String.join("; ", waitingFor));
                     return waitingFor.isEmpty();
                   });
-      if (!serves) {
+      if (!ready) {
         throw CommandFailed.unavailable(
             "the cluster is not ready after "
-                + Duration.ofNanos(Ticker.system().nanos() - begun).toSeconds()
+                + Duration.ofNanos(Ticker.system().nanos() - startNanos).toSeconds()
                 + " s"
                 + (isBusy() ? " on a busy machine" : "")
                 + ": "
@@ -201,7 +201,7 @@ final class ClusterStart {
   }
 
   /** Returns the total size of the nodes' logs. Growth is taken as a sign of progress. */
-  private long logged(List<LocalNode> nodes) {
+  private long logBytes(List<LocalNode> nodes) {
     return nodes.stream().mapToLong(node -> directory.consoleLog(node).toFile().length()).sum();
   }
 
@@ -243,7 +243,7 @@ final class ClusterStart {
     }
   }
 
-  private void sayWhatRuns(List<LocalNode> nodes) {
+  private void reportInterrupt(List<LocalNode> nodes) {
     List<String> running =
         nodes.stream()
             .filter(node -> NodeProcess.find(directory, node).isPresent())
@@ -256,7 +256,7 @@ final class ClusterStart {
             + ". See kv status; kv up resumes, kv down stops them.");
   }
 
-  private static void withdraw(Thread notice) {
+  private static void removeHook(Thread notice) {
     try {
       Runtime.getRuntime().removeShutdownHook(notice);
     } catch (IllegalStateException alreadyShuttingDown) {

@@ -52,7 +52,7 @@ public final class DoctorCommand implements Callable<Integer> {
     List<LocalNode> nodes =
         cluster.map(LocalCluster::nodes).orElse(LocalCluster.layOut(3, LocalNode.HOST, 7400));
     findings.addAll(ports(directory, nodes));
-    cluster.ifPresent(made -> findings.addAll(serving(directory, made)));
+    cluster.ifPresent(existing -> findings.addAll(serving(directory, existing)));
     report(findings);
     boolean failed = findings.stream().anyMatch(finding -> finding.grade() == Grade.FAIL);
     return (failed ? Exit.UNAVAILABLE : Exit.OK).code();

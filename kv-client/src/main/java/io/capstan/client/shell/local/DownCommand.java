@@ -93,7 +93,7 @@ public final class DownCommand implements Callable<Integer> {
     if (!running.isEmpty()) {
       terminal.out().println("Stopped " + ids(running.keySet()) + ".");
     }
-    requireSilent(directory, chosen);
+    requireNotServing(directory, chosen);
     if (running.isEmpty()) {
       terminal
           .out()
@@ -103,7 +103,7 @@ public final class DownCommand implements Callable<Integer> {
   }
 
   /** Throws if a node still serves from a process that kv cannot find, as in a container. */
-  private static void requireSilent(ClusterDirectory directory, List<LocalNode> nodes) {
+  private static void requireNotServing(ClusterDirectory directory, List<LocalNode> nodes) {
     List<LocalNode> serving;
     try (var channels = directory.channels()) {
       var probe = new NodeProbe(channels, NodeProbe.DEFAULT_TIMEOUT);

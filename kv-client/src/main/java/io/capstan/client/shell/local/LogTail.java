@@ -43,11 +43,11 @@ final class LogTail {
       long length = input.length();
       position = length < position ? 0 : position;
       input.seek(position);
-      byte[] fresh = new byte[(int) Math.min(length - position, TAIL_BYTES_MAX)];
-      input.readFully(fresh);
-      out.write(fresh);
+      byte[] appended = new byte[(int) Math.min(length - position, TAIL_BYTES_MAX)];
+      input.readFully(appended);
+      out.write(appended);
       out.flush();
-      position += fresh.length;
+      position += appended.length;
     }
   }
 }

@@ -41,21 +41,21 @@ final class NodeProbe {
   }
 
   Supplier<Optional<GetNodeStatusResponse>> status(String address, GetNodeStatusRequest request) {
-    return ask(address, admin -> admin.getNodeStatus(request));
+    return send(address, admin -> admin.getNodeStatus(request));
   }
 
   /** Requests the node's cluster view. The result is empty on failure or timeout. */
   Supplier<Optional<GetClusterResponse>> cluster(String address) {
-    return ask(address, admin -> admin.getCluster(GetClusterRequest.getDefaultInstance()));
+    return send(address, admin -> admin.getCluster(GetClusterRequest.getDefaultInstance()));
   }
 
-  private <T> Supplier<Optional<T>> ask(
-      String address, Function<AdminGrpc.AdminFutureStub, ? extends Future<T>> question) {
+  private <T> Supplier<Optional<T>> send(
+      String address, Function<AdminGrpc.AdminFutureStub, ? extends Future<T>> request) {
     ManagedChannel channel = channels.computeIfAbsent(address, factory::open);
     // Otherwise a node that is just starting would be retried only after gRPC's backoff.
     channel.resetConnectBackoff();
     Future<T> answer =
-        question.apply(
+        request.apply(
             AdminGrpc.newFutureStub(channel)
                 .withDeadlineAfter(timeout.toMillis(), TimeUnit.MILLISECONDS));
     return () -> await(answer);

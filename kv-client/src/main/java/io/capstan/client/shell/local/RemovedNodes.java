@@ -37,28 +37,28 @@ final class RemovedNodes {
       return Set.of();
     }
     members(stopped)
-        .ifPresent(members -> used.forEach(node -> note(node, !members.contains(node.id()))));
-    return used.stream().filter(node -> Files.exists(mark(node))).collect(Collectors.toSet());
+        .ifPresent(members -> used.forEach(node -> setRemoved(node, !members.contains(node.id()))));
+    return used.stream().filter(node -> Files.exists(markerFile(node))).collect(Collectors.toSet());
   }
 
   /** Deletes a node's removal marker so that it can be started again. */
   void admit(LocalNode node) {
-    note(node, false);
+    setRemoved(node, false);
   }
 
-  private void note(LocalNode node, boolean removed) {
+  private void setRemoved(LocalNode node, boolean removed) {
     try {
       if (!removed) {
-        Files.deleteIfExists(mark(node));
-      } else if (!Files.exists(mark(node))) {
-        Files.createFile(mark(node));
+        Files.deleteIfExists(markerFile(node));
+      } else if (!Files.exists(markerFile(node))) {
+        Files.createFile(markerFile(node));
       }
     } catch (IOException e) {
       // A user without write access here cannot start nodes either.
     }
   }
 
-  private Path mark(LocalNode node) {
+  private Path markerFile(LocalNode node) {
     return directory.nodeDirectory(node).resolve("removed");
   }
 

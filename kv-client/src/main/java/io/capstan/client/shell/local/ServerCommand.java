@@ -43,7 +43,7 @@ public record ServerCommand(
   List<String> line(Path configuration, String heap) {
     List<String> line = new ArrayList<>(detach);
     line.add(java.toString());
-    line.add("-Xms" + smaller(heap));
+    line.add("-Xms" + initialHeap(heap));
     line.add("-Xmx" + heap);
     if (processors <= FEW_PROCESSORS) {
       line.addAll(SharedCpuOptions.switches());
@@ -66,7 +66,7 @@ public record ServerCommand(
   }
 
   /** Returns the initial heap size: 256 MiB, or the maximum heap size if that is smaller. */
-  private static String smaller(String heap) {
+  private static String initialHeap(String heap) {
     return LocalHeap.mebibytes(heap) < 256 ? heap : "256m";
   }
 }

@@ -82,10 +82,12 @@ public final class StatusCommand implements Callable<Integer> {
       if (ready()) {
         return "ready";
       }
-      return status.map(s -> "not ready: " + s.getNotReadyBecause()).orElseGet(this::silence);
+      return status
+          .map(s -> "not ready: " + s.getNotReadyBecause())
+          .orElseGet(this::unresponsiveState);
     }
 
-    private String silence() {
+    private String unresponsiveState() {
       return process
           .map(p -> NodeProcess.hangs(p).map(NodeProcess.Hang::text).orElse("does not answer"))
           .orElse(member ? "down" : "down, and no member of the cluster");
@@ -123,22 +125,22 @@ public final class StatusCommand implements Callable<Integer> {
   private List<NodeLine> lines(ClusterDirectory directory, LocalCluster cluster) {
     try (var channels = directory.channels()) {
       var probe = new NodeProbe(channels, timeout);
-      var asked = cluster.nodes().stream().map(node -> probe.status(node.address())).toList();
+      var responses = cluster.nodes().stream().map(node -> probe.status(node.address())).toList();
       List<NodeLine> lines =
-          IntStream.range(0, asked.size())
-              .mapToObj(i -> line(directory, cluster.nodes().get(i), asked.get(i).get()))
-              .map(line -> isOfAnother(cluster, line, probe) ? line.unanswered() : line)
+          IntStream.range(0, responses.size())
+              .mapToObj(i -> line(directory, cluster.nodes().get(i), responses.get(i).get()))
+              .map(line -> isOtherCluster(cluster, line, probe) ? line.unanswered() : line)
               .toList();
       List<LocalNode> down = lines.stream().filter(NodeLine::isDown).map(NodeLine::node).toList();
-      Set<LocalNode> outsiders = new RemovedNodes(directory, cluster, probe).among(down);
+      Set<LocalNode> removed = new RemovedNodes(directory, cluster, probe).among(down);
       return lines.stream()
-          .map(line -> outsiders.contains(line.node()) ? line.notMember() : line)
+          .map(line -> removed.contains(line.node()) ? line.notMember() : line)
           .toList();
     }
   }
 
   /** Returns true if the node has no process and another cluster is answering on its port. */
-  private static boolean isOfAnother(LocalCluster cluster, NodeLine line, NodeProbe probe) {
+  private static boolean isOtherCluster(LocalCluster cluster, NodeLine line, NodeProbe probe) {
     return line.process().isEmpty()
         && line.status().isPresent()
         && probe

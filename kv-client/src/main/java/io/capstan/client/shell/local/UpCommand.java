@@ -150,10 +150,10 @@ public final class UpCommand implements Callable<Integer> {
     boolean plainNodesRun =
         directory
             .read()
-            .filter(there -> !there.settings().containsKey(ClusterDirectory.TLS_CA))
+            .filter(existing -> !existing.settings().containsKey(ClusterDirectory.TLS_CA))
             .filter(
-                there ->
-                    there.nodes().stream()
+                existing ->
+                    existing.nodes().stream()
                         .anyMatch(node -> NodeProcess.find(directory, node).isPresent()))
             .isPresent();
     if (plainNodesRun) {

@@ -10,17 +10,17 @@ public final class FileErrors {
   private FileErrors() {}
 
   public static String reason(Exception e) {
-    if (!(e instanceof FileSystemException of)) {
+    if (!(e instanceof FileSystemException fileError)) {
       return e.getMessage() == null ? e.toString() : e.getMessage();
     }
-    if (of instanceof AccessDeniedException) {
-      return of.getFile() + ": permission denied";
+    if (fileError instanceof AccessDeniedException) {
+      return fileError.getFile() + ": permission denied";
     }
-    if (of instanceof NoSuchFileException) {
-      return of.getFile() + " does not exist";
+    if (fileError instanceof NoSuchFileException) {
+      return fileError.getFile() + " does not exist";
     }
-    return of instanceof FileAlreadyExistsException
-        ? of.getFile() + " is not a directory"
-        : String.valueOf(of.getMessage());
+    return fileError instanceof FileAlreadyExistsException
+        ? fileError.getFile() + " is not a directory"
+        : String.valueOf(fileError.getMessage());
   }
 }

@@ -143,8 +143,8 @@ final class CapacityCommand implements Callable<Integer> {
       require("p99", p99, millis);
     }
 
-    private static void require(String name, @Nullable Duration most, Map<String, Double> millis) {
-      if (most == null) {
+    private static void require(String name, @Nullable Duration limit, Map<String, Double> millis) {
+      if (limit == null) {
         return;
       }
       Double measured = millis.get(name);
@@ -152,7 +152,7 @@ final class CapacityCommand implements Callable<Integer> {
         throw CommandFailed.usage(
             "the measurement has no " + name, "measure again: kv bench --json >bench.json");
       }
-      if (measured > most.toMillis()) {
+      if (measured > limit.toMillis()) {
         throw CommandFailed.usage(
             String.format(
                 Locale.ROOT,
@@ -160,7 +160,7 @@ final class CapacityCommand implements Callable<Integer> {
                     + " reduce it",
                 name,
                 measured,
-                most.toMillis()),
+                limit.toMillis()),
             "measure with fewer requests in flight: kv bench --in-flight 16 --json >bench.json");
       }
     }

@@ -39,16 +39,16 @@ record RingPlan(Loads before, Loads after, long moved, long leastMoved) {
     List<PreferenceList> before = Placement.compute(first, slices, replicas, 0);
     Rebalance.Plan plan = Rebalance.plan(last, before, replicas);
     Map<String, Long> loads = loads(before);
-    long gone =
+    long leaving =
         members.subList(0, remove).stream()
             .mapToLong(node -> loads.getOrDefault(node.id(), 0L))
             .sum();
-    long joined = (long) slices * Math.min(replicas, last.size()) * add / last.size();
+    long joining = (long) slices * Math.min(replicas, last.size()) * add / last.size();
     return new RingPlan(
         Loads.of(before, first),
         Loads.of(plan.placement(), last),
         plan.moves().size(),
-        Math.max(gone, joined));
+        Math.max(leaving, joining));
   }
 
   private static Map<String, Long> loads(List<PreferenceList> placement) {

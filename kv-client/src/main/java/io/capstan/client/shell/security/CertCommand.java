@@ -74,18 +74,18 @@ public final class CertCommand implements Callable<Integer> {
     @Override
     public Integer call() {
       DevCertificates certificates = new DevCertificates(directory);
-      List<String> made = new ArrayList<>();
+      List<String> issued = new ArrayList<>();
       if (certificates.makeAuthority() || users.isEmpty()) {
         certificates.makeNode(hosts);
         certificates.makeUser(DevCertificates.ADMIN);
-        made.addAll(List.of("node", DevCertificates.ADMIN));
+        issued.addAll(List.of("node", DevCertificates.ADMIN));
       }
       for (String user : users) {
         certificates.makeUser(user);
-        made.add(user);
+        issued.add(user);
       }
       terminal.out().println("Authority:     " + directory.resolve("ca.crt"));
-      for (String name : made) {
+      for (String name : issued) {
         terminal.out().println("Certificate:   " + directory.resolve(name + ".crt") + ", .key");
       }
       return Exit.OK.code();

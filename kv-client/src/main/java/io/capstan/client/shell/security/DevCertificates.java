@@ -110,7 +110,7 @@ public record DevCertificates(Path directory) {
   }
 
   private void make(String name, String... extensions) {
-    forget(name);
+    deleteAlias(name);
     List<String> arguments = new ArrayList<>(List.of("-signer", AUTHORITY));
     arguments.addAll(List.of(extensions));
     keytool(name, name, arguments.toArray(String[]::new));
@@ -118,13 +118,13 @@ public record DevCertificates(Path directory) {
   }
 
   /** Deletes the alias from the key store, because keytool refuses to overwrite a key pair. */
-  private void forget(String name) {
+  private void deleteAlias(String name) {
     try {
       KeyStore store = load();
       if (store.containsAlias(name)) {
         store.deleteEntry(name);
-        try (OutputStream kept = Files.newOutputStream(store())) {
-          store.store(kept, PASSWORD.toCharArray());
+        try (OutputStream out = Files.newOutputStream(store())) {
+          store.store(out, PASSWORD.toCharArray());
         }
       }
     } catch (IOException | GeneralSecurityException e) {
@@ -173,13 +173,13 @@ public record DevCertificates(Path directory) {
     command.addAll(List.of(more));
     try {
       Process process = new ProcessBuilder(command).redirectErrorStream(true).start();
-      String said;
+      String keytoolOutput;
       try (InputStream output = process.getInputStream()) {
-        said = new String(output.readAllBytes(), StandardCharsets.UTF_8);
+        keytoolOutput = new String(output.readAllBytes(), StandardCharsets.UTF_8);
       }
       if (process.waitFor() != 0) {
         throw CommandFailed.unavailable(
-            "keytool failed to create the certificate: " + said.strip(), "see above");
+            "keytool failed to create the certificate: " + keytoolOutput.strip(), "see above");
       }
     } catch (IOException e) {
       throw CommandFailed.unavailable(
