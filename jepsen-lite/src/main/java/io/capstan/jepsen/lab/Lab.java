@@ -18,7 +18,10 @@ public interface Lab {
   /** Returns the typical duration of a seed on a machine with a few CPUs. Informational only. */
   Duration typicalDuration();
 
-  Seeds defaultSeeds();
+  /** Returns the seeds to run if none are given: by default, only seed 1. */
+  default Seeds defaultSeeds() {
+    return new Seeds(1, 1);
+  }
 
   /**
    * Runs one seed to completion. No process or thread that it started remains when this method

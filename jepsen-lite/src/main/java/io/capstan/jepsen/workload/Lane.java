@@ -54,32 +54,6 @@ public record Lane(
     levels = Set.copyOf(levels);
   }
 
-  /** Creates a lane without watches, leases and locks. */
-  public Lane(
-      String name,
-      String mode,
-      String reads,
-      Set<Guarantee> promised,
-      Optional<Duration> stalenessMax,
-      boolean conditional,
-      boolean sessionsPerKey,
-      boolean localReads,
-      Set<String> levels,
-      boolean merges) {
-    this(
-        name,
-        mode,
-        reads,
-        promised,
-        stalenessMax,
-        conditional,
-        sessionsPerKey,
-        localReads,
-        levels,
-        merges,
-        false);
-  }
-
   /** Creates a lane whose keys hold single values. */
   public Lane(
       String name,
@@ -101,6 +75,7 @@ public record Lane(
         sessionsPerKey,
         localReads,
         levels,
+        false,
         false);
   }
 

@@ -1,10 +1,12 @@
 package io.capstan.client.transport;
 
+import static io.capstan.client.transport.UnaryAnswer.call;
+
 import io.capstan.error.CapstanException;
 import io.capstan.v1.AdjustedShards;
 import io.capstan.v1.AdminGrpc;
+import io.capstan.v1.AdminGrpc.AdminStub;
 import io.capstan.v1.AllowRejoinRequest;
-import io.capstan.v1.AllowRejoinResponse;
 import io.capstan.v1.AlterKeyspaceRequest;
 import io.capstan.v1.AlterKeyspaceResponse;
 import io.capstan.v1.ChangeNodesRequest;
@@ -13,9 +15,7 @@ import io.capstan.v1.CreateKeyspaceRequest;
 import io.capstan.v1.CreateKeyspaceResponse;
 import io.capstan.v1.DigestRequest;
 import io.capstan.v1.DropKeyspaceRequest;
-import io.capstan.v1.DropKeyspaceResponse;
 import io.capstan.v1.FinishUpgradeRequest;
-import io.capstan.v1.FinishUpgradeResponse;
 import io.capstan.v1.GetClusterRequest;
 import io.capstan.v1.GetClusterResponse;
 import io.capstan.v1.GetNodeStatusRequest;
@@ -33,23 +33,19 @@ import io.capstan.v1.ReadMergesResponse;
 import io.capstan.v1.RebuildShardRequest;
 import io.capstan.v1.RebuildShardResponse;
 import io.capstan.v1.RemoveNodeRequest;
-import io.capstan.v1.RemoveNodeResponse;
 import io.capstan.v1.RemoveUserRequest;
-import io.capstan.v1.RemoveUserResponse;
 import io.capstan.v1.ReplaceKeyspaceRequest;
 import io.capstan.v1.ReplaceKeyspaceResponse;
 import io.capstan.v1.ResetShardTimeRequest;
 import io.capstan.v1.SetUserRequest;
 import io.capstan.v1.SetUserResponse;
 import io.capstan.v1.User;
-import io.grpc.stub.StreamObserver;
 import java.time.Duration;
 import java.util.Collection;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionException;
 import java.util.concurrent.TimeUnit;
-import java.util.function.BiConsumer;
 import java.util.random.RandomGenerator;
 
 /** Calls to a node's Admin service. Futures fail with {@link CapstanException}. Thread-safe. */
@@ -69,135 +65,112 @@ public final class AdminCalls {
   }
 
   public CompletableFuture<GetClusterResponse> cluster(String address, Duration limit) {
-    return unary(
-        address,
-        limit,
-        (stub, observer) -> stub.getCluster(GetClusterRequest.getDefaultInstance(), observer));
+    return call(
+        stub(address, limit), AdminStub::getCluster, GetClusterRequest.getDefaultInstance());
   }
 
   /** Fetches a cluster view that includes every metadata change committed before this call. */
   public CompletableFuture<GetClusterResponse> latestCluster(String address, Duration limit) {
     GetClusterRequest request = GetClusterRequest.newBuilder().setLatest(true).build();
-    return unary(address, limit, (stub, observer) -> stub.getCluster(request, observer));
+    return call(stub(address, limit), AdminStub::getCluster, request);
   }
 
   public CompletableFuture<GetNodeStatusResponse> nodeStatus(String address, Duration limit) {
-    return unary(
-        address,
-        limit,
-        (stub, observer) ->
-            stub.getNodeStatus(GetNodeStatusRequest.getDefaultInstance(), observer));
+    return call(
+        stub(address, limit), AdminStub::getNodeStatus, GetNodeStatusRequest.getDefaultInstance());
   }
 
   public CompletableFuture<GetNodeStatusResponse> hotKeys(String address, Duration limit) {
     GetNodeStatusRequest request = GetNodeStatusRequest.newBuilder().setHotKeys(true).build();
-    return unary(address, limit, (stub, observer) -> stub.getNodeStatus(request, observer));
+    return call(stub(address, limit), AdminStub::getNodeStatus, request);
   }
 
   public CompletableFuture<Keyspace> createKeyspace(
       String address, CreateKeyspaceRequest request, Duration limit) {
-    CompletableFuture<CreateKeyspaceResponse> response =
-        unary(address, limit, (stub, observer) -> stub.createKeyspace(request, observer));
-    return response.thenApply(CreateKeyspaceResponse::getKeyspace);
+    return call(stub(address, limit), AdminStub::createKeyspace, request)
+        .thenApply(CreateKeyspaceResponse::getKeyspace);
   }
 
   public CompletableFuture<Keyspace> alterKeyspace(
       String address, AlterKeyspaceRequest request, Duration limit) {
-    CompletableFuture<AlterKeyspaceResponse> response =
-        unary(address, limit, (stub, observer) -> stub.alterKeyspace(request, observer));
-    return response.thenApply(AlterKeyspaceResponse::getKeyspace);
+    return call(stub(address, limit), AdminStub::alterKeyspace, request)
+        .thenApply(AlterKeyspaceResponse::getKeyspace);
   }
 
   public CompletableFuture<Void> dropKeyspace(
       String address, DropKeyspaceRequest request, Duration limit) {
-    CompletableFuture<DropKeyspaceResponse> response =
-        unary(address, limit, (stub, observer) -> stub.dropKeyspace(request, observer));
-    return response.thenAccept(dropped -> {});
+    return call(stub(address, limit), AdminStub::dropKeyspace, request).thenAccept(dropped -> {});
   }
 
   public CompletableFuture<Keyspace> replaceKeyspace(
       String address, ReplaceKeyspaceRequest request, Duration limit) {
-    CompletableFuture<ReplaceKeyspaceResponse> response =
-        unary(address, limit, (stub, observer) -> stub.replaceKeyspace(request, observer));
-    return response.thenApply(ReplaceKeyspaceResponse::getKeyspace);
+    return call(stub(address, limit), AdminStub::replaceKeyspace, request)
+        .thenApply(ReplaceKeyspaceResponse::getKeyspace);
   }
 
   public CompletableFuture<AdjustedShards> raiseVersions(
       String address, RaiseVersionsRequest request, Duration limit) {
-    return unary(address, limit, (stub, observer) -> stub.raiseVersions(request, observer));
+    return call(stub(address, limit), AdminStub::raiseVersions, request);
   }
 
   public CompletableFuture<AdjustedShards> resetShardTime(
       String address, ResetShardTimeRequest request, Duration limit) {
-    return unary(address, limit, (stub, observer) -> stub.resetShardTime(request, observer));
+    return call(stub(address, limit), AdminStub::resetShardTime, request);
   }
 
   public CompletableFuture<Void> allowRejoin(String address, String id, Duration limit) {
     AllowRejoinRequest request = AllowRejoinRequest.newBuilder().setId(id).build();
-    CompletableFuture<AllowRejoinResponse> response =
-        unary(address, limit, (stub, observer) -> stub.allowRejoin(request, observer));
-    return response.thenAccept(allowed -> {});
+    return call(stub(address, limit), AdminStub::allowRejoin, request).thenAccept(allowed -> {});
   }
 
   /** Starts rebuilding a replica and returns the node that supplies the snapshot. */
   public CompletableFuture<String> rebuildShard(String address, int shard, Duration limit) {
     RebuildShardRequest request = RebuildShardRequest.newBuilder().setShard(shard).build();
-    CompletableFuture<RebuildShardResponse> response =
-        unary(address, limit, (stub, observer) -> stub.rebuildShard(request, observer));
-    return response.thenApply(RebuildShardResponse::getFrom);
+    return call(stub(address, limit), AdminStub::rebuildShard, request)
+        .thenApply(RebuildShardResponse::getFrom);
   }
 
   public CompletableFuture<Void> finishUpgrade(
       String address, Collection<String> without, Duration limit) {
     FinishUpgradeRequest request = FinishUpgradeRequest.newBuilder().addAllWithout(without).build();
-    CompletableFuture<FinishUpgradeResponse> response =
-        unary(address, limit, (stub, observer) -> stub.finishUpgrade(request, observer));
-    return response.thenAccept(finished -> {});
+    return call(stub(address, limit), AdminStub::finishUpgrade, request).thenAccept(finished -> {});
   }
 
   public CompletableFuture<ChangeNodesResponse> changeNodes(
       String address, ChangeNodesRequest request, Duration limit) {
-    return unary(address, limit, (stub, observer) -> stub.changeNodes(request, observer));
+    return call(stub(address, limit), AdminStub::changeNodes, request);
   }
 
   public CompletableFuture<Void> removeNode(String address, String id, Duration limit) {
     RemoveNodeRequest request = RemoveNodeRequest.newBuilder().setId(id).build();
-    CompletableFuture<RemoveNodeResponse> response =
-        unary(address, limit, (stub, observer) -> stub.removeNode(request, observer));
-    return response.thenAccept(removed -> {});
+    return call(stub(address, limit), AdminStub::removeNode, request).thenAccept(removed -> {});
   }
 
   public CompletableFuture<SetUserResponse> setUser(
       String address, SetUserRequest request, Duration limit) {
-    return unary(address, limit, (stub, observer) -> stub.setUser(request, observer));
+    return call(stub(address, limit), AdminStub::setUser, request);
   }
 
   public CompletableFuture<Void> removeUser(String address, String name, Duration limit) {
     RemoveUserRequest request = RemoveUserRequest.newBuilder().setName(name).build();
-    CompletableFuture<RemoveUserResponse> response =
-        unary(address, limit, (stub, observer) -> stub.removeUser(request, observer));
-    return response.thenAccept(removed -> {});
+    return call(stub(address, limit), AdminStub::removeUser, request).thenAccept(removed -> {});
   }
 
   public CompletableFuture<List<User>> users(String address, Duration limit) {
-    CompletableFuture<ListUsersResponse> response =
-        unary(
-            address,
-            limit,
-            (stub, observer) -> stub.listUsers(ListUsersRequest.getDefaultInstance(), observer));
-    return response.thenApply(ListUsersResponse::getUsersList);
+    return call(stub(address, limit), AdminStub::listUsers, ListUsersRequest.getDefaultInstance())
+        .thenApply(ListUsersResponse::getUsersList);
   }
 
   /** Returns a page of the node's conflict journal. */
   public CompletableFuture<ListConflictsResponse> conflicts(
       String address, ListConflictsRequest request, Duration limit) {
-    return unary(address, limit, (stub, observer) -> stub.listConflicts(request, observer));
+    return call(stub(address, limit), AdminStub::listConflicts, request);
   }
 
   /** Returns a page of the node's merge feed. */
   public CompletableFuture<ReadMergesResponse> merges(
       String address, ReadMergesRequest request, Duration limit) {
-    return unary(address, limit, (stub, observer) -> stub.readMerges(request, observer));
+    return call(stub(address, limit), AdminStub::readMerges, request);
   }
 
   /** Returns a random id that identifies one digest across all nodes. */
@@ -214,24 +187,13 @@ public final class AdminCalls {
 
   /** Makes a node mark the shards that it leads, and returns their ids. */
   public CompletableFuture<List<Integer>> mark(String address, long nonce, Duration limit) {
-    CompletableFuture<MarkResponse> response =
-        unary(
-            address,
-            limit,
-            (stub, observer) ->
-                stub.mark(MarkRequest.newBuilder().setNonce(nonce).build(), observer));
-    return response.thenApply(MarkResponse::getShardsList);
+    MarkRequest request = MarkRequest.newBuilder().setNonce(nonce).build();
+    return call(stub(address, limit), AdminStub::mark, request)
+        .thenApply(MarkResponse::getShardsList);
   }
 
-  private AdminGrpc.AdminStub stub(String address, Duration limit) {
+  private AdminStub stub(String address, Duration limit) {
     return AdminGrpc.newStub(nodes.channel(address))
         .withDeadlineAfter(limit.toNanos(), TimeUnit.NANOSECONDS);
-  }
-
-  private <T> CompletableFuture<T> unary(
-      String address, Duration limit, BiConsumer<AdminGrpc.AdminStub, StreamObserver<T>> call) {
-    UnaryAnswer<T> answer = new UnaryAnswer<>();
-    call.accept(stub(address, limit), answer);
-    return answer.future;
   }
 }

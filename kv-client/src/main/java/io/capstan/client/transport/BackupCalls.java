@@ -1,6 +1,9 @@
 package io.capstan.client.transport;
 
+import static io.capstan.client.transport.UnaryAnswer.call;
+
 import io.capstan.v1.BackupGrpc;
+import io.capstan.v1.BackupGrpc.BackupStub;
 import io.capstan.v1.BeginCheckpointRequest;
 import io.capstan.v1.BeginCheckpointResponse;
 import io.capstan.v1.EndCheckpointRequest;
@@ -9,11 +12,9 @@ import io.capstan.v1.ExportUsersRequest;
 import io.capstan.v1.ExportUsersResponse;
 import io.capstan.v1.ReadCheckpointRequest;
 import io.capstan.v1.ReadCheckpointResponse;
-import io.grpc.stub.StreamObserver;
 import java.time.Duration;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
-import java.util.function.BiConsumer;
 
 /**
  * Calls to the Backup gRPC service of individual nodes. Futures fail with a {@link
@@ -28,33 +29,26 @@ public final class BackupCalls {
 
   public CompletableFuture<BeginCheckpointResponse> begin(
       String address, BeginCheckpointRequest request, Duration limit) {
-    return unary(address, limit, (stub, observer) -> stub.beginCheckpoint(request, observer));
+    return call(stub(address, limit), BackupStub::beginCheckpoint, request);
   }
 
   public CompletableFuture<ReadCheckpointResponse> read(
       String address, ReadCheckpointRequest request, Duration limit) {
-    return unary(address, limit, (stub, observer) -> stub.readCheckpoint(request, observer));
+    return call(stub(address, limit), BackupStub::readCheckpoint, request);
   }
 
   public CompletableFuture<EndCheckpointResponse> end(
       String address, EndCheckpointRequest request, Duration limit) {
-    return unary(address, limit, (stub, observer) -> stub.endCheckpoint(request, observer));
+    return call(stub(address, limit), BackupStub::endCheckpoint, request);
   }
 
   public CompletableFuture<ExportUsersResponse> exportUsers(String address, Duration limit) {
-    return unary(
-        address,
-        limit,
-        (stub, observer) -> stub.exportUsers(ExportUsersRequest.getDefaultInstance(), observer));
+    return call(
+        stub(address, limit), BackupStub::exportUsers, ExportUsersRequest.getDefaultInstance());
   }
 
-  private <T> CompletableFuture<T> unary(
-      String address, Duration limit, BiConsumer<BackupGrpc.BackupStub, StreamObserver<T>> call) {
-    UnaryAnswer<T> answer = new UnaryAnswer<>();
-    call.accept(
-        BackupGrpc.newStub(nodes.channel(address))
-            .withDeadlineAfter(limit.toNanos(), TimeUnit.NANOSECONDS),
-        answer);
-    return answer.future;
+  private BackupStub stub(String address, Duration limit) {
+    return BackupGrpc.newStub(nodes.channel(address))
+        .withDeadlineAfter(limit.toNanos(), TimeUnit.NANOSECONDS);
   }
 }

@@ -68,18 +68,13 @@ public final class KeyValueService extends KeyValueGrpc.KeyValueImplBase {
   private final Set<PipelineStream> pipelines = ConcurrentHashMap.newKeySet();
   private volatile boolean stopping;
 
-  /** Creates the service. A pipeline stops reading at {@code streamOperations} in flight. */
-  public KeyValueService(
-      Coordinator coordinator,
-      Access access,
-      Executor workers,
-      Ticker ticker,
-      Timeouts timeouts,
-      int streamOperations) {
-    this(coordinator, access, workers, ticker, timeouts, streamOperations, own -> own);
-  }
-
-  /** Creates the service with a fault injection hook for each pipeline's duplicate-frame check. */
+  /**
+   * Creates the service.
+   *
+   * @param streamOperations the number of in-flight operations at which a pipeline stops reading
+   *     frames
+   * @param newFrames wraps or replaces each pipeline's duplicate-frame check
+   */
   public KeyValueService(
       Coordinator coordinator,
       Access access,

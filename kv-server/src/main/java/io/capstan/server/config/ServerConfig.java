@@ -20,36 +20,6 @@ public record ServerConfig(
     TraceConfig trace,
     EtcdConfig etcd) {
 
-  /** Creates a configuration with the etcd API disabled. */
-  public ServerConfig(
-      NodeConfig node,
-      ClusterConfig cluster,
-      ListenConfig listen,
-      ConsoleConfig console,
-      SecurityConfig security,
-      RaftConfig raft,
-      StorageConfig storage,
-      EventualConfig eventual,
-      Limits limits,
-      Timeouts timeouts,
-      LogConfig log,
-      TraceConfig trace) {
-    this(
-        node,
-        cluster,
-        listen,
-        console,
-        security,
-        raft,
-        storage,
-        eventual,
-        limits,
-        timeouts,
-        log,
-        trace,
-        EtcdConfig.NONE);
-  }
-
   /**
    * Loads the configuration from the flags, the CAPSTAN_ environment variables and the file, in
    * this order of precedence.

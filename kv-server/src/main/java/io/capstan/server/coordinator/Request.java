@@ -29,10 +29,6 @@ public record Request(
     this(context, header, operation, user, deadlineNanos, Span.none());
   }
 
-  Request(RequestContext context, OperationHeader header, Operation operation, long deadlineNanos) {
-    this(context, header, operation, "", deadlineNanos);
-  }
-
   Request with(OperationHeader other) {
     return new Request(context, other, operation, user, deadlineNanos, span);
   }

@@ -11,11 +11,10 @@ import io.capstan.server.membership.Hellos;
 import io.capstan.server.membership.MembershipView;
 import io.capstan.server.membership.MetadataApplier;
 import io.capstan.server.membership.MetadataGroup;
-import io.capstan.server.replication.log.ReadPoint;
+import io.capstan.server.replication.log.ForwardingShardLog;
 import io.capstan.server.replication.log.ShardLog;
 import io.capstan.server.replication.log.Written;
 import io.capstan.server.transport.PeerClient;
-import io.capstan.v1.Level;
 import io.capstan.v1.Node;
 import java.io.IOException;
 import java.io.UncheckedIOException;
@@ -115,11 +114,9 @@ public final class Upgrade {
         : new ShardReplica(own.shard(), new Guarded(own.log()), own.rows());
   }
 
-  private final class Guarded implements ShardLog {
-    private final ShardLog own;
-
+  private final class Guarded extends ForwardingShardLog {
     Guarded(ShardLog own) {
-      this.own = own;
+      super(own);
     }
 
     @Override
@@ -128,23 +125,7 @@ public final class Upgrade {
           FirstRelease.knows(command) ? Optional.empty() : downgradeGuard.refusal();
       return refusal.isPresent()
           ? CompletableFuture.failedFuture(refusal.get())
-          : own.write(command, deadlineNanos);
-    }
-
-    @Override
-    public CompletionStage<ReadPoint> readPoint(
-        Level level, long floorIndex, long boundMillis, long deadlineNanos) {
-      return own.readPoint(level, floorIndex, boundMillis, deadlineNanos);
-    }
-
-    @Override
-    public CompletionStage<ReadPoint> tick(long deadlineNanos) {
-      return own.tick(deadlineNanos);
-    }
-
-    @Override
-    public long visibleIndex() {
-      return own.visibleIndex();
+          : super.write(command, deadlineNanos);
     }
   }
 }

@@ -89,7 +89,8 @@ class DataServiceTest {
         workers,
         () -> System.nanoTime() - waitedNanos,
         config.timeouts(),
-        UNANSWERED_MAX);
+        UNANSWERED_MAX,
+        own -> own);
   }
 
   @BeforeEach

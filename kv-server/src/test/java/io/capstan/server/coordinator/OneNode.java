@@ -22,6 +22,7 @@ import io.capstan.server.replication.clock.PeerClocks;
 import io.capstan.server.replication.quorum.FakeReplica;
 import io.capstan.server.replication.quorum.QuorumOperations;
 import io.capstan.server.replication.quorum.hints.HintStore;
+import io.capstan.server.replication.rows.ChangeWaiters;
 import io.capstan.server.replication.rows.ShardRows;
 import io.capstan.server.storage.MemoryRowStore;
 import io.capstan.server.storage.RecordCodec;
@@ -107,7 +108,7 @@ public final class OneNode {
           new ShardReplica(
               metadata.getShards(id),
               shard,
-              new ShardRows(rows, new ShardKeys(id), dropped::contains)));
+              new ShardRows(rows, new ShardKeys(id), dropped::contains, new ChangeWaiters())));
     }
     DiskGuard guard =
         new DiskGuard(
@@ -277,7 +278,7 @@ public final class OneNode {
   }
 
   Response execute(RequestContext context, OperationHeader.Builder header, Operation operation) {
-    Request request = new Request(context, header.build(), operation, Long.MAX_VALUE);
+    Request request = new Request(context, header.build(), operation, "", Long.MAX_VALUE);
     return coordinator.execute(request).toCompletableFuture().join();
   }
 

@@ -83,6 +83,7 @@ class PlacementRetriesTest {
             RequestContext.getDefaultInstance(),
             OperationHeader.getDefaultInstance(),
             operation,
+            "",
             Long.MAX_VALUE);
     ClusterState first = view.get();
     return retries.run(

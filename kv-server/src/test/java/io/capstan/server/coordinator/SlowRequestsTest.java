@@ -76,6 +76,7 @@ class SlowRequestsTest {
             Operation.newBuilder()
                 .setPut(Put.newBuilder().setKey(ByteString.copyFromUtf8("secret")))
                 .build(),
+            "",
             0);
     Response response =
         new Response(OutcomeHeader.getDefaultInstance(), Outcome.getDefaultInstance());

@@ -172,7 +172,8 @@ class StrongReadsTest {
     node.row("k", text("v").toByteArray());
     CompletableFuture<Void> gate = new CompletableFuture<>();
     node.shard.readsWaitFor(gate);
-    var read = node.coordinator.execute(new Request(NO_CONTEXT, STRONG, get("k"), Long.MAX_VALUE));
+    var read =
+        node.coordinator.execute(new Request(NO_CONTEXT, STRONG, get("k"), "", Long.MAX_VALUE));
     node.dropped.add(1);
     gate.complete(null);
     Outcome outcome = read.toCompletableFuture().join().outcome();

@@ -6,6 +6,7 @@ import io.capstan.log.v1.WriteOutcome;
 import io.capstan.server.coordinator.ShardReplica;
 import io.capstan.server.core.Row;
 import io.capstan.server.replication.LogPosition;
+import io.capstan.server.replication.log.ForwardingShardLog;
 import io.capstan.server.replication.log.ReadPoint;
 import io.capstan.server.replication.log.ShardLog;
 import io.capstan.server.replication.log.Written;
@@ -32,9 +33,6 @@ import java.util.concurrent.CompletionStage;
  * side of a partition.
  */
 public final class AnswerBeforeQuorum implements BrokenMode {
-  /** Called by the service loader. */
-  public AnswerBeforeQuorum() {}
-
   @Override
   public String name() {
     return "answer-before-quorum";
@@ -47,7 +45,20 @@ public final class AnswerBeforeQuorum implements BrokenMode {
 
   @Override
   public SliceQuorums sliceQuorums(SliceQuorums own) {
-    return new Quorums(own);
+    return new ForwardingSliceQuorums(own) {
+      @Override
+      public CompletionStage<WriteResult> write(
+          ReplicaKey key, Row row, List<String> nodes, int needed, long deadlineNanos) {
+        return super.write(key, row, nodes, 1, deadlineNanos)
+            .thenApply(
+                done ->
+                    new WriteResult(
+                        Set.copyOf(nodes.subList(0, needed)),
+                        done.hinted(),
+                        done.superseded(),
+                        done.existed()));
+      }
+    };
   }
 
   private static final class Log extends ForwardingShardLog {
@@ -78,25 +89,6 @@ public final class AnswerBeforeQuorum implements BrokenMode {
               .setVersion(ByteString.copyFrom(next.toBytes()))
               .build(),
           new LogPosition(local.term(), local.index()));
-    }
-  }
-
-  private static final class Quorums extends ForwardingSliceQuorums {
-    Quorums(SliceQuorums own) {
-      super(own);
-    }
-
-    @Override
-    public CompletionStage<WriteResult> write(
-        ReplicaKey key, Row row, List<String> nodes, int needed, long deadlineNanos) {
-      return super.write(key, row, nodes, 1, deadlineNanos)
-          .thenApply(
-              done ->
-                  new WriteResult(
-                      Set.copyOf(nodes.subList(0, needed)),
-                      done.hinted(),
-                      done.superseded(),
-                      done.existed()));
     }
   }
 }

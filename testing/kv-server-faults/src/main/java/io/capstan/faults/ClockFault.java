@@ -14,9 +14,6 @@ import java.util.Optional;
 public final class ClockFault implements FaultProvider {
   private static final String NAME = "clock";
 
-  /** Called by the service loader. */
-  public ClockFault() {}
-
   @Override
   public Optional<Seams> inject(Fault fault, Seams machine) {
     if (!fault.name().equals(NAME)) {

@@ -12,9 +12,6 @@ import java.util.List;
  * writes.
  */
 public final class CopyWithoutSessions implements BrokenMode {
-  /** Called by the service loader. */
-  public CopyWithoutSessions() {}
-
   @Override
   public String name() {
     return "copy-without-sessions";

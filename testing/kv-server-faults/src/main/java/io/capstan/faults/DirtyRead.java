@@ -6,6 +6,7 @@ import io.capstan.log.v1.CompareAndSet;
 import io.capstan.log.v1.Write;
 import io.capstan.server.coordinator.ShardReplica;
 import io.capstan.server.core.Row;
+import io.capstan.server.replication.log.ForwardingShardLog;
 import io.capstan.server.replication.log.ShardLog;
 import io.capstan.server.replication.log.Written;
 import io.capstan.server.replication.rows.HistoryReader;
@@ -28,9 +29,6 @@ import org.jspecify.annotations.Nullable;
  * return the value of a failed compare-and-set, or of a put that is lost with its leader.
  */
 public final class DirtyRead implements BrokenMode {
-  /** Called by the service loader. */
-  public DirtyRead() {}
-
   @Override
   public String name() {
     return "dirty-read";

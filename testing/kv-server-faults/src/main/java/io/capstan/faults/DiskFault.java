@@ -42,9 +42,6 @@ import java.util.function.BiFunction;
 public final class DiskFault implements FaultProvider {
   private static final String NAME = "disk";
 
-  /** Called by the service loader. */
-  public DiskFault() {}
-
   @Override
   public Optional<Seams> inject(Fault fault, Seams machine) {
     if (!fault.name().equals(NAME)) {

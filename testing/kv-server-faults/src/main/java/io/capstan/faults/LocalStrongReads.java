@@ -3,6 +3,7 @@ package io.capstan.faults;
 import io.capstan.error.CapstanException;
 import io.capstan.error.Failure;
 import io.capstan.server.coordinator.ShardReplica;
+import io.capstan.server.replication.log.ForwardingShardLog;
 import io.capstan.server.replication.log.ReadPoint;
 import io.capstan.server.replication.log.ShardLog;
 import io.capstan.v1.Level;
@@ -19,9 +20,6 @@ import java.util.concurrent.CompletionStage;
  * overwritten (protocols.md R1).
  */
 public final class LocalStrongReads implements BrokenMode {
-  /** Called by the service loader. */
-  public LocalStrongReads() {}
-
   @Override
   public String name() {
     return "local-strong-reads";

@@ -18,9 +18,6 @@ import java.util.Optional;
 public final class LongPause implements FaultProvider {
   private static final String NAME = "long-pause";
 
-  /** Called by the service loader. */
-  public LongPause() {}
-
   @Override
   public Optional<Seams> inject(Fault fault, Seams machine) {
     return fault.name().equals(NAME)

@@ -23,9 +23,6 @@ public final class LongStop implements FaultProvider {
   private static final Duration LENGTH = Duration.ofMinutes(11);
   private static final Duration SHORTENED_LIMIT = Duration.ofSeconds(3);
 
-  /** Called by the service loader. */
-  public LongStop() {}
-
   @Override
   public Optional<Seams> inject(Fault fault, Seams machine) {
     if (!fault.name().equals(NAME)) {

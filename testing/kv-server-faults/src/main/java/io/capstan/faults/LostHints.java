@@ -13,9 +13,6 @@ import java.util.List;
  * misses writes that were acknowledged long before.
  */
 public final class LostHints implements BrokenMode {
-  /** Called by the service loader. */
-  public LostHints() {}
-
   @Override
   public String name() {
     return "lost-hints";

@@ -10,9 +10,6 @@ import java.util.List;
  * <p>Violates the guarantee that a replica receives a write whose hint was lost.
  */
 public final class NoComparisons implements BrokenMode {
-  /** Called by the service loader. */
-  public NoComparisons() {}
-
   @Override
   public String name() {
     return "no-comparisons";

@@ -2,6 +2,7 @@ package io.capstan.faults;
 
 import io.capstan.log.v1.Command;
 import io.capstan.server.coordinator.ShardReplica;
+import io.capstan.server.replication.log.ForwardingShardLog;
 import io.capstan.server.replication.log.ShardLog;
 import io.capstan.server.replication.log.Written;
 import java.util.concurrent.CompletionStage;
@@ -18,9 +19,6 @@ import java.util.function.LongPredicate;
  * a retried put overwrites a later write.
  */
 public final class NoDedupe implements BrokenMode {
-  /** Called by the service loader. */
-  public NoDedupe() {}
-
   @Override
   public String name() {
     return "no-dedupe";

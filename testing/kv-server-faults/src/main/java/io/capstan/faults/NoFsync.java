@@ -16,9 +16,6 @@ import org.jspecify.annotations.Nullable;
  * restarts without its recent rows, and a row is lost if all its replicas are killed together.
  */
 public final class NoFsync implements BrokenMode {
-  /** Called by the service loader. */
-  public NoFsync() {}
-
   @Override
   public String name() {
     return "no-fsync";

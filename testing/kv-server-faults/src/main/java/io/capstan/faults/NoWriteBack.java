@@ -21,9 +21,6 @@ import java.util.concurrent.CompletionStage;
  * later reader the old one.
  */
 public final class NoWriteBack implements BrokenMode {
-  /** Called by the service loader. */
-  public NoWriteBack() {}
-
   @Override
   public String name() {
     return "no-write-back";

@@ -8,9 +8,6 @@ package io.capstan.faults;
  * between its rows and the start of its log.
  */
 public final class PurgeBeforeFlush implements BrokenMode {
-  /** Called by the service loader. */
-  public PurgeBeforeFlush() {}
-
   @Override
   public String name() {
     return "purge-before-flush";

@@ -2,6 +2,7 @@ package io.capstan.faults;
 
 import io.capstan.server.coordinator.ShardReplica;
 import io.capstan.server.core.quorum.SessionFloor;
+import io.capstan.server.replication.log.ForwardingShardLog;
 import io.capstan.server.replication.log.ReadPoint;
 import io.capstan.server.replication.log.ShardLog;
 import io.capstan.server.replication.quorum.ReadResult;
@@ -20,9 +21,6 @@ import java.util.concurrent.CompletionStage;
  * a lagging replica.
  */
 public final class StaleSessionFloor implements BrokenMode {
-  /** Called by the service loader. */
-  public StaleSessionFloor() {}
-
   @Override
   public String name() {
     return "stale-session-floor";
@@ -30,35 +28,25 @@ public final class StaleSessionFloor implements BrokenMode {
 
   @Override
   public ShardReplica strongReplica(ShardReplica own) {
-    return new ShardReplica(own.shard(), new Log(own.log()), own.rows());
+    ShardLog log =
+        new ForwardingShardLog(own.log()) {
+          @Override
+          public CompletionStage<ReadPoint> readPoint(
+              Level asked, long floorIndex, long boundMillis, long deadlineNanos) {
+            return super.readPoint(asked, 0, boundMillis, deadlineNanos);
+          }
+        };
+    return new ShardReplica(own.shard(), log, own.rows());
   }
 
   @Override
   public SliceQuorums sliceQuorums(SliceQuorums own) {
-    return new Quorums(own);
-  }
-
-  private static final class Log extends ForwardingShardLog {
-    Log(ShardLog own) {
-      super(own);
-    }
-
-    @Override
-    public CompletionStage<ReadPoint> readPoint(
-        Level asked, long floorIndex, long boundMillis, long deadlineNanos) {
-      return super.readPoint(asked, 0, boundMillis, deadlineNanos);
-    }
-  }
-
-  private static final class Quorums extends ForwardingSliceQuorums {
-    Quorums(SliceQuorums own) {
-      super(own);
-    }
-
-    @Override
-    public CompletionStage<ReadResult> read(
-        ReplicaKey key, List<String> nodes, int needed, SessionFloor floor, long deadlineNanos) {
-      return super.read(key, nodes, needed, SessionFloor.NONE, deadlineNanos);
-    }
+    return new ForwardingSliceQuorums(own) {
+      @Override
+      public CompletionStage<ReadResult> read(
+          ReplicaKey key, List<String> nodes, int needed, SessionFloor floor, long deadlineNanos) {
+        return super.read(key, nodes, needed, SessionFloor.NONE, deadlineNanos);
+      }
+    };
   }
 }

@@ -24,9 +24,6 @@ import java.util.concurrent.CompletionStage;
  * (protocols.md Q1). A write through a node with a slow clock is acknowledged and lost.
  */
 public final class WallClockLww implements BrokenMode {
-  /** Called by the service loader. */
-  public WallClockLww() {}
-
   @Override
   public String name() {
     return "wall-clock-lww";
@@ -52,19 +49,14 @@ public final class WallClockLww implements BrokenMode {
 
   @Override
   public SliceQuorums sliceQuorums(SliceQuorums own) {
-    return new Quorums(own);
-  }
-
-  private static final class Quorums extends ForwardingSliceQuorums {
-    Quorums(SliceQuorums own) {
-      super(own);
-    }
-
-    @Override
-    public CompletionStage<WriteResult> write(
-        ReplicaKey key, Row row, List<String> nodes, int needed, long deadlineNanos) {
-      return super.write(key, row, nodes, needed, deadlineNanos)
-          .thenApply(done -> new WriteResult(done.stored(), done.hinted(), false, done.existed()));
-    }
+    return new ForwardingSliceQuorums(own) {
+      @Override
+      public CompletionStage<WriteResult> write(
+          ReplicaKey key, Row row, List<String> nodes, int needed, long deadlineNanos) {
+        return super.write(key, row, nodes, needed, deadlineNanos)
+            .thenApply(
+                done -> new WriteResult(done.stored(), done.hinted(), false, done.existed()));
+      }
+    };
   }
 }

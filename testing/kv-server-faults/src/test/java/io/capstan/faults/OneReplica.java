@@ -11,6 +11,7 @@ import io.capstan.server.coordinator.ShardReplica;
 import io.capstan.server.core.Row;
 import io.capstan.server.replication.LogPosition;
 import io.capstan.server.replication.log.Written;
+import io.capstan.server.replication.rows.ChangeWaiters;
 import io.capstan.server.replication.rows.ShardRows;
 import io.capstan.server.storage.MemoryRowStore;
 import io.capstan.server.storage.RowCodec;
@@ -33,7 +34,7 @@ final class OneReplica {
       new ShardReplica(
           Shard.getDefaultInstance(),
           log,
-          new ShardRows(store, new ShardKeys(0), incarnation -> false));
+          new ShardRows(store, new ShardKeys(0), incarnation -> false, new ChangeWaiters()));
   final ShardReplica broken;
 
   OneReplica(Substitutes mode) {

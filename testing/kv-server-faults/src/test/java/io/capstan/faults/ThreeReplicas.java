@@ -67,7 +67,8 @@ final class ThreeReplicas implements AutoCloseable {
             mode.hintKeeper(hints),
             Ticker.system(),
             timers,
-            Duration.ofHours(1));
+            Duration.ofHours(1),
+            incarnation -> false);
     quorums = mode.sliceQuorums(own);
   }
 

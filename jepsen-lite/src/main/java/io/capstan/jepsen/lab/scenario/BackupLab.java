@@ -9,7 +9,6 @@ import io.capstan.jepsen.lab.Lab;
 import io.capstan.jepsen.lab.LabCluster;
 import io.capstan.jepsen.lab.LabContext;
 import io.capstan.jepsen.lab.Outcome;
-import io.capstan.jepsen.lab.Seeds;
 import io.capstan.jepsen.lab.load.BulkLoader;
 import io.capstan.jepsen.lab.load.SteadyLoad;
 import io.capstan.runtime.Poll;
@@ -54,22 +53,13 @@ public final class BackupLab implements Lab {
   }
 
   @Override
-  public Seeds defaultSeeds() {
-    return Seeds.parse("1..1");
-  }
-
-  @Override
   public Outcome run(long seed, boolean brief, LabContext context) throws InterruptedException {
     int keys = brief ? 2_000 : 50_000;
     byte[] value = new byte[VALUE_BYTES];
     Randoms.seeded(seed).nextBytes(value);
     Map<String, String> results = new TreeMap<>();
-    try (LabCluster cluster =
-        new LabCluster(
-            context.directory(),
-            name(),
-            ServerJvm.ofThisProcess().withHeap(HEAP_MEBIBYTES),
-            Map.of())) {
+    ServerJvm jvm = ServerJvm.ofThisProcess().withHeap(HEAP_MEBIBYTES);
+    try (LabCluster cluster = new LabCluster(context.directory(), name(), jvm, Map.of())) {
       List<AsyncKeyspace> keyspaces =
           KEYSPACES.stream().map(cluster.client()::keyspaceAsync).toList();
       LongFunction<CompletionStage<?>> write =

@@ -11,7 +11,6 @@ import io.capstan.jepsen.lab.Lab;
 import io.capstan.jepsen.lab.LabCluster;
 import io.capstan.jepsen.lab.LabContext;
 import io.capstan.jepsen.lab.Outcome;
-import io.capstan.jepsen.lab.Seeds;
 import io.capstan.jepsen.lab.load.BulkLoader;
 import io.capstan.jepsen.lab.load.SteadyLoad;
 import io.capstan.runtime.Ticker;
@@ -75,21 +74,13 @@ public final class ExpansionLab implements Lab {
   }
 
   @Override
-  public Seeds defaultSeeds() {
-    return Seeds.parse("1..1");
-  }
-
-  @Override
   public Outcome run(long seed, boolean brief, LabContext context) throws InterruptedException {
     int keys = brief ? 2_000 : 20_000;
     Duration measured = Duration.ofSeconds(brief ? 5 : 30);
     Map<String, String> results = new TreeMap<>();
+    ServerJvm jvm = ServerJvm.ofThisProcess().withHeap(HEAP_MEBIBYTES);
     try (LabCluster cluster =
-        new LabCluster(
-            context.directory(),
-            name(),
-            ServerJvm.ofThisProcess().withHeap(HEAP_MEBIBYTES),
-            Map.of("strong-shards", "4"))) {
+        new LabCluster(context.directory(), name(), jvm, Map.of("strong-shards", "4"))) {
       List<Workload> workloads =
           List.of(workload(cluster, "strong", keys), workload(cluster, "eventual", keys));
       for (Workload workload : workloads) {

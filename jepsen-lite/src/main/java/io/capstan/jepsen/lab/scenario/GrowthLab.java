@@ -10,7 +10,6 @@ import io.capstan.jepsen.lab.Lab;
 import io.capstan.jepsen.lab.LabCluster;
 import io.capstan.jepsen.lab.LabContext;
 import io.capstan.jepsen.lab.Outcome;
-import io.capstan.jepsen.lab.Seeds;
 import io.capstan.runtime.Ticker;
 import java.time.Duration;
 import java.util.Map;
@@ -49,11 +48,6 @@ public final class GrowthLab implements Lab {
   @Override
   public Duration typicalDuration() {
     return Duration.ofMinutes(20);
-  }
-
-  @Override
-  public Seeds defaultSeeds() {
-    return Seeds.parse("1..1");
   }
 
   @Override

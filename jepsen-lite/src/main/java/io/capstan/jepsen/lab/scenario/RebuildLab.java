@@ -9,7 +9,6 @@ import io.capstan.jepsen.lab.Lab;
 import io.capstan.jepsen.lab.LabCluster;
 import io.capstan.jepsen.lab.LabContext;
 import io.capstan.jepsen.lab.Outcome;
-import io.capstan.jepsen.lab.Seeds;
 import io.capstan.jepsen.lab.load.BulkLoader;
 import io.capstan.jepsen.lab.load.SteadyLoad;
 import io.capstan.runtime.Randoms;
@@ -125,11 +124,6 @@ public final class RebuildLab implements Lab {
   @Override
   public Duration typicalDuration() {
     return Duration.ofMinutes(15);
-  }
-
-  @Override
-  public Seeds defaultSeeds() {
-    return Seeds.parse("1..1");
   }
 
   @Override

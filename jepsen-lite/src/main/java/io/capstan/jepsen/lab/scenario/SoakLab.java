@@ -13,7 +13,6 @@ import io.capstan.jepsen.lab.Lab;
 import io.capstan.jepsen.lab.LabCluster;
 import io.capstan.jepsen.lab.LabContext;
 import io.capstan.jepsen.lab.Outcome;
-import io.capstan.jepsen.lab.Seeds;
 import io.capstan.jepsen.lab.load.Ledger;
 import io.capstan.jepsen.lab.load.SteadyLoad;
 import io.capstan.runtime.Poll;
@@ -76,11 +75,6 @@ public final class SoakLab implements Lab {
   @Override
   public Duration typicalDuration() {
     return Duration.ofMinutes(MINUTES_DEFAULT);
-  }
-
-  @Override
-  public Seeds defaultSeeds() {
-    return Seeds.parse("1..1");
   }
 
   @Override

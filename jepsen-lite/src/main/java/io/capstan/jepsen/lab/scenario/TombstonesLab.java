@@ -8,7 +8,6 @@ import io.capstan.jepsen.lab.Lab;
 import io.capstan.jepsen.lab.LabCluster;
 import io.capstan.jepsen.lab.LabContext;
 import io.capstan.jepsen.lab.Outcome;
-import io.capstan.jepsen.lab.Seeds;
 import io.capstan.jepsen.lab.load.BulkLoader;
 import io.capstan.runtime.Ticker;
 import java.time.Duration;
@@ -55,11 +54,6 @@ public final class TombstonesLab implements Lab {
   @Override
   public Duration typicalDuration() {
     return Duration.ofMinutes(20);
-  }
-
-  @Override
-  public Seeds defaultSeeds() {
-    return Seeds.parse("1..1");
   }
 
   @Override

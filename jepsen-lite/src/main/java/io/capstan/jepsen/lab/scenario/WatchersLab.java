@@ -13,7 +13,6 @@ import io.capstan.jepsen.lab.Lab;
 import io.capstan.jepsen.lab.LabCluster;
 import io.capstan.jepsen.lab.LabContext;
 import io.capstan.jepsen.lab.Outcome;
-import io.capstan.jepsen.lab.Seeds;
 import io.capstan.jepsen.lab.load.SteadyLoad;
 import io.capstan.ring.KeyRanges;
 import io.capstan.runtime.Poll;
@@ -67,20 +66,11 @@ public final class WatchersLab implements Lab {
   }
 
   @Override
-  public Seeds defaultSeeds() {
-    return Seeds.parse("1..1");
-  }
-
-  @Override
   public Outcome run(long seed, boolean brief, LabContext context) throws InterruptedException {
     List<CapstanClient> clients = new ArrayList<>();
     ExecutorService signals = Threads.fixed("lab-watchers", 1);
-    try (LabCluster cluster =
-        new LabCluster(
-            context.directory(),
-            name(),
-            ServerJvm.ofThisProcess().withHeap(HEAP_MEBIBYTES),
-            Map.of())) {
+    ServerJvm jvm = ServerJvm.ofThisProcess().withHeap(HEAP_MEBIBYTES);
+    try (LabCluster cluster = new LabCluster(context.directory(), name(), jvm, Map.of())) {
       CapstanClient writer = cluster.client();
       Keyspaces.ensure(
           writer,

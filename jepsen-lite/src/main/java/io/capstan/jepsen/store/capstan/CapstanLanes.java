@@ -183,7 +183,8 @@ final class CapstanLanes {
             true,
             true,
             Set.of(),
-            true);
+            true,
+            false);
     return new Row(lane, SIBLINGS, Level.EVENTUAL, Quorum.ONE);
   }
 

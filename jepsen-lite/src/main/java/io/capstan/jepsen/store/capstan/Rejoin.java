@@ -14,13 +14,7 @@ record Rejoin(CapstanClient client, ProcessCluster cluster, String node) impleme
 
   @Override
   public void begin() {
-    ServerProcess lost = cluster.node(node);
-    lost.kill();
-    try {
-      Directories.remove(lost.plan().data());
-    } catch (IOException e) {
-      throw new UncheckedIOException(e);
-    }
+    loseDisk(cluster.node(node));
     new Members(client).allowRejoin(node);
   }
 
@@ -38,5 +32,15 @@ record Rejoin(CapstanClient client, ProcessCluster cluster, String node) impleme
   @Override
   public String evidence() {
     return "the cluster waits for the node to rejoin";
+  }
+
+  /** Kills a node and deletes its data directory. */
+  static void loseDisk(ServerProcess lost) {
+    lost.kill();
+    try {
+      Directories.remove(lost.plan().data());
+    } catch (IOException e) {
+      throw new UncheckedIOException(e);
+    }
   }
 }

@@ -1,15 +1,12 @@
 package io.capstan.jepsen.store.capstan;
 
 import io.capstan.client.CapstanClient;
-import io.capstan.jepsen.cluster.Directories;
 import io.capstan.jepsen.cluster.Members;
 import io.capstan.jepsen.cluster.NodePlan;
 import io.capstan.jepsen.cluster.ProcessCluster;
 import io.capstan.jepsen.cluster.ServerProcess;
 import io.capstan.jepsen.nemesis.NodeChange;
 import io.capstan.v1.GetClusterResponse;
-import java.io.IOException;
-import java.io.UncheckedIOException;
 import java.util.List;
 import java.util.stream.Stream;
 
@@ -91,13 +88,7 @@ abstract class SpareChange implements NodeChange {
     return new SpareChange(client, members, node) {
       @Override
       public void begin() {
-        ServerProcess lost = cluster.node(node);
-        lost.kill();
-        try {
-          Directories.remove(lost.plan().data());
-        } catch (IOException e) {
-          throw new UncheckedIOException(e);
-        }
+        Rejoin.loseDisk(cluster.node(node));
         members.swap(node, SPARE);
       }
 

@@ -121,7 +121,8 @@ final class ThreeRegisterNodes implements AutoCloseable {
             (node, key, row) -> {},
             () -> 0,
             timers,
-            Duration.ofHours(1));
+            Duration.ofHours(1),
+            incarnation -> false);
     ends.add(quorum::close);
     InstantSource clock = () -> START.plusMillis(aheadMillis);
     PeerClocks clocks =

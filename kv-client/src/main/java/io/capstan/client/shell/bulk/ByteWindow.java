@@ -32,10 +32,6 @@ final class ByteWindow {
     return offset;
   }
 
-  long fileBytes() {
-    return fileBytes;
-  }
-
   /** Returns the unsigned byte {@code ahead} bytes past the current position, or {@link #END}. */
   int at(int ahead) throws IOException {
     if (start + ahead >= end && !fill(ahead)) {

@@ -17,10 +17,6 @@ sealed interface LoadedLine {
   @SuppressWarnings("ArrayRecordComponent") // never compared
   record RowToPut(long line, Position next, byte[] key, byte[] value, Optional<Instant> expiresAt)
       implements LoadedLine {
-    RowToPut(long line, Position next, byte[] key, byte[] value) {
-      this(line, next, key, value, Optional.empty());
-    }
-
     /** Returns the remaining TTL, or zero for no expiry. An already expired row gets 1 ms. */
     Duration ttlAt(Instant now) {
       return expiresAt

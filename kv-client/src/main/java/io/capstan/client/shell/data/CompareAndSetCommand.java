@@ -36,10 +36,10 @@ import picocli.CommandLine.Parameters;
       "%nExits with 3 and prints the row's current version if the condition does not hold."
     })
 public final class CompareAndSetCommand implements Callable<Integer>, WritingCommand {
-  @Mixin private RequestFlags request;
-  @Mixin private KeyForm form;
-  @Mixin private ValueInput input;
-  @Mixin private TtlFlag ttl;
+  @Mixin private RequestFlags request = new RequestFlags();
+  @Mixin private KeyForm form = new KeyForm();
+  @Mixin private ValueInput input = new ValueInput();
+  @Mixin private TtlFlag ttl = new TtlFlag();
 
   @ArgGroup(multiplicity = "1")
   private Expectation expectation = new Expectation();
@@ -61,10 +61,6 @@ public final class CompareAndSetCommand implements Callable<Integer>, WritingCom
 
   public CompareAndSetCommand(Terminal terminal) {
     this.terminal = terminal;
-    this.request = new RequestFlags();
-    this.form = new KeyForm();
-    this.input = new ValueInput();
-    this.ttl = new TtlFlag();
   }
 
   private static final class Expectation {

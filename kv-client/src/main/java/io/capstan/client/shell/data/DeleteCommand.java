@@ -36,8 +36,8 @@ public final class DeleteCommand implements Callable<Integer>, WritingCommand {
   private static final String SUPERSEDED =
       "superseded: a later write of this key holds; nothing was deleted";
 
-  @Mixin private RequestFlags request;
-  @Mixin private KeyForm form;
+  @Mixin private RequestFlags request = new RequestFlags();
+  @Mixin private KeyForm form = new KeyForm();
 
   @Parameters(arity = "0..1", paramLabel = "KEY", description = "The key.")
   private @Nullable String key;
@@ -58,8 +58,6 @@ public final class DeleteCommand implements Callable<Integer>, WritingCommand {
 
   public DeleteCommand(Terminal terminal) {
     this.terminal = terminal;
-    this.request = new RequestFlags();
-    this.form = new KeyForm();
   }
 
   @Override

@@ -21,8 +21,8 @@ import picocli.CommandLine.Parameters;
       "%nA value of more than 8 KiB is refused, and nothing is deleted: use kv get and kv cas then."
     })
 public final class GetAndDeleteCommand implements Callable<Integer>, WritingCommand {
-  @Mixin private RequestFlags request;
-  @Mixin private KeyForm form;
+  @Mixin private RequestFlags request = new RequestFlags();
+  @Mixin private KeyForm form = new KeyForm();
 
   @Parameters(paramLabel = "KEY", description = "The key.")
   private String key = "";
@@ -31,8 +31,6 @@ public final class GetAndDeleteCommand implements Callable<Integer>, WritingComm
 
   public GetAndDeleteCommand(Terminal terminal) {
     this.terminal = terminal;
-    this.request = new RequestFlags();
-    this.form = new KeyForm();
   }
 
   @Override

@@ -19,10 +19,10 @@ import picocli.CommandLine.Parameters;
       "%nAn old value of more than 8 KiB is refused, and nothing is written: use kv cas then."
     })
 public final class GetAndSetCommand implements Callable<Integer>, WritingCommand {
-  @Mixin private RequestFlags request;
-  @Mixin private KeyForm form;
-  @Mixin private ValueInput input;
-  @Mixin private TtlFlag ttl;
+  @Mixin private RequestFlags request = new RequestFlags();
+  @Mixin private KeyForm form = new KeyForm();
+  @Mixin private ValueInput input = new ValueInput();
+  @Mixin private TtlFlag ttl = new TtlFlag();
 
   @Parameters(index = "0", paramLabel = "KEY", description = "The key.")
   private String key = "";
@@ -38,10 +38,6 @@ public final class GetAndSetCommand implements Callable<Integer>, WritingCommand
 
   public GetAndSetCommand(Terminal terminal) {
     this.terminal = terminal;
-    this.request = new RequestFlags();
-    this.form = new KeyForm();
-    this.input = new ValueInput();
-    this.ttl = new TtlFlag();
   }
 
   @Override

@@ -29,8 +29,8 @@ import picocli.CommandLine.Parameters;
       "concurrently. They are printed one per line, latest first; --json shows them in full."
     })
 public final class GetCommand implements Callable<Integer> {
-  @Mixin private RequestFlags request;
-  @Mixin private KeyForm form;
+  @Mixin private RequestFlags request = new RequestFlags();
+  @Mixin private KeyForm form = new KeyForm();
 
   @Parameters(paramLabel = "KEY", description = "The key.")
   private String key = "";
@@ -39,8 +39,6 @@ public final class GetCommand implements Callable<Integer> {
 
   public GetCommand(Terminal terminal) {
     this.terminal = terminal;
-    this.request = new RequestFlags();
-    this.form = new KeyForm();
   }
 
   @Override

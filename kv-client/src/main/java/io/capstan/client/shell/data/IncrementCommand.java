@@ -37,8 +37,8 @@ import picocli.CommandLine.Spec;
 public final class IncrementCommand implements Callable<Integer>, WritingCommand {
   private static final Pattern NEGATIVE = Pattern.compile("-\\d+");
 
-  @Mixin private RequestFlags request;
-  @Mixin private KeyForm form;
+  @Mixin private RequestFlags request = new RequestFlags();
+  @Mixin private KeyForm form = new KeyForm();
 
   @Option(
       names = "--ttl",
@@ -71,8 +71,6 @@ public final class IncrementCommand implements Callable<Integer>, WritingCommand
 
   public IncrementCommand(Terminal terminal) {
     this.terminal = terminal;
-    this.request = new RequestFlags();
-    this.form = new KeyForm();
   }
 
   @Override

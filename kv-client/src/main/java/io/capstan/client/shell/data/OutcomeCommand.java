@@ -28,7 +28,7 @@ import picocli.CommandLine.Parameters;
       "only confirm a put whose row is still the latest."
     })
 public final class OutcomeCommand implements Callable<Integer> {
-  @Mixin private ConnectionFlags connection;
+  @Mixin private ConnectionFlags connection = new ConnectionFlags();
 
   @Option(names = "--json", description = "Prints one JSON object.")
   private boolean json;
@@ -42,7 +42,6 @@ public final class OutcomeCommand implements Callable<Integer> {
 
   public OutcomeCommand(Terminal terminal) {
     this.terminal = terminal;
-    this.connection = new ConnectionFlags();
   }
 
   @Override

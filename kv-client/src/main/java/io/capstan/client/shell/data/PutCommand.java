@@ -36,10 +36,10 @@ public final class PutCommand implements Callable<Integer>, WritingCommand {
   private static final String SUPERSEDED =
       "superseded: a later write of this key holds; this value was not kept";
 
-  @Mixin private RequestFlags request;
-  @Mixin private KeyForm form;
-  @Mixin private ValueInput input;
-  @Mixin private TtlFlag ttl;
+  @Mixin private RequestFlags request = new RequestFlags();
+  @Mixin private KeyForm form = new KeyForm();
+  @Mixin private ValueInput input = new ValueInput();
+  @Mixin private TtlFlag ttl = new TtlFlag();
 
   @Parameters(index = "0", paramLabel = "KEY", description = "The key.")
   private String key = "";
@@ -63,10 +63,6 @@ public final class PutCommand implements Callable<Integer>, WritingCommand {
 
   public PutCommand(Terminal terminal) {
     this.terminal = terminal;
-    this.request = new RequestFlags();
-    this.form = new KeyForm();
-    this.input = new ValueInput();
-    this.ttl = new TtlFlag();
   }
 
   @Override

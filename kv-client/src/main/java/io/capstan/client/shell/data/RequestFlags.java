@@ -21,10 +21,10 @@ public final class RequestFlags {
   /** The {@code --session} value that disables session tracking. */
   public static final String NO_SESSION = "none";
 
-  @Mixin private ConnectionFlags connection;
-  @Mixin private KeyspaceFlag keyspace;
-  @Mixin private LevelFlag level;
-  @Mixin private QuorumFlag quorum;
+  @Mixin private ConnectionFlags connection = new ConnectionFlags();
+  @Mixin private KeyspaceFlag keyspace = new KeyspaceFlag();
+  @Mixin private LevelFlag level = new LevelFlag();
+  @Mixin private QuorumFlag quorum = new QuorumFlag();
 
   @Option(names = "--receipt", description = "Shows how the request was served.")
   private boolean receipt;
@@ -40,12 +40,7 @@ public final class RequestFlags {
               + " $$XDG_STATE_HOME/capstan.")
   private @Nullable String session;
 
-  RequestFlags() {
-    connection = new ConnectionFlags();
-    keyspace = new KeyspaceFlag();
-    level = new LevelFlag();
-    quorum = new QuorumFlag();
-  }
+  RequestFlags() {}
 
   boolean json() {
     return json;

@@ -46,8 +46,8 @@ import picocli.CommandLine.Parameters;
       "set (shown as KEY/NAME), and each client's contribution to a counter."
     })
 public final class ScanCommand implements Callable<Integer> {
-  @Mixin private RequestFlags request;
-  @Mixin private KeyForm form;
+  @Mixin private RequestFlags request = new RequestFlags();
+  @Mixin private KeyForm form = new KeyForm();
 
   @Parameters(
       arity = "0..1",
@@ -99,8 +99,6 @@ public final class ScanCommand implements Callable<Integer> {
 
   public ScanCommand(Terminal terminal) {
     this.terminal = terminal;
-    this.request = new RequestFlags();
-    this.form = new KeyForm();
   }
 
   @Override

@@ -22,8 +22,8 @@ import picocli.CommandLine.Parameters;
     description = "Changes when a row expires, and leaves its value; exits with 1 without a row.",
     footer = {"%nExamples:", "  kv touch session:ann --ttl 30m", "  kv touch draft:7 --forever"})
 public final class TouchCommand implements Callable<Integer>, WritingCommand {
-  @Mixin private RequestFlags request;
-  @Mixin private KeyForm form;
+  @Mixin private RequestFlags request = new RequestFlags();
+  @Mixin private KeyForm form = new KeyForm();
 
   @ArgGroup(multiplicity = "1")
   private Life life = new Life();
@@ -35,8 +35,6 @@ public final class TouchCommand implements Callable<Integer>, WritingCommand {
 
   public TouchCommand(Terminal terminal) {
     this.terminal = terminal;
-    this.request = new RequestFlags();
-    this.form = new KeyForm();
   }
 
   private static final class Life {

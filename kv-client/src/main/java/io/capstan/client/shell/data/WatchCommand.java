@@ -37,8 +37,8 @@ import picocli.CommandLine.Parameters;
       "EVENTUAL keyspace reports changes as replicas merge them, with the version as REVISION."
     })
 public final class WatchCommand implements Callable<Integer> {
-  @Mixin private RequestFlags request;
-  @Mixin private KeyForm form;
+  @Mixin private RequestFlags request = new RequestFlags();
+  @Mixin private KeyForm form = new KeyForm();
 
   @Parameters(arity = "0..1", paramLabel = "KEY", description = "Only this key; default: all.")
   private @Nullable String key;
@@ -68,8 +68,6 @@ public final class WatchCommand implements Callable<Integer> {
 
   public WatchCommand(Terminal terminal) {
     this.terminal = terminal;
-    this.request = new RequestFlags();
-    this.form = new KeyForm();
   }
 
   @Override

@@ -12,6 +12,7 @@ import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
+import java.util.Optional;
 import java.util.Random;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.MethodSource;
@@ -36,7 +37,8 @@ final class LoadWindowTest {
         window.addRejected(new Rejected(i + 1, next, "because"));
         done[i] = true;
       } else {
-        open.put(i, window.add(new RowToPut(i + 1, next, new byte[1], new byte[1])));
+        open.put(
+            i, window.add(new RowToPut(i + 1, next, new byte[1], new byte[1], Optional.empty())));
       }
       assertEquals(expected(done, fates), window.progress(), () -> "seed " + seed);
     }

@@ -20,6 +20,7 @@ import java.io.IOException;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Optional;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.function.Consumer;
 import org.junit.jupiter.api.Test;
@@ -200,7 +201,8 @@ final class LoaderTest {
   private LoadedLine row(int index) {
     String[] parts = lines.get(index).split("=", 2);
     var next = new Position(index + 1L, index + 2L);
-    return new RowToPut(index + 1L, next, parts[0].getBytes(UTF_8), parts[1].getBytes(UTF_8));
+    return new RowToPut(
+        index + 1L, next, parts[0].getBytes(UTF_8), parts[1].getBytes(UTF_8), Optional.empty());
   }
 
   private final class Recorded implements Loader.Events {

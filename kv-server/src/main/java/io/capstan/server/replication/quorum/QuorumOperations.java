@@ -51,17 +51,8 @@ public final class QuorumOperations implements SliceQuorums, AutoCloseable {
    *     non-member
    * @param hedgeAfter the interval after which hedged requests are sent to further replicas,
    *     repeatedly
+   * @param hasRegisters tests whether a keyspace incarnation holds registers
    */
-  public QuorumOperations(
-      Function<String, Optional<Replica>> replicas,
-      HintKeeper hints,
-      Ticker ticker,
-      ScheduledExecutorService timers,
-      Duration hedgeAfter) {
-    this(replicas, hints, ticker, timers, hedgeAfter, incarnation -> false);
-  }
-
-  /** Creates a coordinator with a test for whether a keyspace incarnation holds registers. */
   public QuorumOperations(
       Function<String, Optional<Replica>> replicas,
       HintKeeper hints,

@@ -47,12 +47,8 @@ public final class ShardRows implements RowReader, HistoryReader {
    *
    * @param dropped tests whether a keyspace incarnation was dropped; must become true before its
    *     rows are deleted
+   * @param waiters the waiters that the replica's applier notifies
    */
-  public ShardRows(RowStore store, ShardKeys keys, IntPredicate dropped) {
-    this(store, keys, dropped, new ChangeWaiters());
-  }
-
-  /** Creates a reader that shares its waiters with the replica's applier. */
   public ShardRows(RowStore store, ShardKeys keys, IntPredicate dropped, ChangeWaiters waiters) {
     this.waiters = waiters;
     this.store = store;

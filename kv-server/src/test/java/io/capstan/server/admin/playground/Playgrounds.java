@@ -60,7 +60,13 @@ public final class Playgrounds {
     Access access = new Access(this::state, InstantSource.system());
     KeyValueService service =
         new KeyValueService(
-            node.coordinator, access, Runnable::run, Ticker.system(), config.timeouts(), 1);
+            node.coordinator,
+            access,
+            Runnable::run,
+            Ticker.system(),
+            config.timeouts(),
+            1,
+            own -> own);
     return new Playground(
         config,
         this::state,

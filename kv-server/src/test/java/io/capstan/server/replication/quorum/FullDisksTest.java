@@ -44,7 +44,8 @@ class FullDisksTest {
           hints,
           ticker,
           timers,
-          Duration.ofSeconds(1));
+          Duration.ofSeconds(1),
+          incarnation -> false);
 
   @AfterEach
   void close() {

@@ -45,7 +45,8 @@ class QuorumOperationsTest {
   private final ScheduledExecutorService timers = Threads.scheduler("test-timer");
   private final HintStore hints = new HintStore(a.store, a.writer(), 2, 1 << 20, () -> true);
   private final QuorumOperations quorum =
-      new QuorumOperations(this::replica, hints, ticker, timers, Duration.ofMillis(5));
+      new QuorumOperations(
+          this::replica, hints, ticker, timers, Duration.ofMillis(5), incarnation -> false);
 
   private Duration deadline = Await.LONGEST;
 

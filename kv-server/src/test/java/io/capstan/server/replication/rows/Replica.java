@@ -30,8 +30,8 @@ public final class Replica {
   public Replica(RowStore store) {
     marks = new DigestMarks(store, KEYS, Runnable::run);
     applier = new ShardApplier(store, KEYS, marks);
-    rows = new ShardRows(store, KEYS, applier::hasDropped);
-    kept = new ShardRows(store, KEYS, none -> false);
+    rows = new ShardRows(store, KEYS, applier::hasDropped, new ChangeWaiters());
+    kept = new ShardRows(store, KEYS, none -> false, new ChangeWaiters());
     applier.restore();
   }
 

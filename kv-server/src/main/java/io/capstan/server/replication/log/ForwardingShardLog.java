@@ -1,17 +1,14 @@
-package io.capstan.faults;
+package io.capstan.server.replication.log;
 
 import io.capstan.log.v1.Command;
-import io.capstan.server.replication.log.ReadPoint;
-import io.capstan.server.replication.log.ShardLog;
-import io.capstan.server.replication.log.Written;
 import io.capstan.v1.Level;
 import java.util.concurrent.CompletionStage;
 
-/** A shard log that forwards all calls to the real one. Subclasses inject bugs. */
-abstract class ForwardingShardLog implements ShardLog {
+/** A shard log that forwards to another one the calls that a subclass does not override. */
+public abstract class ForwardingShardLog implements ShardLog {
   private final ShardLog own;
 
-  ForwardingShardLog(ShardLog own) {
+  protected ForwardingShardLog(ShardLog own) {
     this.own = own;
   }
 
