@@ -57,7 +57,7 @@ public final class EventualNode {
    * @param decisions proposes cluster-wide decisions
    * @param epochs asks the other nodes for their metadata epochs
    * @param fetch requests the metadata of a newer epoch, which is then delivered through {@link
-   *     #know}
+   *     #onClusterState}
    * @param threads runs all background work of the node
    * @param waiting how a background thread waits for another node
    */
@@ -135,7 +135,7 @@ public final class EventualNode {
     transfers.run();
   }
 
-  public void know(ClusterMetadata state) {
+  public void onClusterState(ClusterMetadata state) {
     view.advance(state);
   }
 

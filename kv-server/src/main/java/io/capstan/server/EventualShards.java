@@ -358,7 +358,7 @@ final class EventualShards implements AutoCloseable {
     metrics.count(Metric.EVENTUAL_COMPARED_ROWS, antiEntropy::repaired);
     metrics.count(Metric.EVENTUAL_COMPARED_BYTES, remotes::comparedBytes);
     metrics.watch(Metric.EVENTUAL_INCOMPLETE, () -> completeness.loss().isPresent() ? 1 : 0);
-    metrics.watch(Metric.EVENTUAL_DAMAGED, () -> fileRepair.isDamaged() ? 1 : 0);
+    metrics.watch(Metric.EVENTUAL_DAMAGED, () -> fileRepair.isCorrupt() ? 1 : 0);
     metrics.count(Metric.EVENTUAL_FILE_REPAIRS, fileRepair::repairs);
     metrics.count(Metric.EVENTUAL_COMPARISONS_FAILED, antiEntropy::failed);
     metrics.watchByPeer(Metric.EVENTUAL_UNCOMPARED_SLICES, antiEntropy::slicesLeft);

@@ -75,12 +75,12 @@ final class ExploredLog {
     }
 
     @Override
-    public synchronized void installCopy(long lineage) {
+    public synchronized void installSnapshot(long lineage) {
       become(received.orElseThrow());
     }
 
     @Override
-    public synchronized void removeCopy(long lineage) {
+    public synchronized void removeSnapshot(long lineage) {
       received = Optional.empty();
     }
 

@@ -231,7 +231,7 @@ final class ExploredNode implements PurgeLimits, LogHolds.Progress {
   }
 
   private boolean fetchSnapshot(RaftHost host) throws IOException {
-    if (group().filter(RaftGroup::isClosed).filter(host::hasCopy).isPresent()) {
+    if (group().filter(RaftGroup::isClosed).filter(host::hasSnapshot).isPresent()) {
       host.install(explorer.lineage);
     }
     Optional<ExploredNode> source = group().flatMap(RaftGroup::snapshotSource).map(explorer::node);
@@ -252,7 +252,7 @@ final class ExploredNode implements PurgeLimits, LogHolds.Progress {
     LockSupport.parkNanos(explorer.transferTime.toNanos());
     if (explorer.network.drops(new Message(Kind.SNAPSHOT, source.get().id(), id()))
         || Objects.requireNonNull(snapshot.get()).position().index() < 0) {
-      group().ifPresent(RaftGroup::copyFailed);
+      group().ifPresent(RaftGroup::snapshotFailed);
       return false;
     }
     replica.receive(snapshot.get());

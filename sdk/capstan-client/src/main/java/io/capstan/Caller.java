@@ -112,11 +112,11 @@ record Caller(
 
   /** Forwards the receipts of a low-level response and returns its value. */
   <T> T answered(Answer<T> answer) {
-    tell(answer.receipts());
+    notifyListener(answer.receipts());
     return answer.value();
   }
 
-  void tell(List<io.capstan.client.Receipt> answered) {
+  void notifyListener(List<io.capstan.client.Receipt> answered) {
     Consumer<Receipt> consumer = receipts;
     if (consumer != null) {
       answered.forEach(receipt -> consumer.accept(Receipt.of(receipt)));

@@ -127,7 +127,7 @@ final class ManyRows {
         .nextStep()
         .thenCompose(
             progress -> {
-              caller.tell(progress.receipts());
+              caller.notifyListener(progress.receipts());
               return progress.isDone()
                   ? CompletableFuture.completedStage(progress.deleted())
                   : delete(caller, deletion);

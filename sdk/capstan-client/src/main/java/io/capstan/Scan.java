@@ -52,7 +52,7 @@ public final class Scan<K, V> {
   private List<Entry<K, V>> entries(ScanPage page) {
     fetched = page;
     List<Entry<K, V>> entries = page.rows().stream().map(entry).toList();
-    caller.tell(page.receipts());
+    caller.notifyListener(page.receipts());
     last = page.last();
     fetched = null;
     return entries;

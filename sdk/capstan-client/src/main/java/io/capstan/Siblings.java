@@ -51,7 +51,7 @@ public final class Siblings<K, V> {
                     .get(rows.key(key))
                     .thenApply(
                         found -> {
-                          sender.tell(found.receipts());
+                          sender.notifyListener(found.receipts());
                           List<V> values =
                               found.values().stream()
                                   .map(value -> rows.value(key, value.bytes()))

@@ -239,7 +239,7 @@ final class RestoreCommand implements Callable<Integer> {
     if (present.isEmpty()) {
       return;
     }
-    if (!TargetKeyspaces.areOfOneKind(present.get(), keyspace)) {
+    if (!TargetKeyspaces.areCompatible(present.get(), keyspace)) {
       throw CommandFailed.usage(
           "the cluster has a keyspace \"%s\" of another kind".formatted(name),
           "add --replace, or restore to another name: --keyspace %s --as NAME"

@@ -13,7 +13,7 @@ final class TargetKeyspaces {
   private TargetKeyspaces() {}
 
   /** Returns whether rows of one keyspace have the same meaning in the other. */
-  static boolean areOfOneKind(Keyspace a, Keyspace b) {
+  static boolean areCompatible(Keyspace a, Keyspace b) {
     return a.getMode() == b.getMode()
         && a.getHashTags() == b.getHashTags()
         && a.getLinearizableRegister() == b.getLinearizableRegister()

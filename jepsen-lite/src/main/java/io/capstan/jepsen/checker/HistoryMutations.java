@@ -15,7 +15,7 @@ public final class HistoryMutations {
   private HistoryMutations() {}
 
   /** Applies one of the mutations at random. */
-  public static History spoilt(History history, RandomGenerator random) {
+  public static History mutated(History history, RandomGenerator random) {
     return random.nextBoolean()
         ? withTwoReadsSwapped(history, random)
         : withoutAWrite(history, random);

@@ -27,7 +27,7 @@ import java.util.Optional;
  *
  * @param out the directory in which runs are stored
  */
-record Card(Terminal terminal, Narrator telling, Path out) {
+record Card(Terminal terminal, Narrator narration, Path out) {
   private static final Duration LENGTH = Duration.ofSeconds(14);
   private static final Plan.Step CUT =
       new Plan.Step("partition-leader", Duration.ofSeconds(3), Duration.ofSeconds(8), List.of());
@@ -37,20 +37,20 @@ record Card(Terminal terminal, Narrator telling, Path out) {
   private static final Duration TIMEOUT = Duration.ofSeconds(2);
 
   void show() throws IOException {
-    telling.begin(4, "The same test under load: the report card of a short run");
-    telling.note(
+    narration.begin(4, "The same test under load: the report card of a short run");
+    narration.note(
         "   This is a small sample: a lane is UNKNOWN if fewer than %d requests are served, or %d"
                 .formatted(ENOUGH.acknowledgedMin(), ENOUGH.underFaultMin())
             + " under the fault (kv jepsen run: 2,000 and 200).");
     Shown shown = run();
     if (shown.verdict().kind() == Verdict.Kind.UNKNOWN) {
-      telling.note("");
-      telling.note(
+      narration.note("");
+      narration.note(
           "   That run was inconclusive, which can happen on a busy machine. Running it again.");
       shown = run();
     }
     Verdict verdict = shown.verdict();
-    telling.saw(
+    narration.saw(
         ClusterObservation.card(
             verdict.kind().name(), verdict.reason(), shown.report().toString()));
   }
@@ -63,8 +63,8 @@ record Card(Terminal terminal, Narrator telling, Path out) {
     RunDirectory directory = RunDirectory.create(out, plan, now);
     RunResult result = harness().run(plan, directory, now);
     Report.write(result, "kv jepsen replay " + directory.plan(), directory.root());
-    if (telling.isForPeople()) {
-      telling.note("");
+    if (narration.isForPeople()) {
+      narration.note("");
       TextReport.print(result, terminal.out(), terminal.colours());
     }
     if (result.verdict().isValid()) {

@@ -152,7 +152,7 @@ final class Tour implements AutoCloseable {
     boolean unused = becomes(BITE_MAX, () -> cut.bitesSince().isPresent());
     long last = cut.bitesSince().orElse(cutNanos);
     return ClusterObservation.bite(
-        links, missing(cut.bites()), Duration.ofNanos(Math.max(0, last - cutNanos)));
+        links, missing(cut.takesEffect()), Duration.ofNanos(Math.max(0, last - cutNanos)));
   }
 
   private ClusterObservation healing(long healNanos) {

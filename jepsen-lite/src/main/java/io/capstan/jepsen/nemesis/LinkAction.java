@@ -68,7 +68,7 @@ public final class LinkAction implements Action {
 
   @Override
   public OptionalLong bitesSince() {
-    Map<Link, OptionalLong> bites = bites();
+    Map<Link, OptionalLong> bites = takesEffect();
     if (isMessageFault()) {
       return allEndsAreHit(bites) ? OptionalLong.of(ticker.nanos()) : OptionalLong.empty();
     }
@@ -94,7 +94,7 @@ public final class LinkAction implements Action {
   }
 
   /** Returns, for each link, when the fault took effect. */
-  public Map<Link, OptionalLong> bites() {
+  public Map<Link, OptionalLong> takesEffect() {
     Map<Link, FaultyNetwork.Canary> canaries = network.canaries();
     Map<Link, Long> hit = network.messagesHit();
     Map<Link, OptionalLong> bites = new TreeMap<>();
@@ -104,7 +104,7 @@ public final class LinkAction implements Action {
         long more = hit.getOrDefault(link, 0L) - hitBefore.getOrDefault(link, 0L);
         bites.put(link, more > 0 ? OptionalLong.of(ticker.nanos()) : OptionalLong.empty());
       } else {
-        bites.put(link, canary == null ? OptionalLong.empty() : bites(canary));
+        bites.put(link, canary == null ? OptionalLong.empty() : takesEffect(canary));
       }
     }
     return bites;
@@ -114,7 +114,7 @@ public final class LinkAction implements Action {
     return !(how instanceof Disturbance.Cut) && !(how instanceof Disturbance.Delay);
   }
 
-  private OptionalLong bites(FaultyNetwork.Canary canary) {
+  private OptionalLong takesEffect(FaultyNetwork.Canary canary) {
     long since = Math.max(canary.arrivedNanos(), injectedNanos);
     boolean bites =
         how instanceof Disturbance.Delay delay

@@ -100,7 +100,7 @@ public final class Nemesis {
     private final Action action;
     private final Optional<String> leaderBefore;
     private Optional<String> leaderAfter = Optional.empty();
-    private Map<Link, OptionalLong> bites = new TreeMap<>();
+    private Map<Link, OptionalLong> tookEffect = new TreeMap<>();
     private OptionalLong effectiveSince = OptionalLong.empty();
     private boolean done;
     private boolean effectiveToTheEnd;
@@ -198,7 +198,7 @@ public final class Nemesis {
     private void checkEffect() {
       effectiveSince = probe(action::bitesSince);
       if (effectiveSince.isPresent()) {
-        bites = action instanceof LinkAction links ? links.bites() : Map.of();
+        tookEffect = action instanceof LinkAction links ? links.takesEffect() : Map.of();
         progress.accept(
             "%s took effect after %d ms: %s"
                 .formatted(
@@ -251,7 +251,10 @@ public final class Nemesis {
                 (link, healed) ->
                     times.add(
                         new LinkTimes(
-                            number, link, bites.getOrDefault(link, OptionalLong.empty()), healed)));
+                            number,
+                            link,
+                            tookEffect.getOrDefault(link, OptionalLong.empty()),
+                            healed)));
       }
       return times;
     }

@@ -29,7 +29,8 @@ final class NodeAction implements Action {
       new Kind(Node::pause, Node::isPaused, Node::resume, "the processes are suspended");
 
   /** The operations that inject, verify and end a process fault. */
-  record Kind(Consumer<Node> inject, Predicate<Node> bites, Consumer<Node> end, String evidence) {}
+  record Kind(
+      Consumer<Node> inject, Predicate<Node> takesEffect, Consumer<Node> end, String evidence) {}
 
   /** Creates the fault. {@code awaitServing} blocks until a node is serving again. */
   NodeAction(Ticker ticker, List<Node> hit, Kind kind, Consumer<Node> awaitServing) {
@@ -57,7 +58,7 @@ final class NodeAction implements Action {
 
   @Override
   public OptionalLong bitesSince() {
-    boolean bites = !ended && hit.stream().allMatch(kind.bites);
+    boolean bites = !ended && hit.stream().allMatch(kind.takesEffect);
     return bites ? OptionalLong.of(injectedNanos) : OptionalLong.empty();
   }
 
@@ -86,7 +87,7 @@ final class NodeAction implements Action {
 
   @Override
   public OptionalLong healedSince() {
-    boolean healed = ended && hit.stream().noneMatch(kind.bites);
+    boolean healed = ended && hit.stream().noneMatch(kind.takesEffect);
     return healed ? OptionalLong.of(endedNanos) : OptionalLong.empty();
   }
 

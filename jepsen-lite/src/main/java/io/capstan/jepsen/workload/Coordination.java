@@ -219,7 +219,7 @@ public final class Coordination implements Workload {
     }
     if (kinds.contains(Kind.LEASE)) {
       LeaseChecker leases = LeaseChecker.of(part(lane.history(), Kind.LEASE).operations(), LEASE);
-      add.accept(Guarantee.LEASE_TIME, leases.keepTheirTime());
+      add.accept(Guarantee.LEASE_TIME, leases.checkDurations());
       add.accept(Guarantee.NO_RESURRECTION, leases.stayEnded());
     }
     return new Judgement(verdicts, watches.findings(), watches.staleness());

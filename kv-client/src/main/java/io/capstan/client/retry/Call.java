@@ -383,7 +383,7 @@ final class Call implements Exchange.Listener, IdWaiter {
     reason.refused(refusal, next, rounds);
     switch (recovery.apply(next, refusal)) {
       case FAIL -> fail(refusal);
-      case GO_ON -> proceed();
+      case CONTINUE -> proceed();
       case BACK_OFF -> backOff(refusal.error().getRetryAfterMillis());
       case AWAIT_VIEW -> awaitView();
     }

@@ -20,7 +20,7 @@ final class RecoveryActions {
     /** Fail with the rejection. */
     FAIL,
     /** Try the next node immediately. */
-    GO_ON,
+    CONTINUE,
     /** Back off, then start a new round. */
     BACK_OFF,
     /** Wait for a refreshed cluster view. */
@@ -32,7 +32,7 @@ final class RecoveryActions {
     return switch (next) {
       case FAIL -> Then.FAIL;
       case HINTED -> follow(refusal.error().getTryNode());
-      case ELSEWHERE -> Then.GO_ON;
+      case ELSEWHERE -> Then.CONTINUE;
       case LATER -> Then.BACK_OFF;
       case REFRESH -> refresh(refusal);
       case NEW_SESSION -> changeSession();
@@ -41,7 +41,7 @@ final class RecoveryActions {
 
   private Then follow(String hint) {
     route.refusedWith(hint);
-    return Then.GO_ON;
+    return Then.CONTINUE;
   }
 
   /**
@@ -51,7 +51,7 @@ final class RecoveryActions {
   private Then refresh(CapstanException refusal) {
     if (refreshed) {
       resetRouting(); // an even newer view may have arrived since the refresh
-      return refusal.failure().retryable() || isNodeBehindView(refusal) ? Then.GO_ON : Then.FAIL;
+      return refusal.failure().retryable() || isNodeBehindView(refusal) ? Then.CONTINUE : Then.FAIL;
     }
     refreshed = true;
     route.newRound();
@@ -83,6 +83,6 @@ final class RecoveryActions {
     }
     sessionChanged = true;
     route.newRound();
-    return Then.GO_ON;
+    return Then.CONTINUE;
   }
 }

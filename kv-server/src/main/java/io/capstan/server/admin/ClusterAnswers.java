@@ -9,7 +9,7 @@ import java.util.Optional;
 /** The cluster as {@code askedNode} sees it, with the members' statuses in cluster state order. */
 record ClusterAnswers(ClusterState state, String askedNode, List<Member> members) {
   /** A member with its status, or with the reason why it did not respond. */
-  record Member(Node node, Optional<GetNodeStatusResponse> status, String silentBecause) {
+  record Member(Node node, Optional<GetNodeStatusResponse> status, String failureReason) {
     String id() {
       return node.getId();
     }

@@ -48,7 +48,7 @@ final class ClusterJson {
     json.writeNumberField("weight", member.node().getWeight());
     json.writeStringField("address", member.node().getAddress());
     json.writeBooleanField("answers", member.status().isPresent());
-    json.writeStringField("silent_because", member.silentBecause());
+    json.writeStringField("silent_because", member.failureReason());
     if (member.status().isPresent()) {
       status(json, member.status().get());
     }

@@ -41,11 +41,11 @@ public final class DowngradeGuard {
 
   /** Determines whether the directory can be downgraded. Call before the stores are opened. */
   public static DowngradeGuard of(FileOps files, NodeDirectory directory) throws IOException {
-    Optional<byte[]> recorded = files.read(directory.wayBack());
+    Optional<byte[]> recorded = files.read(directory.downgradeMarker());
     // Record the result now, because it cannot be determined once the stores have been opened.
     if (recorded.isEmpty()) {
       recorded = Optional.of(isFromRelease1(files, directory) ? OPEN : CLOSED);
-      files.writeAtomically(directory.wayBack(), recorded.get());
+      files.writeAtomically(directory.downgradeMarker(), recorded.get());
     }
     boolean open = Arrays.equals(recorded.get(), OPEN);
     if (open) {
@@ -82,7 +82,7 @@ public final class DowngradeGuard {
   /** Permanently allows the node to write data that release 1 cannot read. */
   public synchronized void close() throws IOException {
     if (open) {
-      files.writeAtomically(directory.wayBack(), CLOSED);
+      files.writeAtomically(directory.downgradeMarker(), CLOSED);
       open = false;
       LOG.info("The upgrade is finished: this node can no longer be downgraded to release 1");
     }
@@ -90,6 +90,6 @@ public final class DowngradeGuard {
 
   /** Permanently rules out a downgrade for the directory of a stopped node. */
   static void close(FileOps files, NodeDirectory directory) throws IOException {
-    files.writeAtomically(directory.wayBack(), CLOSED);
+    files.writeAtomically(directory.downgradeMarker(), CLOSED);
   }
 }

@@ -164,7 +164,7 @@ public final class NodeDirectory implements AutoCloseable {
   }
 
   /** Returns the file that records whether a downgrade to release 1 is possible. May not exist. */
-  public Path wayBack() {
+  public Path downgradeMarker() {
     return root.resolve("way-back");
   }
 

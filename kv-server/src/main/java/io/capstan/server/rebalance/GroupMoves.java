@@ -248,7 +248,7 @@ public final class GroupMoves {
     if (planned.containsAll(voters)) {
       return Optional.empty();
     }
-    Set<String> unresponsive = replica.voters().silent();
+    Set<String> unresponsive = replica.voters().unresponsive();
     return voters.stream()
         .filter(planned::contains)
         .filter(peer -> unresponsive.contains(peer) || !replica.voters().hasConfiguration(peer))
@@ -272,7 +272,9 @@ public final class GroupMoves {
     requireStayingVoters(replica, List.copyOf(voters), planned);
     return lostDisk(state, voters)
         .map(peer -> new VoterSteps.Step(false, peer))
-        .or(() -> VoterSteps.next(voters, planned, replica.peerId(), replica.voters().silent()))
+        .or(
+            () ->
+                VoterSteps.next(voters, planned, replica.peerId(), replica.voters().unresponsive()))
         .map(
             step ->
                 take(step, replica, voters, state).thenRun(() -> stepped.add(group.getLineage())))

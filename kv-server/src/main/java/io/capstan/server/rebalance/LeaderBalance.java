@@ -47,7 +47,7 @@ public final class LeaderBalance {
   private long lastRunNanos;
 
   /** A planned transfer of a shard's leadership to another node. */
-  record Gift(long lineage, String node) {}
+  record Transfer(long lineage, String node) {}
 
   /** Creates the balancer. It may block {@code blocking} for seconds. */
   public LeaderBalance(
@@ -109,7 +109,7 @@ public final class LeaderBalance {
    *
    * @param current tests whether a node has nearly all committed entries of a group
    */
-  static Optional<Gift> gift(
+  static Optional<Transfer> gift(
       String self,
       ClusterState state,
       List<Long> led,
@@ -124,12 +124,12 @@ public final class LeaderBalance {
         .min(Comparator.comparingDouble(gift -> load(state, gift.node(), hellos)));
   }
 
-  private static Stream<Gift> candidates(
+  private static Stream<Transfer> candidates(
       String self, Shard shard, Map<String, HelloResponse> hellos) {
     return shard.getReplicasList().stream()
         .filter(node -> !node.equals(self))
         .filter(node -> hellos.containsKey(node) && hellos.get(node).hasLeads())
-        .map(node -> new Gift(shard.getLineage(), node));
+        .map(node -> new Transfer(shard.getLineage(), node));
   }
 
   /** Returns the node's weighted leader count if it led one more shard. */

@@ -23,11 +23,11 @@ public interface LogAppliers {
   }
 
   /** Replaces the on-disk state with the staged snapshot. Safe to repeat after a crash. */
-  default void installCopy(long lineage) throws IOException {}
+  default void installSnapshot(long lineage) throws IOException {}
 
   /** Removes the in-memory and on-disk state of a group that this node has left. */
   default void remove(long lineage) throws IOException {}
 
   /** Deletes the staged snapshot. */
-  default void removeCopy(long lineage) throws IOException {}
+  default void removeSnapshot(long lineage) throws IOException {}
 }

@@ -70,7 +70,7 @@ public final class MetadataRestore {
                     LOG.warn(
                         "Cannot restore the metadata from a snapshot of node {}", from, failure);
                     pausedUntilNanos = ticker.nanos() + PAUSE_AFTER_FAILURE.toNanos();
-                    group.copyFailed();
+                    group.snapshotFailed();
                   }
                   busy.set(false);
                 });

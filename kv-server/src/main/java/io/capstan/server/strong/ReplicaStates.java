@@ -131,7 +131,7 @@ public final class ReplicaStates implements LogAppliers {
   }
 
   @Override
-  public void installCopy(long lineage) throws IOException {
+  public void installSnapshot(long lineage) throws IOException {
     if (lineage == metadata) {
       metadataSnapshot.install(rows.get());
       return;
@@ -166,7 +166,7 @@ public final class ReplicaStates implements LogAppliers {
   }
 
   @Override
-  public void removeCopy(long lineage) throws IOException {
+  public void removeSnapshot(long lineage) throws IOException {
     if (lineage == metadata) {
       metadataSnapshot.remove();
       return;

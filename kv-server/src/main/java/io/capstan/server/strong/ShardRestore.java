@@ -122,7 +122,7 @@ public final class ShardRestore {
               .snapshotSource()
               .or(
                   () ->
-                      group.isClosed() && host.hasCopy(group)
+                      group.isClosed() && host.hasSnapshot(group)
                           ? Optional.of(self)
                           : Optional.empty());
       if (from.isEmpty()) {
@@ -247,7 +247,7 @@ public final class ShardRestore {
       Failed earlier = failures.get(shard);
       int before = earlier == null || !earlier.source().equals(from) ? 0 : earlier.before() + 1;
       failures.put(shard, new Failed(from, String.valueOf(e.getMessage()), ticker.nanos(), before));
-      group.copyFailed();
+      group.snapshotFailed();
     } finally {
       receivedBytes.remove(shard);
     }

@@ -16,7 +16,7 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * The stream of replica requests on one connection, reopened whenever it breaks. The owner must
- * call {@link #tend} periodically. Thread-safe.
+ * call {@link #maintain} periodically. Thread-safe.
  *
  * <p>Health is judged by progress: if requests are in flight and the peer sends no response within
  * the timeout, the connection is dropped regardless of its TCP state.
@@ -38,7 +38,7 @@ final class ReplicaLink {
   private long progressAtNanos;
 
   /**
-   * Creates a link, which opens its stream on the first call to {@link #tend}.
+   * Creates a link, which opens its stream on the first call to {@link #maintain}.
    *
    * @param template the frame template, without requests or epoch
    * @param timeout how long the peer may send no response while requests are in flight
@@ -78,7 +78,7 @@ final class ReplicaLink {
   }
 
   /** Opens the stream if it is not open, and aborts it if it makes no progress. */
-  void tend() {
+  void maintain() {
     ReplicaStream now = stream;
     if (now == null || now.isBroken()) {
       open();

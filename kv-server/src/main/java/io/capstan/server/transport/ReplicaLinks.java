@@ -101,7 +101,7 @@ public final class ReplicaLinks implements ReplicaPeers {
   /** Maintains one link, catching failures so that they do not affect the other links. */
   private void tend(String id, String address) {
     try {
-      links.computeIfAbsent(id, unused -> connect(address)).tend();
+      links.computeIfAbsent(id, unused -> connect(address)).maintain();
       failing.remove(id);
     } catch (RuntimeException e) {
       if (failing.add(id)) {

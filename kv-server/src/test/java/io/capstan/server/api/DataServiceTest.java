@@ -50,6 +50,7 @@ import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentLinkedQueue;
 import java.util.concurrent.ExecutorService;
+import java.util.concurrent.Phaser;
 import java.util.concurrent.TimeUnit;
 import java.util.stream.LongStream;
 import org.junit.jupiter.api.AfterEach;
@@ -322,7 +323,9 @@ class DataServiceTest {
     }
     call.halfClose();
     Await.until("the bound is reached", () -> asked() >= PipelineStream.ANSWER_BYTES_MAX >> 20);
-    get("k"); // the server has nothing else to do: an answer means that it is idle
+    for (int frame = 0; frame <= UNANSWERED_MAX / FRAME_ITEMS; frame++) {
+      awaitQueuedWork(); // handling one frame can queue the next
+    }
     call.request(UNANSWERED_MAX);
     assertEquals(Status.Code.OK, Await.result(client.closed).getCode());
     assertEquals(ids(UNANSWERED_MAX), client.answered());
@@ -371,6 +374,14 @@ class DataServiceTest {
     call.halfClose();
     assertEquals(Status.Code.OK, Await.result(client.closed).getCode());
     assertEquals(ids(frames * FRAME_ITEMS), client.answered());
+  }
+
+  /** Blocks until both workers have finished the tasks that were queued before this call. */
+  private void awaitQueuedWork() {
+    Phaser idle = new Phaser(3);
+    workers.execute(idle::arriveAndAwaitAdvance);
+    workers.execute(idle::arriveAndAwaitAdvance);
+    idle.arriveAndAwaitAdvance();
   }
 
   private int asked() {

@@ -5,7 +5,7 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 import io.capstan.log.v1.ClusterMetadata;
 import io.capstan.peer.v1.HelloResponse;
 import io.capstan.server.membership.ClusterState;
-import io.capstan.server.rebalance.LeaderBalance.Gift;
+import io.capstan.server.rebalance.LeaderBalance.Transfer;
 import io.capstan.v1.Node;
 import io.capstan.v1.Shard;
 import java.util.HashMap;
@@ -20,7 +20,7 @@ class LeaderBalanceTest {
   @Test
   void aShardGoesToTheReplicaThatLeadsLeast() {
     assertEquals(
-        Optional.of(new Gift(10, "n3")), gift(List.of(10L, 11L), Map.of("n2", 1, "n3", 0)));
+        Optional.of(new Transfer(10, "n3")), gift(List.of(10L, 11L), Map.of("n2", 1, "n3", 0)));
   }
 
   @Test
@@ -32,7 +32,7 @@ class LeaderBalanceTest {
   void aReplicaThatIsStillCopyingTheShardGetsNothing() {
     behind = 10;
     assertEquals(
-        Optional.of(new Gift(11, "n3")), gift(List.of(10L, 11L), Map.of("n2", 1, "n3", 0)));
+        Optional.of(new Transfer(11, "n3")), gift(List.of(10L, 11L), Map.of("n2", 1, "n3", 0)));
   }
 
   @Test
@@ -43,11 +43,11 @@ class LeaderBalanceTest {
   @Test
   void aNodeOfTwiceTheWeightLeadsTwiceAsMuch() {
     // n4 has weight 200.
-    assertEquals(Optional.of(new Gift(12, "n4")), gift(List.of(11L, 12L), Map.of("n4", 1)));
+    assertEquals(Optional.of(new Transfer(12, "n4")), gift(List.of(11L, 12L), Map.of("n4", 1)));
   }
 
   /** What n1 gives away that leads these; -1: an answer of an earlier release. */
-  private Optional<Gift> gift(List<Long> led, Map<String, Integer> leads) {
+  private Optional<Transfer> gift(List<Long> led, Map<String, Integer> leads) {
     ClusterState state =
         new ClusterState(
             ClusterMetadata.newBuilder()

@@ -86,7 +86,7 @@ class ReplicaLinkTest {
     Await.until(
         "the replica answers",
         () -> {
-          link.tend();
+          link.maintain();
           return link.isUp();
         });
     assertEquals("up", answer(link.send(read("up"))));
@@ -94,7 +94,7 @@ class ReplicaLinkTest {
 
   private void letPass(Duration time) {
     nanos.addAndGet(time.toNanos());
-    link.tend();
+    link.maintain();
   }
 
   @Test

@@ -164,7 +164,7 @@ final class SimulatedNode {
     if (state.getEpoch() > metadata.getEpoch()) {
       metadata = state;
       if (server != null) {
-        server.know(state);
+        server.onClusterState(state);
       }
     }
   }

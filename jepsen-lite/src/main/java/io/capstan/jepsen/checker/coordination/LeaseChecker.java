@@ -14,11 +14,11 @@ import java.util.stream.Collectors;
 /**
  * The checker for leases, each of which has one key and one row.
  *
- * @param keepTheirTime no lease expires within its TTL after a renewal was requested, unless it is
+ * @param checkDurations no lease expires within its TTL after a renewal was requested, unless it is
  *     revoked, and no lease survives long without renewal
  * @param stayEnded no lease is observed after it was revoked or observed to have ended
  */
-public record LeaseChecker(Verdict keepTheirTime, Verdict stayEnded) {
+public record LeaseChecker(Verdict checkDurations, Verdict stayEnded) {
   /** The tolerance for a store's clock, which may count milliseconds and run slightly fast. */
   private static final Duration SLACK = Duration.ofMillis(20);
 

@@ -12,7 +12,7 @@ import java.util.Map;
 import java.util.concurrent.CompletionException;
 
 /** Clients that each overwrite one row with rising numbers to detect loss. Not thread-safe. */
-public final class RowWriters {
+public final class RowWriters implements AutoCloseable {
   private static final int PADDING_BYTES = 1_000;
 
   private final LoadDriver driver = new LoadDriver("lab-writer");
@@ -41,6 +41,11 @@ public final class RowWriters {
 
   public void stop() {
     driver.stop();
+  }
+
+  @Override
+  public void close() {
+    stop();
   }
 
   /** Reads every row and returns the verdict. */

@@ -122,7 +122,7 @@ public final class CheckerLab implements Lab {
       History intact =
           SimulatedStore.history(random, kind.behaviour(), kind.held(), length, CONCURRENCY);
       judge(kind, intact, bruteForce, false);
-      judge(kind, HistoryMutations.spoilt(intact, random), bruteForce, true);
+      judge(kind, HistoryMutations.mutated(intact, random), bruteForce, true);
     }
 
     private void judge(Kind kind, History history, boolean bruteForce, boolean mutated)

@@ -50,8 +50,8 @@ public final class CrashLab implements Lab {
   @Override
   public Outcome run(long seed, boolean brief, LabContext context) throws InterruptedException {
     RandomGenerator random = Randoms.seeded(seed);
-    try (LabCluster cluster = new LabCluster(context.directory(), name(), SHORT_LOGS)) {
-      RowWriters writers = new RowWriters();
+    try (LabCluster cluster = new LabCluster(context.directory(), name(), SHORT_LOGS);
+        RowWriters writers = new RowWriters()) {
       writers.start(cluster.client().keyspace("strong"), CLIENTS);
       int rounds = brief ? 1 : 5;
       for (int round = 0; round < rounds; round++) {

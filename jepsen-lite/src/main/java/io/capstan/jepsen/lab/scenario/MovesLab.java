@@ -51,11 +51,11 @@ public final class MovesLab implements Lab {
   @Override
   public Outcome run(long seed, boolean brief, LabContext context) throws InterruptedException {
     RandomGenerator random = Randoms.seeded(seed);
-    try (LabCluster cluster = new LabCluster(context.directory(), name(), Map.of())) {
+    try (LabCluster cluster = new LabCluster(context.directory(), name(), Map.of());
+        RowWriters writers = new RowWriters()) {
       ServerProcess fourth = cluster.nodes().add(cluster.nodes().joining("n4"));
       fourth.start();
       cluster.nodes().awaitReady(fourth.id());
-      RowWriters writers = new RowWriters();
       writers.start(cluster.client().keyspace("strong"), CLIENTS);
       writers.start(cluster.client().keyspace("eventual"), CLIENTS);
       Members members = new Members(cluster.client());

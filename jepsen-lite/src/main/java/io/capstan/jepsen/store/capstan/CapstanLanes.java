@@ -81,7 +81,7 @@ final class CapstanLanes {
     return Stream.concat(ROWS.stream().map(Row::lane), OF_ETCD_API.stream()).toList();
   }
 
-  static boolean isOfEtcdApi(String lane) {
+  static boolean usesEtcdApi(String lane) {
     return OF_ETCD_API.stream().anyMatch(each -> each.name().equals(lane));
   }
 
@@ -97,7 +97,7 @@ final class CapstanLanes {
    * loss on one replica.
    */
   static Lane withReplicaDataLoss(Lane lane) {
-    if (isOfEtcdApi(lane.name()) || !of(lane).quorum().equals(Quorum.ONE)) {
+    if (usesEtcdApi(lane.name()) || !of(lane).quorum().equals(Quorum.ONE)) {
       return lane;
     }
     Set<Guarantee> left = EnumSet.copyOf(lane.promised());

@@ -204,7 +204,7 @@ public final class CapstanTarget implements Target {
   }
 
   private static boolean isDefault(Lane lane) {
-    return !lane.coordinates() && !CapstanLanes.isOfEtcdApi(lane.name());
+    return !lane.coordinates() && !CapstanLanes.usesEtcdApi(lane.name());
   }
 
   /** Returns the number of lanes that a run of the workload uses if it names none. */
@@ -218,7 +218,7 @@ public final class CapstanTarget implements Target {
   public static boolean usesEtcdApi(String workload, List<String> lanes) {
     return lanes.isEmpty()
         ? !Workloads.OF_ROWS.contains(workload)
-        : lanes.stream().anyMatch(CapstanLanes::isOfEtcdApi);
+        : lanes.stream().anyMatch(CapstanLanes::usesEtcdApi);
   }
 
   private synchronized EtcdNodes etcdApi() {
@@ -235,7 +235,7 @@ public final class CapstanTarget implements Target {
 
   @Override
   public StoreClient client(Lane lane) {
-    if (CapstanLanes.isOfEtcdApi(lane.name())) {
+    if (CapstanLanes.usesEtcdApi(lane.name())) {
       return etcdApi().client(lane, timeout, Ticker.system());
     }
     CapstanLanes.Row row = CapstanLanes.of(lane);

@@ -33,7 +33,7 @@ class RandomHistoriesTest {
       Random random = new Random(seed);
       History history = store(random, SimulatedStore.register(0), "0");
       agreeOnZones(history, seed, counts);
-      agreeOnZones(HistoryMutations.spoilt(history, random), seed, counts);
+      agreeOnZones(HistoryMutations.mutated(history, random), seed, counts);
     }
     assertTrue(counts.values().stream().allMatch(count -> count > HISTORIES / 4), "" + counts);
   }
@@ -74,7 +74,7 @@ class RandomHistoriesTest {
     Spec<?> spec = Specs.named(model, initial);
     assertEquals(Verdict.Kind.VALID, searched(history, spec, true), model + " seed " + seed);
     assertEquals(Verdict.Kind.VALID, searched(history, spec, false), model + " seed " + seed);
-    History spoilt = HistoryMutations.spoilt(history, random);
+    History spoilt = HistoryMutations.mutated(history, random);
     assertEquals(
         searched(spoilt, spec, true), searched(spoilt, spec, false), model + " seed " + seed);
   }

@@ -47,9 +47,9 @@ final class ClockCommand implements Callable<Integer> {
     }
     NodeAnswers<GetNodeStatusResponse> nodes =
         flags.ask(terminal, client -> NodeAnswers.ask(client, client.admin()::nodeStatus));
-    nodes.reportSilent(terminal);
+    nodes.reportUnresponsive(terminal);
     Map<Integer, ShardStatus> latest = new TreeMap<>();
-    nodes.said().values().stream()
+    nodes.responses().values().stream()
         .flatMap(node -> node.getShardsList().stream())
         .forEach(
             shard ->

@@ -52,8 +52,8 @@ public final class HotCommand implements Callable<Integer> {
   public Integer call() {
     NodeAnswers<List<HotKey>> answers =
         flags.ask(terminal, client -> NodeAnswers.ask(client, client.admin()::hotKeys));
-    answers.reportSilent(terminal);
-    List<Hot> hottest = hottest(answers.said());
+    answers.reportUnresponsive(terminal);
+    List<Hot> hottest = hottest(answers.responses());
     if (flags.json()) {
       hottest.forEach(this::printJson);
     } else if (hottest.isEmpty()) {

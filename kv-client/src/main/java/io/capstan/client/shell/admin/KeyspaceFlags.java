@@ -120,11 +120,11 @@ final class KeyspaceFlags {
   }
 
   private Optional<Quorum> readQuorum() {
-    return Optional.ofNullable(readQuorum).map(name -> name.meant().proto());
+    return Optional.ofNullable(readQuorum).map(name -> name.toQuorum().proto());
   }
 
   private Optional<Quorum> writeQuorum() {
-    return Optional.ofNullable(writeQuorum).map(name -> name.meant().proto());
+    return Optional.ofNullable(writeQuorum).map(name -> name.toQuorum().proto());
   }
 
   private static Optional<Integer> count(String flag, @Nullable Integer value) {

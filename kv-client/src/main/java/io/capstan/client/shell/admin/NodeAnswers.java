@@ -14,7 +14,8 @@ import java.util.concurrent.ConcurrentHashMap;
 import java.util.function.Function;
 
 /** The responses and failures of a request sent to every node, keyed by node ID. */
-record NodeAnswers<T>(ClusterView view, Map<String, T> said, Map<String, Throwable> silent) {
+record NodeAnswers<T>(
+    ClusterView view, Map<String, T> responses, Map<String, Throwable> unresponsive) {
   /** Sends the request to all nodes in parallel. */
   static <T> CompletionStage<NodeAnswers<T>> ask(
       CapstanClient client, Function<String, CompletionStage<T>> request) {
@@ -46,11 +47,11 @@ record NodeAnswers<T>(ClusterView view, Map<String, T> said, Map<String, Throwab
    *
    * @throws CapstanException if no node responded
    */
-  void reportSilent(Terminal terminal) {
-    if (said.isEmpty()) {
-      throw CapstanException.from(silent.values().iterator().next());
+  void reportUnresponsive(Terminal terminal) {
+    if (responses.isEmpty()) {
+      throw CapstanException.from(unresponsive.values().iterator().next());
     }
-    silent.forEach(
+    unresponsive.forEach(
         (node, failure) ->
             terminal.warn(
                 "statistics from %s are missing: %s"

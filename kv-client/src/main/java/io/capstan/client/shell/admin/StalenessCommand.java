@@ -60,9 +60,9 @@ public final class StalenessCommand implements Callable<Integer> {
           "keyspace '" + keyspace + "' is STRONG; staleness is sampled only in EVENTUAL keyspaces",
           "each receipt shows its staleness bound: kv get KEY --receipt -k " + keyspace);
     }
-    answers.reportSilent(terminal);
+    answers.reportUnresponsive(terminal);
     List<ReadStaleness> totals =
-        sum(answers.said().values()).stream()
+        sum(answers.responses().values()).stream()
             .filter(each -> keyspace.isEmpty() || each.getKeyspace().equals(keyspace))
             .toList();
     if (flags.json()) {

@@ -12,14 +12,14 @@ import java.util.regex.Pattern;
  * The column names of a file, in order.
  *
  * @param names the normalized names, without surrounding whitespace
- * @param asTheyStand the names exactly as they appear in the file
+ * @param rawNames the names exactly as they appear in the file
  */
-record Header(List<String> names, List<String> asTheyStand) {
+record Header(List<String> names, List<String> rawNames) {
   private static final Pattern NUMBER = Pattern.compile("\\d{1,6}");
 
   Header {
     names = List.copyOf(names);
-    asTheyStand = List.copyOf(asTheyStand);
+    rawNames = List.copyOf(rawNames);
   }
 
   static Header of(TextRecord record) {
@@ -47,7 +47,7 @@ record Header(List<String> names, List<String> asTheyStand) {
 
   /** Returns true if an unnormalized column name equals {@code column}, ignoring case. */
   boolean hasRawName(String column) {
-    return hasIn(asTheyStand, column);
+    return hasIn(rawNames, column);
   }
 
   private static boolean hasIn(List<String> names, String column) {
@@ -57,7 +57,7 @@ record Header(List<String> names, List<String> asTheyStand) {
   /** Resolves a column name or index. Prefers an exact match to a case-insensitive one. */
   int column(String column) {
     return exactly(column, names)
-        .or(() -> exactly(column, asTheyStand))
+        .or(() -> exactly(column, rawNames))
         .or(() -> exactly(normalize(column).toLowerCase(Locale.ROOT), lowerCase()))
         .orElseGet(() -> number(column));
   }

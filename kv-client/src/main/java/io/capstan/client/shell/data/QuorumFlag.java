@@ -14,6 +14,6 @@ public final class QuorumFlag {
   private @Nullable QuorumName name;
 
   public Quorum quorum() {
-    return name == null ? Quorum.KEYSPACE_DEFAULT : name.meant();
+    return name == null ? Quorum.KEYSPACE_DEFAULT : name.toQuorum();
   }
 }

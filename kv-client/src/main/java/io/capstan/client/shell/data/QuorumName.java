@@ -14,7 +14,7 @@ public enum QuorumName {
     this.quorum = quorum;
   }
 
-  public Quorum meant() {
+  public Quorum toQuorum() {
     return quorum;
   }
 }

@@ -17,7 +17,9 @@ import picocli.CommandLine;
 final class Shell {
   /** Read-only commands, which need no unknown-outcome warning when stopped. */
   private static final Set<String> READ_ONLY =
-      Set.of("get", "scan", "status", "logs", "doctor", "version", "help", "explain", "history");
+      Set.of(
+          "get", "scan", "watch", "status", "logs", "doctor", "version", "help", "explain",
+          "history");
 
   private static final Set<String> READ_ONLY_SUBCOMMANDS =
       Set.of("keyspace list", "keyspace describe", "admin digest");

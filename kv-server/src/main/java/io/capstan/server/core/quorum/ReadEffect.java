@@ -24,8 +24,8 @@ public sealed interface ReadEffect {
   /**
    * Fails the read.
    *
-   * @param silent the replicas that were queried and did not respond
+   * @param unresponsive the replicas that were queried and did not respond
    * @param floorMissed true if a quorum responded, but the session has seen a newer row
    */
-  record Refused(Set<String> silent, boolean floorMissed) implements ReadEffect {}
+  record Refused(Set<String> unresponsive, boolean floorMissed) implements ReadEffect {}
 }

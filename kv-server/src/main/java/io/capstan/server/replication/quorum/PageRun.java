@@ -104,7 +104,7 @@ final class PageRun implements QuorumOperations.Run {
         "the page needs %s of its slices, and %s did not answer; scan %swhen they are back"
             .formatted(
                 refused.need().wanted(),
-                new TreeSet<>(refused.silent()),
+                new TreeSet<>(refused.unresponsive()),
                 refused.need().count() == 1
                     ? ""
                     : "at level eventual or with a smaller quorum, or "));

@@ -95,7 +95,7 @@ final class ReadRun implements QuorumOperations.Run {
   }
 
   private CapstanException refusal(ReadEffect.Refused refused) {
-    Set<String> unresponsive = new TreeSet<>(refused.silent());
+    Set<String> unresponsive = new TreeSet<>(refused.unresponsive());
     if (!refused.floorMissed()) {
       return CapstanException.of(
           Failure.UNAVAILABLE,

@@ -239,8 +239,8 @@ public final class RaftGroup implements EntryLog {
   }
 
   /** Records that the snapshot transfer failed. */
-  public void copyFailed() {
-    machine.copyFailed();
+  public void snapshotFailed() {
+    machine.snapshotFailed();
   }
 
   public DurableRows rows() {

@@ -337,7 +337,7 @@ public final class RatisStateMachine extends BaseStateMachine {
   }
 
   /** Fails the pending snapshot request. The leader sends a new notification if necessary. */
-  void copyFailed() {
+  void snapshotFailed() {
     CopyWanted wanted = snapshotRequest;
     if (wanted != null) {
       snapshotRequest = null;

@@ -82,7 +82,7 @@ public final class Voters {
   }
 
   /** Returns the followers that have not answered for an election timeout. */
-  public Set<String> silent() {
+  public Set<String> unresponsive() {
     return leader.getInfo().getRoleInfoProto().getLeaderInfo().getFollowerInfoList().stream()
         .filter(peer -> peer.getLastRpcElapsedTimeMs() >= leader.properties().minRpcTimeoutMs())
         .map(peer -> peer.getId().getId().toStringUtf8())

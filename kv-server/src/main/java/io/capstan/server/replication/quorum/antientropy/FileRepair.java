@@ -125,7 +125,7 @@ public final class FileRepair implements AutoCloseable {
   }
 
   /** Returns true if a corrupt file is awaiting repair. */
-  public boolean isDamaged() {
+  public boolean isCorrupt() {
     return store.damage().isPresent();
   }
 
@@ -135,7 +135,7 @@ public final class FileRepair implements AutoCloseable {
   }
 
   private void round() {
-    if (isDamaged() && busy.compareAndSet(false, true)) {
+    if (isCorrupt() && busy.compareAndSet(false, true)) {
       background.execute(
           () -> {
             try {

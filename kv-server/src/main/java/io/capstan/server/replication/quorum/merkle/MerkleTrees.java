@@ -233,7 +233,7 @@ public final class MerkleTrees {
   }
 
   /** Returns the storage keys of the corrupt rows found since the last call. */
-  public List<ByteString> takeDamaged() {
+  public List<ByteString> takeCorrupt() {
     List<ByteString> taken = new ArrayList<>();
     corruptKeys.removeIf(taken::add);
     return taken;

@@ -133,7 +133,7 @@ public final class LocalReplica implements Replica {
 
   /** Returns the keys of the corrupt rows that slice scans have found since the last call. */
   List<ReplicaKey> takeDamaged() {
-    return writer.trees().takeDamaged().stream()
+    return writer.trees().takeCorrupt().stream()
         .map(diskKey -> RowKey.parse(diskKey.toByteArray()))
         .map(key -> new ReplicaKey(key.keyspaceIncarnation(), key.shard(), key.rest()))
         .toList();

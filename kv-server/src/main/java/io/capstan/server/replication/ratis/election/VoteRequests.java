@@ -105,7 +105,7 @@ public final class VoteRequests implements ServerInterceptor {
         return Optional.empty();
       }
       boolean granted =
-          !VoterConnections.isFromHere(request)
+          !VoterConnections.isLocal(request)
               && mayVote(group, request, candidate)
               && !isBehind(candidateLast, VotingLog.end(group));
       if (granted && !request.getPreVote()) {

@@ -177,7 +177,7 @@ public final class RaftHost implements AutoCloseable {
     } finally {
       synchronized (this) {
         reopener.allow(lineage);
-        if (server.isServing() && !hasCopy(stopped)) { // otherwise the installation is retried
+        if (server.isServing() && !hasSnapshot(stopped)) { // otherwise the installation is retried
           server.reopen(stopped);
         }
       }
@@ -191,7 +191,7 @@ public final class RaftHost implements AutoCloseable {
    * Returns true if a snapshot is staged for the group, or if that cannot be determined. Installing
    * it is too slow for the thread that reopens groups.
    */
-  public boolean hasCopy(RaftGroup group) {
+  public boolean hasSnapshot(RaftGroup group) {
     return server.hasStagedSnapshot(group);
   }
 

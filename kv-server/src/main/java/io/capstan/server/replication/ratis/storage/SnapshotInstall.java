@@ -21,12 +21,12 @@ public final class SnapshotInstall {
     if (used) {
       // check first, so a corrupt log fails before the rows are replaced
       boolean logContainsSnapshot = segments.has(snapshot.get());
-      appliers.installCopy(lineage);
+      appliers.installSnapshot(lineage);
       if (!logContainsSnapshot) {
         segments.resetTo(snapshot.get());
       }
     }
-    appliers.removeCopy(lineage);
+    appliers.removeSnapshot(lineage);
     return used;
   }
 }

@@ -50,7 +50,7 @@ public final class PeerCalls implements ServerInterceptor {
         answers.toPreVote =
             request instanceof RequestVoteRequestProto vote
                 && vote.getPreVote()
-                && !VoterConnections.isFromHere(vote);
+                && !VoterConnections.isLocal(vote);
         super.onMessage(request);
       }
 

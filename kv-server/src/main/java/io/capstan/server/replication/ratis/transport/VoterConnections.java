@@ -38,7 +38,7 @@ public final class VoterConnections {
   }
 
   /** Returns true if the request is a warm-up rather than a candidate's pre-vote. */
-  public static boolean isFromHere(RequestVoteRequestProto request) {
+  public static boolean isLocal(RequestVoteRequestProto request) {
     return request.getPreVote() && request.getCandidateTerm() == 0;
   }
 

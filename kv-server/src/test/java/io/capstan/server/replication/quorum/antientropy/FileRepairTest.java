@@ -100,7 +100,7 @@ class FileRepairTest {
 
   private void assertItWaits() {
     aMinutePasses();
-    assertTrue(repair.isDamaged());
+    assertTrue(repair.isCorrupt());
     assertEquals(Optional.empty(), completeness.loss());
   }
 
@@ -114,7 +114,7 @@ class FileRepairTest {
     aMinutePasses();
 
     assertEquals(1, repair.repairs());
-    assertFalse(repair.isDamaged());
+    assertFalse(repair.isCorrupt());
     assertTrue(completeness.loss().orElseThrow().found().contains("checksum"));
     Await.until("rows are written again", () -> writer.failure().isEmpty());
   }

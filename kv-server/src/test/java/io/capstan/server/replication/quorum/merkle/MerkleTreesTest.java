@@ -92,7 +92,7 @@ class MerkleTreesTest {
     assertEquals(whole, trees.of(SLICE).total());
     nanos.incrementAndGet();
     assertThrows(CorruptRowException.class, () -> trees.of(SLICE));
-    assertEquals(List.of(ByteString.copyFrom(key(0).toBytes())), trees.takeDamaged());
+    assertEquals(List.of(ByteString.copyFrom(key(0).toBytes())), trees.takeCorrupt());
   }
 
   private Row held(int number) {
@@ -156,6 +156,6 @@ class MerkleTreesTest {
     Await.result(writer.store(key(3).toBytes(), row(30, true), Duration.ZERO));
     assertEquals(30, tree.removableFromMillis());
     assertEquals(1, tree.deleted());
-    assertEquals(List.of(), writer.trees().takeDamaged());
+    assertEquals(List.of(), writer.trees().takeCorrupt());
   }
 }

@@ -189,6 +189,7 @@ class RaftHostTest {
     cluster.startAll();
     cluster.submit("good");
     RaftCluster.Node broken = cluster.awaitFollower();
+    Await.until("the follower has opened its log", () -> broken.disk.entries().contains("good"));
     BrokenLog.of(broken.group());
     assertEquals(2, cluster.submit("next"));
     assertLeavesBecauseOfItsLog(broken);
