@@ -29,6 +29,7 @@ import picocli.CommandLine.Option;
       "1:INVALID: a guarantee was violated",
       "2:invalid command line, or a fault is not supported here",
       "4:UNKNOWN: too few operations, or a checker limit was reached",
+      "5:the store did not start, or is too slow for a verdict",
     },
     footer = {
       "%nExamples:",
@@ -62,7 +63,8 @@ final class RunCommand implements Callable<Integer> {
       names = "--lanes",
       split = ",",
       paramLabel = "LANE",
-      description = "The lanes (ways of using the store) to test. Default: all.")
+      description =
+          "The lanes (ways of using the store) to test. Default: all but the opt-in ones.")
   private List<String> lanes = new ArrayList<>();
 
   @Option(

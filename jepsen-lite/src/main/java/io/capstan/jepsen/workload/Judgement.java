@@ -3,9 +3,11 @@ package io.capstan.jepsen.workload;
 import io.capstan.jepsen.checker.Verdict;
 import io.capstan.jepsen.checker.linear.KeyFinding;
 import io.capstan.jepsen.checker.version.Staleness;
+import java.util.Collections;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.TreeMap;
 
 /**
  * The checker results for one lane.
@@ -17,7 +19,7 @@ import java.util.Optional;
 public record Judgement(
     Map<Guarantee, Verdict> verdicts, List<KeyFinding> findings, Optional<Staleness> staleness) {
   public Judgement {
-    verdicts = Map.copyOf(verdicts);
+    verdicts = Collections.unmodifiableMap(new TreeMap<>(verdicts)); // reports need a fixed order
     findings = List.copyOf(findings);
   }
 

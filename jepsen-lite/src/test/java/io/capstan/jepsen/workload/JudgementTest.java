@@ -20,6 +20,7 @@ import java.io.IOException;
 import java.io.StringReader;
 import java.io.StringWriter;
 import java.time.Duration;
+import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
@@ -128,6 +129,16 @@ class JudgementTest {
       Verdict verdict = judgement.verdict(Guarantee.valueOf(guarantee)).orElseThrow();
       assertEquals(Verdict.Kind.VALID, verdict.kind(), guarantee + verdict);
     }
+  }
+
+  @Test
+  void verdictsAreInTheOrderOfTheGuarantees() {
+    Map<Guarantee, Verdict> verdicts = new HashMap<>();
+    for (Guarantee guarantee : Guarantee.values()) {
+      verdicts.put(guarantee, new Verdict(Verdict.Kind.VALID, "holds"));
+    }
+    Judgement judgement = new Judgement(verdicts, List.of(), Optional.empty());
+    assertEquals(List.of(Guarantee.values()), List.copyOf(judgement.verdicts().keySet()));
   }
 
   @Test

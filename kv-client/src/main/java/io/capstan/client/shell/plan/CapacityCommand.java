@@ -221,7 +221,7 @@ final class CapacityCommand implements Callable<Integer> {
   }
 
   private void print(Measurement measured, Capacity capacity, Down down) {
-    Table nodes = new Table("NODES", "WHAT FOR");
+    Table nodes = new Table("NODES", "NEEDED FOR");
     nodes.row(
         capacity.forLoad(),
         String.format(
@@ -247,7 +247,7 @@ final class CapacityCommand implements Callable<Integer> {
               mean);
     }
     terminal.out().println();
-    Table rows = new Table("A ROW CAN BE REACHED", "OF THE TIME", "A YEAR WITHOUT");
+    Table rows = new Table("A ROW IS REACHABLE", "AVAILABILITY", "DOWNTIME PER YEAR");
     row(rows, "by a majority of its replicas", down.majority());
     row(rows, "on any replica", down.anyReplica());
     rows.print(terminal.out());

@@ -60,7 +60,7 @@ class PlanCommandTest {
     assertEquals(0, exit, terminal.err());
     assertEquals(
         """
-        NODES  WHAT FOR
+        NODES  NEEDED FOR
         56     100,000 requests/s at 60 % of each node's capacity of 3,000
         35     the same load with one node down and the others at full capacity
         3      a node for each replica
@@ -68,7 +68,7 @@ class PlanCommandTest {
 
         700 requests are in flight on average: 100,000 per second, 7.0 ms each.
 
-        A ROW CAN BE REACHED           OF THE TIME   A YEAR WITHOUT
+        A ROW IS REACHABLE             AVAILABILITY  DOWNTIME PER YEAR
         by a majority of its replicas  99.9997 %     94.6 s
         on any replica                 99.9999999 %  0.0316 s
         """,
