@@ -55,7 +55,7 @@ public final class ApplicationHistory {
 
   private final Recorder recorder = new Recorder(Ticker.system());
 
-  /** Ids of the clients whose operation is in flight or indeterminate. Guarded by itself. */
+  /** Ids of the clients whose operation is in flight or indeterminate. Guarded by busy. */
   private final BitSet busy = new BitSet();
 
   private ApplicationHistory(String model, String rule) {

@@ -25,7 +25,9 @@ import java.util.TreeSet;
 record ViolationFormatter(History history, Spec<?> model, String rule, Bounds bounds) {
   private static final int TRIES_MAX = 2_000;
 
-  /** Of a larger counterexample, only the operations at which the search got stuck are shown. */
+  /**
+   * Maximum size of a counterexample shown in full. Larger ones show only where the search failed.
+   */
   private static final int SHOWN_MAX = 12;
 
   /** Returns an INVALID verdict with the counterexample as its reason. */

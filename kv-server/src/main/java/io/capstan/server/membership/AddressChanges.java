@@ -34,7 +34,7 @@ import org.slf4j.LoggerFactory;
 public final class AddressChanges {
   private static final Logger LOG = LoggerFactory.getLogger(AddressChanges.class);
 
-  /** How long a clone is rejected without a new probe, and how often {@link #run} probes. */
+  /** The interval between probes. A cloned node is rejected until the next probe. */
   private static final Duration PAUSE = Duration.ofSeconds(2);
 
   private final Node self;

@@ -50,7 +50,10 @@ public final class NettyServers implements ServerFactory {
   private final int threads;
   private final List<ServerInterceptor> interceptors;
 
-  /** Gives each server {@code threads} event loops. The first interceptor is the outermost. */
+  /**
+   * Creates a factory with {@code threads} event loops per server. The first interceptor is the
+   * outermost.
+   */
   public NettyServers(
       ServerCredentials credentials, int threads, List<ServerInterceptor> interceptors) {
     this.credentials = credentials;

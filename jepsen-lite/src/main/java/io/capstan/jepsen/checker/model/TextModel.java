@@ -20,7 +20,7 @@ final class TextModel implements Model<TextModel.State, TextStep> {
     }
   }
 
-  /** The one state for all values that are overwritten without ever being read or compared. */
+  /** A shared state that represents every value that no operation reads or compares. */
   enum Unwatched implements State {
     UNWATCHED
   }

@@ -46,7 +46,7 @@ public record SessionGuarantees(
   private static final class Floors {
     private final Map<String, Integer> starts = new HashMap<>();
 
-    /** How many elements of each list are merged. Keyed by identity because the lists grow. */
+    /** The count of merged elements per list. Keyed by identity because the lists grow. */
     private final IdentityHashMap<List<Floor>, Integer> raisedTo = new IdentityHashMap<>();
 
     void raise(String key, int start) {

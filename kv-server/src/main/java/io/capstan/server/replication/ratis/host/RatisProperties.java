@@ -135,7 +135,7 @@ final class RatisProperties {
   }
 
   private static void bounds(RaftProperties properties) {
-    // Capstan deduplicates by itself. Ratis keeps every result this long, with no size limit.
+    // Ratis's retry cache has no size limit and Capstan does not need it, so expire entries early.
     RaftServerConfigKeys.RetryCache.setExpiryTime(
         properties, TimeDuration.valueOf(10, TimeUnit.SECONDS));
     // Limits on pending entries. WriteBatcher has one in flight, and the metadata group few.
