@@ -20,6 +20,10 @@ import java.util.function.Supplier;
  */
 final class KillAtSwitch implements NodeChange {
   private static final Duration MOMENT_MAX = Duration.ofSeconds(60);
+
+  /** Longer than the five minutes for which a snapshot transfer may yield to client requests. */
+  private static final Duration TRANSFER_MAX = Duration.ofMinutes(6);
+
   private static final Duration POLL_INTERVAL = Duration.ofMillis(5);
 
   /**
@@ -68,7 +72,8 @@ final class KillAtSwitch implements NodeChange {
     String victim = victim();
     unused =
         new Await(Ticker.system(), POLL_INTERVAL)
-            .until(() -> "a node logs: " + moment, MOMENT_MAX, () -> occurrences(moment) > before);
+            .until(
+                () -> "a node logs: " + moment, TRANSFER_MAX, () -> occurrences(moment) > before);
     cluster.node(victim).kill();
     killed = victim;
   }
