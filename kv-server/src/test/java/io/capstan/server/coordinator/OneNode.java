@@ -134,11 +134,14 @@ public final class OneNode {
   private EventualOperations eventual() {
     ScheduledExecutorService timers = Threads.scheduler("test-timer");
     FakeReplica self = n1;
+    // Time passes only while a replica is mute, so that a busy machine cannot trigger a hedge.
+    long startNanos = Ticker.system().nanos();
+    Ticker whileMute = () -> n1.isMute() || n2.isMute() ? Ticker.system().nanos() : startNanos;
     QuorumOperations quorum =
         new QuorumOperations(
             node -> Optional.ofNullable(peers.get(node)),
             new HintStore(self.store, self.writer(), 100, 1 << 20, () -> true),
-            Ticker.system(),
+            whileMute,
             timers,
             Duration.ofMillis(5),
             incarnation -> state().eventual(incarnation).getLinearizableRegister());

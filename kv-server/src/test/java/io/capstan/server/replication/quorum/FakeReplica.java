@@ -72,6 +72,10 @@ public final class FakeReplica implements Replica, AutoCloseable {
     return this;
   }
 
+  public boolean isMute() {
+    return mute;
+  }
+
   /** How many questions it has heard while it was mute. */
   public int unanswered() {
     synchronized (held) {
