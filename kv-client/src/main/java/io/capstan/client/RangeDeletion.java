@@ -26,6 +26,7 @@ public final class RangeDeletion {
   private int done;
   private ByteString start;
   private long deleted;
+  private long superseded;
 
   RangeDeletion(AsyncKeyspace rows, ScanRange range) {
     if (range.limit() != 0) {
@@ -59,6 +60,14 @@ public final class RangeDeletion {
   /** Returns the number of rows deleted by acknowledged steps. */
   public long deleted() {
     return deleted;
+  }
+
+  /**
+   * Returns the number of deletes in acknowledged steps that lost to later writes. EVENTUAL
+   * keyspaces only.
+   */
+  public long superseded() {
+    return superseded;
   }
 
   /** Runs the next step. After a failure, call this again to retry the step. */
@@ -112,7 +121,11 @@ public final class RangeDeletion {
         .thenApply(
             answers -> {
               page = null;
-              deleted += answers.stream().filter(answer -> answer.value().existed()).count();
+              deleted +=
+                  answers.stream()
+                      .filter(answer -> answer.value().existed() && !answer.value().superseded())
+                      .count();
+              superseded += answers.stream().filter(answer -> answer.value().superseded()).count();
               List<Receipt> receipts =
                   answers.stream().flatMap(answer -> answer.receipts().stream()).toList();
               return new Progress(deleted, 1, found.last() ? 1 : 0, receipts);

@@ -15,6 +15,8 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 import io.capstan.client.fake.Behaviour;
 import io.capstan.client.fake.FakeCluster;
 import io.capstan.error.Failure;
+import io.capstan.v1.KeyspaceOptions;
+import io.capstan.v1.Mode;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.List;
@@ -49,6 +51,28 @@ final class VerbsTest {
     assertTrue(done(keyspace.delete(bytes("a"))).value().existed());
     assertNull(cluster.row("a"));
     assertFalse(done(keyspace.delete(bytes("a"))).value().existed());
+  }
+
+  @Test
+  void aRangeDeletionCountsDiscardedDeletesSeparately() throws Exception {
+    done(
+        client
+            .admin()
+            .createKeyspace("e", Mode.MODE_EVENTUAL, KeyspaceOptions.getDefaultInstance()));
+    AsyncKeyspace eventual = client.keyspaceAsync("e");
+    done(eventual.put(bytes("a1"), bytes("1")));
+    done(eventual.put(bytes("a2"), bytes("2")));
+    for (int node = 1; node <= 3; node++) {
+      cluster
+          .node(node)
+          .always(
+              (item, link) ->
+                  (item.getOperation().hasDelete() ? Behaviour.supersede() : Behaviour.honest())
+                      .handle(item, link));
+    }
+    RangeDeletion deletion = eventual.deleteRange(ScanRange.prefix(bytes("a")));
+    assertEquals(0, done(deletion.nextStep()).deleted());
+    assertEquals(2, deletion.superseded());
   }
 
   @Test

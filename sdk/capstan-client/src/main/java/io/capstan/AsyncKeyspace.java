@@ -4,6 +4,7 @@ import com.google.protobuf.ByteString;
 import io.capstan.client.Answer;
 import io.capstan.client.CasOutcome;
 import io.capstan.client.Expected;
+import io.capstan.client.RangeDeletion;
 import io.capstan.client.Row;
 import io.capstan.client.ScanRange;
 import io.capstan.client.Value;
@@ -175,15 +176,19 @@ public final class AsyncKeyspace<K, V> {
    * @see Keyspace#put(Object, Object, Duration)
    */
   public CompletableFuture<Version> put(K key, V value, Duration ttl) {
-    return caller.write("put", key, sender -> with(sender).put(key(key), value(value), ttl));
+    return caller.write(
+        "put",
+        key,
+        sender -> with(sender).put(key(key), value(value), ttl),
+        AsyncKeyspace::version);
   }
 
-  private CompletionStage<Version> put(byte[] key, byte[] value, Duration ttl) {
-    return caller
-        .keyspace()
-        .put(key, value, ttl)
-        .thenApply(caller::answered)
-        .thenApply(put -> new Version(put.version()));
+  private CompletionStage<WriteResult.Put> put(byte[] key, byte[] value, Duration ttl) {
+    return caller.keyspace().put(key, value, ttl).thenApply(caller::answered);
+  }
+
+  static Version version(WriteResult.Put put) {
+    return new Version(put.version(), put.superseded());
   }
 
   /**
@@ -214,7 +219,11 @@ public final class AsyncKeyspace<K, V> {
               values,
               (row, bytes) ->
                   each.caller
-                      .write("put", row, part -> each.put(bytes.key(), bytes.value(), ttl))
+                      .write(
+                          "put",
+                          row,
+                          part -> each.put(bytes.key(), bytes.value(), ttl),
+                          AsyncKeyspace::version)
                       .result());
         });
   }
@@ -319,15 +328,24 @@ public final class AsyncKeyspace<K, V> {
    * @see Keyspace#delete(Object)
    */
   public CompletableFuture<Boolean> delete(K key) {
+    return deleteRow(key, WriteResult.Delete::existed);
+  }
+
+  /**
+   * Deletes a row. The result says whether it existed and whether the delete was discarded.
+   *
+   * @see Keyspace#deleteWithOutcome
+   */
+  public CompletableFuture<WriteOutcome> deleteWithOutcome(K key) {
+    return deleteRow(key, WriteOutcome::answered);
+  }
+
+  private <T> Call<T> deleteRow(K key, Function<WriteResult.Delete, T> returned) {
     return caller.write(
         "delete",
         key,
-        sender ->
-            sender
-                .keyspace()
-                .delete(key(key))
-                .thenApply(caller::answered)
-                .thenApply(WriteResult.Delete::existed));
+        sender -> sender.keyspace().delete(key(key)).thenApply(caller::answered),
+        returned);
   }
 
   /**
@@ -389,7 +407,10 @@ public final class AsyncKeyspace<K, V> {
 
   private CompletableFuture<Long> deleteAll(String verb, K first, Supplier<ScanRange> range) {
     return caller.read(
-        verb, first, sender -> ManyRows.delete(sender, sender.keyspace().deleteRange(range.get())));
+        verb,
+        first,
+        sender -> ManyRows.delete(sender, sender.keyspace().deleteRange(range.get())),
+        RangeDeletion::deleted);
   }
 
   /**
@@ -596,10 +617,29 @@ public final class AsyncKeyspace<K, V> {
   }
 
   private Scan<K, V> scan(ScanRange range) {
-    return new Scan<>(caller, caller.keyspace().scan(range.reverse(reverse)), this::entry);
+    return new Scan<>(new PageReader<>(caller, range.reverse(reverse), this::decodedRow));
   }
 
-  private Entry<K, V> entry(Row row) {
+  /** Returns the range of all keys, for resumable and keys-only scans. */
+  public RowRange<K, V> range() {
+    return range(ScanRange.all());
+  }
+
+  /** Returns the range of the keys that start with the encoded {@code prefix}. */
+  public RowRange<K, V> range(K prefix) {
+    return range(ScanRange.prefix(key(prefix)));
+  }
+
+  /** Returns the range from {@code start}, inclusive, to {@code end}, exclusive. */
+  public RowRange<K, V> range(K start, K end) {
+    return range(ScanRange.all().from(key(start)).to(key(end)));
+  }
+
+  private RowRange<K, V> range(ScanRange range) {
+    return new RowRange<>(this, range.reverse(reverse));
+  }
+
+  Entry<K, V> decodedRow(Row row) {
     K key = decodedKey(row.key());
     V value = decoded(values, row.value(), "the value of " + Failures.printed(key));
     return new Entry<>(key, value, new Version(row.version()), row.expiresAt());
@@ -607,6 +647,33 @@ public final class AsyncKeyspace<K, V> {
 
   private CompletionStage<Optional<Value>> row(K key) {
     return caller.keyspace().get(key(key)).thenApply(caller::answered);
+  }
+
+  /**
+   * Returns a view that preserves concurrent writes of a key.
+   *
+   * @see Keyspace#siblings
+   */
+  public AsyncSiblings<K, V> siblings(Resolver<V> resolver) {
+    return new AsyncSiblings<>(this, caller, resolver);
+  }
+
+  /**
+   * Returns a view that maps each key to a CRDT set of values.
+   *
+   * @see Keyspace#sets
+   */
+  public AsyncSets<K, V> sets() {
+    return new AsyncSets<>(this, caller);
+  }
+
+  /**
+   * Returns a view that maps each key to a CRDT map of fields to values.
+   *
+   * @see Keyspace#maps
+   */
+  public <F> AsyncMaps<K, F, V> maps(Codec<F> fields) {
+    return new AsyncMaps<>(this, caller, fields);
   }
 
   /** Returns a watch of all keys. */
@@ -638,18 +705,6 @@ public final class AsyncKeyspace<K, V> {
 
   V decodedValue(Object key, byte[] bytes) {
     return decoded(values, bytes, "the value of " + Failures.printed(key));
-  }
-
-  Siblings<K, V> siblings(Resolver<V> resolver) {
-    return new Siblings<>(this, caller, resolver);
-  }
-
-  Sets<K, V> sets() {
-    return new Sets<>(this, caller);
-  }
-
-  <F> Maps<K, F, V> maps(Codec<F> fields) {
-    return new Maps<>(this, caller, fields);
   }
 
   byte[] key(K key) {

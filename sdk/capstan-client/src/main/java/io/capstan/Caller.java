@@ -1,7 +1,9 @@
 package io.capstan;
 
 import io.capstan.client.Answer;
+import io.capstan.client.RangeDeletion;
 import io.capstan.client.RequestOptions;
+import io.capstan.client.WriteResult;
 import io.capstan.client.retry.UnknownWrite;
 import java.util.List;
 import java.util.Optional;
@@ -52,36 +54,84 @@ record Caller(
    *     context
    */
   <T> Call<T> read(String verb, @Nullable Object key, Function<Caller, CompletionStage<T>> work) {
-    return call(verb, key, false, work);
+    return call(verb, key, false, work, result -> result);
+  }
+
+  /** Like {@link #read(String, Object, Function)}, but returns only a part of the result. */
+  <R, T> Call<T> read(
+      String verb,
+      @Nullable Object key,
+      Function<Caller, CompletionStage<R>> work,
+      Function<R, T> returned) {
+    return call(verb, key, false, work, returned);
   }
 
   /** Starts a write. An unknown outcome carries a {@link PendingWrite} where possible. */
   <T> Call<T> write(String verb, @Nullable Object key, Function<Caller, CompletionStage<T>> work) {
-    return call(verb, key, true, work);
+    return call(verb, key, true, work, result -> result);
   }
 
-  private <T> Call<T> call(
+  /**
+   * Like {@link #write(String, Object, Function)}, but returns only a part of the result. The
+   * listener and the {@link PendingWrite} still see the whole result.
+   */
+  <R, T> Call<T> write(
+      String verb,
+      @Nullable Object key,
+      Function<Caller, CompletionStage<R>> work,
+      Function<R, T> returned) {
+    return call(verb, key, true, work, returned);
+  }
+
+  private <R, T> Call<T> call(
       String verb,
       @Nullable Object key,
       boolean writes,
-      Function<Caller, CompletionStage<T>> work) {
+      Function<Caller, CompletionStage<R>> work,
+      Function<R, T> returned) {
     String request =
         verb + " of " + keyspace.name() + (key == null ? "" : "/" + Failures.printed(key));
-    Call<T> call =
-        new Call<>(request, self -> writes ? PendingWrite.inFlight(request, self.result()) : null);
     RequestListener.Ending ending = listener.began(verb, keyspace.name());
+    CompletionStage<R> whole = start(work, traced(ending.traceparent()));
+    Call<T> call =
+        new Call<>(
+            request,
+            self ->
+                writes
+                    ? PendingWrite.inFlight(request, self.result().thenCompose(part -> whole))
+                    : null);
     var unused =
-        start(work, traced(ending.traceparent()))
+        whole
+            .thenApply(returned)
             .whenComplete(
                 (result, thrown) -> {
                   Throwable failure = thrown == null ? null : translate(request, writes, thrown);
                   try {
+                    long superseded =
+                        thrown == null ? superseded(whole.toCompletableFuture().join()) : 0;
+                    if (superseded > 0) {
+                      ending.superseded(superseded);
+                    }
                     ending.ended(Optional.ofNullable(failure));
                   } finally {
                     call.end(result, failure, callbacks);
                   }
                 });
     return call;
+  }
+
+  /** Returns the number of discarded writes in the result of a request. */
+  private static long superseded(@Nullable Object result) {
+    if (result instanceof WriteResult.Put put) {
+      return put.superseded() ? 1 : 0;
+    }
+    if (result instanceof WriteResult.Delete delete) {
+      return delete.superseded() ? 1 : 0;
+    }
+    if (result instanceof PutAllResult<?> all) {
+      return all.superseded().size();
+    }
+    return result instanceof RangeDeletion deletion ? deletion.superseded() : 0;
   }
 
   private Caller traced(Optional<String> traceparent) {

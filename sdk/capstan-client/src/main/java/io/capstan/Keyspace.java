@@ -3,18 +3,12 @@ package io.capstan;
 import io.capstan.runtime.Clocks;
 import java.time.Duration;
 import java.util.Collection;
-import java.util.Iterator;
-import java.util.List;
 import java.util.Map;
-import java.util.NoSuchElementException;
 import java.util.Objects;
 import java.util.Optional;
-import java.util.Spliterator;
-import java.util.Spliterators;
 import java.util.function.Consumer;
 import java.util.function.Function;
 import java.util.stream.Stream;
-import java.util.stream.StreamSupport;
 
 /**
  * A distributed map from keys to values, with blocking operations.
@@ -109,7 +103,7 @@ public final class Keyspace<K, V> {
    * @param resolver merges concurrent values into one
    */
   public Siblings<K, V> siblings(Resolver<V> resolver) {
-    return async.siblings(resolver);
+    return new Siblings<>(async.siblings(resolver));
   }
 
   /**
@@ -117,7 +111,7 @@ public final class Keyspace<K, V> {
    * siblings.
    */
   public Sets<K, V> sets() {
-    return async.sets();
+    return new Sets<>(async.sets());
   }
 
   /**
@@ -125,7 +119,7 @@ public final class Keyspace<K, V> {
    * keeps siblings.
    */
   public <F> Maps<K, F, V> maps(Codec<F> fields) {
-    return async.maps(fields);
+    return new Maps<>(async.maps(fields));
   }
 
   /** Returns a watch of all keys. Requires a keyspace with history or an EVENTUAL keyspace. */
@@ -282,7 +276,8 @@ public final class Keyspace<K, V> {
    * Writes a value, replacing any existing value and its TTL.
    *
    * <p>In an EVENTUAL keyspace the write with the highest timestamp wins, so a successful put may
-   * be superseded by an earlier one from a client whose clock is ahead.
+   * be superseded by an earlier one from a client whose clock is ahead. {@link Version#superseded}
+   * reports this.
    *
    * @param ttl the time to live, or zero for no expiration
    * @return the version of the write
@@ -305,7 +300,8 @@ public final class Keyspace<K, V> {
    * without being sent.
    *
    * <p>The failure of a row does not throw. Check {@link PutAllResult#failed}, or call {@link
-   * PutAllResult#orThrow}. To write rows atomically, use {@link #batch}.
+   * PutAllResult#orThrow}. To write rows atomically, use {@link #batch}. {@link
+   * PutAllResult#superseded} lists the rows that an EVENTUAL keyspace discarded.
    *
    * @param ttl the time to live, or zero for no expiration
    * @return the version or the failure of each row
@@ -429,6 +425,16 @@ public final class Keyspace<K, V> {
   }
 
   /**
+   * Like {@link #delete(Object)}, but also reports whether an EVENTUAL keyspace {@linkplain
+   * WriteOutcome#superseded discarded} the delete because the row has a later write.
+   *
+   * @throws OutcomeUnknownException if the row may or may not have been deleted
+   */
+  public WriteOutcome deleteWithOutcome(K key) {
+    return Call.await(blocking().deleteWithOutcome(key));
+  }
+
+  /**
    * Atomically deletes a row if it has the {@code expected} version.
    *
    * @return the result; a failed condition is reported there and does not throw
@@ -466,7 +472,8 @@ public final class Keyspace<K, V> {
    *
    * <p>This is not atomic: rows are deleted up to 1,000 at a time, so a failure may leave the range
    * partly deleted. An EVENTUAL keyspace deletes, one by one, the rows visible at this view's
-   * consistency level; use {@link #at} to change the level.
+   * consistency level; use {@link #at} to change the level. A row with a later write survives and
+   * is reported to the {@link RequestListener} as superseded.
    *
    * @param prefix a non-empty prefix; to delete all rows, drop the keyspace, which is faster
    * @return the number of rows deleted
@@ -543,7 +550,7 @@ public final class Keyspace<K, V> {
    * its own deadline. The stream does not need to be closed.
    */
   public Stream<Entry<K, V>> scan() {
-    return stream(async.scan());
+    return async.scan().stream();
   }
 
   /**
@@ -551,7 +558,7 @@ public final class Keyspace<K, V> {
    * {@code prefix}.
    */
   public Stream<Entry<K, V>> scan(K prefix) {
-    return stream(async.scan(prefix));
+    return async.scan(prefix).stream();
   }
 
   /**
@@ -559,40 +566,21 @@ public final class Keyspace<K, V> {
    * exclusive.
    */
   public Stream<Entry<K, V>> scan(K start, K end) {
-    return stream(async.scan(start, end));
+    return async.scan(start, end).stream();
   }
 
-  private static <K, V> Stream<Entry<K, V>> stream(Scan<K, V> scan) {
-    Iterator<Entry<K, V>> rows = new Rows<>(scan);
-    int order = Spliterator.ORDERED | Spliterator.NONNULL;
-    return StreamSupport.stream(Spliterators.spliteratorUnknownSize(rows, order), false);
+  /** Returns the range of all keys, for resumable and keys-only scans. */
+  public RowRange<K, V> range() {
+    return async.range();
   }
 
-  private static final class Rows<K, V> implements Iterator<Entry<K, V>> {
-    private final Scan<K, V> scan;
-    private Iterator<Entry<K, V>> page = List.<Entry<K, V>>of().iterator();
-    private boolean last;
+  /** Returns the range of the keys that start with the encoded {@code prefix}. */
+  public RowRange<K, V> range(K prefix) {
+    return async.range(prefix);
+  }
 
-    Rows(Scan<K, V> scan) {
-      this.scan = scan;
-    }
-
-    @Override
-    public boolean hasNext() {
-      if (!page.hasNext() && !last) {
-        Call.checkMayBlock();
-        page = Call.await(scan.next()).iterator();
-        last = !page.hasNext();
-      }
-      return page.hasNext();
-    }
-
-    @Override
-    public Entry<K, V> next() {
-      if (!hasNext()) {
-        throw new NoSuchElementException();
-      }
-      return page.next();
-    }
+  /** Returns the range from {@code start}, inclusive, to {@code end}, exclusive. */
+  public RowRange<K, V> range(K start, K end) {
+    return async.range(start, end);
   }
 }

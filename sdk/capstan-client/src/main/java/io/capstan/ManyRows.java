@@ -121,15 +121,15 @@ final class ManyRows {
             });
   }
 
-  /** Runs a range deletion to completion and returns the number of rows deleted. */
-  static CompletionStage<Long> delete(Caller caller, RangeDeletion deletion) {
+  /** Runs a range deletion to completion and returns it. */
+  static CompletionStage<RangeDeletion> delete(Caller caller, RangeDeletion deletion) {
     return deletion
         .nextStep()
         .thenCompose(
             progress -> {
               caller.notifyListener(progress.receipts());
               return progress.isDone()
-                  ? CompletableFuture.completedStage(progress.deleted())
+                  ? CompletableFuture.completedStage(deletion)
                   : delete(caller, deletion);
             });
   }

@@ -1,11 +1,9 @@
 package io.capstan;
 
-import io.capstan.client.merge.AsyncMaps;
 import java.time.Duration;
-import java.util.LinkedHashMap;
 import java.util.Map;
-import java.util.Objects;
 import java.util.Optional;
+import java.util.function.UnaryOperator;
 
 /**
  * CRDT maps (observed-remove maps) whose fields can be written individually on any side of a
@@ -16,52 +14,36 @@ import java.util.Optional;
  * @param <F> the type of field names
  * @param <V> the type of field values
  */
-public final class Maps<K, F, V> {
-  private final AsyncKeyspace<K, V> rows;
-  private final Caller caller;
-  private final Codec<F> fields;
+public final class Maps<K, F, V> extends CrdtView<Maps<K, F, V>> {
+  private final AsyncMaps<K, F, V> async;
 
-  Maps(AsyncKeyspace<K, V> rows, Caller caller, Codec<F> fields) {
-    this.rows = rows;
-    this.caller = caller;
-    this.fields = fields;
+  Maps(AsyncMaps<K, F, V> async) {
+    this.async = async;
+  }
+
+  @Override
+  Maps<K, F, V> with(UnaryOperator<Caller> change) {
+    return new Maps<>(async.with(change));
+  }
+
+  /** Returns a non-blocking view with the same options. */
+  public AsyncMaps<K, F, V> async() {
+    return async;
+  }
+
+  private AsyncMaps<K, F, V> blocking() {
+    Call.checkMayBlock();
+    return async;
   }
 
   /** Returns all fields of a map, ordered by their encoded names. */
   public Map<F, V> get(K key) {
-    Call.checkMayBlock();
-    return Call.await(
-        caller.read(
-            "get",
-            key,
-            sender ->
-                new AsyncMaps(sender.keyspace())
-                    .get(rows.key(key))
-                    .thenApply(sender::answered)
-                    .thenApply(
-                        found -> {
-                          Map<F, V> map = new LinkedHashMap<>();
-                          found.forEach(
-                              (field, value) ->
-                                  map.put(
-                                      rows.decoded(fields, field.toByteArray(), "a field"),
-                                      rows.value(key, value.bytes())));
-                          return map;
-                        })));
+    return Call.await(blocking().get(key));
   }
 
   /** Returns the value of one field, or empty if the map has no such field. */
   public Optional<V> get(K key, F field) {
-    Call.checkMayBlock();
-    return Call.await(
-        caller.read(
-            "get",
-            key,
-            sender ->
-                new AsyncMaps(sender.keyspace())
-                    .get(rows.key(key), field(field))
-                    .thenApply(sender::answered)
-                    .thenApply(found -> found.map(value -> rows.value(key, value.bytes())))));
+    return Call.await(blocking().get(key, field));
   }
 
   /** Like {@link #put(Object, Object, Object, Duration)}, but the field does not expire. */
@@ -76,14 +58,7 @@ public final class Maps<K, F, V> {
    * @throws OutcomeUnknownException if the field may or may not have been written
    */
   public void put(K key, F field, V value, Duration ttl) {
-    Call.checkMayBlock();
-    Call.await(
-        caller.write(
-            "put",
-            key,
-            sender ->
-                new AsyncMaps(sender.keyspace())
-                    .put(rows.key(key), field(field), rows.value(value), ttl)));
+    Call.await(blocking().put(key, field, value, ttl));
   }
 
   /**
@@ -92,15 +67,6 @@ public final class Maps<K, F, V> {
    * @throws OutcomeUnknownException if the field may or may not have been removed
    */
   public boolean remove(K key, F field) {
-    Call.checkMayBlock();
-    return Call.await(
-        caller.write(
-            "remove",
-            key,
-            sender -> new AsyncMaps(sender.keyspace()).remove(rows.key(key), field(field))));
-  }
-
-  private byte[] field(F field) {
-    return fields.encode(Objects.requireNonNull(field, "the field is null"));
+    return Call.await(blocking().remove(key, field));
   }
 }

@@ -3,8 +3,11 @@ package io.capstan;
 import java.util.Collection;
 import java.util.Collections;
 import java.util.LinkedHashMap;
+import java.util.LinkedHashSet;
 import java.util.Map;
+import java.util.Objects;
 import java.util.Optional;
+import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 
 /**
@@ -60,6 +63,15 @@ public record PutAllResult<K>(Map<K, Version> written, Map<K, CapstanException> 
         written.isEmpty()
             && failed.values().stream().allMatch(UnavailableException.class::isInstance);
     return unavailable ? failed.values().stream().findFirst() : Optional.empty();
+  }
+
+  /**
+   * Returns the keys in {@link #written} whose puts were {@linkplain Version#superseded discarded}.
+   */
+  public Set<K> superseded() {
+    Set<K> keys = new LinkedHashSet<>(written.keySet());
+    keys.removeIf(key -> !Objects.requireNonNull(written.get(key)).superseded());
+    return Collections.unmodifiableSet(keys);
   }
 
   /** Throws the first failure, if there is one. */

@@ -30,6 +30,14 @@ public interface RequestListener {
     void ended(Optional<Throwable> failure);
 
     /**
+     * Called before {@link #ended} if the request completed but some of its puts or deletes were
+     * {@linkplain Version#superseded discarded}.
+     *
+     * @param writes the number of discarded writes, at least 1
+     */
+    default void superseded(long writes) {}
+
+    /**
      * Returns the W3C trace context of the request's span, such as {@code 00-TRACE-SPAN-01}, which
      * becomes the parent of the nodes' spans. Called once, before anything is sent.
      *

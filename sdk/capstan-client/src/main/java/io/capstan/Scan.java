@@ -1,13 +1,8 @@
 package io.capstan;
 
-import io.capstan.client.Row;
-import io.capstan.client.ScanPage;
-import io.capstan.client.Scanner;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
-import java.util.concurrent.CompletionStage;
-import java.util.function.Function;
-import org.jspecify.annotations.Nullable;
+import java.util.stream.Stream;
 
 /**
  * A paginated scan. Each page is a separate read, so the scan is not a consistent snapshot.
@@ -18,19 +13,10 @@ import org.jspecify.annotations.Nullable;
  * @param <V> the type of values
  */
 public final class Scan<K, V> {
-  private final Caller caller;
-  private final Scanner scanner;
-  private final Function<Row, Entry<K, V>> entry;
+  private final PageReader<Entry<K, V>> pages;
 
-  /** The page fetched but not yet returned, kept so that a decoding failure skips no rows. */
-  private volatile @Nullable ScanPage fetched;
-
-  private volatile boolean last;
-
-  Scan(Caller caller, Scanner scanner, Function<Row, Entry<K, V>> entry) {
-    this.caller = caller;
-    this.scanner = scanner;
-    this.entry = entry;
+  Scan(PageReader<Entry<K, V>> pages) {
+    this.pages = pages;
   }
 
   /**
@@ -38,23 +24,10 @@ public final class Scan<K, V> {
    * to retry the same page.
    */
   public CompletableFuture<List<Entry<K, V>>> next() {
-    Caller reporting = last ? caller.withoutListener() : caller;
-    return reporting.read("scan", null, sender -> page(sender).thenApply(this::entries));
+    return pages.next();
   }
 
-  private CompletionStage<ScanPage> page(Caller sender) {
-    ScanPage pending = fetched;
-    return pending == null
-        ? scanner.nextPage(sender.keyspace().options().traceparent().orElse(""))
-        : CompletableFuture.completedStage(pending);
-  }
-
-  private List<Entry<K, V>> entries(ScanPage page) {
-    fetched = page;
-    List<Entry<K, V>> entries = page.rows().stream().map(entry).toList();
-    caller.notifyListener(page.receipts());
-    last = page.last();
-    fetched = null;
-    return entries;
+  Stream<Entry<K, V>> stream() {
+    return pages.stream();
   }
 }

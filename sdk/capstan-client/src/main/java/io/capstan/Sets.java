@@ -1,9 +1,7 @@
 package io.capstan;
 
-import com.google.protobuf.ByteString;
-import io.capstan.client.merge.AsyncSets;
-import java.util.LinkedHashSet;
 import java.util.Set;
+import java.util.function.UnaryOperator;
 
 /**
  * CRDT sets (observed-remove sets) that can be modified on any side of a network partition. An add
@@ -12,45 +10,36 @@ import java.util.Set;
  * @param <K> the type of keys
  * @param <E> the type of elements
  */
-public final class Sets<K, E> {
-  private final AsyncKeyspace<K, E> rows;
-  private final Caller caller;
+public final class Sets<K, E> extends CrdtView<Sets<K, E>> {
+  private final AsyncSets<K, E> async;
 
-  Sets(AsyncKeyspace<K, E> rows, Caller caller) {
-    this.rows = rows;
-    this.caller = caller;
+  Sets(AsyncSets<K, E> async) {
+    this.async = async;
+  }
+
+  @Override
+  Sets<K, E> with(UnaryOperator<Caller> change) {
+    return new Sets<>(async.with(change));
+  }
+
+  /** Returns a non-blocking view with the same options. */
+  public AsyncSets<K, E> async() {
+    return async;
+  }
+
+  private AsyncSets<K, E> blocking() {
+    Call.checkMayBlock();
+    return async;
   }
 
   /** Returns the elements of a set, ordered by their encoded bytes. */
   public Set<E> get(K key) {
-    Call.checkMayBlock();
-    return Call.await(
-        caller.read(
-            "get",
-            key,
-            sender ->
-                new AsyncSets(sender.keyspace())
-                    .get(rows.key(key))
-                    .thenApply(sender::answered)
-                    .thenApply(
-                        found -> {
-                          Set<E> elements = new LinkedHashSet<>();
-                          for (ByteString element : found) {
-                            elements.add(rows.value(key, element.toByteArray()));
-                          }
-                          return elements;
-                        })));
+    return Call.await(blocking().get(key));
   }
 
   /** Returns whether a set contains {@code element}, comparing encoded bytes. */
   public boolean contains(K key, E element) {
-    Call.checkMayBlock();
-    return Call.await(
-        caller.read(
-            "contains",
-            key,
-            sender ->
-                new AsyncSets(sender.keyspace()).contains(rows.key(key), rows.value(element))));
+    return Call.await(blocking().contains(key, element));
   }
 
   /**
@@ -60,12 +49,7 @@ public final class Sets<K, E> {
    *     repeated
    */
   public void add(K key, E element) {
-    Call.checkMayBlock();
-    Call.await(
-        caller.write(
-            "add",
-            key,
-            sender -> new AsyncSets(sender.keyspace()).add(rows.key(key), rows.value(element))));
+    Call.await(blocking().add(key, element));
   }
 
   /**
@@ -74,11 +58,6 @@ public final class Sets<K, E> {
    * @throws OutcomeUnknownException if the element may or may not have been removed
    */
   public boolean remove(K key, E element) {
-    Call.checkMayBlock();
-    return Call.await(
-        caller.write(
-            "remove",
-            key,
-            sender -> new AsyncSets(sender.keyspace()).remove(rows.key(key), rows.value(element))));
+    return Call.await(blocking().remove(key, element));
   }
 }

@@ -1,11 +1,10 @@
 package io.capstan;
 
-import io.capstan.client.merge.AsyncSiblings;
-import io.capstan.client.merge.Seen;
 import java.time.Duration;
 import java.util.List;
 import java.util.Optional;
 import java.util.function.Function;
+import java.util.function.UnaryOperator;
 
 /**
  * A view of a keyspace in which no write is lost. Concurrent writes to a key are kept as siblings
@@ -16,72 +15,76 @@ import java.util.function.Function;
  * @param <K> the type of keys
  * @param <V> the type of values
  */
-public final class Siblings<K, V> {
-  private final AsyncKeyspace<K, V> rows;
-  private final Caller caller;
-  private final Resolver<V> resolver;
+public final class Siblings<K, V> extends CrdtView<Siblings<K, V>> {
+  private final AsyncSiblings<K, V> async;
 
-  Siblings(AsyncKeyspace<K, V> rows, Caller caller, Resolver<V> resolver) {
-    this.rows = rows;
-    this.caller = caller;
-    this.resolver = resolver;
+  Siblings(AsyncSiblings<K, V> async) {
+    this.async = async;
   }
 
-  /** The values of a key, with the causal context needed to replace them. */
-  private record Read<V>(List<V> values, Seen seen) {}
+  @Override
+  Siblings<K, V> with(UnaryOperator<Caller> change) {
+    return new Siblings<>(async.with(change));
+  }
+
+  /** Returns a non-blocking view with the same options. */
+  public AsyncSiblings<K, V> async() {
+    return async;
+  }
+
+  private AsyncSiblings<K, V> blocking() {
+    Call.checkMayBlock();
+    return async;
+  }
 
   /** Returns the value of a key, merged by the resolver if there are siblings. */
   public Optional<V> get(K key) {
-    return resolved(getAll(key));
+    return async.resolved(getAll(key));
   }
 
   /** Returns all siblings of a key, newest first. */
   public List<V> getAll(K key) {
-    return read(key).values();
+    return Call.await(blocking().getAll(key));
   }
 
-  private Read<V> read(K key) {
-    Call.checkMayBlock();
-    return Call.await(
-        caller.read(
-            "get",
-            key,
-            sender ->
-                new AsyncSiblings(sender.keyspace())
-                    .get(rows.key(key))
-                    .thenApply(
-                        found -> {
-                          sender.notifyListener(found.receipts());
-                          List<V> values =
-                              found.values().stream()
-                                  .map(value -> rows.value(key, value.bytes()))
-                                  .toList();
-                          return new Read<>(values, found.seen());
-                        })));
+  /**
+   * Returns all siblings of a key with their causal context, for a later {@link #put} or {@link
+   * #delete} by any client.
+   */
+  public SiblingValues<V> read(K key) {
+    return Call.await(blocking().read(key));
   }
 
-  private Optional<V> resolved(List<V> values) {
-    return values.size() < 2 ? values.stream().findFirst() : Optional.of(resolver.resolve(values));
+  /** Like {@link #put(Object, Object, Seen, Duration)}, but the value does not expire. */
+  public Version put(K key, V value, Seen seen) {
+    return put(key, value, seen, Duration.ZERO);
   }
 
-  private void write(K key, V value, Seen seen) {
-    var unused =
-        Call.await(
-            caller.write(
-                "put",
-                key,
-                sender ->
-                    new AsyncSiblings(sender.keyspace())
-                        .put(rows.key(key), rows.value(value), Duration.ZERO, seen)
-                        .thenApply(sender::answered)));
+  /**
+   * Writes a value that replaces the siblings in {@code seen}. All other siblings remain.
+   *
+   * @param seen the context of a {@link #read} of the same key, or {@link Seen#NOTHING}
+   * @param ttl the value's time to live, or zero for no expiration
+   * @return the version of the write
+   * @throws OutcomeUnknownException if the write may or may not have been applied
+   */
+  public Version put(K key, V value, Seen seen, Duration ttl) {
+    return Call.await(blocking().put(key, value, seen, ttl));
   }
 
-  private void delete(K key, Seen seen) {
-    Call.await(
-        caller.write(
-            "delete",
-            key,
-            sender -> new AsyncSiblings(sender.keyspace()).delete(rows.key(key), seen)));
+  /**
+   * Deletes the siblings in {@code seen}. All other siblings remain.
+   *
+   * @param seen the context of a {@link #read} of the same key
+   * @throws OutcomeUnknownException if the siblings may or may not have been deleted
+   */
+  public void delete(K key, Seen seen) {
+    Call.await(blocking().delete(key, seen));
+  }
+
+  /** Like {@link #update(Object, Function, Duration)}, but the new value does not expire. */
+  public Optional<V> update(K key, Function<Optional<V>, Optional<V>> change) {
+    return update(key, change, Duration.ZERO);
   }
 
   /**
@@ -90,17 +93,14 @@ public final class Siblings<K, V> {
    *
    * @param change computes the new value, or returns empty to delete. It runs once, on the calling
    *     thread.
+   * @param ttl the new value's time to live, or zero for no expiration
    * @return the new value
    * @throws OutcomeUnknownException if the write may or may not have been applied
    */
-  public Optional<V> update(K key, Function<Optional<V>, Optional<V>> change) {
-    Read<V> read = read(key);
-    Optional<V> changed = change.apply(resolved(read.values()));
-    if (changed.isPresent()) {
-      write(key, changed.get(), read.seen());
-    } else {
-      delete(key, read.seen());
-    }
+  public Optional<V> update(K key, Function<Optional<V>, Optional<V>> change, Duration ttl) {
+    SiblingValues<V> read = read(key);
+    Optional<V> changed = change.apply(async.resolved(read.values()));
+    var unused = Call.await(async.replace(key, changed, read.seen(), ttl));
     return changed;
   }
 }

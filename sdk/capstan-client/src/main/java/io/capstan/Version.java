@@ -12,9 +12,15 @@ import java.util.HexFormat;
  */
 public final class Version implements Comparable<Version> {
   private final byte[] bytes;
+  private final boolean superseded;
 
   Version(byte[] bytes) {
+    this(bytes, false);
+  }
+
+  Version(byte[] bytes, boolean superseded) {
     this.bytes = bytes;
+    this.superseded = superseded;
   }
 
   /**
@@ -26,6 +32,18 @@ public final class Version implements Comparable<Version> {
     byte[] bytes = HexFormat.of().parseHex(text);
     io.capstan.version.Version.parse(bytes);
     return new Version(bytes);
+  }
+
+  /**
+   * Returns true if the write that returned this version was discarded, because a responding
+   * replica of an EVENTUAL keyspace already had a write with a later timestamp. False does not rule
+   * out a later write on a replica that did not respond.
+   *
+   * <p>The flag is not part of {@link #equals} or {@link #toString}. It is false for a version that
+   * was read or parsed.
+   */
+  public boolean superseded() {
+    return superseded;
   }
 
   /**

@@ -7,8 +7,8 @@ import java.util.OptionalLong;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The outcome of a write whose response was lost, as determined by {@link Capstan#outcome} or
- * {@link PendingWrite#answer}. The result fields are present where they apply and are known.
+ * The outcome of a write, as returned by {@link Capstan#outcome}, {@link PendingWrite#answer} and
+ * {@link Keyspace#deleteWithOutcome}. The result fields are present where they apply and are known.
  *
  * @param version the version written or, if a condition failed, the version of the existing row
  * @param existed whether a delete, touch or get-and-set found a row
@@ -66,13 +66,16 @@ public record WriteOutcome(
     }
     WriteOutcome applied = of(State.APPLIED, "");
     if (answer instanceof WriteResult.Put put) {
-      return applied.with(new Version(put.version()));
+      return applied.with(new Version(put.version(), put.superseded()));
     }
     if (answer instanceof Version version) {
       return applied.with(version);
     }
     if (answer instanceof WriteResult.Delete delete) {
-      return applied.existed(delete.existed());
+      WriteOutcome deleted = applied.existed(delete.existed());
+      return delete.version().length == 0
+          ? deleted
+          : deleted.with(new Version(delete.version(), delete.superseded()));
     }
     if (answer instanceof Boolean existed) {
       return applied.existed(existed);
@@ -122,6 +125,14 @@ public record WriteOutcome(
 
   private WriteOutcome number(long sum) {
     return new WriteOutcome(state, version, existed, OptionalLong.of(sum), reason);
+  }
+
+  /**
+   * Returns true if an EVENTUAL keyspace acknowledged the put or delete but {@linkplain
+   * Version#superseded discarded} it in favor of a later write. The state is APPLIED in that case.
+   */
+  public boolean superseded() {
+    return version.filter(Version::superseded).isPresent();
   }
 
   /** Returns true if the write is known to have been applied. */

@@ -58,6 +58,20 @@ class ListenersTest {
     assertEquals("UNAVAILABLE", span.getAttributes().get(AttributeKey.stringKey("error.type")));
   }
 
+  @Test
+  void openTelemetryRecordsDiscardedWrites() {
+    InMemorySpanExporter spans = InMemorySpanExporter.create();
+    SdkTracerProvider tracers =
+        SdkTracerProvider.builder().addSpanProcessor(SimpleSpanProcessor.create(spans)).build();
+    RequestListener.Ending ending =
+        new OpenTelemetryListener(OpenTelemetrySdk.builder().setTracerProvider(tracers).build())
+            .began("putAll", "orders");
+    ending.superseded(2);
+    ending.ended(Optional.empty());
+    SpanData span = spans.getFinishedSpanItems().get(0);
+    assertEquals(2L, span.getAttributes().get(AttributeKey.longKey("capstan.superseded")));
+  }
+
   private static Optional<String> traceparent(Sampler sampler) {
     SdkTracerProvider tracers =
         SdkTracerProvider.builder()

@@ -2,6 +2,7 @@ package io.capstan;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
+import static org.junit.jupiter.api.Assertions.assertNotEquals;
 import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
@@ -9,11 +10,14 @@ import io.capstan.client.CapstanClient;
 import io.capstan.v1.KeyspaceOptions;
 import java.io.IOException;
 import java.nio.file.Path;
+import java.time.Duration;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
 import java.util.TreeSet;
+import java.util.concurrent.CopyOnWriteArrayList;
+import java.util.function.Consumer;
 import java.util.stream.Collectors;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
@@ -77,6 +81,83 @@ class MergingTest {
     assertEquals(List.of("bread eggs milk"), carts.getAll("ann"));
     carts.update("ann", cart -> Optional.empty());
     assertEquals(Optional.empty(), carts.get("ann"));
+  }
+
+  @Test
+  void aContextCarriedAsTextReplacesOnlyWhatItsReaderSaw() {
+    assertEquals(Seen.NOTHING, Seen.parse(carts.read("bob").seen().text()));
+    carts.put("bob", "milk", Seen.NOTHING);
+    String text = carts.read("bob").seen().text();
+    carts.put("bob", "bread", Seen.NOTHING);
+    try (Capstan other = Capstan.open(node.address)) {
+      Siblings<String, String> elsewhere = other.keyspace("carts").siblings(MergingTest::union);
+      elsewhere.put("bob", "milk eggs", Seen.parse(text));
+      SiblingValues<String> both = carts.read("bob");
+      assertEquals(Set.of("bread", "milk eggs"), Set.copyOf(both.values()));
+      carts.put("bob", "tea", Seen.NOTHING);
+      elsewhere.delete("bob", Seen.parse(both.seen().text()));
+    }
+    assertEquals(List.of("tea"), carts.getAll("bob"));
+    assertThrows(RefusedException.class, () -> Seen.parse("%"));
+  }
+
+  @Test
+  void siblingsExpire() {
+    Duration brief = Duration.ofMillis(1);
+    carts.put("eve", "kept", Seen.NOTHING, Duration.ofHours(1));
+    carts.put("eve", "put", Seen.NOTHING, brief);
+    carts.update("fay", none -> Optional.of("updated"), brief);
+    carts.async().update("gil", none -> Optional.of("updated"), brief).join();
+    Await.until(
+        "the brief values expire",
+        () ->
+            carts.getAll("eve").equals(List.of("kept"))
+                && carts.get("fay").isEmpty()
+                && carts.get("gil").isEmpty());
+  }
+
+  @Test
+  void asynchronousCallsCanBeChainedOnClientThreads() {
+    AsyncSiblings<String, String> siblings = rows.async().siblings(MergingTest::union);
+    AsyncSets<String, String> sets = rows.async().sets();
+    AsyncMaps<String, Long, String> maps = rows.async().maps(Codec.number());
+    Optional<String> cart =
+        siblings
+            .put("async", "milk", Seen.NOTHING)
+            .thenCompose(done -> siblings.update("async", old -> old.map(c -> c + " tea")))
+            .thenCompose(done -> siblings.put("async", "eggs", Seen.NOTHING))
+            .thenCompose(done -> sets.add("async", "a"))
+            .thenCompose(done -> maps.put("async", 1L, "one"))
+            .thenCompose(done -> siblings.get("async"))
+            .join();
+    assertEquals(Optional.of("eggs milk tea"), cart);
+    assertEquals(Set.of("a"), sets.get("async").join());
+    assertEquals(Map.of(1L, "one"), maps.get("async").join());
+  }
+
+  @Test
+  void eachViewAppliesItsOptions() {
+    checkOptions(
+        carts, view -> view.put("options", "a", Seen.NOTHING), view -> view.get("options"));
+    checkOptions(rows.sets(), view -> view.add("options", "a"), view -> view.get("options"));
+    checkOptions(
+        rows.maps(Codec.utf8()),
+        view -> view.put("options", "a", "b"),
+        view -> view.get("options"));
+  }
+
+  private static <T extends CrdtView<T>> void checkOptions(
+      T view, Consumer<T> write, Consumer<T> read) {
+    Session user = client.newSession();
+    String before = user.text();
+    write.accept(view.in(user).waitingFor(Quorum.ALL).within(Duration.ofSeconds(30)));
+    assertNotEquals(before, user.text());
+
+    List<String> levels = new CopyOnWriteArrayList<>();
+    T observed = view.receipts(receipt -> levels.add(receipt.level()));
+    read.accept(observed.at(Level.EVENTUAL));
+    read.accept(observed.at(Level.SESSION));
+    assertEquals(List.of("EVENTUAL", "SESSION"), levels);
   }
 
   @Test

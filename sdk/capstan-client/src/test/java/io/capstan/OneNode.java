@@ -36,6 +36,7 @@ final class OneNode implements AutoCloseable {
             "--raft-port=" + UnusedPorts.one(),
             "--admin-port=" + UnusedPorts.one(),
             "--strong-shards=4",
+            "--eventual-clock-skew-max=1h",
             "--raft-first-election-timeout-min=50ms",
             "--raft-first-election-timeout-max=100ms");
     Node node = new Node(ServerConfig.ofFlags(flags), Seams.system());

@@ -9,10 +9,13 @@ import java.util.Optional;
 /**
  * A listener that records every request in the Micrometer timer {@code capstan.client.requests},
  * tagged with {@code verb}, {@code keyspace} and {@code outcome}. The outcome is {@code OK}, the
- * error code, or the class name of another exception, such as a codec's.
+ * error code, or the class name of another exception, such as a codec's. The counter {@code
+ * capstan.client.superseded}, tagged with {@code verb} and {@code keyspace}, counts discarded
+ * writes.
  */
 public final class MicrometerListener implements RequestListener {
   private static final String NAME = "capstan.client.requests";
+  private static final String SUPERSEDED = "capstan.client.superseded";
 
   private final MeterRegistry registry;
 
@@ -24,9 +27,18 @@ public final class MicrometerListener implements RequestListener {
   @Override
   public Ending began(String verb, String keyspace) {
     Timer.Sample sample = Timer.start(registry);
-    return failure ->
+    return new Ending() {
+      @Override
+      public void superseded(long writes) {
+        registry.counter(SUPERSEDED, "verb", verb, "keyspace", keyspace).increment((double) writes);
+      }
+
+      @Override
+      public void ended(Optional<Throwable> failure) {
         sample.stop(
             registry.timer(NAME, "verb", verb, "keyspace", keyspace, "outcome", outcome(failure)));
+      }
+    };
   }
 
   private static String outcome(Optional<Throwable> failure) {

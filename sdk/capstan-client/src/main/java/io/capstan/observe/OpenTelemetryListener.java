@@ -13,7 +13,8 @@ import java.util.Optional;
 /**
  * A listener that creates an OpenTelemetry client span for every request, as a child of the
  * caller's current span. Attributes follow the semantic conventions for databases. Nodes configured
- * with a {@code trace-endpoint} add their own spans as its children.
+ * with a {@code trace-endpoint} add their own spans as its children. The attribute {@code
+ * capstan.superseded} is the number of discarded writes, if there were any.
  */
 public final class OpenTelemetryListener implements RequestListener {
   private final Tracer tracer;
@@ -45,6 +46,11 @@ public final class OpenTelemetryListener implements RequestListener {
       return context.isSampled()
           ? Optional.of("00-" + context.getTraceId() + "-" + context.getSpanId() + "-01")
           : Optional.empty();
+    }
+
+    @Override
+    public void superseded(long writes) {
+      span.setAttribute("capstan.superseded", writes);
     }
 
     @Override

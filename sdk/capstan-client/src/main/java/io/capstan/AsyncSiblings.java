@@ -1,0 +1,137 @@
+package io.capstan;
+
+import java.time.Duration;
+import java.util.List;
+import java.util.Optional;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CompletionStage;
+import java.util.function.Function;
+import java.util.function.UnaryOperator;
+
+/**
+ * The non-blocking counterpart of {@link Siblings}, which documents each operation. Futures
+ * complete like those of {@link AsyncKeyspace}. Immutable if the resolver is.
+ *
+ * @param <K> the type of keys
+ * @param <V> the type of values
+ */
+public final class AsyncSiblings<K, V> extends CrdtView<AsyncSiblings<K, V>> {
+  private final AsyncKeyspace<K, V> rows;
+  private final Caller caller;
+  private final Resolver<V> resolver;
+
+  AsyncSiblings(AsyncKeyspace<K, V> rows, Caller caller, Resolver<V> resolver) {
+    this.rows = rows;
+    this.caller = caller;
+    this.resolver = resolver;
+  }
+
+  @Override
+  AsyncSiblings<K, V> with(UnaryOperator<Caller> change) {
+    return new AsyncSiblings<>(rows, change.apply(caller), resolver);
+  }
+
+  /**
+   * Reads the value of a key. The resolver runs as a callback of the read and merges any siblings.
+   */
+  public CompletableFuture<Optional<V>> get(K key) {
+    return getAll(key).thenApply(this::resolved);
+  }
+
+  /** Reads all siblings of a key, newest first. */
+  public CompletableFuture<List<V>> getAll(K key) {
+    return caller.read("get", key, sender -> read(sender, key), SiblingValues::values);
+  }
+
+  /** Reads all siblings of a key with their causal context. */
+  public CompletableFuture<SiblingValues<V>> read(K key) {
+    return caller.read("get", key, sender -> read(sender, key));
+  }
+
+  private CompletionStage<SiblingValues<V>> read(Caller sender, K key) {
+    return siblings(sender)
+        .get(rows.key(key))
+        .thenApply(
+            found -> {
+              sender.notifyListener(found.receipts());
+              List<V> values =
+                  found.values().stream().map(value -> rows.value(key, value.bytes())).toList();
+              return new SiblingValues<>(values, new Seen(found.seen(), false));
+            });
+  }
+
+  Optional<V> resolved(List<V> values) {
+    return values.size() < 2 ? values.stream().findFirst() : Optional.of(resolver.resolve(values));
+  }
+
+  /** Writes a value without a TTL that replaces the siblings in {@code seen}. */
+  public CompletableFuture<Version> put(K key, V value, Seen seen) {
+    return put(key, value, seen, Duration.ZERO);
+  }
+
+  /** Writes a value with the given TTL that replaces the siblings in {@code seen}. */
+  public CompletableFuture<Version> put(K key, V value, Seen seen, Duration ttl) {
+    return caller.write(
+        "put",
+        key,
+        sender -> {
+          byte[] keyBytes = rows.key(key);
+          byte[] valueBytes = rows.value(value);
+          return observe(sender, keyBytes, seen)
+              .thenCompose(context -> siblings(sender).put(keyBytes, valueBytes, ttl, context))
+              .thenApply(sender::answered);
+        },
+        AsyncKeyspace::version);
+  }
+
+  /** Deletes the siblings in {@code seen}. */
+  public CompletableFuture<Void> delete(K key, Seen seen) {
+    return caller.write(
+        "delete",
+        key,
+        sender -> {
+          byte[] bytes = rows.key(key);
+          return observe(sender, bytes, seen)
+              .thenCompose(context -> siblings(sender).delete(bytes, context));
+        });
+  }
+
+  /**
+   * Returns the context for a write. If it came from text, first reads the key, so that the write
+   * is stamped later than the siblings that it replaces.
+   */
+  private static CompletionStage<io.capstan.client.merge.Seen> observe(
+      Caller sender, byte[] key, Seen seen) {
+    return seen.isParsed()
+        ? siblings(sender).get(key).thenApply(found -> seen.raw())
+        : CompletableFuture.completedStage(seen.raw());
+  }
+
+  /** Like {@link #update(Object, Function, Duration)}, but the new value does not expire. */
+  public CompletableFuture<Optional<V>> update(K key, Function<Optional<V>, Optional<V>> change) {
+    return update(key, change, Duration.ZERO);
+  }
+
+  /**
+   * Like {@link Siblings#update(Object, Function, Duration)}, but runs the resolver and {@code
+   * change} as a callback of the read.
+   */
+  public CompletableFuture<Optional<V>> update(
+      K key, Function<Optional<V>, Optional<V>> change, Duration ttl) {
+    return read(key)
+        .thenCompose(
+            read -> {
+              Optional<V> changed = change.apply(resolved(read.values()));
+              return replace(key, changed, read.seen(), ttl).thenApply(written -> changed);
+            });
+  }
+
+  /** Replaces the siblings in {@code seen} with a value, or deletes them if there is none. */
+  CompletableFuture<?> replace(K key, Optional<V> value, Seen seen, Duration ttl) {
+    return value.isPresent() ? put(key, value.get(), seen, ttl) : delete(key, seen);
+  }
+
+  private static io.capstan.client.merge.AsyncSiblings siblings(Caller sender) {
+    return new io.capstan.client.merge.AsyncSiblings(sender.keyspace());
+  }
+}

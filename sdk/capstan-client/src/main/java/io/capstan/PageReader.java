@@ -1,0 +1,87 @@
+package io.capstan;
+
+import io.capstan.client.Row;
+import io.capstan.client.ScanPage;
+import io.capstan.client.ScanRange;
+import io.capstan.client.Scanner;
+import java.util.Collections;
+import java.util.Iterator;
+import java.util.List;
+import java.util.NoSuchElementException;
+import java.util.Spliterator;
+import java.util.Spliterators;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CompletionStage;
+import java.util.function.Function;
+import java.util.stream.Stream;
+import java.util.stream.StreamSupport;
+import org.jspecify.annotations.Nullable;
+
+/** A reader of the decoded pages of one scan. Request only one page at a time. */
+final class PageReader<T> {
+  private final Caller caller;
+  private final Scanner scanner;
+  private final Function<Row, T> decode;
+
+  /** The page fetched but not yet returned, kept so that a decoding failure skips no rows. */
+  private volatile @Nullable ScanPage fetched;
+
+  private volatile boolean last;
+
+  PageReader(Caller caller, ScanRange range, Function<Row, T> decode) {
+    this.caller = caller;
+    this.scanner = caller.keyspace().scan(range);
+    this.decode = decode;
+  }
+
+  /** Returns the next page, which is empty at the end. A failed page can be requested again. */
+  Call<List<T>> next() {
+    Caller reporting = last ? caller.withoutListener() : caller;
+    return reporting.read("scan", null, sender -> page(sender).thenApply(this::decoded));
+  }
+
+  private CompletionStage<ScanPage> page(Caller sender) {
+    ScanPage pending = fetched;
+    return pending == null
+        ? scanner.nextPage(sender.keyspace().options().traceparent().orElse(""))
+        : CompletableFuture.completedStage(pending);
+  }
+
+  private List<T> decoded(ScanPage page) {
+    fetched = page;
+    List<T> items = page.rows().stream().map(decode).toList();
+    caller.notifyListener(page.receipts());
+    last = page.last();
+    fetched = null;
+    return items;
+  }
+
+  /** Returns the remaining rows as a stream that blocks for each page. */
+  Stream<T> stream() {
+    int order = Spliterator.ORDERED | Spliterator.NONNULL;
+    return StreamSupport.stream(Spliterators.spliteratorUnknownSize(new Items(), order), false);
+  }
+
+  private final class Items implements Iterator<T> {
+    private Iterator<T> page = Collections.emptyIterator();
+    private boolean ended;
+
+    @Override
+    public boolean hasNext() {
+      if (!page.hasNext() && !ended) {
+        Call.checkMayBlock();
+        page = PageReader.this.next().await().iterator();
+        ended = !page.hasNext();
+      }
+      return page.hasNext();
+    }
+
+    @Override
+    public T next() {
+      if (!hasNext()) {
+        throw new NoSuchElementException();
+      }
+      return page.next();
+    }
+  }
+}

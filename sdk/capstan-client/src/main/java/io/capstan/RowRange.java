@@ -1,0 +1,141 @@
+package io.capstan;
+
+import com.google.protobuf.ByteString;
+import io.capstan.client.Row;
+import io.capstan.client.ScanPosition;
+import io.capstan.client.ScanRange;
+import io.capstan.client.Scanner;
+import io.capstan.limits.Limits;
+import java.util.ArrayList;
+import java.util.Comparator;
+import java.util.List;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CompletionStage;
+import java.util.function.Function;
+import java.util.stream.Stream;
+
+/**
+ * A range of rows, for scans that resume from a position or read only keys. It has the order and
+ * the request options of the keyspace view that created it. Immutable.
+ *
+ * <pre>{@code
+ * RowRange<String, Order> range = orders.range("2026-");
+ * RowPage<Entry<String, Order>> page = (position == null ? range : range.from(position)).page(50);
+ * position = page.next().orElse(null);
+ * }</pre>
+ *
+ * <p>A position is not a snapshot: a resumed scan sees the rows as they are when it resumes.
+ *
+ * @param <K> the type of keys
+ * @param <V> the type of values
+ */
+public final class RowRange<K, V> {
+  private static final Comparator<ByteString> KEY_ORDER =
+      ByteString.unsignedLexicographicalComparator();
+
+  private final AsyncKeyspace<K, V> rows;
+  private final ScanRange range;
+
+  RowRange(AsyncKeyspace<K, V> rows, ScanRange range) {
+    this.rows = rows;
+    this.range = range;
+  }
+
+  /**
+   * Returns the part of this range that follows a page, which any process may have read.
+   *
+   * @param position the {@link RowPage#next} of a page of the same range, read in the same order
+   * @throws RefusedException if the position is corrupt or belongs to a different range
+   */
+  public RowRange<K, V> from(String position) {
+    try {
+      ScanRange rest = range.from(ScanPosition.parse(position));
+      if (!contains(rest)) {
+        throw io.capstan.error.CapstanException.of(
+            io.capstan.error.Failure.INVALID_ARGUMENT,
+            "the position is outside the range; use the same bounds as the scan that returned it");
+      }
+      return new RowRange<>(rows, rest);
+    } catch (io.capstan.error.CapstanException e) {
+      throw Failures.here(Failures.of(e, "scan of " + rows.name()));
+    }
+  }
+
+  /** Checks the bound that a position replaces. An empty end means that there is no upper bound. */
+  private boolean contains(ScanRange rest) {
+    return KEY_ORDER.compare(rest.start(), range.start()) >= 0
+        && (range.end().isEmpty()
+            || (!rest.end().isEmpty() && KEY_ORDER.compare(rest.end(), range.end()) <= 0));
+  }
+
+  /** Returns all rows of this range, like {@link Keyspace#scan()}. */
+  public Stream<Entry<K, V>> entries() {
+    return new PageReader<>(rows.caller(), range, rows::decodedRow).stream();
+  }
+
+  /** Like {@link #entries}, but returns only the keys. Values are not sent to the client. */
+  public Stream<K> keys() {
+    return new PageReader<>(rows.caller(), range.keysOnly(true), this::key).stream();
+  }
+
+  /**
+   * Returns the first {@code size} rows, or fewer at the end of the range. A large page takes
+   * several requests, each with its own deadline.
+   *
+   * @throws IllegalArgumentException if {@code size} is less than 1
+   * @throws UnavailableException if the rows cannot be read by the deadline; the call can be
+   *     repeated
+   * @throws CodecException if a key or value cannot be decoded
+   */
+  public RowPage<Entry<K, V>> page(int size) {
+    Call.checkMayBlock();
+    return Call.await(pageAsync(size));
+  }
+
+  /** Like {@link #page}, but does not block. */
+  public CompletableFuture<RowPage<Entry<K, V>>> pageAsync(int size) {
+    return read(range, size, rows::decodedRow);
+  }
+
+  /** Like {@link #page}, but returns only the keys. Values are not sent to the client. */
+  public RowPage<K> keyPage(int size) {
+    Call.checkMayBlock();
+    return Call.await(keyPageAsync(size));
+  }
+
+  /** Like {@link #keyPage}, but does not block. */
+  public CompletableFuture<RowPage<K>> keyPageAsync(int size) {
+    return read(range.keysOnly(true), size, this::key);
+  }
+
+  private K key(Row row) {
+    return rows.decodedKey(row.key());
+  }
+
+  private <T> Call<RowPage<T>> read(ScanRange wanted, int size, Function<Row, T> decode) {
+    if (size < 1) {
+      throw new IllegalArgumentException("a page must have at least 1 row, not " + size);
+    }
+    ScanRange limited = wanted.limit(size).pageRows(Math.min(size, Limits.SCAN_ROWS_MAX));
+    return rows.caller()
+        .read(
+            "scan",
+            null,
+            sender -> fill(sender, sender.keyspace().scan(limited), decode, new ArrayList<>()));
+  }
+
+  private static <T> CompletionStage<RowPage<T>> fill(
+      Caller sender, Scanner scanner, Function<Row, T> decode, List<T> items) {
+    return scanner
+        .nextPage()
+        .thenCompose(
+            page -> {
+              sender.notifyListener(page.receipts());
+              page.rows().forEach(row -> items.add(decode.apply(row)));
+              return page.last()
+                  ? CompletableFuture.completedStage(
+                      new RowPage<>(items, page.next().map(ScanPosition::toString)))
+                  : fill(sender, scanner, decode, items);
+            });
+  }
+}

@@ -1,0 +1,119 @@
+package io.capstan;
+
+import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertThrows;
+import static org.junit.jupiter.api.Assertions.assertTrue;
+
+import io.capstan.limits.Limits;
+import java.io.IOException;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Optional;
+import java.util.stream.Collectors;
+import java.util.stream.IntStream;
+import org.junit.jupiter.api.AfterAll;
+import org.junit.jupiter.api.BeforeAll;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.Timeout;
+import org.junit.jupiter.api.io.TempDir;
+
+/** Tests resumable and keys-only scans in a real cluster. */
+@Timeout(60)
+class RowRangeTest {
+  private static final List<String> KEYS = List.of("a:1", "a:2", "a:3", "a:4", "a:5");
+
+  private static OneNode node;
+  private static Capstan client;
+  private static Keyspace<String, String> rows;
+
+  @BeforeAll
+  static void start(@TempDir Path directory) throws IOException {
+    node = OneNode.start(directory);
+    client = Capstan.builder().seeds(node.address).deadline(Duration.ofSeconds(30)).build();
+    rows = client.keyspace("strong");
+    for (String name : List.of("strong", "eventual")) {
+      KEYS.forEach(key -> client.keyspace(name).put(key, "value of " + key));
+      client.keyspace(name).put("b", "outside");
+    }
+  }
+
+  @AfterAll
+  static void stop() {
+    client.close();
+    node.close();
+  }
+
+  private static List<String> keysInPagesOfTwo(RowRange<String, String> range) {
+    RowPage<String> page = range.keyPage(2);
+    List<String> keys = new ArrayList<>(page.items());
+    while (page.next().isPresent()) {
+      assertEquals(2, page.items().size());
+      page = range.from(page.next().get()).keyPage(2);
+      keys.addAll(page.items());
+    }
+    return keys;
+  }
+
+  @Test
+  void pagesCoverARangeOnceInBothOrdersAndModes() {
+    for (String name : List.of("strong", "eventual")) {
+      Keyspace<String, String> keyspace = client.keyspace(name);
+      assertEquals(KEYS, keysInPagesOfTwo(keyspace.range("a:")), name);
+      assertEquals(
+          List.of("a:4", "a:3", "a:2"),
+          keysInPagesOfTwo(keyspace.reversed().range("a:2", "a:5")),
+          name);
+    }
+  }
+
+  @Test
+  void anotherClientResumesFromTheTextOfAPosition() {
+    RowPage<Entry<String, String>> first = rows.range("a:").page(3);
+    assertEquals("value of a:3", first.items().get(2).value());
+    String position = first.next().orElseThrow();
+    assertTrue(position.matches("[\\w-]+"), position);
+    try (Capstan other = Capstan.open(node.address)) {
+      RowRange<String, String> rest = other.keyspace("strong").async().range("a:").from(position);
+      RowPage<Entry<String, String>> last = rest.pageAsync(10).join();
+      assertEquals(List.of("a:4", "a:5"), last.items().stream().map(Entry::key).toList());
+      assertEquals(Optional.empty(), last.next());
+      assertEquals(last.items(), rest.entries().toList());
+    }
+  }
+
+  @Test
+  void aPageMayNeedSeveralRequests() {
+    int size = Limits.SCAN_ROWS_MAX + 1;
+    List<String> keys = IntStream.rangeClosed(0, size).mapToObj("many:%05d"::formatted).toList();
+    rows.putAll(keys.stream().collect(Collectors.toMap(key -> key, key -> ""))).orThrow();
+    RowPage<String> page = rows.range("many:").keyPage(size);
+    assertEquals(keys.subList(0, size), page.items());
+    assertEquals(
+        keys.subList(size, size + 1),
+        rows.range("many:").from(page.next().orElseThrow()).keys().toList());
+  }
+
+  @Test
+  void keysAreReadWithoutDecodingValues() {
+    RowRange<String, Long> numbers =
+        client.keyspace("strong", Codec.utf8(), Codec.number()).range("a:");
+    assertThrows(CodecException.class, () -> numbers.page(1));
+    assertEquals(KEYS, numbers.keys().toList());
+  }
+
+  @Test
+  void aPositionNeverLeadsOutsideItsRange() {
+    String forward = rows.range("a:1", "a:5").keyPage(1).next().orElseThrow();
+    String backward = rows.reversed().range("a:1", "a:5").keyPage(1).next().orElseThrow();
+    assertThrows(RefusedException.class, () -> rows.range("a:3", "a:5").from(forward));
+    assertThrows(RefusedException.class, () -> rows.reversed().range("a:1", "a:3").from(backward));
+    assertThrows(RefusedException.class, () -> rows.range("a:1", "a:5").from(backward));
+    assertThrows(RefusedException.class, () -> rows.range("b").from(forward));
+    assertEquals(
+        Failure.TOKEN_MALFORMED,
+        assertThrows(RefusedException.class, () -> rows.range().from("garbage")).failure());
+    assertThrows(IllegalArgumentException.class, () -> rows.range().page(0));
+  }
+}
