@@ -2,6 +2,7 @@ package io.capstan.jepsen.workload;
 
 import io.capstan.jepsen.checker.Convergence;
 import io.capstan.jepsen.checker.Elements;
+import io.capstan.jepsen.checker.MonotonicReads;
 import io.capstan.jepsen.checker.SetChecker;
 import io.capstan.jepsen.checker.Tally;
 import io.capstan.jepsen.checker.linear.Bounds;
@@ -27,6 +28,9 @@ final class CollectionJudge {
     List<Operation> operations = history.operations();
     List<Operation> finalReads = lane.lastReads(operations);
     findings.orders(history, Specs.named("set", null));
+    if (lane.lane().sessionsCoverSets()) {
+      findings.put(Guarantee.MONOTONIC_READS, MonotonicReads.ofSets(operations));
+    }
     findings.put(
         Guarantee.CONVERGENCE,
         Convergence.of(finalReads, value -> new TreeSet<>(Elements.of(value))));

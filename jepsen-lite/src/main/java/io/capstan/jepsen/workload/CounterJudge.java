@@ -2,6 +2,7 @@ package io.capstan.jepsen.workload;
 
 import io.capstan.jepsen.checker.Convergence;
 import io.capstan.jepsen.checker.CounterChecker;
+import io.capstan.jepsen.checker.MonotonicReads;
 import io.capstan.jepsen.checker.Tally;
 import io.capstan.jepsen.checker.linear.Bounds;
 import io.capstan.jepsen.checker.model.Specs;
@@ -22,6 +23,7 @@ final class CounterJudge {
     List<Operation> operations = history.operations();
     List<Operation> finalReads = lane.lastReads(operations);
     findings.put(Guarantee.CONVERGENCE, Convergence.of(finalReads, value -> value));
+    findings.put(Guarantee.MONOTONIC_READS, MonotonicReads.ofCounters(operations));
     checkTotals(operations, finalReads, findings);
     return findings.judgement();
   }

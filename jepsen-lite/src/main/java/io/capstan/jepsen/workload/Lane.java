@@ -121,6 +121,14 @@ public record Lane(
     return conditional || !promised.contains(Guarantee.LINEARIZABLE);
   }
 
+  /**
+   * Returns true if session guarantees can apply to sets. Without CRDTs, a set is a scan of one row
+   * per element, which guarantees for single keys do not cover.
+   */
+  boolean sessionsCoverSets() {
+    return merges || !sessionsPerKey;
+  }
+
   /** Returns true if keys hold single values that are overwritten as a whole. */
   boolean hasValues() {
     return !merges;

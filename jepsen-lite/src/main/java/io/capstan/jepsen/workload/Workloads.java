@@ -89,7 +89,23 @@ public final class Workloads {
               true,
               OperationGenerator.mixed(),
               new OperationGenerator.Words("read", Lane.EVENTUAL),
-              RegisterJudge::mixed));
+              RegisterJudge::mixed),
+          new Parts(
+              "session-set",
+              "like set, on siblings and CRDTs, with clients that hop between nodes",
+              Lane::merges,
+              true,
+              OperationGenerator.set(),
+              READ,
+              CollectionJudge::sets),
+          new Parts(
+              "session-counter",
+              "like counter, on CRDTs, with clients that hop between nodes",
+              Lane::merges,
+              true,
+              OperationGenerator.counter(),
+              READ,
+              CounterJudge::judge));
 
   /** The shapes of the workloads that do not use the default. */
   private static final Map<String, Shape> SHAPES = Map.of("session-keys", new Shape(150, 20, 0.5));

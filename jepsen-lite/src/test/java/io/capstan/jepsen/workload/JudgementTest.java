@@ -69,12 +69,14 @@ class JudgementTest {
     "cas, DIRTY, LINEARIZABLE NO_INVENTION",
     "session, STALE, MONOTONIC_READS READ_YOUR_WRITES MONOTONIC_WRITES WRITES_FOLLOW_READS",
     "session, BEHIND, MONOTONIC_READS READ_YOUR_WRITES CONVERGENCE",
-    "set, STALE, LINEARIZABLE BOUNDED_STALENESS",
+    "set, STALE, LINEARIZABLE BOUNDED_STALENESS MONOTONIC_READS",
+    "session-set, BEHIND, MONOTONIC_READS CONVERGENCE",
     "set, LOST, LINEARIZABLE NO_LOST_WRITES",
     "set, DIRTY, NO_INVENTION",
     "set, BEHIND, CONVERGENCE",
     "set, MADE_UP, NO_INVENTION",
-    "counter, STALE, LINEARIZABLE",
+    "counter, STALE, LINEARIZABLE MONOTONIC_READS",
+    "session-counter, BEHIND, MONOTONIC_READS CONVERGENCE",
     "counter, LOST, LINEARIZABLE",
     "counter, TWICE, LINEARIZABLE NO_DUPLICATES",
     "counter, BEHIND, CONVERGENCE",
@@ -176,6 +178,28 @@ class JudgementTest {
     Lane perKey = new Lane("eventual", "", "", Set.of(), Optional.empty(), false, true, false);
     assertEquals(Verdict.Kind.INVALID, writesFollowReads(LANE, history));
     assertEquals(Verdict.Kind.UNKNOWN, writesFollowReads(perKey, history));
+  }
+
+  @Test
+  void monotonicReadsOfASetAreCheckedUnlessItIsAScanOfKeysWithSeparateSessions() {
+    History history =
+        HistoryText.of(
+            "0 i add x 1; 0 ok add x 1; 1 i read x nil; 1 ok read x [1]; 1 i read x nil; 1 ok read x nil");
+    Lane rows = new Lane("l", "", "", Set.of(), Optional.empty(), false, true, false);
+    Lane crdts =
+        new Lane(
+            "l", "", "", Set.of(), Optional.empty(), false, true, false, Set.of(), true, false);
+    assertEquals(Optional.of(Verdict.Kind.INVALID), monotonicReads(LANE, history));
+    assertEquals(Optional.of(Verdict.Kind.INVALID), monotonicReads(crdts, history));
+    assertEquals(Optional.empty(), monotonicReads(rows, history));
+  }
+
+  private static Optional<Verdict.Kind> monotonicReads(Lane lane, History history) {
+    LaneHistory run = new LaneHistory(lane, history, history.events().size());
+    return Workloads.named("set", SHAPE)
+        .judge(run, BOUNDS)
+        .verdict(Guarantee.MONOTONIC_READS)
+        .map(Verdict::kind);
   }
 
   private static Verdict.Kind writesFollowReads(Lane lane, History history) {

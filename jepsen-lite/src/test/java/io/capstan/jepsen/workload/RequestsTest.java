@@ -49,7 +49,9 @@ class RequestsTest {
     List<Request> once = requests(Workloads.named(name), 3, 17);
     assertEquals(once, requests(Workloads.named(name), 3, 17));
     assertNotEquals(once, requests(Workloads.named(name), 3, 18));
-    assertNotEquals(once, requests(Workloads.named(name), 4, 17));
+    // Without unique values or a fixed node, only clients with other keys differ for the same seed.
+    int other = name.equals("session-counter") ? 3 + Shape.CLIENTS_PER_KEY : 4;
+    assertNotEquals(once, requests(Workloads.named(name), other, 17));
   }
 
   @ParameterizedTest
@@ -81,7 +83,7 @@ class RequestsTest {
         assertTrue(values.add(own), () -> own + " twice");
       }
     }
-    assertTrue(values.size() > 1000 || name.equals("counter"), values.size() + " values");
+    assertTrue(values.size() > 1000 || name.endsWith("counter"), values.size() + " values");
   }
 
   @ParameterizedTest
@@ -129,7 +131,8 @@ class RequestsTest {
         assertThrows(IllegalArgumentException.class, () -> Workloads.named("registre"));
     assertEquals(
         "workload \"registre\" is not one of register, cas, set, counter, append, session,"
-            + " session-keys, delete, batch, mixed, watch, lock, lock-unfenced, lease, coordination",
+            + " session-keys, delete, batch, mixed, session-set, session-counter,"
+            + " watch, lock, lock-unfenced, lease, coordination",
         refusal.getMessage());
   }
 
@@ -144,7 +147,11 @@ class RequestsTest {
     Lane ofSingleRows = plain.promising(Set.of(Guarantee.LINEARIZABLE));
     assertEquals(List.of("register", "session", "session-keys", "delete"), suiting(ofSingleRows));
     assertEquals(Workloads.OF_ROWS.subList(0, 9), suiting(conditional));
-    assertEquals(Workloads.OF_ROWS, suiting(levels));
+    assertEquals(Workloads.OF_ROWS.subList(0, 10), suiting(levels));
+    Lane merging =
+        new Lane(
+            "l", "", "", Set.of(), Optional.empty(), false, true, false, Set.of(), true, false);
+    assertEquals(List.of("set", "counter", "session-set", "session-counter"), suiting(merging));
   }
 
   private static List<String> suiting(Lane lane) {

@@ -32,6 +32,8 @@ import java.util.stream.Stream;
 final class CapstanLanes {
   private static final String STRONG_MODE = "STRONG keyspace";
   private static final String EVENTUAL_MODE = "EVENTUAL keyspace";
+  private static final String OF_SIBLINGS = "siblings";
+  private static final String OF_CRDTS = "CRDT sets and counters";
 
   /** The EVENTUAL keyspace whose rows are linearizable registers. Created by the target. */
   static final String REGISTERS = "registers";
@@ -62,8 +64,10 @@ final class CapstanLanes {
           eventual("eventual-majority", Level.EVENTUAL, Quorum.MAJORITY, Set.of(BOUNDED_STALENESS)),
           eventual("eventual-session", Level.SESSION, Quorum.MAJORITY, SESSION),
           eventual("eventual-one", Level.EVENTUAL, Quorum.ONE, Set.of()),
-          merging("eventual-siblings", "siblings"),
-          merging("eventual-merging", "CRDT sets and counters"),
+          merging("eventual-siblings", OF_SIBLINGS, Level.EVENTUAL, Quorum.ONE),
+          merging("eventual-merging", OF_CRDTS, Level.EVENTUAL, Quorum.ONE),
+          merging("eventual-siblings-session", OF_SIBLINGS, Level.SESSION, Quorum.MAJORITY),
+          merging("eventual-merging-session", OF_CRDTS, Level.SESSION, Quorum.MAJORITY),
           history());
 
   /**
@@ -169,23 +173,24 @@ final class CapstanLanes {
     return new Row(lane, REGISTERS, Level.STRONG, Quorum.KEYSPACE_DEFAULT);
   }
 
-  /** Returns a lane whose writes go to one replica and merge losslessly with concurrent ones. */
-  private static Row merging(String name, String what) {
-    String reads = "EVENTUAL, W = R = ONE, " + what;
+  /** Returns a lane whose writes merge losslessly with concurrent ones. */
+  private static Row merging(String name, String what, Level level, Quorum quorum) {
+    String reads = words(level) + ", W = R = " + quorum + ", " + what;
+    Set<Guarantee> promised = level.equals(Level.SESSION) ? with(ALWAYS, MONOTONIC_READS) : ALWAYS;
     Lane lane =
         new Lane(
             name,
             EVENTUAL_MODE,
             reads,
-            ALWAYS,
+            promised,
             Optional.empty(),
             false,
             true,
-            true,
+            quorum.equals(Quorum.ONE),
             Set.of(),
             true,
             false);
-    return new Row(lane, SIBLINGS, Level.EVENTUAL, Quorum.ONE);
+    return new Row(lane, SIBLINGS, level, quorum);
   }
 
   private static String words(Level level) {

@@ -29,7 +29,8 @@ import java.util.concurrent.CompletionStage;
  * counters, or sets stored as plain values whose siblings the client merges. Not thread-safe.
  */
 final class CrdtRequests {
-  static final String OF_SIBLINGS = "eventual-siblings";
+  /** The name prefix of the lanes that store a set as one value. */
+  private static final String OF_SIBLINGS = "eventual-siblings";
 
   /** Counter clients by node. Each client writes its own rows for every counter. */
   private final Map<String, AsyncCounters> counters = new HashMap<>();
@@ -39,7 +40,7 @@ final class CrdtRequests {
     return switch (request.operation()) {
       case "add" -> {
         byte[] element = CapstanStoreClient.value(request).getBytes(UTF_8);
-        if (lane.equals(OF_SIBLINGS)) {
+        if (lane.startsWith(OF_SIBLINGS)) {
           add(new AsyncSiblings(rows), key, CapstanStoreClient.value(request));
         } else {
           await(new AsyncSets(rows).add(key, element));
@@ -79,7 +80,7 @@ final class CrdtRequests {
   private static Reply read(AsyncKeyspace rows, String lane, byte[] key) {
     List<Receipt> receipts = new ArrayList<>();
     Set<String> elements = new TreeSet<>();
-    if (lane.equals(OF_SIBLINGS)) {
+    if (lane.startsWith(OF_SIBLINGS)) {
       Siblings found = await(new AsyncSiblings(rows).get(key));
       receipts.addAll(found.receipts());
       elements.addAll(union(found));
