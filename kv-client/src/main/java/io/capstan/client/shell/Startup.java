@@ -21,7 +21,9 @@ import java.util.logging.Logger;
 public final class Startup {
   /** Short commands that always connect to a cluster. */
   private static final Set<String> CONNECTING =
-      Set.of("put", "get", "del", "cas", "incr", "getset", "getdel", "touch", "scan", "outcome");
+      Set.of(
+          "put", "get", "del", "cas", "incr", "getset", "getdel", "touch", "set", "map", "scan",
+          "outcome");
 
   /** A placeholder address. It is never contacted, because channels connect on their first call. */
   private static final String UNUSED_ADDRESS = "127.0.0.1:1";

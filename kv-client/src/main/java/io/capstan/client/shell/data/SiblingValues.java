@@ -101,39 +101,18 @@ record SiblingValues(Terminal terminal, boolean json, Keyspace rows) {
         fields -> {
           Json.bytesField(fields, "key", key);
           fields.writeBooleanField("found", true);
-          fields.writeArrayFieldStart("elements");
-          for (ByteString element : found.set()) {
-            fields.writeStartObject();
-            Json.bytesField(fields, "element", element.toByteArray());
-            fields.writeEndObject();
-          }
-          fields.writeEndArray();
-          fields.writeArrayFieldStart("fields");
-          for (Map.Entry<ByteString, Value> field : found.map().entrySet()) {
-            fields.writeStartObject();
-            Json.bytesField(fields, "field", field.getKey().toByteArray());
-            Json.bytesField(fields, "value", field.getValue().bytes());
-            fields.writeEndObject();
-          }
-          fields.writeEndArray();
+          CollectionOutput.writeElements(fields, found.set());
+          CollectionOutput.writeFields(fields, found.map());
           fields.writeNumberField("counter", found.counter());
         },
         () -> {
-          var elements = new RowPrinter(terminal, false, true, false);
-          found.set().forEach(each -> elements.print(row(each, new byte[0])));
-          elements.finish();
-          var map = new RowPrinter(terminal, false, false, false);
-          found.map().forEach((field, value) -> map.print(row(field, value.bytes())));
-          map.finish();
+          CollectionOutput.printElements(terminal, found.set());
+          CollectionOutput.printFields(terminal, found.map());
           if (found.counter() != 0) {
             answers.line(Long.toString(found.counter()));
           }
         });
     return Exit.OK.code();
-  }
-
-  private static Row row(ByteString key, byte[] value) {
-    return new Row(key.toByteArray(), value, new byte[0]);
   }
 
   private static String text(Seen seen) {

@@ -30,6 +30,7 @@ record RequestDescription(
       List.of("cas", "incr", "getset", "getdel", "touch");
   private static final List<String> WITH_A_KEY =
       Stream.concat(Stream.of("put", "get", "del"), STRONG_ONLY.stream()).toList();
+  private static final List<String> OF_COLLECTIONS = List.of("set", "map");
   private static final String SCAN = "scan";
 
   /**
@@ -43,7 +44,9 @@ record RequestDescription(
     boolean keyed = WITH_A_KEY.contains(verb);
     if (!keyed && !verb.equals(SCAN)) {
       throw CommandFailed.usage(
-          "'" + verb + "' does not read or write rows, so there is nothing to explain",
+          OF_COLLECTIONS.contains(verb)
+              ? "explain does not support sets and maps"
+              : "'" + verb + "' does not read or write rows, so there is nothing to explain",
           "explain supports " + String.join(", ", WITH_A_KEY) + " and " + SCAN);
     }
     if (keyed && command.matchedPositionals().isEmpty()) {

@@ -122,6 +122,72 @@ class SiblingValuesTest {
     assertEquals("0\n", run(0, "incr", "low", Long.toString(Long.MAX_VALUE), "-k", "carts").out());
   }
 
+  private CapturedTerminal inCarts(int exit, String line) {
+    return run(exit, (line + " -k carts").split(" ", -1));
+  }
+
+  @Test
+  void setElementsAreAddedReadAndRemoved() {
+    assertTrue(inCarts(1, "set get ann").err().contains("there is no set 'ann'"));
+    assertEquals("added\n", inCarts(0, "set add ann vip").out());
+    assertEquals(
+        "{\"key\":\"ann\",\"element\":\"new\"}\n",
+        inCarts(0, "set add 616e6e 6e6577 --key-hex --json").out());
+    assertEquals("new\nvip\n", inCarts(0, "set get ann").out());
+    assertEquals("true\n", inCarts(0, "set contains ann vip").out());
+    assertEquals("removed\n", inCarts(0, "set remove ann vip").out());
+    assertEquals("there was no such element\n", inCarts(1, "set remove ann vip").out());
+    assertEquals("false\n", inCarts(1, "set contains ann vip").out());
+    assertEquals(
+        "{\"key\":\"ann\",\"found\":true,\"elements\":[{\"element\":\"new\"}]}\n",
+        inCarts(0, "set get ann --json").out());
+  }
+
+  @Test
+  void mapFieldsAreWrittenReadAndRemoved() {
+    assertTrue(inCarts(1, "map get ann").err().contains("there is no map 'ann'"));
+    inCarts(0, "map put ann milk 1");
+    inCarts(0, "map put ann milk 2");
+    inCarts(0, "map put ann eggs 6");
+    assertEquals("2", inCarts(0, "map get ann milk").out());
+    assertEquals("eggs\t6\nmilk\t2\n", inCarts(0, "map get ann").out());
+    assertEquals(
+        "{\"key\":\"ann\",\"field\":\"eggs\",\"found\":true,\"value\":\"6\"}\n",
+        inCarts(0, "map get ann eggs --json").out());
+    assertEquals(
+        "{\"key\":\"ann\",\"field\":\"milk\",\"existed\":true}\n",
+        inCarts(0, "map remove ann milk --json").out());
+    inCarts(1, "map remove ann milk");
+    assertTrue(inCarts(1, "map get ann milk").err().contains("there is no field 'milk' in 'ann'"));
+  }
+
+  @Test
+  void setAndMapCommandsRejectMistakes() {
+    assertTrue(run(2, "set", "add", "ann", "vip", "-k", "k").err().contains("--siblings"));
+    assertTrue(run(2, "map", "get", "ann", "-k", "k").err().contains("--siblings"));
+    inCarts(2, "set add ann");
+    assertTrue(inCarts(2, "map put ann milk -h").err().contains("nothing was written"));
+    inCarts(1, "map get ann");
+  }
+
+  @Test
+  void theShellRunsSetAndMapCommandsInItsKeyspace() {
+    String out =
+        run(
+                0,
+                "shell",
+                "-e",
+                "use carts",
+                "-e",
+                "set add ann vip",
+                "-e",
+                "map put ann milk 2",
+                "-e",
+                "get ann")
+            .out();
+    assertTrue(out.endsWith("added\nwritten\nvip\nmilk\t2\n"), out);
+  }
+
   @Test
   void whatIsForOtherKeyspacesIsRefused() {
     run(2, "put", "a", "1", "-k", "k", "--seen", "none");
