@@ -187,7 +187,9 @@ final class EventualShards implements AutoCloseable {
             runtime.timers(),
             eventual.hedgeAfter(),
             this::hasRegisters);
-    delivery = new HintDelivery(hints, replicas::of, runtime.replies(), runtime.timers());
+    delivery =
+        new HintDelivery(
+            hints, replicas::of, runtime.clock()::millis, runtime.replies(), runtime.timers());
     RepairBudget budget =
         new RepairBudget(eventual.repairBytesPerSecond(), remotes::comparedBytes, ticker, timeout);
     antiEntropy =

@@ -1,12 +1,15 @@
 package io.capstan.server.storage;
 
+import com.google.protobuf.ByteString;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.List;
+import java.util.Queue;
 import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.ConcurrentLinkedQueue;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
@@ -18,6 +21,7 @@ public final class FaultyRowStore implements RowStore {
   private final RowStore store;
   private final List<Batch> written = new ArrayList<>();
   private final Set<View> openViews = ConcurrentHashMap.newKeySet();
+  private final Queue<ByteString> scanStarts = new ConcurrentLinkedQueue<>();
   private int writesUntilFailure = Integer.MAX_VALUE;
   private volatile boolean flushFails;
   private volatile byte[] unreadable = {};
@@ -74,6 +78,11 @@ public final class FaultyRowStore implements RowStore {
   /** Every batch that reached the store. */
   public List<Batch> written() {
     return List.copyOf(written);
+  }
+
+  /** Returns the first key of the range of every scan so far. */
+  public List<ByteString> scanStarts() {
+    return List.copyOf(scanStarts);
   }
 
   /** Views that nobody has closed yet. */
@@ -147,6 +156,7 @@ public final class FaultyRowStore implements RowStore {
 
     @Override
     public List<Entry> scan(byte[] from, byte[] to, ScanOrder order, PageLimit limit) {
+      scanStarts.add(ByteString.copyFrom(from));
       List<Entry> page = view.scan(from, to, order, limit);
       page.forEach(entry -> requireReadable(entry.key()));
       return page;

@@ -101,7 +101,8 @@ class QuorumOperationsTest {
     WriteResult done = Await.result(write(KEY, row(1, "v"), 2).toCompletableFuture());
     assertEquals(Set.of("c"), done.hinted());
     Await.until("the hint is kept", () -> hints.pending().equals(Map.of("c", 1L)));
-    try (HintDelivery delivery = new HintDelivery(hints, this::replica, Runnable::run, timers)) {
+    try (HintDelivery delivery =
+        new HintDelivery(hints, this::replica, () -> 0, Runnable::run, timers)) {
       c.outOfReach(false);
       Await.until("c has it", () -> hasIt(c));
       Await.until("the hint is gone", () -> hints.pending().isEmpty());

@@ -6,7 +6,7 @@ import io.capstan.server.replication.quorum.Replica;
 import io.capstan.server.replication.quorum.replica.CountedReplica;
 import io.capstan.server.storage.CorruptRowException;
 import io.capstan.server.storage.StoreUnreadableException;
-import java.util.List;
+import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
@@ -17,12 +17,15 @@ import java.util.concurrent.ScheduledExecutorService;
 import java.util.concurrent.ScheduledFuture;
 import java.util.concurrent.TimeUnit;
 import java.util.function.Function;
+import java.util.function.LongSupplier;
+import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
  * The delivery side of hinted handoff. It sends hints as soon as their target is reachable, one
- * page at a time per node, so that a returning node is not flooded. Thread-safe.
+ * page at a time per node, so that a returning node is not flooded. Expired hints are deleted
+ * instead of sent. Thread-safe.
  */
 public final class HintDelivery implements AutoCloseable {
   private static final Logger LOG = LoggerFactory.getLogger(HintDelivery.class);
@@ -36,17 +39,26 @@ public final class HintDelivery implements AutoCloseable {
   // Nodes whose hints failed to read, with no successful read since. Suppresses repeated warnings,
   // because corruption may extend beyond the discarded hints.
   private final Set<String> warned = ConcurrentHashMap.newKeySet();
+  // The position at which each node's delivery resumes.
+  private final Map<String, byte[]> positions = new ConcurrentHashMap<>();
+  private final HintExpiry expiry;
   private final ScheduledFuture<?> rounds;
 
-  /** Starts delivering hints. */
+  /**
+   * Starts delivering hints.
+   *
+   * @param clockMillis the wall clock against which hints expire
+   */
   public HintDelivery(
       HintStore hints,
       Function<String, Optional<Replica>> replicas,
+      LongSupplier clockMillis,
       Executor background,
       ScheduledExecutorService timers) {
     this.hints = hints;
     this.replicas = replicas;
     this.background = background;
+    this.expiry = new HintExpiry(hints, clockMillis, background);
     this.rounds =
         timers.scheduleWithFixedDelay(
             this::round, INTERVAL_MILLIS, INTERVAL_MILLIS, TimeUnit.MILLISECONDS);
@@ -56,7 +68,9 @@ public final class HintDelivery implements AutoCloseable {
     if (!hints.isHealthy()) {
       return;
     }
-    for (String node : hints.pending().keySet()) {
+    Map<String, Long> pending = hints.pending();
+    pending.forEach(expiry::sweepIfDue);
+    for (String node : pending.keySet()) {
       replicas
           .apply(node)
           .filter(Replica::isReachable)
@@ -67,13 +81,16 @@ public final class HintDelivery implements AutoCloseable {
 
   private void deliver(String node, Replica replica) {
     try {
-      List<HintStore.Hint> page = hints.some(node, PAGE_ROWS);
+      HintStore.Page page =
+          hints.page(node, positions.getOrDefault(node, HintStore.START), PAGE_ROWS);
       warned.remove(node);
       CompletableFuture<?>[] all =
-          page.stream().map(hint -> deliver(node, replica, hint)).toArray(CompletableFuture[]::new);
+          page.hints().stream()
+              .map(hint -> deliver(node, replica, hint))
+              .toArray(CompletableFuture[]::new);
       var unused =
           CompletableFuture.allOf(all)
-              .whenComplete((done, failure) -> next(node, replica, page.size(), failure));
+              .whenComplete((done, failure) -> next(node, replica, page, failure));
     } catch (CorruptRowException | StoreUnreadableException e) {
       discardUnreadable(node, e);
     } catch (RuntimeException e) {
@@ -103,6 +120,9 @@ public final class HintDelivery implements AutoCloseable {
   }
 
   private CompletableFuture<?> deliver(String node, Replica replica, HintStore.Hint hint) {
+    if (expiry.isExpired(hint)) {
+      return hints.delivered(node, hint).toCompletableFuture();
+    }
     if (!replica.hasRoomFor(hint.row())) {
       return retryLater(node).toCompletableFuture();
     }
@@ -131,8 +151,12 @@ public final class HintDelivery implements AutoCloseable {
         CapstanException.of(Failure.UNAVAILABLE, node + " did not accept a hint"));
   }
 
-  private void next(String node, Replica replica, int rows, Throwable failure) {
-    if (failure == null && rows == PAGE_ROWS) {
+  private void next(
+      String node, Replica replica, HintStore.Page page, @Nullable Throwable failure) {
+    if (failure == null) {
+      positions.put(node, page.next());
+    }
+    if (failure == null && !page.isLast()) {
       background.execute(() -> deliver(node, replica));
     } else {
       busy.remove(node);

@@ -20,6 +20,7 @@ import java.util.Map;
 import java.util.Set;
 import java.util.TreeMap;
 import java.util.concurrent.CompletionStage;
+import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.atomic.AtomicLong;
 import java.util.function.BooleanSupplier;
 import org.slf4j.Logger;
@@ -40,6 +41,9 @@ public final class HintStore implements HintKeeper {
   private static final Duration SYNC_WITHIN = Duration.ofMillis(100);
   private static final long PAGE_BYTES = 1 << 20;
 
+  /** The position before a node's first hint. */
+  static final byte[] START = {};
+
   private final RowStore store;
   private final ReplicaWriter writer;
   private final HintTotals totals;
@@ -47,10 +51,19 @@ public final class HintStore implements HintKeeper {
   private final long bytesMax;
   private final BooleanSupplier hasRoom;
   private final AtomicLong dropped = new AtomicLong();
+  private final Map<String, Long> earliestExpiries = new ConcurrentHashMap<>();
 
   /** A row awaiting delivery. */
   @SuppressWarnings("ArrayRecordComponent") // never compared
   public record Hint(byte[] diskKey, ReplicaKey key, Row row) {}
+
+  /** Hints, and the position of the next page, which is {@link #START} after the last page. */
+  @SuppressWarnings("ArrayRecordComponent") // never compared
+  record Page(List<Hint> hints, byte[] next) {
+    boolean isLast() {
+      return next.length == 0;
+    }
+  }
 
   /**
    * Creates a hint store that includes the hints already on disk.
@@ -67,6 +80,7 @@ public final class HintStore implements HintKeeper {
     this.rowsMax = rowsMax;
     this.bytesMax = bytesMax;
     this.hasRoom = hasRoom;
+    totals.all().keySet().forEach(node -> earliestExpiries.put(node, 0L)); // unknown until swept
   }
 
   /**
@@ -88,6 +102,7 @@ public final class HintStore implements HintKeeper {
     var unused =
         writer
             .store(diskKey(node, key, row), row, SYNC_WITHIN)
+            .thenRun(() -> noteExpiry(node, expiryMillis(row)))
             .exceptionally(
                 failure -> {
                   dropped.incrementAndGet();
@@ -96,7 +111,7 @@ public final class HintStore implements HintKeeper {
                 });
   }
 
-  /** Deletes a delivered hint, unless a newer row has replaced it. */
+  /** Deletes a delivered or expired hint, unless a newer row has replaced it. */
   public CompletionStage<Void> delivered(String node, Hint hint) {
     return writer
         .remove(hint.diskKey(), hint.row().version(), SYNC_WITHIN)
@@ -125,15 +140,53 @@ public final class HintStore implements HintKeeper {
 
   /** Returns the first page of a node's hints, in key order. */
   public List<Hint> some(String node, int rowLimit) {
+    return page(node, START, rowLimit).hints();
+  }
+
+  /**
+   * Returns a page of a node's hints, in key order. Resuming from {@link Page#next} avoids stepping
+   * over the RocksDB tombstones of the hints that were already deleted.
+   */
+  Page page(String node, byte[] from, int rowLimit) {
     RowKey prefix = prefix(node);
     List<Hint> hints = new ArrayList<>();
+    long bytes = 0;
     try (RowStore.View view = store.snapshot()) {
+      byte[] first = from.length == 0 ? prefix.toBytes() : from;
       PageLimit limit = new PageLimit(rowLimit, PAGE_BYTES);
-      for (var entry : view.scan(prefix.toBytes(), prefix.toPrefixEndBytes(), limit)) {
+      for (var entry : view.scan(first, prefix.toPrefixEndBytes(), limit)) {
         hints.add(hint(prefix, entry));
+        bytes += entry.key().length + entry.value().length;
       }
     }
-    return hints;
+    boolean isFull = hints.size() == rowLimit || bytes >= PAGE_BYTES;
+    return new Page(
+        hints, isFull ? RowKey.successor(hints.get(hints.size() - 1).diskKey()) : START);
+  }
+
+  /**
+   * Returns the time from which a hint is no longer worth delivering, or {@link Long#MAX_VALUE}.
+   * Only plain rows qualify: a row with other flags may hold state that outlives its expiry.
+   */
+  static long expiryMillis(Row row) {
+    boolean isPlain = (row.flags() & ~Row.DELETED) == 0;
+    return isPlain && row.expiryMillis() != 0 ? row.expiryMillis() : Long.MAX_VALUE;
+  }
+
+  /** Returns a lower bound on the expiry of a node's hints. */
+  long earliestExpiryMillis(String node) {
+    return earliestExpiries.getOrDefault(node, Long.MAX_VALUE);
+  }
+
+  /** Clears the bound. The caller must then note the expiry of each remaining hint. */
+  void resetEarliestExpiry(String node) {
+    earliestExpiries.remove(node);
+  }
+
+  void noteExpiry(String node, long expiryMillis) {
+    if (expiryMillis != Long.MAX_VALUE) {
+      earliestExpiries.merge(node, expiryMillis, Math::min);
+    }
   }
 
   private static Hint hint(RowKey prefix, RowStore.Entry entry) {

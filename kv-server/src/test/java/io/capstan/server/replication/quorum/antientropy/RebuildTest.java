@@ -238,7 +238,7 @@ class RebuildTest {
     hints.keep("here", key("k"), row(1, "v"));
     Await.until("the hint is kept", () -> hints.total() == 1);
     try (HintDelivery delivery =
-        new HintDelivery(hints, node -> Optional.of(counted), Runnable::run, timers)) {
+        new HintDelivery(hints, node -> Optional.of(counted), () -> 0, Runnable::run, timers)) {
       timers.tick();
       Await.until("the hint is gone", () -> hints.total() == 0);
       assertEquals(Optional.of(row(1, "v")), here.held(key("k")), delivery::toString);

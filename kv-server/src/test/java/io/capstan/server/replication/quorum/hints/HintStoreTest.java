@@ -1,6 +1,7 @@
 package io.capstan.server.replication.quorum.hints;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import com.google.protobuf.ByteString;
 import io.capstan.runtime.Ticker;
@@ -26,6 +27,7 @@ import java.nio.file.Path;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.concurrent.atomic.AtomicLong;
 import java.util.stream.IntStream;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
@@ -36,6 +38,7 @@ import org.junit.jupiter.api.io.TempDir;
 @Timeout(60)
 class HintStoreTest {
   private final ManualScheduler timers = new ManualScheduler();
+  private final AtomicLong clockMillis = new AtomicLong();
   private FaultyRowStore store = new FaultyRowStore(new MemoryRowStore());
   private ReplicaWriter writer = start();
   private HintStore hints = hints();
@@ -48,16 +51,20 @@ class HintStoreTest {
   }
 
   private ReplicaWriter start() {
-    return TestWriters.start(store, Ticker.system(), incarnation -> false, Runnable::run, 1 << 20);
+    return TestWriters.start(store, Ticker.system(), incarnation -> false, Runnable::run, 8 << 20);
   }
 
   private HintStore hints() {
-    return new HintStore(store, writer, 1000, 1 << 20, () -> true);
+    return new HintStore(store, writer, 2000, 8 << 20, () -> true);
   }
 
   private HintDelivery delivery(String node, Replica replica) {
     return new HintDelivery(
-        hints, name -> Optional.of(replica).filter(r -> name.equals(node)), Runnable::run, timers);
+        hints,
+        name -> Optional.of(replica).filter(r -> name.equals(node)),
+        clockMillis::get,
+        Runnable::run,
+        timers);
   }
 
   private void useRocks(Path directory) {
@@ -88,6 +95,78 @@ class HintStoreTest {
       hints.keep(node, key(key), row(1));
     }
     Await.until("they are kept", () -> hints.total() == before + keys.length);
+  }
+
+  private void keep(String key, int flags, long expiryMillis, int bytes) {
+    long before = hints.total();
+    ByteString value = ByteString.copyFrom(new byte[bytes]);
+    hints.keep("n2", key(key), new Row(flags, expiryMillis, row(1).version(), value));
+    Await.until("it is kept", () -> hints.total() == before + 1);
+  }
+
+  @Test
+  void oneRoundDeliversAllPagesOfLargeValues() {
+    int oneRowPerPage = (1 << 20) - 40;
+    IntStream.range(0, 4).forEach(i -> keep("key " + i, 0, 0, oneRowPerPage));
+    try (FakeReplica n2 = new FakeReplica();
+        HintDelivery delivery = delivery("n2", n2)) {
+      timers.tick();
+      Await.until("all are delivered", () -> hints.total() == 0);
+      assertTrue(n2.held(key("key 3")).isPresent(), delivery::toString);
+    }
+  }
+
+  @Test
+  void eachPageStartsAfterThePreviousOne() {
+    keep("n2", IntStream.range(0, 1500).mapToObj(i -> "key " + i).toArray(String[]::new));
+    int before = store.scanStarts().size();
+    try (FakeReplica n2 = new FakeReplica();
+        HintDelivery delivery = delivery("n2", n2)) {
+      timers.tick();
+      Await.until("all are delivered", () -> hints.total() == 0);
+      long starts = store.scanStarts().stream().skip(before).distinct().count();
+      assertEquals(3, starts, delivery::toString);
+    }
+  }
+
+  @Test
+  void expiredPlainValuesAreDeletedWhileTheTargetIsDown() {
+    keep("early", 0, 1000, 1);
+    keep("late", 0, 60_000, 1);
+    keep("never", 0, 0, 1);
+    keep("other flag", 0x80, 1000, 1);
+    restart();
+    try (FakeReplica n2 = new FakeReplica().outOfReach(true);
+        HintDelivery delivery = delivery("n2", n2)) {
+      clockMillis.set(1000);
+      timers.tick();
+      Await.until("the first is deleted", () -> hints.total() == 3);
+      Await.until(
+          "the second is deleted",
+          () -> {
+            clockMillis.addAndGet(60_000);
+            timers.tick();
+            return hints.total() == 2;
+          });
+      assertEquals(
+          List.of(key("never"), key("other flag")),
+          hints.some("n2", 10).stream().map(HintStore.Hint::key).toList(),
+          delivery::toString);
+    }
+  }
+
+  @Test
+  void anExpiredValueIsNotSent() {
+    keep("expired", 0, 1000, 1);
+    keep("live", 0, 1001, 1);
+    clockMillis.set(1000);
+    try (FakeReplica n2 = new FakeReplica();
+        HintDelivery delivery = delivery("n2", n2)) {
+      timers.tick();
+      Await.until("no hint remains", () -> hints.total() == 0);
+      assertTrue(n2.held(key("live")).isPresent());
+      assertEquals(Optional.empty(), n2.held(key("expired")), delivery::toString);
+    }
   }
 
   @Test
