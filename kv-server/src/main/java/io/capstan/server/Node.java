@@ -77,6 +77,7 @@ public final class Node implements AutoCloseable {
     repeat(parts.connections::refresh);
     parts.threads.repeat(parts.threads.purging(), parts.strong.purges()::run, HOUSEKEEPING_MILLIS);
     parts.threads.repeat(Runnable::run, parts.workerLag::run, LAG_PROBE_MILLIS);
+    parts.reclaimer.start(parts.threads.compacting());
     listeners.startEtcd();
     enter();
     parts.readiness.start(() -> parts.status.notReady().isEmpty(), listening::setServing);

@@ -39,6 +39,7 @@ import io.capstan.server.status.NodeStatus;
 import io.capstan.server.status.Readiness;
 import io.capstan.server.storage.RowStore;
 import io.capstan.server.storage.ShardKeys;
+import io.capstan.server.storage.SpaceReclaimer;
 import io.capstan.server.strong.ClusterClock;
 import io.capstan.server.strong.LocalShards;
 import io.capstan.server.strong.StrongRows;
@@ -52,6 +53,7 @@ import io.capstan.server.upgrade.Upgrade;
 import io.capstan.transport.ChannelFactory;
 import java.io.IOException;
 import java.time.Instant;
+import java.util.List;
 import java.util.Optional;
 import java.util.function.Consumer;
 
@@ -80,6 +82,7 @@ final class NodeComponents {
   final StrongReads reads;
   final StrongRows rows;
   final RowStore eventualRows;
+  final SpaceReclaimer reclaimer;
   final Completeness completeness;
   final EventualShards eventual;
   final Greeting greeting;
@@ -118,6 +121,9 @@ final class NodeComponents {
     eventualRows = storage.eventual();
     completeness = storage.completeness();
     disk = storage.disk();
+    reclaimer =
+        new SpaceReclaimer(
+            List.of(rows, storage::eventual), () -> !disk.writesAllowed(), disk::usableBytes);
     self = Tuning.introduction(config, directory.identity().incarnation());
     tracing = Tracing.start(config.trace().endpoint(), id);
     inFlight =

@@ -3,6 +3,7 @@ package io.capstan.server;
 import io.capstan.server.config.ServerConfig;
 import io.capstan.server.eventual.EventualRows;
 import io.capstan.server.files.DiskGuard;
+import io.capstan.server.files.DiskReserve;
 import io.capstan.server.files.DowngradeGuard;
 import io.capstan.server.files.FileOps;
 import io.capstan.server.files.Identity;
@@ -68,8 +69,12 @@ record NodeStorage(
       ServerConfig config, Seams seams, ScheduledExecutorService scheduler, NodeDirectory directory)
       throws IOException {
     long diskBytes = diskBytes(seams.files(), directory.root());
-    RocksOptions strongOptions = Tuning.strongRows(config.storage(), diskBytes);
-    RocksOptions eventualOptions = Tuning.eventualRows(config.storage(), diskBytes);
+    RocksOptions strongMemory = Tuning.strongRows(config.storage(), diskBytes);
+    RocksOptions eventualMemory = Tuning.eventualRows(config.storage(), diskBytes);
+    DiskReserve reserve = Tuning.diskReserve(config, strongMemory, eventualMemory);
+    long compactionBytes = Tuning.compactionBytes(reserve, diskBytes);
+    RocksOptions strongOptions = strongMemory.compactingWithin(compactionBytes);
+    RocksOptions eventualOptions = eventualMemory.compactingWithin(compactionBytes);
     DowngradeGuard downgradeGuard = DowngradeGuard.of(seams.files(), directory);
     StrongRows strong = new StrongRows(() -> RocksRowStore.open(directory.strong(), strongOptions));
     try {
@@ -88,7 +93,7 @@ record NodeStorage(
           new DiskGuard(
               seams.files(),
               directory.root(),
-              Tuning.diskReserve(config, strongOptions, eventualOptions),
+              reserve,
               config.timeouts().diskCheckInterval(),
               scheduler);
       return new NodeStorage(

@@ -19,6 +19,7 @@ import java.util.concurrent.TimeUnit;
  * @param timer runs short tasks only
  * @param membership applies metadata changes and runs housekeeping, one task at a time
  * @param purging truncates Raft logs
+ * @param compacting reclaims disk space in the row stores
  * @param moving moves shard replicas and leaders
  * @param copying fetches shard snapshots from other nodes
  * @param hashing computes replica digests
@@ -29,6 +30,7 @@ record NodeThreads(
     ScheduledExecutorService timer,
     ExecutorService membership,
     ExecutorService purging,
+    ScheduledExecutorService compacting,
     ExecutorService moving,
     ExecutorService copying,
     ExecutorService hashing,
@@ -41,6 +43,7 @@ record NodeThreads(
         Threads.scheduler("capstan-timer"),
         fixed("capstan-membership", 1),
         fixed("capstan-purge", 1),
+        Threads.scheduler("capstan-compact"),
         fixed("capstan-moves", 1),
         fixed("capstan-copy", 1),
         fixed("capstan-digest", 1),
@@ -74,7 +77,7 @@ record NodeThreads(
   @Override
   public void close() {
     timer.shutdownNow();
-    List.of(membership, purging, moving, copying, hashing, backup, workerThreads)
+    List.of(membership, purging, compacting, moving, copying, hashing, backup, workerThreads)
         .forEach(ExecutorService::shutdownNow);
   }
 }

@@ -57,6 +57,11 @@ final class Tuning {
         config.storage().diskReservePercent(), memtables + config.limits().inFlightBytes());
   }
 
+  /** Returns the temporary disk space for one compaction. {@code diskBytes} is 0 if unknown. */
+  static long compactionBytes(DiskReserve reserve, long diskBytes) {
+    return diskBytes == 0 ? Long.MAX_VALUE : reserve.of(diskBytes) / 2;
+  }
+
   static RaftSettings raft(ServerConfig server) {
     RaftConfig config = server.raft();
     RaftSettings defaults = RaftSettings.defaults();

@@ -2,10 +2,14 @@ package io.capstan.server.storage;
 
 import java.io.IOException;
 import java.nio.file.Path;
+import java.util.List;
 import org.jspecify.annotations.Nullable;
 import org.rocksdb.FlushOptions;
+import org.rocksdb.Range;
 import org.rocksdb.RocksDB;
 import org.rocksdb.RocksDBException;
+import org.rocksdb.SizeApproximationFlag;
+import org.rocksdb.Slice;
 import org.rocksdb.Status;
 import org.rocksdb.WALRecoveryMode;
 import org.rocksdb.WriteOptions;
@@ -26,6 +30,7 @@ final class OpenRocks implements AutoCloseable {
   private final RocksDB db;
   private final WriteOptions writeOptions;
   private final @Nullable SyncMark mark;
+  private final RocksTables tables = new RocksTables();
 
   private OpenRocks(RocksSettings settings, RocksDB db, @Nullable SyncMark mark) {
     this.settings = settings;
@@ -127,14 +132,41 @@ final class OpenRocks implements AutoCloseable {
   /** Makes all writes so far durable across a power loss. */
   void makeDurable() throws RocksDBException, IOException {
     if (mark == null) {
-      try (FlushOptions flushOptions = new FlushOptions().setWaitForFlush(true)) {
-        db.flush(flushOptions);
-      }
+      flushMemtables();
       return;
     }
     long last = db.getLatestSequenceNumber();
     db.flushWal(true);
     mark.set(last);
+  }
+
+  List<CompactionPlan.Table> tables() throws RocksDBException {
+    return tables.of(db);
+  }
+
+  /** Returns true if a snapshot from before the sequence number is open. */
+  boolean hasSnapshotBefore(long sequence) throws RocksDBException {
+    long oldest = db.getLongProperty("rocksdb.oldest-snapshot-sequence"); // 0 if there is none
+    return oldest != 0 && oldest < sequence;
+  }
+
+  void flushMemtables() throws RocksDBException {
+    try (FlushOptions flushOptions = new FlushOptions().setWaitForFlush(true)) {
+      db.flush(flushOptions);
+    }
+  }
+
+  /** Returns the approximate size of the range [from, to) in files and memtables. */
+  long approximateBytes(byte[] from, byte[] to) {
+    return approximateBytes(
+        from, to, SizeApproximationFlag.INCLUDE_FILES, SizeApproximationFlag.INCLUDE_MEMTABLES);
+  }
+
+  long approximateBytes(byte[] from, byte[] to, SizeApproximationFlag... counted) {
+    try (Slice start = new Slice(from);
+        Slice end = new Slice(to)) {
+      return db.getApproximateSizes(List.of(new Range(start, end)), counted)[0];
+    }
   }
 
   /** Closes the database without syncing. */

@@ -10,13 +10,19 @@ package io.capstan.server.storage;
  *     otherwise it flushes the memtables. False if another log can replay the batches
  * @param salvage whether to open a store whose log has lost batches, instead of throwing {@link
  *     StoreCorruptException}
+ * @param compactionBytes the approximate limit on the input of one compaction, and thus on the
+ *     temporary disk space that it needs
  */
 public record RocksOptions(
     long memtableBytes,
     int memtables,
     long blockCacheBytes,
     boolean writeAheadLog,
-    boolean salvage) {
+    boolean salvage,
+    long compactionBytes) {
+  /** RocksDB's default for {@code max_compaction_bytes}. */
+  private static final long COMPACTION_BYTES_MAX = 1600L << 20;
+
   /** Options for STRONG shards, for which the Raft log serves as the write-ahead log. */
   public static final RocksOptions STRONG = new RocksOptions(64L << 20, 2, 128L << 20, false);
 
@@ -45,15 +51,24 @@ public record RocksOptions(
   /** Creates options with salvage disabled. */
   public RocksOptions(
       long memtableBytes, int memtables, long blockCacheBytes, boolean writeAheadLog) {
-    this(memtableBytes, memtables, blockCacheBytes, writeAheadLog, false);
+    this(memtableBytes, memtables, blockCacheBytes, writeAheadLog, false, COMPACTION_BYTES_MAX);
+  }
+
+  /** Returns a copy whose compactions need about the given temporary disk space at most. */
+  public RocksOptions compactingWithin(long bytes) {
+    long limit = Math.max(MEMTABLE_BYTES_MIN, Math.min(bytes, COMPACTION_BYTES_MAX));
+    return new RocksOptions(
+        memtableBytes, memtables, blockCacheBytes, writeAheadLog, salvage, limit);
   }
 
   public RocksOptions salvaging() {
-    return new RocksOptions(memtableBytes, memtables, blockCacheBytes, writeAheadLog, true);
+    return new RocksOptions(
+        memtableBytes, memtables, blockCacheBytes, writeAheadLog, true, compactionBytes);
   }
 
   /** Returns a copy with salvage disabled. */
   RocksOptions whole() {
-    return new RocksOptions(memtableBytes, memtables, blockCacheBytes, writeAheadLog);
+    return new RocksOptions(
+        memtableBytes, memtables, blockCacheBytes, writeAheadLog, false, compactionBytes);
   }
 }

@@ -16,10 +16,8 @@ import org.jspecify.annotations.Nullable;
 import org.rocksdb.Checkpoint;
 import org.rocksdb.CompactRangeOptions;
 import org.rocksdb.IngestExternalFileOptions;
-import org.rocksdb.Range;
 import org.rocksdb.RocksDBException;
 import org.rocksdb.SizeApproximationFlag;
-import org.rocksdb.Slice;
 import org.rocksdb.WriteBatch;
 
 /**
@@ -40,6 +38,8 @@ public final class RocksRowStore implements RowStore {
   private final RocksOptions options;
   private final ReadWriteLock lifetime = new ReentrantReadWriteLock();
   private final Set<RocksView> views = ConcurrentHashMap.newKeySet();
+  private final ManualCompaction compaction = new ManualCompaction();
+  private final RocksSpace space;
   // Written under the exclusive lock. Null if closed, or not yet reopened after a failure.
   private @Nullable OpenRocks rocks;
   private volatile boolean closed;
@@ -54,6 +54,7 @@ public final class RocksRowStore implements RowStore {
     this.directory = directory;
     this.options = options;
     this.rocks = rocks;
+    this.space = new RocksSpace(this, directory, compaction, options.compactionBytes());
   }
 
   /**
@@ -99,7 +100,9 @@ public final class RocksRowStore implements RowStore {
             for (Change change : batch.changes()) {
               add(change, nativeBatch);
             }
+            List<Garbage> garbage = RocksSpace.garbageOf(batch, open);
             open.db().write(open.writeOptions(), nativeBatch);
+            space.record(garbage);
           }
         });
   }
@@ -142,7 +145,8 @@ public final class RocksRowStore implements RowStore {
     return whileOpen(
         open ->
             open.db().getLongProperty(sizeProperty)
-                + bytes(open, FIRST_KEY, BEHIND_ALL_KEYS, SizeApproximationFlag.INCLUDE_MEMTABLES));
+                + open.approximateBytes(
+                    FIRST_KEY, BEHIND_ALL_KEYS, SizeApproximationFlag.INCLUDE_MEMTABLES));
   }
 
   @Override
@@ -151,24 +155,20 @@ public final class RocksRowStore implements RowStore {
         open -> {
           long bytes = 0;
           for (RowKey prefix : prefixes) {
-            bytes +=
-                bytes(
-                    open,
-                    prefix.toBytes(),
-                    prefix.toPrefixEndBytes(),
-                    SizeApproximationFlag.INCLUDE_FILES,
-                    SizeApproximationFlag.INCLUDE_MEMTABLES);
+            bytes += open.approximateBytes(prefix.toBytes(), prefix.toPrefixEndBytes());
           }
           return bytes;
         });
   }
 
-  private static long bytes(
-      OpenRocks open, byte[] first, byte[] end, SizeApproximationFlag... counted) {
-    try (Slice from = new Slice(first);
-        Slice to = new Slice(end)) {
-      return open.db().getApproximateSizes(List.of(new Range(from, to)), counted)[0];
-    }
+  @Override
+  public DiskSpace space() {
+    return space;
+  }
+
+  /** Returns false if a compaction could reach a corrupt file, which would stop all writes. */
+  boolean isCompactable() {
+    return !hasUnreadableFile && corruption == null;
   }
 
   @Override
@@ -187,7 +187,7 @@ public final class RocksRowStore implements RowStore {
             ends.add(prefix.toPrefixEndBytes());
           }
           open.db().deleteFilesInRanges(open.db().getDefaultColumnFamily(), ends, false);
-          try (CompactRangeOptions compaction =
+          try (CompactRangeOptions clearing =
               new CompactRangeOptions().setExclusiveManualCompaction(false)) {
             for (RowKey prefix : prefixes) {
               open.db()
@@ -195,9 +195,10 @@ public final class RocksRowStore implements RowStore {
                       open.db().getDefaultColumnFamily(),
                       prefix.toBytes(),
                       prefix.toPrefixEndBytes(),
-                      compaction);
+                      clearing);
             }
           }
+          space.forget(prefixes);
           // Ingest hard links: RocksDB consumes the files, and a retry needs the originals.
           List<String> links = StagedRows.links(staged);
           if (!links.isEmpty()) {
@@ -229,7 +230,7 @@ public final class RocksRowStore implements RowStore {
    */
   @Override
   public void reopen() {
-    lifetime.writeLock().lock();
+    lockExclusively();
     try {
       if (!closed) {
         new SalvageFiles(directory).finish(); // a failed salvage copy may be filling the disk
@@ -280,13 +281,19 @@ public final class RocksRowStore implements RowStore {
   }
 
   private void exclusively(FileStep step) throws IOException {
-    lifetime.writeLock().lock();
+    lockExclusively();
     try {
       requireNotClosed();
       step.run();
     } finally {
       lifetime.writeLock().unlock();
     }
+  }
+
+  private void lockExclusively() {
+    compaction.suspend(); // it holds the shared lock
+    lifetime.writeLock().lock();
+    compaction.resume();
   }
 
   private void requireNotClosed() {
@@ -297,10 +304,11 @@ public final class RocksRowStore implements RowStore {
 
   @Override
   public void close() {
-    lifetime.writeLock().lock();
+    lockExclusively();
     try (Closeable unused = this::free) {
       closed = true;
       if (rocks != null) {
+        space.save();
         rocks.makeDurable();
       }
     } catch (RocksDBException | IOException e) {
@@ -352,15 +360,15 @@ public final class RocksRowStore implements RowStore {
     void run() throws IOException;
   }
 
-  private interface NativeStep {
+  interface NativeStep {
     void run(OpenRocks open) throws RocksDBException, IOException;
   }
 
   /**
-   * Runs a write operation. Writes read no files, so an unreadable-file error here comes from a
-   * background compaction, after which RocksDB rejects all writes.
+   * Runs a write operation. An unreadable-file error here comes from a compaction, after which
+   * RocksDB rejects all writes.
    */
-  private void runWhileOpen(NativeStep step) {
+  void runWhileOpen(NativeStep step) {
     whileOpen(
         open -> {
           try {

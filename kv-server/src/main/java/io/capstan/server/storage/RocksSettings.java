@@ -22,6 +22,10 @@ final class RocksSettings implements AutoCloseable {
   // The share of the cache reserved for indexes and filters. This is RocksDB's native default; the
   // Java binding defaults to 0.
   private static final double CACHE_SHARE_OF_INDEXES = 0.5;
+  // RocksDB's defaults.
+  private static final long BASE_LEVEL_BYTES_MAX = 256 << 20;
+  private static final long FILE_BYTES_MAX = 64 << 20;
+  private static final int FILES_PER_COMPACTION_MIN = 8;
 
   private final Cache blockCache;
   private final BloomFilter bloomFilter = new BloomFilter(BLOOM_BITS_PER_KEY);
@@ -41,6 +45,13 @@ final class RocksSettings implements AutoCloseable {
             .setMemtableWholeKeyFiltering(true)
             // Disabling compaction also disables write stalls based on file counts.
             .setDisableAutoCompactions(!autoCompaction)
+            // On a small disk, files and levels shrink so that a compaction fits in the reserve.
+            .setMaxCompactionBytes(config.compactionBytes())
+            .setMaxBytesForLevelBase(Math.min(BASE_LEVEL_BYTES_MAX, config.compactionBytes()))
+            .setTargetFileSizeBase(
+                Math.min(FILE_BYTES_MAX, config.compactionBytes() / FILES_PER_COMPACTION_MIN))
+            // Otherwise even an almost empty write-ahead log occupies the size of a memtable.
+            .setAllowFAllocate(false)
             .setMaxLogFileSize(LOG_FILE_BYTES_MAX)
             .setKeepLogFileNum(LOG_FILES_MAX)
             .setCompressionType(CompressionType.LZ4_COMPRESSION)

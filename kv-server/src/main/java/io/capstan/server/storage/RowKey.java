@@ -22,7 +22,7 @@ import java.util.Arrays;
 public record RowKey(Kind kind, int keyspaceIncarnation, int shard, ByteString rest) {
   public static final int SHARD_MAX = 0xFFFF;
 
-  private static final int PREFIX_BYTES = 7;
+  static final int PREFIX_BYTES = 7;
 
   /** The type of a stored value, which determines the key's suffix. Numbers are never reused. */
   public enum Kind {
@@ -70,6 +70,10 @@ public record RowKey(Kind kind, int keyspaceIncarnation, int shard, ByteString r
         }
       }
       throw new IllegalArgumentException("unknown key kind " + number);
+    }
+
+    boolean isKindOf(byte[] key) {
+      return key.length > 0 && key[0] == number;
     }
 
     private boolean belongsToKeyspace() {

@@ -56,6 +56,10 @@ public interface RowStore extends AutoCloseable {
     return 0;
   }
 
+  default DiskSpace space() {
+    return DiskSpace.NONE;
+  }
+
   /**
    * Closes and reopens the store's files, which invalidates all views. Needed after a failed write
    * or flush, because a store may reject all later writes. May be retried if it fails.
@@ -181,6 +185,7 @@ public interface RowStore extends AutoCloseable {
   /** An ordered list of changes that is applied atomically. The last change to a key wins. */
   final class Batch {
     private final List<Change> changes = new ArrayList<>();
+    private final List<Garbage> shrinkage = new ArrayList<>();
 
     public Batch put(byte[] key, byte[] value) {
       changes.add(new Change.Put(key, value));
@@ -196,6 +201,21 @@ public interface RowStore extends AutoCloseable {
     public Batch deleteRange(byte[] from, byte[] to) {
       changes.add(new Change.DeleteRange(from, to));
       return this;
+    }
+
+    /**
+     * Declares by how much a put in this batch shrinks a stored value, so that the space is
+     * reclaimed. Zero and negative amounts are ignored. The store measures deletes itself.
+     */
+    public Batch shrinks(byte[] key, long bytes) {
+      if (bytes > 0) {
+        shrinkage.add(GarbageLedger.ofRow(key, bytes));
+      }
+      return this;
+    }
+
+    List<Garbage> shrinkage() {
+      return shrinkage;
     }
 
     public List<Change> changes() {

@@ -20,6 +20,7 @@ import org.slf4j.LoggerFactory;
  */
 public final class RaftLogTruncation implements PurgeLimits, LogHolds.Progress {
   private static final Logger LOG = LoggerFactory.getLogger(RaftLogTruncation.class);
+  private static final int RUNS_PER_RECHECK = 60;
 
   private final RaftHost host;
   private final Supplier<RowStore> rows;
@@ -29,6 +30,7 @@ public final class RaftLogTruncation implements PurgeLimits, LogHolds.Progress {
   private final ShardSnapshots snapshots;
   private final DowngradeGuard downgradeGuard;
   private final BooleanSupplier diskHasRoom;
+  private long runs;
 
   /**
    * Creates the task.
@@ -55,8 +57,9 @@ public final class RaftLogTruncation implements PurgeLimits, LogHolds.Progress {
     this.diskHasRoom = diskHasRoom;
   }
 
-  /** Expires idle snapshots and truncates the logs. Called periodically. */
+  /** Expires idle snapshots and truncates the logs. Called once a second. */
   public void run() {
+    runs++;
     try {
       snapshots.endIdle();
       snapshots.holds().follow(this);
@@ -64,6 +67,11 @@ public final class RaftLogTruncation implements PurgeLimits, LogHolds.Progress {
     } catch (StoreException e) {
       LOG.warn("Cannot flush the rows to disk; the Raft logs will grow until a flush succeeds", e);
     }
+  }
+
+  @Override
+  public boolean isRecheckDue() {
+    return runs % RUNS_PER_RECHECK == 0;
   }
 
   @Override

@@ -1,5 +1,6 @@
 package io.capstan.faults;
 
+import io.capstan.server.storage.DiskSpace;
 import io.capstan.server.storage.RowStore;
 import io.capstan.server.storage.StoreException;
 import java.io.IOException;
@@ -36,6 +37,11 @@ record DiskRows(RowStore own, FaultyDisk disk) implements RowStore {
       throw failure(e);
     }
     own.flush();
+  }
+
+  @Override
+  public DiskSpace space() {
+    return own.space();
   }
 
   @Override

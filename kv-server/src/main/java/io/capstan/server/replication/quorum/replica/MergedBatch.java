@@ -253,6 +253,9 @@ final class MergedBatch {
 
   private void changed(Task task, @Nullable Row before, @Nullable Row after) {
     changed.put(ByteBuffer.wrap(task.key()), Optional.ofNullable(after));
+    if (before != null && after != null) {
+      changes.shrinks(task.key(), before.payload().size() - after.payload().size());
+    }
     RowKey key = RowKey.parse(task.key());
     if (key.kind() == Kind.HINT) {
       hints.changed(key, before, after);

@@ -33,13 +33,18 @@ final class LogRetention {
     List<RaftGroup> running = groups.stream().filter(RaftGroup::running).toList();
     LogSize inMemory =
         running.stream().map(group -> group.rows().inMemory()).reduce(LogSize.NONE, LogSize::plus);
-    if (!inMemory.exceeds(settings.replayed())) {
+    boolean isOverLimit = inMemory.exceeds(settings.replayed());
+    if (!isOverLimit && !limits.isRecheckDue()) {
       return;
     }
-    List<DurableRows.Flush> flushes = running.stream().map(group -> group.rows().flush()).toList();
-    limits.flushRows();
+    // Only whole segments are purged, so less than one is not worth a flush.
+    if (isOverLimit || inMemory.bytes() > settings.segmentBytesMax()) {
+      List<DurableRows.Flush> flushes =
+          running.stream().map(group -> group.rows().flush()).toList();
+      limits.flushRows();
+      flushes.forEach(DurableRows.Flush::done);
+    }
     long rowBytes = limits.rowBytes();
-    flushes.forEach(DurableRows.Flush::done);
     for (RaftGroup group : running) {
       long held = limits.held(group.lineage());
       try {

@@ -16,4 +16,12 @@ public interface PurgeLimits {
    * Long#MAX_VALUE} if there is none, or a negative value if the log must not be purged at all.
    */
   long held(long lineage);
+
+  /**
+   * Returns true if the logs should be purged even though little was written. An idle node would
+   * otherwise keep the entries that it last retained for a lagging voter or a snapshot transfer.
+   */
+  default boolean isRecheckDue() {
+    return false;
+  }
 }

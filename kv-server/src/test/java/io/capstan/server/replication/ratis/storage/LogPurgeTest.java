@@ -25,8 +25,14 @@ import org.junit.jupiter.api.io.TempDir;
 /** The beginning of a log goes when nobody needs it. */
 @Tag("slow")
 class LogPurgeTest {
-  private static final PurgeLimits LIMITS =
+  private boolean isRecheckDue;
+  private final PurgeLimits limits =
       new PurgeLimits() {
+        @Override
+        public boolean isRecheckDue() {
+          return isRecheckDue;
+        }
+
         @Override
         public void flushRows() {}
 
@@ -95,6 +101,21 @@ class LogPurgeTest {
     awaitAllEntries("n1", "n2", "n3");
     submit(100);
     awaitPurged("n1", "n2", "n3");
+  }
+
+  @Test
+  void entriesRetainedForAReplicaArePurgedAfterItReturnsWithoutFurtherWrites() {
+    startAll(ANY);
+    cluster.stop("n3");
+    submit(100);
+    awaitAllEntries("n1", "n2");
+    purge("n1", "n2");
+    assertEquals(0, firstIndex("n1"));
+
+    cluster.start("n3");
+    isRecheckDue = true;
+
+    awaitPurged("n1", "n2");
   }
 
   @Test
@@ -209,7 +230,7 @@ class LogPurgeTest {
 
   private void purge(String... ids) {
     for (String id : ids) {
-      cluster.node(id).host.orElseThrow().purgeLogs(LIMITS);
+      cluster.node(id).host.orElseThrow().purgeLogs(limits);
     }
   }
 

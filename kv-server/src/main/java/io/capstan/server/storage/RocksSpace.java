@@ -1,0 +1,209 @@
+package io.capstan.server.storage;
+
+import com.google.protobuf.ByteString;
+import io.capstan.server.storage.CompactionPlan.Span;
+import io.capstan.server.storage.CompactionPlan.Table;
+import io.capstan.server.storage.RowStore.Change;
+import io.capstan.server.storage.RowStore.KeyRange;
+import java.nio.file.Path;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Queue;
+import java.util.concurrent.ConcurrentLinkedQueue;
+import java.util.function.LongConsumer;
+import java.util.function.LongSupplier;
+import org.rocksdb.RocksDBException;
+
+/**
+ * The {@link DiskSpace} of a {@link RocksRowStore}. RocksDB flushes and compacts only in response
+ * to writes, so this class records what each batch deletes and compacts those ranges itself.
+ *
+ * <p>Deleted ranges are compacted too, instead of having their files removed directly. Removing
+ * files would take rows away from open views, and compacting a deleted range writes almost nothing.
+ */
+final class RocksSpace implements DiskSpace {
+  private static final byte[] NO_VALUE = {};
+
+  private final RocksRowStore store;
+  private final GarbageLedger ledger;
+  private final ManualCompaction compaction;
+  private final long stepBytes;
+  // The last state in which no range qualified. It is not evaluated again.
+  private volatile State idle = new State(List.of(), false);
+
+  private final Queue<Pinned> pinned = new ConcurrentLinkedQueue<>();
+
+  /** Garbage that survived a compaction, because a view from before the sequence was open. */
+  private record Pinned(List<Garbage> garbage, long sequence) {}
+
+  private record State(List<Garbage> garbage, boolean isDiskFull) {}
+
+  RocksSpace(RocksRowStore store, Path directory, ManualCompaction compaction, long stepBytes) {
+    this.store = store;
+    this.ledger = new GarbageLedger(directory);
+    this.compaction = compaction;
+    this.stepBytes = stepBytes;
+  }
+
+  /** Returns the garbage that a batch will create. Must be called before the batch is written. */
+  static List<Garbage> garbageOf(RowStore.Batch batch, OpenRocks open) {
+    List<Garbage> garbage = new ArrayList<>(batch.shrinkage());
+    for (Change change : batch.changes()) {
+      if (change instanceof Change.Delete delete) {
+        garbage.add(GarbageLedger.ofRow(delete.key(), storedBytes(open, delete.key())));
+      } else if (change instanceof Change.DeleteRange range) {
+        Span span = span(new KeyRange(range.from(), range.to()));
+        if (Garbage.KEY_ORDER.compare(span.from(), span.to()) < 0) {
+          garbage.add(new Garbage(span.from(), span.to(), 0, bytes(open, span), true));
+        }
+      }
+    }
+    return garbage;
+  }
+
+  /** Returns the size of an entry. Callers read a row before deleting it, so it is cached. */
+  private static long storedBytes(OpenRocks open, byte[] key) {
+    if (RowKey.Kind.EXPIRY.isKindOf(key)) {
+      return key.length; // Index entries have no value and are deleted unread.
+    }
+    try {
+      return (long) key.length + Math.max(0, open.db().get(key, NO_VALUE));
+    } catch (RocksDBException e) {
+      return key.length; // An unreadable row must remain deletable.
+    }
+  }
+
+  void record(List<Garbage> garbage) {
+    garbage.forEach(ledger::add);
+  }
+
+  /** Forgets the garbage under prefixes that the store has compacted itself. */
+  void forget(List<RowKey> prefixes) {
+    for (RowKey prefix : prefixes) {
+      Span span = span(new KeyRange(prefix.toBytes(), prefix.toPrefixEndBytes()));
+      ledger.subtract(ledger.within(span.from(), span.to()));
+    }
+  }
+
+  void save() {
+    ledger.save();
+  }
+
+  @Override
+  public SpaceUsage usage(List<KeyRange> ranges) {
+    return store.whileOpen(
+        open -> {
+          SpaceUsage usage = SpaceUsage.NONE;
+          for (KeyRange range : ranges) {
+            usage = usage.plus(usage(open, span(range)));
+          }
+          return usage;
+        });
+  }
+
+  private SpaceUsage usage(OpenRocks open, Span span) throws RocksDBException {
+    long bytes = bytes(open, span);
+    List<Garbage> garbage = ledger.within(span.from(), span.to());
+    long rows = garbage.stream().mapToLong(Garbage::rowBytes).sum();
+    long ranges = garbage.stream().mapToLong(Garbage::rangeBytes).sum();
+    long compressed = rows == 0 ? 0 : Math.round(rows * compressionRatio(open, span));
+    long reclaimable = Math.min(bytes, ranges + compressed);
+    return new SpaceUsage(bytes - reclaimable, reclaimable);
+  }
+
+  /** Returns the on-disk size of the span's files divided by the size of their entries. */
+  private static double compressionRatio(OpenRocks open, Span span) throws RocksDBException {
+    List<Table> tables = span.overlapping(open.tables());
+    long raw = tables.stream().mapToLong(Table::rawBytes).sum();
+    return raw == 0 ? 1 : Math.min(1, (double) CompactionPlan.bytes(tables) / raw);
+  }
+
+  @Override
+  public boolean reclaim(boolean isDiskFull, LongSupplier freeBytes) {
+    retryUnpinned();
+    State state = new State(ledger.settle(), isDiskFull);
+    if (state.equals(idle) || !store.isCompactable()) {
+      return true;
+    }
+    ledger.save();
+    List<Span> spans = CompactionPlan.select(state.garbage(), tables(), isDiskFull);
+    if (spans.isEmpty()) {
+      idle = state;
+      return true;
+    }
+    return compactAll(spans, freeBytes, bytes -> {});
+  }
+
+  @Override
+  public boolean compact(List<KeyRange> ranges, LongSupplier freeBytes, LongConsumer progress) {
+    if (!store.isCompactable()) {
+      throw new StoreException("a store with a corrupt file cannot be compacted", null);
+    }
+    return compactAll(ranges.stream().map(RocksSpace::span).toList(), freeBytes, progress);
+  }
+
+  private boolean compactAll(List<Span> spans, LongSupplier freeBytes, LongConsumer progress) {
+    boolean isComplete = true;
+    for (Span span : spans) {
+      isComplete &= compactInSteps(span, freeBytes, progress);
+    }
+    ledger.save();
+    return isComplete;
+  }
+
+  private boolean compactInSteps(Span span, LongSupplier freeBytes, LongConsumer progress) {
+    List<Garbage> garbage =
+        ledger.within(span.from(), span.to()).stream()
+            .filter(each -> Garbage.KEY_ORDER.compare(each.to(), span.to()) <= 0)
+            .toList();
+    long sequence = store.whileOpen(open -> open.db().getLatestSequenceNumber());
+    long memtables =
+        store.whileOpen(open -> open.db().getLongProperty("rocksdb.cur-size-all-mem-tables"));
+    if (freeBytes.getAsLong() < memtables) {
+      return false;
+    }
+    store.runWhileOpen(OpenRocks::flushMemtables); // also deletes the write-ahead log
+    boolean isPinned = store.whileOpen(open -> open.hasSnapshotBefore(sequence));
+    List<Table> tables = tables();
+    long rewritten = CompactionPlan.bytes(span.overlapping(tables));
+    long reclaimable = store.whileOpen(open -> usage(open, span)).reclaimableBytes();
+    // A step's input files are deleted only after its output is complete.
+    long outputBytes = Math.min(stepBytes, rewritten - reclaimable);
+    for (Span step : CompactionPlan.steps(span, tables, stepBytes)) {
+      if (freeBytes.getAsLong() < outputBytes) {
+        return false;
+      }
+      long bytes = store.whileOpen(open -> bytes(open, step));
+      store.runWhileOpen(
+          open -> compaction.run(open.db(), step.from().toByteArray(), step.to().toByteArray()));
+      progress.accept(bytes);
+    }
+    ledger.subtract(garbage);
+    if (isPinned) {
+      pinned.add(new Pinned(garbage, sequence));
+    }
+    return true;
+  }
+
+  /** Returns garbage to the ledger once the views that kept it are closed. */
+  private void retryUnpinned() {
+    for (Pinned each : List.copyOf(pinned)) {
+      if (!store.whileOpen(open -> open.hasSnapshotBefore(each.sequence()))) {
+        record(each.garbage());
+        pinned.remove(each);
+      }
+    }
+  }
+
+  private List<Table> tables() {
+    return store.whileOpen(OpenRocks::tables);
+  }
+
+  private static long bytes(OpenRocks open, Span span) {
+    return open.approximateBytes(span.from().toByteArray(), span.to().toByteArray());
+  }
+
+  private static Span span(KeyRange range) {
+    return new Span(ByteString.copyFrom(range.from()), ByteString.copyFrom(range.to()));
+  }
+}
