@@ -26,6 +26,7 @@ import io.capstan.server.metrics.Metrics;
 import io.capstan.server.metrics.WorkerLagProbe;
 import io.capstan.server.rebalance.SliceTransfers;
 import io.capstan.server.replication.ReplicaRuntime;
+import io.capstan.server.replication.clock.ExpiryClock;
 import io.capstan.server.replication.clock.PeerClocks;
 import io.capstan.server.replication.clock.SteadyClock;
 import io.capstan.server.replication.quorum.PeerTimeout;
@@ -260,6 +261,9 @@ final class EventualShards implements AutoCloseable {
             eventual.purgeStartDelay(),
             runtime.ticker());
     LongSupplier youngestMillis = () -> clock.getAsLong() - purgeAfter.toMillis();
+    ExpiryClock expiry =
+        new ExpiryClock(
+            skew::nowMillis, clocks, eventual.clockSkewMax(), eventual.purgeStartDelay(), ticker);
     purge =
         new Purge(
             closed,
@@ -268,6 +272,8 @@ final class EventualShards implements AutoCloseable {
             own,
             replicas.local(),
             () -> clock.getAsLong() - inFlight.minus(eventual.clockSkewMax()).toMillis(),
+            // Release 2 shows expiry marks as deletes in watches, and they fail its GC rounds.
+            () -> view.get().hasFormat9() ? expiry.expiredMillis() : 0,
             newRefused,
             timeout,
             runtime.ticker(),

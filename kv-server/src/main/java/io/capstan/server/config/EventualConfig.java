@@ -92,8 +92,8 @@ public record EventualConfig(
           "eventual-purge-after",
           ValueTypes.duration("0", "87600h"),
           "2min",
-          "minimum retention of tombstones and expired rows. They are then removed once all"
-              + " replicas agree on the older rows, which a node that is down prevents. 0 keeps"
+          "minimum retention of tombstones, including those of expired values. They are then removed once all"
+              + " replicas of their slice agree on the older rows, which a replica that is down prevents. 0 keeps"
               + " them indefinitely. The setting of the metadata group's leader applies",
           "longer than a write can be in flight; lower values are raised to timeout-request-max"
               + " plus twice eventual-clock-skew-max");

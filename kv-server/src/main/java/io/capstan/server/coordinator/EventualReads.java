@@ -154,7 +154,7 @@ final class EventualReads {
             ? new SessionFloor(
                     session.exact(context.incarnation(), Token.of(userKey.toByteArray())),
                     session.evicted())
-                .since(context.state().purge(context.incarnation()).getThroughMillis())
+                .since(context.state().purgedMillis(context.incarnation(), key.slice()))
             : SessionFloor.NONE;
     if (context.request().operation().hasGet()) {
       RequestSpans.noteQuorum(context, key.slice(), needed);

@@ -68,7 +68,7 @@ final class EventualWrites {
     List<List<String>> sets = context.replicaSets(key.slice());
     int needed = needed(context, sets.get(0).size());
     Stamp stamp = stamps.of(context.header().getStamp());
-    requireLaterThanPurge(context, stamp);
+    requireLaterThanPurge(context, key.slice(), stamp);
     Row row = row(operation, stamp).withSeen(seen(context, stamp));
     RequestSpans.noteQuorum(context, key.slice(), needed);
     SliceQuorums traced = quorum.under(context.request().span());
@@ -96,8 +96,8 @@ final class EventualWrites {
    * Rejects a write stamped before the tombstone GC horizon, which replicas would not accept. The
    * horizon trails all in-flight writes unless clocks were wrong.
    */
-  private static void requireLaterThanPurge(EventualContext context, Stamp stamp) {
-    long purgedMillis = context.state().purge(context.incarnation()).getThroughMillis();
+  private static void requireLaterThanPurge(EventualContext context, int slice, Stamp stamp) {
+    long purgedMillis = context.state().purgedMillis(context.incarnation(), slice);
     if (stamp.time().millis() < purgedMillis) {
       throw CapstanException.of(
           Failure.CLOCK_SKEW,

@@ -29,11 +29,14 @@ public record MetadataDecisions(LongPredicate leads, MembershipView view, Metada
   /** Proposes the command. A GC decision requires that every node holding data supports it. */
   @Override
   public CompletionStage<?> propose(MetadataCommand command) {
-    if (!command.hasPurgeDeleted() || command.getPurgeDeleted().getAbandon()) {
-      // An abandon needs no check: all holders supported GC when the round began.
+    ClusterState state = view.get();
+    if (!command.hasPurgeDeleted()
+        || command.getPurgeDeleted().getAbandon()
+        || state.hasFormat9()) {
+      // An abandon needs no check: all holders supported GC when the round began. With format 9,
+      // all members support it, including those that are down.
       return metadata.propose(command);
     }
-    ClusterState state = view.get();
     return metadata.proposeTo(
         state.nodes().stream().filter(node -> state.holdsAnything(node.getId())).toList(), command);
   }

@@ -67,7 +67,7 @@ public final class SliceDigests {
     for (Keyspace keyspace : state.metadata().getKeyspacesList()) {
       if (keyspace.getMode() == Mode.MODE_EVENTUAL) {
         int incarnation = keyspace.getIncarnation();
-        long purgedMillis = state.purge(incarnation).getThroughMillis();
+        long purgedMillis = state.purgedMillis(incarnation, slice);
         sum = sum.plus(rows.sum(incarnation, slice, purgedMillis));
       }
     }

@@ -17,13 +17,14 @@ import io.capstan.server.replication.quorum.ReplicaLostException;
 import io.capstan.server.replication.quorum.purge.Purge;
 import io.capstan.server.replication.quorum.purge.PurgeCheck;
 import io.capstan.server.replication.quorum.replica.ClosedStamps;
-import io.capstan.v1.Node;
 import java.time.Duration;
-import java.util.ArrayDeque;
 import java.util.ArrayList;
-import java.util.Deque;
+import java.util.Collections;
 import java.util.List;
+import java.util.Map;
+import java.util.NavigableMap;
 import java.util.Set;
+import java.util.TreeMap;
 import java.util.TreeSet;
 import java.util.concurrent.CompletionStage;
 import java.util.function.BiFunction;
@@ -36,16 +37,16 @@ import org.slf4j.LoggerFactory;
 
 /**
  * The coordinator of tombstone GC for EVENTUAL keyspaces (protocols.md Q4). A round first closes
- * stamps: every node stops accepting rows older than a cutoff. If all replicas then have the same
- * rows up to the cutoff, the cluster decides that those tombstones can be removed everywhere.
- * Otherwise the round has no effect. Confined to one thread, which it blocks.
+ * stamps: the replicas stop accepting rows older than a cutoff. For each slice whose replicas then
+ * have the same rows up to the cutoff, the cluster decides that those tombstones can be removed
+ * everywhere. The round has no effect on the other slices. Confined to one thread, which it blocks.
  */
 public final class TombstoneGc {
   private static final Logger LOG = LoggerFactory.getLogger(TombstoneGc.class);
 
   /**
-   * Time after which a node asks to abandon an undecided round. Until then the node cannot receive
-   * a slice that contains old rows.
+   * Time after which a node asks to abandon an undecided round. Until then the closed slices accept
+   * no old rows.
    */
   private static final Duration DECIDED_WITHIN = Duration.ofMinutes(2);
 
@@ -122,10 +123,11 @@ public final class TombstoneGc {
             timeout.answer(
                 decisions.propose(
                     command(
-                        state,
-                        List.of(overdue.keyspaceIncarnation()),
-                        overdue.throughMillis(),
-                        true)));
+                        PurgeDeleted.newBuilder()
+                            .addKeyspaceIncarnations(overdue.keyspaceIncarnation())
+                            .setThroughMillis(overdue.throughMillis())
+                            .setAbandon(true),
+                        state)));
       }
     } catch (ReplicaLostException | CapstanException e) {
       LOG.warn(
@@ -143,14 +145,15 @@ public final class TombstoneGc {
     }
     long startNanos = ticker.nanos();
     obstacle = "";
-    if (!decisions.isInitiator() || state.slicesAreMoving() || startNanos - restsUntilNanos < 0) {
+    if (!decisions.isInitiator() || startNanos - restsUntilNanos < 0) {
       return;
     }
     try {
       long throughMillis = youngestMillis.getAsLong();
-      Deque<Integer> keyspaces = new ArrayDeque<>(removable(state, throughMillis));
-      while (!keyspaces.isEmpty()) {
-        new Round(state, throughMillis).decide(keyspaces);
+      GcScope scope = new GcScope(state);
+      NavigableMap<Integer, Set<Integer>> due = due(state, scope, throughMillis - waitMillis);
+      while (!due.isEmpty()) {
+        new Round(state, scope, throughMillis).decide(due);
       }
     } catch (ReplicaLostException e) {
       failed(e.reason());
@@ -170,22 +173,32 @@ public final class TombstoneGc {
     return obstacle;
   }
 
-  /** Returns the keyspaces with eligible tombstones on any node. Throws if one does not respond. */
-  private Set<Integer> removable(ClusterState state, long throughMillis)
-      throws ReplicaLostException, InterruptedException {
-    Set<Integer> keyspaces = new TreeSet<>();
+  /** Returns, by keyspace, the slices with rows that have been removable since before a time. */
+  private NavigableMap<Integer, Set<Integer>> due(
+      ClusterState state, GcScope scope, long beforeMillis) throws InterruptedException {
+    NavigableMap<Integer, Set<Integer>> due = new TreeMap<>();
     ReplicaRequest message =
         ReplicaRequest.newBuilder().setRemovable(Removable.getDefaultInstance()).build();
-    for (ReplicaAnswer answer : sendToAll(holders(state), message)) {
+    List<ReplicaAnswer> answers = sendToAll(scope, scope.nodes(scope.slices()), message);
+    List<Integer> slices = scope.slices();
+    for (ReplicaAnswer answer : answers) {
       for (RemovableAnswer.Keyspace each : answer.getRemovable().getKeyspacesList()) {
-        long decidedMillis = state.purge(each.getIncarnation()).getThroughMillis();
-        if (Math.max(each.getFromMillis(), decidedMillis) < throughMillis - waitMillis
-            && exists(state, each.getIncarnation())) {
-          keyspaces.add(each.getIncarnation());
+        int keyspace = each.getIncarnation();
+        for (int slice : exists(state, keyspace) ? slices : List.<Integer>of()) {
+          if (Math.max(fromMillis(each, slice), state.purgedMillis(keyspace, slice))
+              < beforeMillis) {
+            due.computeIfAbsent(keyspace, unused -> new TreeSet<>()).add(slice);
+          }
         }
       }
     }
-    return keyspaces;
+    return due;
+  }
+
+  private static long fromMillis(RemovableAnswer.Keyspace removable, int slice) {
+    return removable.getSliceFromMillisCount() == 0 // a release 2 node
+        ? removable.getFromMillis()
+        : removable.getSliceFromMillisOrDefault(slice, Long.MAX_VALUE);
   }
 
   private static boolean exists(ClusterState state, int keyspace) {
@@ -193,117 +206,159 @@ public final class TombstoneGc {
         .anyMatch(each -> each.getIncarnation() == keyspace);
   }
 
-  private static List<String> holders(ClusterState state) {
-    return state.nodes().stream().map(Node::getId).filter(state::holdsAnything).toList();
+  private List<ReplicaAnswer> sendToAll(GcScope scope, List<String> targets, ReplicaRequest message)
+      throws InterruptedException {
+    return askAll(scope, targets, node -> nodes.apply(node, message.toBuilder()));
   }
 
-  private List<ReplicaAnswer> sendToAll(List<String> targets, ReplicaRequest message)
-      throws ReplicaLostException, InterruptedException {
-    List<CompletionStage<ReplicaAnswer>> stages =
-        targets.stream().map(node -> nodes.apply(node, message.toBuilder())).toList();
-    List<ReplicaAnswer> answers = new ArrayList<>();
-    for (CompletionStage<ReplicaAnswer> stage : stages) {
-      answers.add(timeout.answer(stage));
+  /** Returns the nodes' responses. A node that fails or times out is excluded from the scope. */
+  private <T> List<T> askAll(
+      GcScope scope, List<String> targets, Function<String, CompletionStage<T>> ask)
+      throws InterruptedException {
+    List<CompletionStage<T>> stages = targets.stream().map(ask).toList();
+    List<T> answers = new ArrayList<>();
+    for (int i = 0; i < stages.size(); i++) {
+      try {
+        answers.add(timeout.answer(stages.get(i)));
+      } catch (ReplicaLostException e) {
+        failed(e.reason());
+        scope.exclude(targets.get(i));
+      }
     }
     return answers;
-  }
-
-  private static ReplicaRequest request(int keyspace, CloseStamps close) {
-    return ReplicaRequest.newBuilder()
-        .setKeyspaceIncarnation(keyspace)
-        .setCloseStamps(close)
-        .build();
   }
 
   /** One GC attempt for a batch of keyspaces. */
   private final class Round {
     private final ClusterState state;
+    private final GcScope scope;
     private final long throughMillis;
-    private final CloseStamps close;
-    private final Set<Integer> closed = new TreeSet<>();
+    private final long id = random.nextLong();
+    // The slices that this round has closed, by keyspace.
+    private final Map<Integer, List<Integer>> closed = new TreeMap<>();
+    private final Set<String> closedNodes = new TreeSet<>();
     private long closedNanos;
 
-    Round(ClusterState state, long throughMillis) {
+    Round(ClusterState state, GcScope scope, long throughMillis) {
       this.state = state;
+      this.scope = scope;
       this.throughMillis = throughMillis;
-      this.close =
-          CloseStamps.newBuilder()
-              .setRound(random.nextLong())
-              .setThroughMillis(throughMillis)
-              .build();
     }
 
-    /** Takes a batch of keyspaces from the queue and proposes GC for those whose replicas match. */
-    void decide(Deque<Integer> keyspaces) throws ReplicaLostException, InterruptedException {
+    /** Takes a batch of keyspaces from {@code due} and proposes GC for the slices that match. */
+    void decide(NavigableMap<Integer, Set<Integer>> due)
+        throws ReplicaLostException, InterruptedException {
       long startNanos = ticker.nanos();
       try {
-        List<Integer> same = new ArrayList<>();
-        while (!keyspaces.isEmpty() && ticker.nanos() - startNanos < BATCH_NANOS) {
-          int keyspace = keyspaces.remove();
-          if (isPurgeable(keyspace)) {
-            same.add(keyspace);
+        Map<Integer, List<Integer>> same = new TreeMap<>();
+        while (!due.isEmpty() && ticker.nanos() - startNanos < BATCH_NANOS) {
+          Map.Entry<Integer, Set<Integer>> keyspace = due.pollFirstEntry();
+          List<Integer> slices = purgeable(keyspace.getKey(), keyspace.getValue());
+          if (!slices.isEmpty()) {
+            same.put(keyspace.getKey(), slices);
           }
         }
         if (!same.isEmpty()) {
           decideOn(same);
         }
       } finally {
-        CloseStamps release = close.toBuilder().setRelease(true).build();
-        for (int keyspace : closed) {
-          for (String node : holders(state)) {
+        for (int keyspace : closed.keySet()) {
+          ReplicaRequest release = request(keyspace, CloseStamps.newBuilder().setRelease(true));
+          for (String node : closedNodes) {
             // A node that misses the release abandons the round after a timeout.
-            var unused = nodes.apply(node, request(keyspace, release).toBuilder());
+            var unused = nodes.apply(node, release.toBuilder());
           }
         }
       }
     }
 
-    private boolean isPurgeable(int keyspace) throws InterruptedException {
-      try {
-        // Compare before closing stamps: hints may be in flight, and slices may be unscanned.
-        if (areSame(keyspace)) {
-          closed.add(keyspace);
-          close(keyspace);
-          if (areSame(keyspace)) {
-            return true;
+    /**
+     * Returns the slices that can be purged, or none unless one of them is due. Slices that are not
+     * due are included, so that the keyspace normally keeps a single cutoff.
+     */
+    private List<Integer> purgeable(int keyspace, Set<Integer> due) throws InterruptedException {
+      // Compare before closing stamps: hints may be in flight, and slices may be unscanned.
+      List<Integer> slices = same(keyspace, scope.slices());
+      if (Collections.disjoint(due, slices)) {
+        return List.of();
+      }
+      closed.put(keyspace, slices);
+      close(keyspace, slices);
+      slices = same(keyspace, scope.covered(slices));
+      return Collections.disjoint(due, slices) ? List.of() : slices;
+    }
+
+    private void close(int keyspace, List<Integer> slices) throws InterruptedException {
+      closedNanos = ticker.nanos();
+      CloseStamps.Builder close = CloseStamps.newBuilder();
+      if (!scope.isAll(slices)) {
+        close.addAllSlices(slices);
+      }
+      List<String> targets = scope.nodes(slices);
+      closedNodes.addAll(targets);
+      var unused = sendToAll(scope, targets, request(keyspace, close));
+    }
+
+    private ReplicaRequest request(int keyspace, CloseStamps.Builder close) {
+      return ReplicaRequest.newBuilder()
+          .setKeyspaceIncarnation(keyspace)
+          .setCloseStamps(close.setRound(id).setThroughMillis(throughMillis))
+          .build();
+    }
+
+    /** Returns those of the slices whose replicas have the same old rows. */
+    private List<Integer> same(int keyspace, List<Integer> slices) throws InterruptedException {
+      List<Integer> same = new ArrayList<>();
+      for (int slice : slices) {
+        if (scope.includes(slice) && isSame(keyspace, slice)) {
+          same.add(slice);
+        } else if (!state.hasFormat9()) {
+          break;
+        }
+        if (ticker.nanos() - closedNanos > RENEWED_NANOS) {
+          for (Map.Entry<Integer, List<Integer>> each : closed.entrySet()) {
+            close(each.getKey(), each.getValue());
           }
+        }
+      }
+      return scope.covered(same);
+    }
+
+    private boolean isSame(int keyspace, int slice) throws InterruptedException {
+      List<String> holders = state.replicasOfSlice(slice);
+      try {
+        List<Replica> compared = holders.stream().map(replicas).toList();
+        if (new PurgeCheck(timeout, random).areSame(keyspace, slice, compared, throughMillis)) {
+          return true;
         }
         failed("the replicas do not have the same rows yet");
       } catch (ReplicaLostException e) {
         failed(e.reason());
+        // Find the node that failed, so that its other slices do not each wait for a timeout.
+        var unused = askAll(scope, holders, node -> replicas.apply(node).sum(keyspace, slice));
       } catch (CapstanException e) {
         failed(e.getMessage());
       }
       return false;
     }
 
-    private void close(int keyspace) throws ReplicaLostException, InterruptedException {
-      closedNanos = ticker.nanos();
-      var unused = sendToAll(holders(state), request(keyspace, close));
-    }
-
-    private boolean areSame(int keyspace) throws ReplicaLostException, InterruptedException {
-      PurgeCheck rows = new PurgeCheck(timeout, random);
-      for (int slice = 0; slice < state.metadata().getSlicesCount(); slice++) {
-        List<Replica> holders = state.replicasOfSlice(slice).stream().map(replicas).toList();
-        if (!rows.areSame(keyspace, slice, holders, throughMillis)) {
-          return false;
-        }
-        if (ticker.nanos() - closedNanos > RENEWED_NANOS) {
-          for (int each : closed) {
-            close(each);
-          }
-        }
-      }
-      return true;
-    }
-
-    private void decideOn(List<Integer> same) throws ReplicaLostException, InterruptedException {
-      closed.removeAll(same); // Keep the stamps closed unless the proposal definitely failed.
-      if (!isDecided(command(state, same, throughMillis, false))) {
-        closed.addAll(same);
-      } else if (same.stream()
-          .anyMatch(each -> view.get().purge(each).getThroughMillis() < throughMillis)) {
+    private void decideOn(Map<Integer, List<Integer>> same)
+        throws ReplicaLostException, InterruptedException {
+      PurgeDeleted.Builder decision = PurgeDeleted.newBuilder().setThroughMillis(throughMillis);
+      same.forEach(
+          (keyspace, slices) -> {
+            if (scope.isAll(slices)) {
+              decision.addKeyspaceIncarnations(keyspace);
+            } else {
+              decision.addPartialBuilder().setKeyspaceIncarnation(keyspace).addAllSlices(slices);
+            }
+          });
+      // Keep the stamps closed unless the proposal definitely failed.
+      closed.keySet().removeAll(same.keySet());
+      if (!isDecided(command(decision, state))) {
+        closed.putAll(same);
+      } else if (same.keySet().stream()
+          .anyMatch(each -> view.get().purgeHorizon(each).latestMillis() < throughMillis)) {
         failed("the round timed out and was abandoned");
       }
     }
@@ -325,15 +380,9 @@ public final class TombstoneGc {
     }
   }
 
-  private static MetadataCommand command(
-      ClusterState state, List<Integer> keyspaces, long throughMillis, boolean abandon) {
+  private static MetadataCommand command(PurgeDeleted.Builder purge, ClusterState state) {
     return MetadataCommand.newBuilder()
-        .setPurgeDeleted(
-            PurgeDeleted.newBuilder()
-                .addAllKeyspaceIncarnations(keyspaces)
-                .setThroughMillis(throughMillis)
-                .setSlicesChanged(state.slicesChanged())
-                .setAbandon(abandon))
+        .setPurgeDeleted(purge.setSlicesChanged(state.slicesChanged()))
         .build();
   }
 }

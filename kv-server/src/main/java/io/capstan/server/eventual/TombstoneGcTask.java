@@ -1,11 +1,11 @@
 package io.capstan.server.eventual;
 
 import io.capstan.error.CapstanException;
-import io.capstan.log.v1.Purge;
 import io.capstan.server.membership.ClusterState;
 import io.capstan.server.metrics.Metric;
 import io.capstan.server.metrics.Metrics;
 import io.capstan.server.replication.quorum.antientropy.Rebuild.Held;
+import io.capstan.server.replication.quorum.purge.Purge;
 import io.capstan.server.replication.quorum.replica.ClosedStamps;
 import io.capstan.v1.Keyspace;
 import io.capstan.v1.Mode;
@@ -34,7 +34,7 @@ public final class TombstoneGcTask implements AutoCloseable {
   private static final double WARNING_SECONDS = Duration.ofHours(1).toSeconds();
 
   private final ClosedStamps closed;
-  private final io.capstan.server.replication.quorum.purge.Purge purge;
+  private final Purge purge;
   private final TombstoneGc rounds;
   private final LongSupplier youngestMillis;
   private final Supplier<Optional<List<Held>>> held;
@@ -57,7 +57,7 @@ public final class TombstoneGcTask implements AutoCloseable {
    */
   public TombstoneGcTask(
       ClosedStamps closed,
-      io.capstan.server.replication.quorum.purge.Purge purge,
+      Purge purge,
       TombstoneGc rounds,
       LongSupplier youngestMillis,
       Duration after,
@@ -133,9 +133,9 @@ public final class TombstoneGcTask implements AutoCloseable {
   private void recordDecisions(ClusterState state) throws IOException {
     for (Keyspace keyspace : state.metadata().getKeyspacesList()) {
       if (keyspace.getMode() == Mode.MODE_EVENTUAL) {
-        Purge decided = state.purge(keyspace.getIncarnation());
+        int incarnation = keyspace.getIncarnation();
         closed.decided(
-            keyspace.getIncarnation(), decided.getThroughMillis(), decided.getAbandonedMillis());
+            incarnation, state.purgeHorizon(incarnation), state.abandonedMillis(incarnation));
       }
     }
   }

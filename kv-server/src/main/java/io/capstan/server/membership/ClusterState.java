@@ -8,6 +8,7 @@ import io.capstan.log.v1.Purge;
 import io.capstan.log.v1.UserRecord;
 import io.capstan.ring.HashTag;
 import io.capstan.ring.Shards;
+import io.capstan.server.core.quorum.PurgeHorizon;
 import io.capstan.session.ClusterIncarnation;
 import io.capstan.session.SessionToken;
 import io.capstan.util.Spelling;
@@ -35,6 +36,7 @@ public final class ClusterState {
   private final Map<Integer, Keyspace> eventual = new HashMap<>();
   private final Map<String, UserRecord> users = new HashMap<>();
   private final Map<Integer, Purge> purges = new HashMap<>();
+  private final Map<Integer, PurgeHorizon> horizons = new HashMap<>();
 
   // Caches the last session token, which all responses for one log entry share.
   private volatile @Nullable Seen lastSeen;
@@ -49,6 +51,7 @@ public final class ClusterState {
     metadata.getNodesList().forEach(node -> nodes.put(node.getId(), node));
     metadata.getUsersList().forEach(user -> users.put(user.getUser().getName(), user));
     metadata.getPurgesList().forEach(each -> purges.put(each.getKeyspaceIncarnation(), each));
+    purges.forEach((keyspace, purge) -> horizons.put(keyspace, PurgeTransition.horizon(purge)));
     for (Keyspace keyspace : metadata.getKeyspacesList()) {
       keyspaces.put(keyspace.getName(), keyspace);
       if (keyspace.getMode() == Mode.MODE_EVENTUAL) {
@@ -312,9 +315,21 @@ public final class ClusterState {
     return keyspace;
   }
 
-  /** Returns the tombstone GC decision for an EVENTUAL keyspace (protocols.md Q4). */
-  public Purge purge(int keyspaceIncarnation) {
-    return purges.getOrDefault(keyspaceIncarnation, Purge.getDefaultInstance());
+  /** Returns the tombstone GC cutoffs of an EVENTUAL keyspace (protocols.md Q4). */
+  public PurgeHorizon purgeHorizon(int keyspaceIncarnation) {
+    return horizons.getOrDefault(keyspaceIncarnation, PurgeHorizon.NONE);
+  }
+
+  /** Returns the time before which the tombstones of a slice may have been removed, or 0. */
+  public long purgedMillis(int keyspaceIncarnation, int slice) {
+    return purgeHorizon(keyspaceIncarnation).millis(slice);
+  }
+
+  /** Returns the time up to which a keyspace's undecided GC rounds can no longer be committed. */
+  public long abandonedMillis(int keyspaceIncarnation) {
+    return purges
+        .getOrDefault(keyspaceIncarnation, Purge.getDefaultInstance())
+        .getAbandonedMillis();
   }
 
   /** Returns the capacity of an EVENTUAL keyspace's conflict journal, or -1 if it is unknown. */

@@ -235,7 +235,8 @@ public final class MetadataApplier implements LogApplier {
       case PLAN_REPLICAS, REPORT_VOTERS, REMOVE_NODE, ADVANCE_SLICES -> FORMAT_OF_MOVES;
       case MOVE_NODE -> FORMAT_OF_ADDRESSES;
       case CHANGE_USER, REMOVE_USER -> FORMAT_OF_USERS;
-      case PURGE_DELETED -> FORMAT_OF_PURGES;
+      case PURGE_DELETED ->
+          command.getPurgeDeleted().getPartialCount() == 0 ? FORMAT_OF_PURGES : FORMAT_OF_RECOVERY;
       case CREATE_KEYSPACE -> formatOf(command.getCreateKeyspace());
       case ALTER_KEYSPACE ->
           command.getAlterKeyspace().hasConflictJournal() ? FORMAT_OF_CONFLICTS : FORMAT;

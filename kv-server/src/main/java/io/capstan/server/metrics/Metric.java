@@ -232,7 +232,7 @@ public enum Metric {
       Kind.GAUGE,
       Labels.NONE,
       "how long the oldest tombstone or expired row has been eligible for GC; a node that is down"
-          + " blocks GC"),
+          + " blocks GC of its slices"),
   EVENTUAL_OLD_ROWS_REFUSED(
       "capstan_eventual_old_rows_refused_total",
       Kind.COUNTER,

@@ -3,6 +3,7 @@ package io.capstan.server.eventual;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 
 import io.capstan.error.Failure;
+import io.capstan.log.v1.ClusterMetadata;
 import io.capstan.log.v1.MetadataCommand;
 import io.capstan.log.v1.MetadataResult;
 import io.capstan.log.v1.PurgeDeleted;
@@ -52,6 +53,14 @@ class MetadataDecisionsTest {
     assertEquals(Failure.VERSION_UNSUPPORTED, Await.code(propose(false)));
     assertEquals(0, entries.size());
     var unused = Await.result(propose(true));
+    assertEquals(1, entries.size());
+  }
+
+  @Test
+  void withFormat9NodesThatAreDownDoNotBlockADecision() {
+    ClusterMetadata before = view.get().metadata();
+    view.advance(before.toBuilder().setFormat(9).setEpoch(before.getEpoch() + 1).build());
+    var unused = Await.result(propose(false));
     assertEquals(1, entries.size());
   }
 }

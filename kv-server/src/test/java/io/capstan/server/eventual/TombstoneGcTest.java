@@ -7,6 +7,7 @@ import static org.junit.jupiter.api.Assertions.assertFalse;
 import com.google.protobuf.ByteString;
 import io.capstan.error.CapstanException;
 import io.capstan.error.Failure;
+import io.capstan.log.v1.ClusterMetadata;
 import io.capstan.log.v1.MetadataCommand;
 import io.capstan.log.v1.PurgeDeleted;
 import io.capstan.peer.v1.ReplicaAnswer;
@@ -14,6 +15,7 @@ import io.capstan.peer.v1.ReplicaRequest;
 import io.capstan.runtime.Randoms;
 import io.capstan.server.ThreeHolders;
 import io.capstan.server.core.Row;
+import io.capstan.server.core.quorum.PurgeHorizon;
 import io.capstan.server.files.FileOps;
 import io.capstan.server.files.ManualScheduler;
 import io.capstan.server.membership.ClusterState;
@@ -28,6 +30,7 @@ import io.capstan.server.replication.quorum.merkle.KeyspaceSlice;
 import io.capstan.server.replication.quorum.remote.ReplicaRequests;
 import io.capstan.server.replication.quorum.replica.ClosedStamps;
 import io.capstan.server.tracing.Tracing;
+import io.capstan.v1.Slice;
 import io.capstan.version.HybridTime;
 import io.capstan.version.Stamp;
 import java.io.IOException;
@@ -47,6 +50,8 @@ import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.EnumSource;
 
 /** What three nodes decide about a row that was deleted at 100, and what becomes of it. */
 @Timeout(60)
@@ -62,6 +67,7 @@ class TombstoneGcTest {
   private final Map<String, FakeReplica> replicas =
       Map.of("n1", new FakeReplica(), "n2", new FakeReplica(), "n3", new FakeReplica());
   private final Set<String> earlierRelease = new HashSet<>();
+  private final Set<String> notClosing = new HashSet<>();
   private final List<PurgeDeleted> proposed = new ArrayList<>();
   private long youngestMillis = 100 + WAIT_MILLIS + 1;
   private long questionNanos;
@@ -122,14 +128,21 @@ class TombstoneGcTest {
   private CompletionStage<ReplicaAnswer> ask(String node, ReplicaRequest.Builder request) {
     nanos.addAndGet(questionNanos);
     closings += request.hasCloseStamps() && !request.getCloseStamps().getRelease() ? 1 : 0;
-    if (earlierRelease.contains(node)) {
+    if (earlierRelease.contains(node) || (request.hasCloseStamps() && notClosing.contains(node))) {
       return CompletableFuture.failedFuture(
           CapstanException.of(Failure.OPERATION_UNSUPPORTED, "a request of an unknown kind"));
     }
     FakeReplica replica = replica(node);
     return new ReplicaRequests(
             replica, (keyspace, slice, epoch) -> {}, Tracing.OFF, replica.purge())
-        .answer(request.build());
+        .answer(request.build())
+        .thenApply(
+            answer -> {
+              if (answer.hasError()) {
+                throw CapstanException.from(answer.getError());
+              }
+              return answer;
+            });
   }
 
   private List<Long> decidedMillis() {
@@ -188,15 +201,15 @@ class TombstoneGcTest {
   @Test
   void aRoundThatNobodyHasDecidedIsGivenUpThoughNoNodeAnswers() throws Exception {
     earlierRelease.addAll(ThreeHolders.IDS);
-    closed.close(KEYSPACE, 1, 70);
+    closed.close(KEYSPACE, 1, PurgeHorizon.ofAll(70));
     nanos.addAndGet(Duration.ofMinutes(2).toNanos());
     rounds.abandonOverdue();
     assertEquals(List.of(), proposed);
     nanos.incrementAndGet();
     rounds.abandonOverdue();
     assertEquals(List.of(70L), decidedMillis());
-    assertEquals(70, view.get().purge(KEYSPACE).getAbandonedMillis());
-    assertEquals(0, view.get().purge(KEYSPACE).getThroughMillis());
+    assertEquals(70, view.get().abandonedMillis(KEYSPACE));
+    assertEquals(0, view.get().purgedMillis(KEYSPACE, 0));
   }
 
   @Test
@@ -249,9 +262,98 @@ class TombstoneGcTest {
     TombstoneGcTask purges = purges(node, timers, KEPT);
     rounds.run();
     purges.bind(new ClusterState(view.get().metadata()));
-    assertEquals(youngestMillis, node.closed().purgedMillis(KEYSPACE));
+    assertEquals(youngestMillis, node.closed().purgedMillis(KEYSPACE, 0));
     purges.close();
     timers.shutdownNow();
     node.close();
+  }
+
+  /** Leaves slice 0 on n1 and n2, and adds slice 1, with a tombstone, on n2 and n3. */
+  private void addSliceOfN3(int format, List<String> planned) {
+    ClusterMetadata before = view.get().metadata();
+    view.advance(
+        before.toBuilder()
+            .setEpoch(before.getEpoch() + 1)
+            .setFormat(format)
+            .clearSlices()
+            .addSlices(Slice.newBuilder().addReplicas("n1").addReplicas("n2"))
+            .addSlices(
+                Slice.newBuilder()
+                    .addReplicas("n2")
+                    .addReplicas("n3")
+                    .addAllPlannedReplicas(planned))
+            .build());
+    for (String node : List.of("n2", "n3")) {
+      replica(node)
+          .with(
+              new ReplicaKey(KEYSPACE, 1, KEY.key()),
+              Row.tombstone(new Stamp(HybridTime.ofMillis(100), 0, 0, 0)));
+      var unused = Await.result(replica(node).sum(KEYSPACE, 1));
+    }
+  }
+
+  enum Obstacle {
+    DOWN,
+    REBUILDING,
+    LACKS_A_ROW,
+    REFUSES_TO_CLOSE,
+    MOVING
+  }
+
+  private void obstructSliceOfN3(int format, Obstacle obstacle) {
+    addSliceOfN3(format, obstacle == Obstacle.MOVING ? List.of("n1", "n2") : List.of());
+    switch (obstacle) {
+      case DOWN -> earlierRelease.add("n3");
+      case REBUILDING -> replica("n3").failing(Failure.NOT_CAUGHT_UP);
+      case LACKS_A_ROW ->
+          replica("n2")
+              .with(
+                  new ReplicaKey(KEYSPACE, 1, ByteString.copyFromUtf8("other")),
+                  Row.of(new Stamp(HybridTime.ofMillis(90), 0, 0, 0), ByteString.EMPTY));
+      case REFUSES_TO_CLOSE -> notClosing.add("n3");
+      case MOVING -> {}
+    }
+  }
+
+  @ParameterizedTest
+  @EnumSource
+  void aNodeBlocksOnlyTheSlicesThatItHolds(Obstacle obstacle) throws Exception {
+    obstructSliceOfN3(9, obstacle);
+
+    rounds.run();
+
+    ClusterState state = view.get();
+    assertEquals(PurgeHorizon.of(youngestMillis, List.of(0)), state.purgeHorizon(KEYSPACE));
+    ClosedStamps shared = replica("n2").closed();
+    shared.decided(KEYSPACE, state.purgeHorizon(KEYSPACE), state.abandonedMillis(KEYSPACE));
+    assertEquals(youngestMillis, shared.closedMillis(KEYSPACE, 0));
+    assertEquals(0, shared.closedMillis(KEYSPACE, 1));
+  }
+
+  @ParameterizedTest
+  @EnumSource
+  void beforeFormat9ARoundCoversAllSlicesOrNone(Obstacle obstacle) throws Exception {
+    obstructSliceOfN3(0, obstacle);
+    rounds.run();
+    assertEquals(List.of(), proposed);
+    assertEquals(List.of(), replica("n2").closed().known());
+  }
+
+  @Test
+  void blockedSlicesCauseNoRoundsAndCatchUpWhenTheirNodeReturns() throws Exception {
+    obstructSliceOfN3(9, Obstacle.DOWN);
+    rounds.run();
+    for (String node : List.of("n1", "n2")) {
+      replica(node).closed().decided(KEYSPACE, view.get().purgeHorizon(KEYSPACE), youngestMillis);
+      replica(node).purge().run(List.of(new KeyspaceSlice(KEYSPACE, 0)));
+    }
+    youngestMillis += WAIT_MILLIS + 1;
+    rounds.run();
+    assertEquals(1, proposed.size());
+
+    earlierRelease.clear();
+    rounds.run();
+
+    assertEquals(PurgeHorizon.ofAll(youngestMillis), view.get().purgeHorizon(KEYSPACE));
   }
 }

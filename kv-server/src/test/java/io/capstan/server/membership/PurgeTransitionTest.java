@@ -8,8 +8,12 @@ import io.capstan.log.v1.ClusterMetadata;
 import io.capstan.log.v1.MetadataCommand;
 import io.capstan.log.v1.MetadataResult;
 import io.capstan.log.v1.PurgeDeleted;
+import io.capstan.server.core.quorum.PurgeHorizon;
 import io.capstan.v1.DropKeyspaceRequest;
 import io.capstan.v1.Node;
+import java.util.List;
+import java.util.Map;
+import java.util.stream.IntStream;
 import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.Test;
 
@@ -52,7 +56,7 @@ class PurgeTransitionTest {
   }
 
   private long purgedMillis() {
-    return new ClusterState(state).purge(EVENTUAL).getThroughMillis();
+    return new ClusterState(state).purgedMillis(EVENTUAL, 0);
   }
 
   @Test
@@ -111,5 +115,51 @@ class PurgeTransitionTest {
     assertEquals(0, state.getPurgesCount());
     assertEquals(null, decide(200, false));
     assertEquals(0, state.getPurgesCount());
+  }
+
+  private @Nullable Failure decideFor(long throughMillis, List<Integer> slices) {
+    PurgeDeleted.Builder command = PurgeDeleted.newBuilder().setThroughMillis(throughMillis);
+    command.addPartialBuilder().setKeyspaceIncarnation(EVENTUAL).addAllSlices(slices);
+    return decide(command);
+  }
+
+  @Test
+  void slicesAreListedOnlyWhileTheyAreAheadOfOthers() {
+    assertEquals(null, decide(100, false));
+    assertEquals(null, decideFor(200, List.of(0, 1)));
+    assertEquals(null, decideFor(300, List.of(0)));
+    assertEquals(
+        new PurgeHorizon(100, Map.of(0, 300L, 1, 200L)),
+        new ClusterState(state).purgeHorizon(EVENTUAL));
+
+    assertEquals(null, decideFor(400, IntStream.range(2, state.getSlicesCount()).boxed().toList()));
+    assertEquals(200, state.getPurges(0).getThroughMillis());
+    assertEquals(2, state.getPurges(0).getAheadCount());
+
+    assertEquals(null, decide(500, false));
+    assertEquals(0, state.getPurges(0).getAheadCount());
+  }
+
+  @Test
+  void aPartialDecisionEndsItsRoundForTheOtherSlices() {
+    assertEquals(null, decideFor(200, List.of(1)));
+    assertEquals(200, new ClusterState(state).abandonedMillis(EVENTUAL));
+    assertEquals(null, decide(150, false));
+    assertEquals(null, decideFor(200, List.of(0)));
+    assertEquals(0, purgedMillis());
+  }
+
+  @Test
+  void aPartialDecisionIsRefusedOnlyIfOneOfItsOwnSlicesMoves() {
+    state =
+        state.toBuilder()
+            .setSlices(3, state.getSlices(3).toBuilder().setChangedEpoch(1))
+            .setSlices(4, state.getSlices(4).toBuilder().addPlannedReplicas("n2"))
+            .build();
+    assertEquals(Failure.EPOCH_STALE, decideFor(100, List.of(0, 3)));
+    assertEquals(Failure.EPOCH_STALE, decideFor(100, List.of(0, 4)));
+    assertEquals(0, purgedMillis());
+    assertEquals(null, decideFor(100, List.of(0)));
+    assertEquals(100, purgedMillis());
   }
 }

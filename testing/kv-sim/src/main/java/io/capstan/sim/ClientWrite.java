@@ -92,6 +92,10 @@ final class ClientWrite {
     return !isRefused() && from < purgedMillis;
   }
 
+  boolean expiresBefore(long millis) {
+    return expiryMillis < millis;
+  }
+
   /** Returns true if a read result, empty for not found, is consistent with this write. */
   boolean reads(Optional<ByteString> found, ClockSpan clock) {
     return found.isPresent()

@@ -1,6 +1,7 @@
 package io.capstan.sim;
 
 import io.capstan.server.core.Row;
+import io.capstan.server.core.quorum.ExpiryMark;
 import io.capstan.server.core.quorum.LastWriteWins;
 import io.capstan.server.storage.RowCodec;
 import io.capstan.server.storage.RowKey;
@@ -9,7 +10,7 @@ import io.capstan.version.Stamp;
 import java.util.Arrays;
 import java.util.List;
 import java.util.function.IntPredicate;
-import java.util.function.LongSupplier;
+import java.util.function.IntToLongFunction;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -22,14 +23,14 @@ final class DiskWatch {
   private final IntPredicate holds;
   private final Judge judge;
   private final Coverage coverage;
-  private final LongSupplier purgedMillis;
+  private final IntToLongFunction purgedMillis;
 
   /**
    * Creates an observer.
    *
    * @param keys the on-disk keys of all rows that clients use, indexed by key number
    * @param holds tests whether the node considers itself a replica of a key
-   * @param purgedMillis supplies the time up to which tombstones may be removed
+   * @param purgedMillis maps a slice to the time up to which its tombstones may be removed
    */
   DiskWatch(
       String node,
@@ -37,7 +38,7 @@ final class DiskWatch {
       IntPredicate holds,
       Judge judge,
       Coverage coverage,
-      LongSupplier purgedMillis) {
+      IntToLongFunction purgedMillis) {
     this.purgedMillis = purgedMillis;
     this.node = node;
     this.keys = keys;
@@ -82,7 +83,7 @@ final class DiskWatch {
     byte[] value = rows.get(key);
     if (value != null
         && LastWriteWins.removableFromMillis(RowCodec.decode(key, value))
-            >= purgedMillis.getAsLong()) {
+            >= purgedMillis.applyAsLong(RowKey.parse(key).shard())) {
       judge.violated(node + ": removed a row that was not yet eligible for tombstone GC");
     }
     judge.purged();
@@ -91,6 +92,10 @@ final class DiskWatch {
   private void replaces(@Nullable Stamp present, RowStore.Change.Put put) {
     if (present != null && stamp(put.key(), put.value()).compareTo(present) < 0) {
       judge.violated(node + ": an earlier row replaced a later one");
+    }
+    Row row = RowCodec.decode(put.key(), put.value());
+    if (ExpiryMark.is(row) && !judge.mayBeDiscarded(ExpiryMark.stampOfWrite(row))) {
+      judge.violated(node + ": discarded a value that has not expired by two clocks");
     }
   }
 

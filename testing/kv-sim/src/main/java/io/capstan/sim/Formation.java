@@ -6,6 +6,7 @@ import io.capstan.log.v1.ClusterMetadata;
 import io.capstan.log.v1.MetadataCommand;
 import io.capstan.ring.Token;
 import io.capstan.server.membership.ClusterState;
+import io.capstan.server.membership.MetadataApplier;
 import io.capstan.server.membership.MetadataTransition;
 import io.capstan.server.storage.ShardKeys;
 import io.capstan.v1.AlterKeyspaceRequest;
@@ -42,11 +43,15 @@ final class Formation {
   private final List<byte[]> diskKeys;
   private final int[] slices = KEYS.stream().mapToInt(Formation::slice).toArray();
 
-  private record Size(int nodes, int syncMillis) {}
+  private record Size(int nodes, int syncMillis, boolean hasFormat9) {}
 
   private Formation(Size size) {
     nodes = IntStream.rangeClosed(1, size.nodes()).mapToObj(n -> "n" + n).toList();
-    state = new ClusterState(metadata(nodes, size.syncMillis()));
+    state =
+        new ClusterState(
+            metadata(nodes, size.syncMillis()).toBuilder()
+                .setFormat(size.hasFormat9() ? MetadataApplier.FORMAT_OF_RECOVERY : 0)
+                .build());
     int incarnation = keyspace().getIncarnation();
     diskKeys =
         KEYS.stream()
@@ -55,7 +60,8 @@ final class Formation {
   }
 
   static Formation of(Plan plan) {
-    return MADE.computeIfAbsent(new Size(plan.nodes(), plan.syncMillis()), Formation::new);
+    return MADE.computeIfAbsent(
+        new Size(plan.nodes(), plan.syncMillis(), plan.hasFormat9()), Formation::new);
   }
 
   private static ClusterMetadata metadata(List<String> ids, int syncMillis) {

@@ -18,6 +18,7 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
 import java.util.function.BinaryOperator;
+import java.util.function.IntToLongFunction;
 import java.util.function.LongSupplier;
 import org.jspecify.annotations.Nullable;
 
@@ -34,7 +35,8 @@ final class Judge {
   private final Map<Integer, Stamp> settled = new HashMap<>();
   private final Map<Level, Long> reads = new EnumMap<>(Level.class);
   private final Set<Stamp> lostOnADisk = new HashSet<>();
-  private final LongSupplier purgedMillis;
+  private final IntToLongFunction purgedMillis;
+  private final LongSupplier expiredMillis;
   private long answers;
   private long purged;
   private @Nullable String violation;
@@ -51,8 +53,14 @@ final class Judge {
    */
   record Floor(@Nullable Stamp least, @Nullable Stamp evicted, long answers) {}
 
-  /** Creates a checker. {@code purgedMillis} supplies how far tombstone GC may have advanced. */
-  Judge(LongSupplier purgedMillis) {
+  /**
+   * Creates a checker.
+   *
+   * @param purgedMillis maps a key to how far tombstone GC may have advanced
+   * @param expiredMillis supplies the time before which expired values may have been discarded
+   */
+  Judge(IntToLongFunction purgedMillis, LongSupplier expiredMillis) {
+    this.expiredMillis = expiredMillis;
     this.purgedMillis = purgedMillis;
   }
 
@@ -70,7 +78,33 @@ final class Judge {
     return ofKey(key).stream()
         .anyMatch(
             write ->
-                write.stamp().compareTo(least) >= 0 && write.mayBeGone(purgedMillis.getAsLong()));
+                write.stamp().compareTo(written(least)) >= 0
+                    && write.mayBeGone(purgedMillis.applyAsLong(key)));
+  }
+
+  /** Returns true if an expiry mark may have replaced the value with this stamp. */
+  boolean mayBeDiscarded(Stamp stamp) {
+    ClientWrite write = byStamp.get(stamp);
+    return write != null && !write.isRefused() && write.expiresBefore(expiredMillis.getAsLong());
+  }
+
+  /**
+   * Returns true if the stamp may be that of an expiry mark, and is not earlier than {@code least}.
+   */
+  private boolean isMark(@Nullable Stamp stamp, @Nullable Stamp least) {
+    return stamp != null
+        && isUndone(stamp)
+        && mayBeDiscarded(written(stamp))
+        && (least == null || stamp.compareTo(least) >= 0);
+  }
+
+  /** Returns the stamp of the client's write, given that stamp or its successor. */
+  private Stamp written(Stamp stamp) {
+    return isUndone(stamp) ? predecessor(stamp) : stamp;
+  }
+
+  private static Stamp predecessor(Stamp stamp) {
+    return new Stamp(stamp.time(), stamp.writerHigh(), stamp.writerLow(), stamp.sequence() - 1);
   }
 
   /** Returns the first violation. */
@@ -163,6 +197,9 @@ final class Judge {
       @Nullable Stamp version,
       Optional<ByteString> value) {
     reads.merge(read.level(), 1L, Long::sum);
+    if (value.isEmpty() && isMark(version, least(read.key(), floor))) {
+      return;
+    }
     wrong(read, floor, clock, isUndone(version) ? null : version, value)
         .ifPresent(
             what ->
@@ -203,7 +240,9 @@ final class Judge {
 
   private @Nullable Stamp least(int key, Floor floor) {
     Stamp least = later(floor.least(), latestKept(key, floor.answers()));
-    return lostOnADisk.contains(floor.evicted()) ? least : later(least, floor.evicted());
+    return floor.evicted() != null && lostOnADisk.contains(written(floor.evicted()))
+        ? least
+        : later(least, floor.evicted());
   }
 
   /**
@@ -214,8 +253,7 @@ final class Judge {
     return stamp != null
         && stamp.sequence() > 0
         && !byStamp.containsKey(stamp)
-        && byStamp.containsKey(
-            new Stamp(stamp.time(), stamp.writerHigh(), stamp.writerLow(), stamp.sequence() - 1));
+        && byStamp.containsKey(predecessor(stamp));
   }
 
   /**
@@ -255,6 +293,9 @@ final class Judge {
     Stamp found = row.map(LastWriteWins::stamp).orElse(null);
     Stamp stamp = isUndone(found) ? null : found;
     Stamp least = latestKept(key, answers);
+    if (isMark(found, least)) {
+      return;
+    }
     boolean gone = stamp == null && least != null && mayBePurged(key, least);
     if (least != null && !gone && (stamp == null || stamp.compareTo(least) < 0)) {
       violated("key %d has lost the write %s: it has %s".formatted(key, least, stamp));

@@ -36,6 +36,7 @@ record Plan(
   private static final int NODES_MIN = 3;
   private static final int PURGES_EVERY = 4;
   private static final int MOVES_EVERY = 3;
+  private static final int RELEASE_2_FORMAT_EVERY = 7;
   private static final int MOVES_MAX = 3;
   private static final int SLOWER = 8;
   private static final int NODES_MAX = 7;
@@ -139,5 +140,10 @@ record Plan(
   /** Returns the id of the node with the given zero-based number. */
   static String node(int number) {
     return "n" + (1 + number);
+  }
+
+  /** Returns false if the cluster can still be downgraded to release 2. */
+  boolean hasFormat9() {
+    return seed % RELEASE_2_FORMAT_EVERY != 0;
   }
 }

@@ -10,6 +10,7 @@ final class SimulatedClock {
   private final Events events;
   private long setErrorMillis;
   private int jumps;
+  private long latestMillis;
   private int driftPerMille;
   private long driftsSinceNanos;
   // The drift accumulated from the last set() until driftsSinceNanos. Negative if the clock ran
@@ -30,6 +31,11 @@ final class SimulatedClock {
         + Duration.ofNanos(events.nowNanos() + gainedByNowNanos()).toMillis();
   }
 
+  /** Returns the latest time that the clock has ever shown. */
+  long latestMillis() {
+    return Math.max(latestMillis, millis());
+  }
+
   private long gainedByNowNanos() {
     return gainedNanos + (events.nowNanos() - driftsSinceNanos) * driftPerMille / PER_MILLE;
   }
@@ -37,6 +43,7 @@ final class SimulatedClock {
   /** Jumps to the correct time plus the given offset, without changing the drift rate. */
   void set(long errorMillis) {
     long before = millis();
+    latestMillis = Math.max(latestMillis, before);
     setErrorMillis = errorMillis;
     gainedNanos = 0;
     driftsSinceNanos = events.nowNanos();

@@ -34,7 +34,8 @@ final class SimulatedCluster {
     this.formation = Formation.of(plan);
     SplittableRandom random = new SplittableRandom(~plan.seed());
     this.metadata = new SimulatedMetadata(this, formation, plan, random.split());
-    this.judge = new Judge(metadata::purgedMillis);
+    this.judge =
+        new Judge(key -> metadata.purgedMillis(formation.slice(key)), this::reachedByTwoMillis);
     network = new Network(events, random.split());
     for (String id : formation.nodes()) {
       nodes.put(id, new SimulatedNode(id, this, formation.metadata(), substitutes, random.split()));
@@ -90,6 +91,13 @@ final class SimulatedCluster {
   /** Returns the correct time in milliseconds since the Unix epoch. */
   long wallMillis() {
     return referenceClock.millis();
+  }
+
+  /** Returns the latest time that the clocks of two nodes have reached. */
+  private long reachedByTwoMillis() {
+    long[] latest =
+        nodes.values().stream().mapToLong(node -> node.clock().latestMillis()).sorted().toArray();
+    return latest[latest.length - 2];
   }
 
   Outcome run() {

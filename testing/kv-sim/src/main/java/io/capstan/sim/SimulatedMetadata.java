@@ -54,12 +54,9 @@ final class SimulatedMetadata {
     return state;
   }
 
-  /** Returns the time before which tombstones may have been removed. */
-  long purgedMillis() {
-    return state.metadata().getPurgesList().stream()
-        .mapToLong(each -> each.getThroughMillis())
-        .max()
-        .orElse(0);
+  /** Returns the time before which the tombstones of a slice may have been removed. */
+  long purgedMillis(int slice) {
+    return state.purgedMillis(keyspace, slice);
   }
 
   /** Commits tombstone GC up to the given time without checking the replicas. */

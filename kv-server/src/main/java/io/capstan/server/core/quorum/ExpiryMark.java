@@ -2,10 +2,12 @@ package io.capstan.server.core.quorum;
 
 import com.google.protobuf.ByteString;
 import io.capstan.server.core.Row;
+import io.capstan.version.Stamp;
 
 /**
- * The tombstone that replaces a register after a reader finds it expired (protocols.md Q8). Unlike
- * the tombstone of a client's delete, it has a nonzero expiry.
+ * The tombstone that replaces an expired value, either to free its space (protocols.md Q4) or
+ * because a reader found a register expired (Q8). Unlike the tombstone of a client's delete, it has
+ * a nonzero expiry. Its stamp immediately follows the value's, so it supersedes no other write.
  */
 public final class ExpiryMark {
   private ExpiryMark() {}
@@ -18,12 +20,30 @@ public final class ExpiryMark {
         ByteString.EMPTY);
   }
 
-  static boolean is(Row row) {
+  public static boolean is(Row row) {
     return row.isDeleted() && row.expiryMillis() != 0;
   }
 
   /** Returns true if {@code row} is the expiry mark of {@code expired}. */
-  static boolean isOf(Row expired, Row row) {
+  public static boolean isOf(Row expired, Row row) {
     return is(row) && LastWriteWins.isDeletionOf(row, expired);
+  }
+
+  /**
+   * Returns the expiry of a plain value, or {@link Long#MAX_VALUE} if no mark ever replaces the
+   * row.
+   */
+  public static long dueMillis(Row row) {
+    return row.flags() == 0 && row.expiryMillis() != 0 ? row.expiryMillis() : Long.MAX_VALUE;
+  }
+
+  /**
+   * Returns the stamp of the write that a row represents: for a mark, that of the expired value.
+   */
+  public static Stamp stampOfWrite(Row row) {
+    Stamp stamp = LastWriteWins.stamp(row);
+    return is(row) && stamp.sequence() > 0
+        ? new Stamp(stamp.time(), stamp.writerHigh(), stamp.writerLow(), stamp.sequence() - 1)
+        : stamp;
   }
 }

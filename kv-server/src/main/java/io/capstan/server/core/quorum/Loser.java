@@ -26,7 +26,16 @@ public final class Loser {
     }
     return lost.isLiveAt(LastWriteWins.stamp(winner).time().millis())
         && !subsumes(winner, lost)
-        && !ExpiryMark.isOf(lost, winner);
+        && !isExpiredBy(winner, lost);
+  }
+
+  /**
+   * Returns true if the winner is an expiry mark that shows that the lost value has expired too. A
+   * mark has no value to compare, so a renewal of the same value would otherwise count as a loss.
+   */
+  private static boolean isExpiredBy(Row winner, Row lost) {
+    return ExpiryMark.isOf(lost, winner)
+        || (ExpiryMark.is(winner) && ExpiryMark.dueMillis(lost) < winner.expiryMillis());
   }
 
   private static boolean subsumes(Row winner, Row lost) {

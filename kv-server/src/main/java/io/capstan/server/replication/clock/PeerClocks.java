@@ -32,6 +32,7 @@ public final class PeerClocks implements AutoCloseable {
   private static final Logger LOG = LoggerFactory.getLogger(PeerClocks.class);
   private static final long INTERVAL_MILLIS = 500;
   private static final long FIRST_TRY_NANOS = TimeUnit.SECONDS.toNanos(3);
+  private static final long FRESH_MILLIS = 5_000;
   private static final Comparator<Long> NEAREST_FIRST = Comparator.comparingLong(Math::abs);
 
   private final Supplier<List<String>> others;
@@ -177,6 +178,19 @@ public final class PeerClocks implements AutoCloseable {
     return atStart == 0
         ? OptionalLong.empty()
         : OptionalLong.of(atStart + uptimeMillis(ticker.nanos()));
+  }
+
+  /**
+   * Returns the latest time that another member has reported within the last five seconds, without
+   * extrapolation, or empty if none has responded.
+   */
+  OptionalLong latestPolledMillis() {
+    Now now = new Now(ticker.nanos(), clock.millis(), ticker.nanos());
+    return others.get().stream()
+        .map(readings::get)
+        .filter(reading -> reading != null && reading.ageMillis(now) <= FRESH_MILLIS)
+        .mapToLong(Reading::millis)
+        .max();
   }
 
   /** Returns whether at least two clocks, and most of the known ones, are close to a time. */

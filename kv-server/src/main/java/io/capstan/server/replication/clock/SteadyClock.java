@@ -15,7 +15,8 @@ import org.jspecify.annotations.Nullable;
 public final class SteadyClock implements LongSupplier {
   private final LongSupplier clock;
   private final Duration retention;
-  private final Duration delay;
+  private final Duration startDelay;
+  private final Duration jumpDelay;
   private final Ticker ticker;
   private @Nullable Reading last;
   // The ticker time from which the clock is trusted.
@@ -37,9 +38,20 @@ public final class SteadyClock implements LongSupplier {
    * @param delay how long the clock is unavailable
    */
   public SteadyClock(LongSupplier clock, Duration retention, Duration delay, Ticker ticker) {
+    this(clock, retention, delay, delay, ticker);
+  }
+
+  /** Wraps a clock with separate delays after the first reading and after a jump. */
+  SteadyClock(
+      LongSupplier clock,
+      Duration retention,
+      Duration startDelay,
+      Duration jumpDelay,
+      Ticker ticker) {
     this.clock = clock;
     this.retention = retention;
-    this.delay = delay;
+    this.startDelay = startDelay;
+    this.jumpDelay = jumpDelay;
     this.ticker = ticker;
   }
 
@@ -52,7 +64,7 @@ public final class SteadyClock implements LongSupplier {
   public synchronized long getAsLong() {
     Reading now = new Reading(clock.getAsLong(), ticker.nanos());
     if (last == null || last.jumpTo(now) > retention.toMillis() / 2) {
-      steadyNanos = now.nanos + delay.toNanos();
+      steadyNanos = now.nanos + (last == null ? startDelay : jumpDelay).toNanos();
     }
     last = now;
     if (steadyNanos - now.nanos > 0) {

@@ -77,4 +77,12 @@ class LoserTest {
   void ofTwoValuesUnderOneStampTheSmallerIsLost() {
     loses(row(1, "a"), row(1, "b"));
   }
+
+  @Test
+  void aReplicaThatMissedARenewalSeesNoConflictInItsExpiryMark() {
+    Row renewal = ExpiryMark.of(row(2, "a", 11));
+    nothingIsLost(row(1, "a", 10), renewal);
+    loses(row(1, "a", 12), renewal);
+    loses(row(1, "a"), renewal);
+  }
 }

@@ -179,6 +179,7 @@ public final class FakeReplica implements Replica, AutoCloseable {
         real,
         real,
         () -> Long.MAX_VALUE,
+        () -> 0,
         Optional::empty,
         PeerTimeout.of(Duration.ofSeconds(10)),
         () -> 0, // so that it need not rest

@@ -2,6 +2,7 @@ package io.capstan.server.replication.quorum.feed;
 
 import io.capstan.runtime.Ticker;
 import io.capstan.server.core.Row;
+import io.capstan.server.core.quorum.ExpiryMark;
 import io.capstan.server.replication.quorum.merkle.MerkleTrees;
 import io.capstan.server.storage.RowKey;
 import io.capstan.v1.ReadMergesRequest;
@@ -16,6 +17,7 @@ import java.util.concurrent.CompletionStage;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.Executor;
 import java.util.concurrent.TimeUnit;
+import org.jspecify.annotations.Nullable;
 
 /**
  * The change feeds that serve watches on EVENTUAL keyspaces (protocols.md Q12). A keyspace has a
@@ -75,12 +77,21 @@ public final class MergeFeeds {
       RowKey key = RowKey.parse(change.diskKey());
       InUse used = feeds.get(key.keyspaceIncarnation());
       Row row = change.after();
-      if (used != null && row != null) {
+      if (used != null && row != null && !isOnlyExpiry(change.before(), row)) {
         used.feed().add(key.rest(), row);
         changed.add(used.feed());
       }
     }
     changed.forEach(MergeFeed::wake);
+  }
+
+  /**
+   * Returns true for an expiry mark that changes nothing for a watcher. If this replica missed the
+   * write that has expired, the mark removes an older value, which watchers must see.
+   */
+  private static boolean isOnlyExpiry(@Nullable Row before, Row after) {
+    return ExpiryMark.is(after)
+        && (before == null || before.isDeleted() || ExpiryMark.isOf(before, after));
   }
 
   private void evictIdle(long nowNanos) {

@@ -2,6 +2,7 @@ package io.capstan.server.replication.quorum.merkle;
 
 import io.capstan.ring.Token;
 import io.capstan.server.core.Row;
+import io.capstan.server.core.quorum.ExpiryMark;
 import io.capstan.server.core.quorum.LastWriteWins;
 import io.capstan.server.storage.RowKey;
 import java.security.MessageDigest;
@@ -12,8 +13,11 @@ import java.security.MessageDigest;
  * @param part the row's part of the slice, at a depth of {@link MerkleTree#BITS_MAX} bits
  * @param removableFromMillis the time at which the row was deleted or expires, or {@link
  *     Long#MAX_VALUE} for a permanent value
+ * @param expiresMillis the time from which the row's value can be discarded, or {@link
+ *     Long#MAX_VALUE}
  */
-record HashedRow(int part, SliceSum sum, boolean isDeleted, long removableFromMillis) {
+record HashedRow(
+    int part, SliceSum sum, boolean isDeleted, long removableFromMillis, long expiresMillis) {
   /**
    * Hashes a row in its on-disk form.
    *
@@ -26,6 +30,7 @@ record HashedRow(int part, SliceSum sum, boolean isDeleted, long removableFromMi
         Token.partOf(key, MerkleTree.BITS_MAX),
         SliceSum.EMPTY.plus(diskKey, value, sha256),
         row.isDeleted(),
-        LastWriteWins.removableFromMillis(row));
+        LastWriteWins.removableFromMillis(row),
+        ExpiryMark.dueMillis(row));
   }
 }

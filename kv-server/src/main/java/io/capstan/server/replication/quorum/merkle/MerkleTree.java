@@ -27,10 +27,11 @@ public final class MerkleTree {
   private SliceSum total = SliceSum.EMPTY;
   private long deleted;
   private long removableFromMillis = Long.MAX_VALUE;
+  private long expiresFromMillis = Long.MAX_VALUE;
 
   synchronized void add(HashedRow row) {
     change(row, 1);
-    removableFromMillis = Math.min(removableFromMillis, row.removableFromMillis());
+    lowerBounds(row.removableFromMillis(), row.expiresMillis());
   }
 
   synchronized void remove(HashedRow row) {
@@ -88,14 +89,21 @@ public final class MerkleTree {
     return removableFromMillis;
   }
 
-  /** Resets the removal bound, before a full scan recomputes it. */
-  public synchronized void resetRemovableFrom() {
-    removableFromMillis = Long.MAX_VALUE;
+  /** Returns a lower bound on when a current value expires, or {@link Long#MAX_VALUE}. */
+  public synchronized long expiresFromMillis() {
+    return expiresFromMillis;
   }
 
-  /** Lowers the removal bound for a row that becomes removable at the given time. */
-  public synchronized void removableFrom(long millis) {
-    removableFromMillis = Math.min(removableFromMillis, millis);
+  /** Resets the removal and expiry bounds, before a full scan recomputes them. */
+  public synchronized void resetBounds() {
+    removableFromMillis = Long.MAX_VALUE;
+    expiresFromMillis = Long.MAX_VALUE;
+  }
+
+  /** Lowers the bounds for a row that becomes removable and expires at the given times. */
+  public synchronized void lowerBounds(long removableMillis, long expiresMillis) {
+    removableFromMillis = Math.min(removableFromMillis, removableMillis);
+    expiresFromMillis = Math.min(expiresFromMillis, expiresMillis);
   }
 
   /** Returns the salted digests of the requested parts. */

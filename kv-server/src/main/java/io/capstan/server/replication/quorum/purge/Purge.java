@@ -5,7 +5,10 @@ import io.capstan.error.CapstanException;
 import io.capstan.error.Failure;
 import io.capstan.limits.Limits;
 import io.capstan.runtime.Ticker;
+import io.capstan.server.core.Row;
+import io.capstan.server.core.quorum.ExpiryMark;
 import io.capstan.server.core.quorum.LastWriteWins;
+import io.capstan.server.core.quorum.PurgeHorizon;
 import io.capstan.server.replication.quorum.PageRequest;
 import io.capstan.server.replication.quorum.PeerTimeout;
 import io.capstan.server.replication.quorum.Replica;
@@ -40,6 +43,7 @@ import org.slf4j.LoggerFactory;
 /**
  * The local side of tombstone GC (protocols.md Q4). It takes part in the cluster's GC rounds, and
  * removes tombstones and expired rows once a round has established that no replica needs them.
+ * Until then, it replaces expired values with {@link ExpiryMark}s, which needs no round.
  * Thread-safe.
  */
 public final class Purge {
@@ -59,6 +63,7 @@ public final class Purge {
   private final LocalReplica local;
   private final Replica repairing;
   private final LongSupplier youngestMillis;
+  private final LongSupplier expiredMillis;
   private final Supplier<Optional<CapstanException>> newFeatureRefusal;
   private final PeerTimeout timeout;
   private final Executor blocking;
@@ -75,6 +80,8 @@ public final class Purge {
    * @param repairing a view of the local replica that repairs corrupt rows
    * @param youngestMillis supplies the latest time, by the local clock, before which no write can
    *     still be in flight; throws if the clock is unreliable
+   * @param expiredMillis supplies the time before which expired values may be discarded, or 0 if
+   *     none may be
    * @param newFeatureRefusal supplies the reason why features unknown to release 1 are disallowed,
    *     or empty if they are allowed
    * @param blocking a serial executor for blocking work
@@ -86,6 +93,7 @@ public final class Purge {
       LocalReplica local,
       Replica repairing,
       LongSupplier youngestMillis,
+      LongSupplier expiredMillis,
       Supplier<Optional<CapstanException>> newFeatureRefusal,
       PeerTimeout timeout,
       Ticker ticker,
@@ -96,6 +104,7 @@ public final class Purge {
     this.local = local;
     this.repairing = repairing;
     this.youngestMillis = youngestMillis;
+    this.expiredMillis = expiredMillis;
     this.newFeatureRefusal = newFeatureRefusal;
     this.timeout = timeout;
     this.ticker = ticker;
@@ -104,14 +113,14 @@ public final class Purge {
   }
 
   /**
-   * Stops accepting rows stamped before {@code throughMillis} until the round is decided. When the
-   * stage completes, all rows accepted so far are durable.
+   * Stops accepting rows stamped before the cutoff until the round is decided. When the stage
+   * completes, all rows accepted so far are durable.
    */
-  public CompletionStage<Void> close(int keyspaceIncarnation, long round, long throughMillis) {
+  public CompletionStage<Void> close(int keyspaceIncarnation, long round, PurgeHorizon through) {
     return CompletableFuture.supplyAsync(
             () -> {
-              checkCanClose(throughMillis);
-              persist(() -> closed.close(keyspaceIncarnation, round, throughMillis));
+              checkCanClose(through.latestMillis());
+              persist(() -> closed.close(keyspaceIncarnation, round, through));
               return writer.flush();
             },
             blocking)
@@ -157,9 +166,9 @@ public final class Purge {
     }
   }
 
-  /** Returns each keyspace's lower bound on when a row in a scanned slice becomes removable. */
-  public Map<Integer, Long> removableFromMillis() {
-    Map<Integer, Long> keyspaces = new HashMap<>();
+  /** Returns a lower bound on when a row becomes removable, for each scanned slice that has one. */
+  public Map<KeyspaceSlice, Long> removableFromMillis() {
+    Map<KeyspaceSlice, Long> slices = new HashMap<>();
     writer
         .trees()
         .present()
@@ -167,10 +176,10 @@ public final class Purge {
             (slice, tree) -> {
               long from = tree.removableFromMillis();
               if (from != Long.MAX_VALUE) {
-                keyspaces.merge(slice.keyspaceIncarnation(), from, Math::min);
+                slices.put(slice, from);
               }
             });
-    return keyspaces;
+    return slices;
   }
 
   /** Returns the number of tombstones in the slices scanned so far. */
@@ -184,9 +193,9 @@ public final class Purge {
   }
 
   /**
-   * Removes purgeable rows, and scans slices that have not been scanned since startup. Blocks while
-   * it works, and does nothing during the rest period that follows. The next run resumes with the
-   * following slice.
+   * Removes purgeable rows, discards expired values, and scans slices that have not been scanned
+   * since startup. Blocks while it works, and does nothing during the rest period that follows. The
+   * next run resumes with the following slice.
    *
    * @param held the slices that this node holds
    */
@@ -195,12 +204,13 @@ public final class Purge {
     if (startNanos - restsUntilNanos < 0) {
       return;
     }
+    long expired = expiredMillis.getAsLong();
     Map<KeyspaceSlice, MerkleTree> trees = writer.trees().present();
     for (int i = 0; i < held.size() && ticker.nanos() - startNanos < RUN_NANOS; i++) {
       next = (next + 1) % held.size();
       KeyspaceSlice slice = held.get(next);
       try {
-        collect(slice, trees.get(slice));
+        collect(slice, trees.get(slice), expired);
       } catch (ReplicaLostException | RuntimeException e) {
         LOG.debug("Cannot remove the tombstones of {} now; will retry", slice, e);
       }
@@ -217,48 +227,60 @@ public final class Purge {
     return Math.min(REST * workNanos, Math.max(REST_NANOS_MAX, workNanos));
   }
 
-  private void collect(KeyspaceSlice slice, @Nullable MerkleTree tree)
+  private void collect(KeyspaceSlice slice, @Nullable MerkleTree tree, long expiredMillis)
       throws ReplicaLostException, InterruptedException {
     if (tree == null) {
       var unused = timeout.answer(repairing.sum(slice.keyspaceIncarnation(), slice.slice()));
       return;
     }
-    long due = tree.removableFromMillis();
-    long purged = closed.removableMillis(slice.keyspaceIncarnation());
-    if (due < purged) {
+    long removableFrom = tree.removableFromMillis();
+    long expiresFrom = tree.expiresFromMillis();
+    long purgedMillis = closed.removableMillis(slice.keyspaceIncarnation(), slice.slice());
+    if (removableFrom < purgedMillis || expiresFrom < expiredMillis) {
       boolean done = false;
       try {
-        remove(slice, tree, purged);
+        sweep(slice, tree, purgedMillis, expiredMillis);
         done = true;
       } finally {
         if (!done) {
-          tree.removableFrom(due);
+          tree.lowerBounds(removableFrom, expiresFrom);
         }
       }
     }
   }
 
-  private void remove(KeyspaceSlice slice, MerkleTree tree, long purgedMillis)
+  /**
+   * Scans a slice, reclaims the rows that are due, and recomputes the tree's bounds from the rest.
+   */
+  private void sweep(KeyspaceSlice slice, MerkleTree tree, long purgedMillis, long expiredMillis)
       throws ReplicaLostException, InterruptedException {
-    tree.resetRemovableFrom();
+    tree.resetBounds();
     ByteString from = ByteString.EMPTY;
     while (from != null) {
       RowPage page = timeout.answer(local.page(page(slice, from)));
-      List<CompletionStage<Stored>> removals = new ArrayList<>();
+      List<CompletionStage<?>> changes = new ArrayList<>();
       for (RowPage.Entry entry : page.rows()) {
-        long removable = LastWriteWins.removableFromMillis(entry.row());
+        ReplicaKey key = new ReplicaKey(slice.keyspaceIncarnation(), slice.slice(), entry.key());
+        Row row = entry.row();
+        long removable = LastWriteWins.removableFromMillis(row);
+        long expires = ExpiryMark.dueMillis(row);
         if (removable < purgedMillis) {
-          ReplicaKey key = new ReplicaKey(slice.keyspaceIncarnation(), slice.slice(), entry.key());
-          removals.add(local.remove(key, entry.row().version()));
+          changes.add(local.remove(key, row.version()).thenAccept(this::countRemoval));
+        } else if (expires < expiredMillis) {
+          changes.add(local.replace(key, row.version(), ExpiryMark.of(row)));
         } else {
-          tree.removableFrom(removable);
+          tree.lowerBounds(removable, expires);
         }
       }
-      for (CompletionStage<Stored> removal : removals) {
-        removed.addAndGet(timeout.answer(removal).superseded() ? 0 : 1);
+      for (CompletionStage<?> change : changes) {
+        var unused = timeout.answer(change);
       }
       from = page.next();
     }
+  }
+
+  private void countRemoval(Stored result) {
+    removed.addAndGet(result.superseded() ? 0 : 1);
   }
 
   private static PageRequest page(KeyspaceSlice slice, ByteString from) {

@@ -3,6 +3,7 @@ package io.capstan.server.replication.quorum.purge;
 import com.google.protobuf.ByteString;
 import io.capstan.limits.Limits;
 import io.capstan.server.core.Row;
+import io.capstan.server.core.quorum.ExpiryMark;
 import io.capstan.server.core.quorum.LastWriteWins;
 import io.capstan.server.replication.quorum.PageRequest;
 import io.capstan.server.replication.quorum.PeerTimeout;
@@ -33,8 +34,13 @@ import java.util.random.RandomGenerator;
  * @param random the source of unpredictable digest salts
  */
 public record PurgeCheck(PeerTimeout timeout, RandomGenerator random) {
-  /** One replica's version of a key. */
-  private record Found(Stamp stamp, long removableFromMillis) {}
+  /**
+   * One replica's version of a key.
+   *
+   * @param written the stamp that the other replicas must have reached. Each replica replaces an
+   *     expired value with its mark at its own pace, so the value is as good as the mark
+   */
+  private record Found(Stamp stamp, Stamp written, long removableFromMillis) {}
 
   /** If more rows than this differ, the replicas are out of date and the check fails for now. */
   private static final int ROWS_MAX = 10_000;
@@ -117,7 +123,11 @@ public record PurgeCheck(PeerTimeout timeout, RandomGenerator random) {
         Row row = entry.row();
         found
             .computeIfAbsent(entry.key(), unused -> new ArrayList<>())
-            .add(new Found(LastWriteWins.stamp(row), LastWriteWins.removableFromMillis(row)));
+            .add(
+                new Found(
+                    LastWriteWins.stamp(row),
+                    ExpiryMark.stampOfWrite(row),
+                    LastWriteWins.removableFromMillis(row)));
       }
       from = page.next();
     }
@@ -136,7 +146,7 @@ public record PurgeCheck(PeerTimeout timeout, RandomGenerator random) {
     }
     Stamp old =
         found.stream()
-            .map(Found::stamp)
+            .map(Found::written)
             .filter(stamp -> stamp.time().millis() < throughMillis)
             .max(Stamp::compareTo)
             .orElse(null);

@@ -15,10 +15,12 @@ import io.capstan.peer.v1.StampsClosed;
 import io.capstan.peer.v1.TreeParts;
 import io.capstan.peer.v1.TreeSums;
 import io.capstan.ring.Token;
+import io.capstan.server.core.quorum.PurgeHorizon;
 import io.capstan.server.replication.quorum.KnownRows;
 import io.capstan.server.replication.quorum.PageRequest;
 import io.capstan.server.replication.quorum.Replica;
 import io.capstan.server.replication.quorum.ReplicaKey;
+import io.capstan.server.replication.quorum.merkle.KeyspaceSlice;
 import io.capstan.server.replication.quorum.merkle.MerkleRequest;
 import io.capstan.server.replication.quorum.merkle.MerkleResponse;
 import io.capstan.server.replication.quorum.merkle.SliceParts;
@@ -27,9 +29,11 @@ import io.capstan.server.replication.quorum.purge.Purge;
 import io.capstan.server.storage.ScanOrder;
 import io.capstan.server.tracing.Tracing;
 import java.nio.ByteBuffer;
+import java.util.Collections;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
+import java.util.TreeMap;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 
@@ -128,16 +132,29 @@ public final class ReplicaRequests {
     CompletionStage<Void> done =
         message.getRelease()
             ? purge.release(keyspaceIncarnation, message.getRound())
-            : purge.close(keyspaceIncarnation, message.getRound(), message.getThroughMillis());
+            : purge.close(
+                keyspaceIncarnation,
+                message.getRound(),
+                PurgeHorizon.of(message.getThroughMillis(), message.getSlicesList()));
     return done.thenApply(
         closed -> ReplicaAnswer.newBuilder().setStampsClosed(StampsClosed.getDefaultInstance()));
   }
 
-  private static RemovableAnswer encode(Map<Integer, Long> removableFromMillis) {
-    RemovableAnswer.Builder answer = RemovableAnswer.newBuilder();
+  private static RemovableAnswer encode(Map<KeyspaceSlice, Long> removableFromMillis) {
+    Map<Integer, Map<Integer, Long>> keyspaces = new TreeMap<>();
     removableFromMillis.forEach(
-        (keyspace, millis) ->
-            answer.addKeyspacesBuilder().setIncarnation(keyspace).setFromMillis(millis));
+        (slice, millis) ->
+            keyspaces
+                .computeIfAbsent(slice.keyspaceIncarnation(), unused -> new TreeMap<>())
+                .put(slice.slice(), millis));
+    RemovableAnswer.Builder answer = RemovableAnswer.newBuilder();
+    keyspaces.forEach(
+        (keyspace, slices) ->
+            answer
+                .addKeyspacesBuilder()
+                .setIncarnation(keyspace)
+                .setFromMillis(Collections.min(slices.values()))
+                .putAllSliceFromMillis(slices));
     return answer.build();
   }
 

@@ -5,11 +5,13 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 import io.capstan.error.CapstanException;
 import io.capstan.error.Failure;
 import io.capstan.runtime.Ticker;
+import io.capstan.server.core.quorum.PurgeHorizon;
 import io.capstan.server.files.FileOps;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
+import java.util.Arrays;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
@@ -18,15 +20,16 @@ import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.atomic.AtomicLong;
 
 /**
- * The per-keyspace tombstone GC watermarks, below which this node's replicas reject new rows
+ * The per-slice tombstone GC watermarks, below which this node's replicas reject new rows
  * (protocols.md Q4).
  *
- * <p>A keyspace is <em>closed</em> up to a time while a GC round verifies that all replicas have
- * the same rows up to that time, and <em>purged</em> up to it once the round succeeds. Tombstones
- * from before the purge time are removed permanently, so accepting an older row could resurrect
- * deleted data.
+ * <p>A slice is <em>closed</em> up to a time while a GC round verifies that all replicas have the
+ * same rows up to that time, and <em>purged</em> up to it once the round succeeds. Tombstones from
+ * before the purge time are removed permanently, so accepting an older row could resurrect deleted
+ * data.
  *
- * <p>The watermarks are persisted in a file next to the rows, one per line. Thread-safe.
+ * <p>The watermarks are persisted in a file next to the rows, one per line. A line that applies to
+ * only some slices ends with their numbers. Thread-safe.
  */
 public final class ClosedStamps {
   private static final String FILE = "eventual.purges";
@@ -48,39 +51,42 @@ public final class ClosedStamps {
    * @param unboundMillis purges up to this time are not enforced on this node
    * @param closings the pending closings, by GC round
    */
-  private record Marks(long purgedMillis, long unboundMillis, Map<Long, Closing> closings) {
-    static final Marks NONE = new Marks(0, 0, Map.of());
+  private record Marks(PurgeHorizon purged, long unboundMillis, Map<Long, Closing> closings) {
+    static final Marks NONE = new Marks(PurgeHorizon.NONE, 0, Map.of());
 
     /**
      * Returns the time before which rows are rejected because of a purge, or 0 if none is enforced.
      */
-    long boundMillis() {
+    long boundMillis(int slice) {
+      long purgedMillis = purged.millis(slice);
       return purgedMillis > unboundMillis ? purgedMillis : 0;
     }
 
-    long closedMillis() {
-      long closed = boundMillis();
+    long closedMillis(int slice) {
+      long closed = boundMillis(slice);
       for (Closing closing : closings.values()) {
-        closed = Math.max(closed, closing.throughMillis());
+        closed = Math.max(closed, closing.through().millis(slice));
       }
       return closed;
     }
 
     /** Returns a copy that is exempt from every purge that may have been decided so far. */
     Marks unbound() {
-      return new Marks(purgedMillis, Math.max(purgedMillis, closedMillis()), closings);
+      PurgeHorizon closed =
+          closings.values().stream().map(Closing::through).reduce(purged, PurgeHorizon::max);
+      return new Marks(purged, Math.max(unboundMillis, closed.latestMillis()), closings);
     }
 
     Marks with(Map<Long, Closing> others) {
-      return new Marks(purgedMillis, unboundMillis, others);
-    }
-
-    boolean isNone() {
-      return purgedMillis == 0 && unboundMillis == 0 && closings.isEmpty();
+      return new Marks(purged, unboundMillis, others);
     }
   }
 
-  private record Closing(long throughMillis, long sinceNanos) {}
+  private record Closing(PurgeHorizon through, long sinceNanos) {
+    long throughMillis() {
+      return through.latestMillis();
+    }
+  }
 
   /** A closing of the stamps before {@code throughMillis} that has been undecided for too long. */
   public record Overdue(int keyspaceIncarnation, long throughMillis) {}
@@ -104,16 +110,20 @@ public final class ClosedStamps {
       Marks known = marks.getOrDefault(keyspace, Marks.NONE);
       long millis = Long.parseLong(words[2]);
       if (words[1].equals(UNBOUND)) {
-        marks.put(keyspace, new Marks(known.purgedMillis(), millis, known.closings()));
+        marks.put(keyspace, new Marks(known.purged(), millis, known.closings()));
       } else if (words[1].equals(PURGED)) {
-        marks.put(keyspace, new Marks(millis, known.unboundMillis(), known.closings()));
+        PurgeHorizon purged = known.purged().max(PurgeHorizon.of(millis, slices(words, 3)));
+        marks.put(keyspace, new Marks(purged, known.unboundMillis(), known.closings()));
       } else {
-        marks.put(
-            keyspace,
-            with(known, Long.parseUnsignedLong(words[3]), new Closing(millis, ticker.nanos())));
+        Closing closing = new Closing(PurgeHorizon.of(millis, slices(words, 4)), ticker.nanos());
+        marks.put(keyspace, with(known, Long.parseUnsignedLong(words[3]), closing));
       }
     }
     return new ClosedStamps(files, file, ticker, marks);
+  }
+
+  private static List<Integer> slices(String[] words, int from) {
+    return Arrays.stream(words).skip(from).map(Integer::valueOf).toList();
   }
 
   /** Returns an instance without watermarks, for replicas that do not run tombstone GC. */
@@ -128,18 +138,18 @@ public final class ClosedStamps {
   }
 
   /** Returns the time before which new rows are rejected, due to a purge or a pending closing. */
-  public long closedMillis(int keyspaceIncarnation) {
-    return marks(keyspaceIncarnation).closedMillis();
+  public long closedMillis(int keyspaceIncarnation, int slice) {
+    return marks(keyspaceIncarnation).closedMillis(slice);
   }
 
   /** Returns the enforced purge time. Tombstones from before it may be gone from all replicas. */
-  public long purgedMillis(int keyspaceIncarnation) {
-    return marks(keyspaceIncarnation).boundMillis();
+  public long purgedMillis(int keyspaceIncarnation, int slice) {
+    return marks(keyspaceIncarnation).boundMillis(slice);
   }
 
   /** Returns the time before which tombstones are removable, even if the purge is not enforced. */
-  public long removableMillis(int keyspaceIncarnation) {
-    return marks(keyspaceIncarnation).purgedMillis();
+  public long removableMillis(int keyspaceIncarnation, int slice) {
+    return marks(keyspaceIncarnation).purged().millis(slice);
   }
 
   private Marks marks(int keyspaceIncarnation) {
@@ -157,13 +167,13 @@ public final class ClosedStamps {
     persist(all);
   }
 
-  /** Rejects rows stamped before the given time until the GC round is decided. */
-  public synchronized void close(int keyspaceIncarnation, long round, long throughMillis)
+  /** Rejects rows stamped before the given cutoff until the GC round is decided. */
+  public synchronized void close(int keyspaceIncarnation, long round, PurgeHorizon through)
       throws IOException {
-    if (throughMillis <= abandoned.getOrDefault(keyspaceIncarnation, 0L)) {
+    if (through.latestMillis() <= abandoned.getOrDefault(keyspaceIncarnation, 0L)) {
       throw CapstanException.of(Failure.EPOCH_STALE, "the purge round was already abandoned");
     }
-    Closing closing = new Closing(throughMillis, ticker.nanos());
+    Closing closing = new Closing(through, ticker.nanos());
     persist(keyspaceIncarnation, with(marks(keyspaceIncarnation), round, closing));
   }
 
@@ -180,17 +190,19 @@ public final class ClosedStamps {
   /**
    * Applies the cluster's GC decisions.
    *
-   * @param purgedMillis the keyspace's latest purge time
+   * @param horizon the keyspace's latest purge times
    * @param abandonedMillis closings up to this time can no longer lead to a purge
    */
-  public synchronized void decided(int keyspaceIncarnation, long purgedMillis, long abandonedMillis)
-      throws IOException {
+  public synchronized void decided(
+      int keyspaceIncarnation, PurgeHorizon horizon, long abandonedMillis) throws IOException {
     long known = abandoned.merge(keyspaceIncarnation, abandonedMillis, Math::max);
     Marks marks = marks(keyspaceIncarnation);
-    long purged = Math.max(marks.purgedMillis(), purgedMillis);
+    PurgeHorizon purged = marks.purged().max(horizon);
     Map<Long, Closing> closings = new TreeMap<>(marks.closings());
-    closings.values().removeIf(closing -> closing.throughMillis() <= Math.max(purged, known));
-    if (purged != marks.purgedMillis() || closings.size() != marks.closings().size()) {
+    closings
+        .values()
+        .removeIf(closing -> closing.throughMillis() <= Math.max(purged.allMillis(), known));
+    if (!purged.equals(marks.purged()) || closings.size() != marks.closings().size()) {
       persist(keyspaceIncarnation, new Marks(purged, marks.unboundMillis(), closings));
     }
   }
@@ -236,7 +248,7 @@ public final class ClosedStamps {
 
   private void persist(int keyspaceIncarnation, Marks marks) throws IOException {
     Map<Integer, Marks> all = new TreeMap<>(keyspaces);
-    if (marks.isNone()) {
+    if (marks.equals(Marks.NONE)) {
       all.remove(keyspaceIncarnation);
     } else {
       all.put(keyspaceIncarnation, marks);
@@ -256,25 +268,34 @@ public final class ClosedStamps {
     StringBuilder lines = new StringBuilder();
     all.forEach(
         (keyspace, marks) -> {
-          String name = Integer.toUnsignedString(keyspace);
-          if (marks.purgedMillis() > 0) {
-            lines.append("%s %s %d\n".formatted(name, PURGED, marks.purgedMillis()));
-          }
-          if (marks.unboundMillis() > 0) {
-            lines.append("%s %s %d\n".formatted(name, UNBOUND, marks.unboundMillis()));
-          }
+          String name = Integer.toUnsignedString(keyspace) + " ";
+          append(lines, name + PURGED, marks.purged(), "");
+          append(lines, name + UNBOUND, PurgeHorizon.ofAll(marks.unboundMillis()), "");
           marks
               .closings()
               .forEach(
                   (round, closing) ->
-                      lines.append(
-                          "%s %s %d %s\n"
-                              .formatted(
-                                  name,
-                                  CLOSED,
-                                  closing.throughMillis(),
-                                  Long.toUnsignedString(round))));
+                      append(
+                          lines,
+                          name + CLOSED,
+                          closing.through(),
+                          " " + Long.toUnsignedString(round)));
         });
     return lines.toString().getBytes(UTF_8);
+  }
+
+  /** Appends one line for each distinct cutoff of a horizon. */
+  private static void append(StringBuilder lines, String head, PurgeHorizon horizon, String round) {
+    if (horizon.allMillis() > 0) {
+      lines.append(head + " " + horizon.allMillis() + round + "\n");
+    }
+    horizon
+        .aheadByMillis()
+        .forEach(
+            (millis, slices) -> {
+              lines.append(head + " " + millis + round);
+              slices.forEach(slice -> lines.append(' ').append(slice));
+              lines.append('\n');
+            });
   }
 }

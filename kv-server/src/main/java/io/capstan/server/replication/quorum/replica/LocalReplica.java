@@ -126,6 +126,14 @@ public final class LocalReplica implements Replica {
         key.toBytes(), row, Source.ALL_REPLICAS, syncWithin.apply(key.keyspaceIncarnation()));
   }
 
+  /**
+   * Replaces a row with a smaller one if it still has the given version, even on a full disk or
+   * below the purge time. The new row is synced like a write, because reads return its stamp.
+   */
+  public CompletionStage<Stored> replace(ReplicaKey key, Version version, Row row) {
+    return writer.replace(key.toBytes(), version, row, syncWithin.apply(key.keyspaceIncarnation()));
+  }
+
   /** Removes a row if it still has the given version. */
   public CompletionStage<Stored> remove(ReplicaKey key, Version version) {
     return writer.remove(key.toBytes(), version, REMOVED_WITHIN);

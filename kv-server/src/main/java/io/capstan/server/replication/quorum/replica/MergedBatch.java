@@ -51,10 +51,12 @@ final class MergedBatch {
   private final List<Stored> done = new ArrayList<>();
 
   /**
-   * A store or remove operation on one key.
+   * A store, replace or remove operation on one key.
    *
-   * @param row the row to store. If null, the row with version {@code removes} is removed; if that
-   *     is null too, all hints with {@code key} as their prefix are removed
+   * @param row the new row, or null to remove one. If {@code removes} is null too, all hints with
+   *     {@code key} as their prefix are removed
+   * @param removes if set, the task applies only to the row with this version, and replaces that
+   *     row without a merge
    * @param source the origin of the row
    */
   @SuppressWarnings("ArrayRecordComponent") // never compared
@@ -183,13 +185,8 @@ final class MergedBatch {
 
   private Stored change(Task task, @Nullable Row before) {
     Row row = task.row();
-    if (row == null) {
-      boolean removed = before != null && before.version().equals(task.removes());
-      if (removed) {
-        changes.delete(task.key());
-        changed(task, before, null);
-      }
-      return new Stored(removed ? LastWriteWins.Fate.STORED : LastWriteWins.Fate.SUPERSEDED, false);
+    if (row == null || task.removes() != null) {
+      return replace(task, before);
     }
     // Use the write's own time, not the local clock, so that all replicas give the same answer.
     long writtenMillis = LastWriteWins.stamp(row).time().millis();
@@ -207,6 +204,21 @@ final class MergedBatch {
     return new Stored(merged.fate(), hadValue);
   }
 
+  /** Replaces or removes a row, unless it has changed since the caller read it. */
+  private Stored replace(Task task, @Nullable Row before) {
+    if (before == null || !before.version().equals(task.removes())) {
+      return new Stored(LastWriteWins.Fate.SUPERSEDED, false);
+    }
+    Row row = task.row();
+    if (row == null) {
+      changes.delete(task.key());
+    } else {
+      changes.put(task.key(), RowCodec.encode(task.key(), row));
+    }
+    changed(task, before, row);
+    return new Stored(LastWriteWins.Fate.STORED, false);
+  }
+
   /**
    * Returns true if the row should be ignored because all replicas have already purged it.
    *
@@ -218,11 +230,11 @@ final class MergedBatch {
     long written = LastWriteWins.stamp(row).time().millis();
     if (key.kind() != Kind.ROW
         || task.source() == Source.ALL_REPLICAS
-        || written >= closed.closedMillis(key.keyspaceIncarnation())
+        || written >= closed.closedMillis(key.keyspaceIncarnation(), key.shard())
         || (before != null && LastWriteWins.isDeletionOf(row, before))) {
       return false;
     }
-    long purged = closed.purgedMillis(key.keyspaceIncarnation());
+    long purged = closed.purgedMillis(key.keyspaceIncarnation(), key.shard());
     if (written >= purged) {
       throw CapstanException.of(
           Failure.UNAVAILABLE,

@@ -142,6 +142,12 @@ public final class ReplicaWriter implements AutoCloseable {
         new Task(key, null, version, Source.WRITE, syncWithin, new CompletableFuture<>()));
   }
 
+  /** Replaces a row if it still has the given version. Syncs like {@link #store}. */
+  CompletionStage<Stored> replace(byte[] key, Version version, Row row, Duration syncWithin) {
+    return enqueue(
+        new Task(key, row, version, Source.WRITE, syncWithin, new CompletableFuture<>()));
+  }
+
   /** Removes all hints with the given key prefix, even if they are unreadable. */
   public CompletionStage<Stored> removeHints(byte[] prefix, Duration syncWithin) {
     return enqueue(

@@ -8,6 +8,7 @@ import com.google.protobuf.ByteString;
 import io.capstan.error.Failure;
 import io.capstan.server.core.Row;
 import io.capstan.server.core.quorum.LastWriteWins.Fate;
+import io.capstan.server.core.quorum.PurgeHorizon;
 import io.capstan.server.replication.Await;
 import io.capstan.server.replication.quorum.FakeReplica;
 import io.capstan.server.replication.quorum.PeerTimeout;
@@ -51,7 +52,7 @@ class LateRowsTest {
 
   private void purge() throws IOException {
     for (FakeReplica each : List.of(n1, n2, n3)) {
-      each.closed().decided(KEYSPACE, 100, 0);
+      each.closed().decided(KEYSPACE, PurgeHorizon.ofAll(100), 0);
     }
   }
 
@@ -100,7 +101,7 @@ class LateRowsTest {
     purge();
     FakeReplica empty = new FakeReplica();
     try (empty) {
-      empty.closed().decided(KEYSPACE, 100, 0);
+      empty.closed().decided(KEYSPACE, PurgeHorizon.ofAll(100), 0);
       compare(empty.among(List.of(n2, n3)), n3.among(List.of(empty, n2)));
       assertTrue(n3.held(KEY).orElseThrow().isDeleted());
     }

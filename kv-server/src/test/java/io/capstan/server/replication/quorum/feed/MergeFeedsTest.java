@@ -7,12 +7,16 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 import com.google.protobuf.ByteString;
 import io.capstan.ring.KeyRanges;
 import io.capstan.server.core.Row;
+import io.capstan.server.core.quorum.ExpiryMark;
 import io.capstan.server.replication.quorum.merkle.MerkleTrees;
 import io.capstan.server.storage.ShardKeys;
 import io.capstan.v1.FeedPosition;
 import io.capstan.v1.ReadMergesRequest;
 import io.capstan.v1.ReadMergesResponse;
+import io.capstan.version.HybridTime;
 import io.capstan.version.LogVersion;
+import io.capstan.version.Stamp;
+import java.util.Arrays;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.atomic.AtomicLong;
@@ -79,5 +83,20 @@ class MergeFeedsTest {
 
   private CompletableFuture<ReadMergesResponse> read(ReadMergesRequest.Builder request) {
     return feeds.read(KEYSPACE, request.build()).toCompletableFuture();
+  }
+
+  @Test
+  void anExpiryMarkIsADeleteOnlyIfItRemovesAnOlderValue() {
+    Row older = Row.of(new Stamp(HybridTime.ofMillis(1), 0, 0, 0), ROW.payload());
+    Row expired = new Row(0, 10, new Stamp(HybridTime.ofMillis(2), 0, 0, 0), ROW.payload());
+    byte[] key = new ShardKeys(0).row(KEYSPACE, ByteString.copyFromUtf8("a")).toBytes();
+    for (Row before : Arrays.asList(null, expired, Row.tombstone(older.version()))) {
+      feeds.merged(List.of(new MerkleTrees.Change(key, before, ExpiryMark.of(expired))));
+    }
+    assertEquals(0, read(from(start)).join().getChangesCount());
+
+    feeds.merged(List.of(new MerkleTrees.Change(key, older, ExpiryMark.of(expired))));
+
+    assertFalse(read(from(start)).join().getChanges(0).hasAfter());
   }
 }

@@ -5,6 +5,7 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 import com.google.protobuf.ByteString;
 import io.capstan.runtime.Randoms;
 import io.capstan.server.core.Row;
+import io.capstan.server.core.quorum.ExpiryMark;
 import io.capstan.server.replication.quorum.FakeReplica;
 import io.capstan.server.replication.quorum.PeerTimeout;
 import io.capstan.server.replication.quorum.ReplicaKey;
@@ -14,6 +15,7 @@ import java.time.Duration;
 import java.util.List;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
@@ -71,5 +73,15 @@ class PurgeCheckTest {
       replicas.get(2).with(KEY, Row.of(earlier, ByteString.EMPTY));
     }
     assertEquals(same, areSame());
+  }
+
+  @Test
+  void replicasNeedNotDiscardAnExpiredValueAtTheSameTime() throws Exception {
+    Row value = new Row(0, 150, new Stamp(HybridTime.ofMillis(50), 0, 0, 0), ByteString.EMPTY);
+    replicas.get(0).with(KEY, ExpiryMark.of(value));
+    replicas.get(1).with(KEY, value);
+    assertEquals(false, areSame(), "the third replica has neither");
+    replicas.get(2).with(KEY, value);
+    assertEquals(true, areSame());
   }
 }

@@ -9,7 +9,9 @@ import io.capstan.error.CapstanException;
 import io.capstan.error.Failure;
 import io.capstan.runtime.Ticker;
 import io.capstan.server.core.Row;
+import io.capstan.server.core.quorum.ExpiryMark;
 import io.capstan.server.core.quorum.LastWriteWins;
+import io.capstan.server.core.quorum.PurgeHorizon;
 import io.capstan.server.files.FileOps;
 import io.capstan.server.replication.Await;
 import io.capstan.server.replication.quorum.PeerTimeout;
@@ -48,6 +50,8 @@ class PurgeTest {
   private LocalReplica replica;
   private Purge purge;
   private long youngestMillis = 1000;
+  private long expiredMillis;
+  private boolean full;
   private boolean lacksRows;
   private boolean mayGoBack;
 
@@ -70,7 +74,7 @@ class PurgeTest {
             keyspace -> Duration.ZERO,
             Runnable::run,
             Runnable::run,
-            Optional::empty,
+            () -> full ? Optional.of("the disk is full") : Optional.empty(),
             Ticker.system());
     purge =
         new Purge(
@@ -80,6 +84,7 @@ class PurgeTest {
             replica,
             replica,
             () -> youngestMillis,
+            () -> expiredMillis,
             () ->
                 mayGoBack
                     ? Optional.of(CapstanException.of(Failure.VERSION_UNSUPPORTED, "new"))
@@ -137,7 +142,7 @@ class PurgeTest {
   @Test
   void whileARoundIsOpenNoEarlierRowIsTakenAndLaterOnesAre() {
     store("old", value(10));
-    Await.result(purge.close(KEYSPACE, 1, 100));
+    Await.result(purge.close(KEYSPACE, 1, PurgeHorizon.ofAll(100)));
     assertEquals(Failure.UNAVAILABLE, refusal("new", value(50)));
     assertEquals(Failure.UNAVAILABLE, refusal("old", deleted(50)));
     store("old", value(5)); // nothing new
@@ -155,10 +160,10 @@ class PurgeTest {
     store("kept", value(12));
     store("deleted later", deleted(120));
     assertEquals(5, Await.result(replica.sum(KEYSPACE, 3)).rows());
-    Await.result(purge.close(KEYSPACE, 1, 100));
+    Await.result(purge.close(KEYSPACE, 1, PurgeHorizon.ofAll(100)));
     purge.run(List.of(SLICE));
     assertTrue(held("gone").isPresent(), "nothing is decided yet");
-    closed.decided(KEYSPACE, 100, 0);
+    closed.decided(KEYSPACE, PurgeHorizon.ofAll(100), 0);
     purge.run(List.of(SLICE));
     assertEquals(2, purge.removedRows());
     assertEquals(1, purge.deletedRows());
@@ -171,12 +176,12 @@ class PurgeTest {
     }
     store("gone", deleted(10)); // said again by a replica that has it still
     assertFalse(held("gone").isPresent());
-    assertEquals(120, purge.removableFromMillis().get(KEYSPACE));
+    assertEquals(120, purge.removableFromMillis().get(SLICE));
   }
 
   @Test
   void aReplicaThatHasLostItsRowsTakesOldOnesFromOthers() throws IOException {
-    closed.decided(KEYSPACE, 100, 0);
+    closed.decided(KEYSPACE, PurgeHorizon.ofAll(100), 0);
     assertEquals(Failure.STAMP_TOO_OLD, refusal("k", value(50)));
     Await.result(replica.takingOldRows().store(key("k"), value(50)));
     assertEquals(Optional.of(value(50)), held("k"));
@@ -184,14 +189,14 @@ class PurgeTest {
 
   @Test
   void anOperatorWhoAcceptsALossHasTheNodeTakeOldRows() throws IOException {
-    closed.decided(KEYSPACE, 100, 0);
-    closed.close(KEYSPACE, 1, 150);
+    closed.decided(KEYSPACE, PurgeHorizon.ofAll(100), 0);
+    closed.close(KEYSPACE, 1, PurgeHorizon.ofAll(150));
     closed.unbind();
-    closed.decided(KEYSPACE, 150, 0); // by then without these rows
+    closed.decided(KEYSPACE, PurgeHorizon.ofAll(150), 0); // by then without these rows
     store("k", value(50));
     open();
     store("k2", value(50));
-    closed.decided(KEYSPACE, 151, 0);
+    closed.decided(KEYSPACE, PurgeHorizon.ofAll(151), 0);
     assertEquals(Failure.STAMP_TOO_OLD, refusal("k3", value(50)));
     open();
     assertEquals(Failure.STAMP_TOO_OLD, refusal("k3", value(50)));
@@ -200,7 +205,7 @@ class PurgeTest {
   @Test
   void exactlyTheRowThatIsThereCanBeDeletedHoweverOldItIs() throws Exception {
     store("k", value(50));
-    closed.decided(KEYSPACE, 100, 0);
+    closed.decided(KEYSPACE, PurgeHorizon.ofAll(100), 0);
     assertEquals(Failure.STAMP_TOO_OLD, refusal("k", deleted(60)));
     store("k", LastWriteWins.deletionOf(value(50)));
     purge.run(List.of(SLICE));
@@ -210,16 +215,90 @@ class PurgeTest {
 
   @Test
   void aNodeDoesNotCloseWhatMayBeWrittenStillNorWhenItHasLostRows() {
-    assertEquals(Failure.CLOCK_SKEW, Await.code(purge.close(KEYSPACE, 1, 1001)));
+    assertEquals(
+        Failure.CLOCK_SKEW, Await.code(purge.close(KEYSPACE, 1, PurgeHorizon.ofAll(1001))));
     lacksRows = true;
-    assertEquals(Failure.NOT_CAUGHT_UP, Await.code(purge.close(KEYSPACE, 1, 100)));
-    assertEquals(0, closed.closedMillis(KEYSPACE));
+    assertEquals(
+        Failure.NOT_CAUGHT_UP, Await.code(purge.close(KEYSPACE, 1, PurgeHorizon.ofAll(100))));
+    assertEquals(0, closed.closedMillis(KEYSPACE, 3));
   }
 
   @Test
   void aNodeThatMayGoBackToAReleaseWithoutPurgesClosesNothing() {
     mayGoBack = true;
-    assertEquals(Failure.VERSION_UNSUPPORTED, Await.code(purge.close(KEYSPACE, 1, 100)));
-    assertEquals(0, closed.closedMillis(KEYSPACE));
+    assertEquals(
+        Failure.VERSION_UNSUPPORTED, Await.code(purge.close(KEYSPACE, 1, PurgeHorizon.ofAll(100))));
+    assertEquals(0, closed.closedMillis(KEYSPACE, 3));
+  }
+
+  private static Row expiring(long millis, long expiryMillis) {
+    return new Row(0, expiryMillis, stamp(millis), ByteString.copyFromUtf8("v"));
+  }
+
+  @Test
+  void expiredValuesAreDiscardedWithoutARoundEvenOnAFullDisk() throws Exception {
+    store("expired", expiring(10, 99));
+    store("expires later", expiring(10, 100));
+    store("permanent", value(10));
+    var unused = Await.result(replica.sum(KEYSPACE, 3));
+    full = true;
+    expiredMillis = 100;
+
+    purge.run(List.of(SLICE));
+
+    assertEquals(Optional.of(ExpiryMark.of(expiring(10, 99))), held("expired"));
+    assertEquals(Optional.of(expiring(10, 100)), held("expires later"));
+    expiredMillis = 101;
+    purge.run(List.of(SLICE));
+    assertEquals(Optional.of(ExpiryMark.of(expiring(10, 100))), held("expires later"));
+    assertEquals(Optional.of(value(10)), held("permanent"));
+    assertEquals(new SliceRows(store).sum(KEYSPACE, 3, 0), Await.result(replica.sum(KEYSPACE, 3)));
+  }
+
+  @Test
+  void aValueOlderThanThePurgeTimeIsDiscardedAndItsMarkIsPurgedLater() throws Exception {
+    store("k", expiring(10, 200));
+    var unused = Await.result(replica.sum(KEYSPACE, 3));
+    closed.decided(KEYSPACE, PurgeHorizon.ofAll(100), 0);
+    expiredMillis = 300;
+    purge.run(List.of(SLICE));
+    store("k", expiring(10, 200)); // from a replica that still has the value
+    assertEquals(Optional.of(ExpiryMark.of(expiring(10, 200))), held("k"));
+
+    closed.decided(KEYSPACE, PurgeHorizon.ofAll(201), 0);
+    purge.run(List.of(SLICE));
+
+    assertEquals(Optional.empty(), held("k"));
+  }
+
+  @Test
+  void aMarkReplacesOnlyTheRowThatTheScanFound() {
+    Row expired = expiring(10, 20);
+    store("rewritten", value(11));
+    for (String key : List.of("rewritten", "moved away")) {
+      assertTrue(
+          Await.result(replica.replace(key(key), expired.version(), ExpiryMark.of(expired)))
+              .superseded());
+    }
+    assertEquals(Optional.of(value(11)), held("rewritten"));
+    assertEquals(Optional.empty(), held("moved away"));
+  }
+
+  @Test
+  void aRoundForOtherSlicesNeitherClosesNorPurgesThisOne() throws Exception {
+    store("k", deleted(10));
+    var unused = Await.result(replica.sum(KEYSPACE, 3));
+    Await.result(purge.close(KEYSPACE, 1, PurgeHorizon.of(100, List.of(2, 4))));
+    store("while closed", value(50));
+    closed.decided(KEYSPACE, PurgeHorizon.of(100, List.of(2, 4)), 100);
+    store("after the decision", value(50));
+    purge.run(List.of(SLICE));
+    assertTrue(held("k").isPresent());
+
+    closed.decided(KEYSPACE, PurgeHorizon.of(101, List.of(3)), 101);
+    purge.run(List.of(SLICE));
+
+    assertFalse(held("k").isPresent());
+    assertEquals(Failure.STAMP_TOO_OLD, refusal("k", value(5)));
   }
 }
