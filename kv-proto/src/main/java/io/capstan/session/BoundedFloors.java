@@ -140,6 +140,11 @@ final class BoundedFloors<K extends Comparable<K>, F extends Comparable<F>> {
     return merge(byKey(more), null);
   }
 
+  /** Returns a map in which {@link #forgotten} is at least {@code floor}. */
+  BoundedFloors<K, F> forgetThrough(F floor) {
+    return merge(List.of(), floor);
+  }
+
   /** Returns the per-key maximum of both maps. */
   BoundedFloors<K, F> merge(BoundedFloors<K, F> other) {
     return merge(other.floors, other.forgotten);

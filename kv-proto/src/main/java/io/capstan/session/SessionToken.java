@@ -3,11 +3,15 @@ package io.capstan.session;
 import io.capstan.error.CapstanException;
 import io.capstan.error.Failure;
 import io.capstan.ring.Token;
+import io.capstan.version.HybridTime;
 import io.capstan.version.Stamp;
 import java.nio.charset.StandardCharsets;
+import java.util.Comparator;
 import java.util.HashMap;
 import java.util.Map;
 import java.util.Optional;
+import java.util.function.BinaryOperator;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -24,7 +28,8 @@ import org.jspecify.annotations.Nullable;
  * holds only their latest stamp per keyspace ({@link #hasSettled}). For other rows it holds the
  * exact stamp of at most {@value #KEYS_MAX} keys. Beyond that limit the lowest stamps are evicted.
  * The highest of them, {@link #evicted}, is an upper bound for every unlisted key; a more precise
- * answer requires all replicas.
+ * answer requires all replicas. An exported token also records which keyspaces the evicted stamps
+ * came from ({@link #evictedIn}). Tokens derived from it omit that record, which is safe.
  *
  * <p>The token identifies the cluster by the fingerprint of its name and, if known, by its
  * {@linkplain ClusterIncarnation incarnation}, because the floors are meaningless in the logs of a
@@ -39,7 +44,7 @@ public final class SessionToken {
   public static final long READ_STRONG = Long.MAX_VALUE;
 
   /** The log index that marks a group entry as the cluster incarnation. */
-  private static final long IS_INCARNATION = READ_STRONG - 1;
+  static final long IS_INCARNATION = READ_STRONG - 1;
 
   /** The pseudo-key for {@link #withTime}. Real keyspace incarnations start at 1. */
   private static final KeyId TIME = new KeyId(0, 0);
@@ -50,15 +55,28 @@ public final class SessionToken {
   /** The maximum number of listed keys of EVENTUAL keyspaces. */
   public static final int KEYS_MAX = 128;
 
+  /** The stand-in for a keyspace incarnation that denotes every keyspace. */
+  public static final int ALL_KEYSPACES = 0;
+
   private final long clusterFingerprint;
   private final BoundedFloors<Long, Long> groups;
   private final BoundedFloors<KeyId, Stamp> keys;
+  private final EvictionScope scope;
 
   SessionToken(
       long clusterFingerprint, BoundedFloors<Long, Long> groups, BoundedFloors<KeyId, Stamp> keys) {
+    this(clusterFingerprint, groups, keys, EvictionScope.NONE);
+  }
+
+  private SessionToken(
+      long clusterFingerprint,
+      BoundedFloors<Long, Long> groups,
+      BoundedFloors<KeyId, Stamp> keys,
+      EvictionScope scope) {
     this.clusterFingerprint = clusterFingerprint;
     this.groups = groups;
     this.keys = keys;
+    this.scope = scope;
   }
 
   /** Returns an empty token that is valid in any incarnation of the cluster. */
@@ -147,6 +165,20 @@ public final class SessionToken {
     return with(incarnation(clusterIncarnation()), keys);
   }
 
+  /**
+   * Returns the token to send with a read of one EVENTUAL keyspace.
+   *
+   * @param floors the keyspace's unsettled rows, which replace those that this token lists
+   */
+  public SessionToken projectKeyspace(int keyspaceIncarnation, UnsettledFloors floors) {
+    BoundedFloors<KeyId, Stamp> base = keys.only(settled(keyspaceIncarnation));
+    Map<KeyId, Stamp> exact = new HashMap<>();
+    floors.exact().forEach((hash, stamp) -> exact.put(new KeyId(keyspaceIncarnation, hash), stamp));
+    return with(
+        incarnation(clusterIncarnation()),
+        floors.evicted().map(base::forgetThrough).orElse(base).raiseAll(exact));
+  }
+
   /** Returns true if the session has seen any stamp of an EVENTUAL keyspace. */
   public boolean hasStamps() {
     return !keys.isEmpty();
@@ -169,9 +201,114 @@ public final class SessionToken {
     return Optional.ofNullable(keys.get(new KeyId(keyspaceIncarnation, keyHash)));
   }
 
-  /** Returns the highest evicted stamp, which is the floor of every unlisted key. */
+  /** Returns the highest evicted stamp, which is an upper bound for every unlisted key. */
   public Optional<Stamp> evicted() {
     return keys.forgotten();
+  }
+
+  /**
+   * Returns the floor of a keyspace's unlisted keys, which is at most {@link #evicted}. For {@link
+   * #ALL_KEYSPACES}, returns the floor that applies to every keyspace.
+   */
+  public Optional<Stamp> evictedIn(int keyspaceIncarnation) {
+    Stamp evicted = keys.forgotten().orElse(null);
+    if (evicted == null || scope.times().isEmpty()) {
+      return keys.forgotten();
+    }
+    return Stream.of(keyspaceIncarnation, ALL_KEYSPACES)
+        .flatMap(keyspace -> scope.bound(keyspace, evicted).stream())
+        .max(Comparator.naturalOrder());
+  }
+
+  /** Returns a token whose {@link #evicted} stamp is at least the given one, in every keyspace. */
+  public SessionToken withEvicted(Stamp stamp) {
+    return with(groups, keys.forgetThrough(stamp));
+  }
+
+  /**
+   * Returns the floors of unsettled rows, for a caller that stores them elsewhere. {@link
+   * #withoutUnsettled} returns the rest of the token.
+   */
+  public Map<Integer, UnsettledFloors> unsettled() {
+    Map<Integer, Map<Long, Stamp>> exact = new HashMap<>();
+    scope.times().keySet().forEach(keyspace -> exact.put(keyspace, new HashMap<>()));
+    for (Map.Entry<KeyId, Stamp> each : keys.listed()) {
+      exact
+          .computeIfAbsent(each.getKey().incarnation(), unused -> new HashMap<>())
+          .put(each.getKey().keyHash(), each.getValue());
+    }
+    exact.remove(ALL_KEYSPACES);
+    Map<Integer, UnsettledFloors> floors = new HashMap<>();
+    exact.forEach(
+        (keyspace, stamps) ->
+            floors.put(
+                keyspace,
+                new UnsettledFloors(stamps, evicted().flatMap(all -> scope.bound(keyspace, all)))));
+    return floors;
+  }
+
+  /** Returns this token without the floors that {@link #unsettled} returns. */
+  public SessionToken withoutUnsettled() {
+    if (keys.isEmpty()) {
+      return this;
+    }
+    Map<KeyId, Stamp> pseudoKeys = stamps();
+    pseudoKeys.keySet().removeIf(key -> key.incarnation() != 0);
+    for (int keyspace : scope.times().keySet()) {
+      pseudoKeys.putIfAbsent(settled(keyspace), evicted().orElseThrow());
+    }
+    SessionToken rest =
+        with(groups, BoundedFloors.<KeyId, Stamp>none(KEYS_MAX).raiseAll(pseudoKeys));
+    return evictedIn(ALL_KEYSPACES).map(rest::withEvicted).orElse(rest);
+  }
+
+  /**
+   * Returns a token that also records unsettled rows, and the keyspace of each stamp that does not
+   * fit. This is the inverse of {@link #unsettled} and {@link #withoutUnsettled}.
+   */
+  public SessionToken withUnsettled(Map<Integer, UnsettledFloors> floors) {
+    if (floors.isEmpty()) {
+      return this;
+    }
+    Map<KeyId, Stamp> all = stamps();
+    Map<Integer, HybridTime> times = new HashMap<>();
+    evicted().ifPresent(stamp -> times.put(ALL_KEYSPACES, stamp.time()));
+    BoundedFloors<KeyId, Stamp> merged = keys;
+    for (Map.Entry<Integer, UnsettledFloors> each : floors.entrySet()) {
+      int keyspace = each.getKey();
+      each.getValue()
+          .exact()
+          .forEach((hash, stamp) -> all.merge(new KeyId(keyspace, hash), stamp, later()));
+      Stamp evicted = each.getValue().evicted().orElse(null);
+      if (evicted != null) {
+        merged = merged.forgetThrough(evicted);
+        times.put(keyspace, evicted.time());
+      }
+    }
+    merged = merged.raiseAll(all);
+    for (Map.Entry<KeyId, Stamp> each : all.entrySet()) {
+      KeyId key = each.getKey();
+      if (merged.get(key) != null) {
+        continue;
+      }
+      if (key.incarnation() == 0) {
+        times.putIfAbsent((int) key.keyHash(), HybridTime.ZERO);
+      } else {
+        times.merge(key.incarnation(), each.getValue().time(), later());
+      }
+    }
+    return with(groups, merged).within(new EvictionScope(times));
+  }
+
+  private static <T extends Comparable<T>> BinaryOperator<T> later() {
+    return BinaryOperator.maxBy(Comparator.naturalOrder());
+  }
+
+  /** Returns this token with a scope for its evicted stamp, if it has one and the scope fits. */
+  SessionToken within(EvictionScope narrowed) {
+    return evicted().isPresent() && narrowed.fitsBeside(groups)
+        ? new SessionToken(clusterFingerprint, groups, keys, narrowed)
+        : this;
   }
 
   /**
@@ -217,7 +354,21 @@ public final class SessionToken {
    */
   public SessionToken merge(SessionToken other) {
     checkNotForeign(other);
-    return with(groups.merge(other.groups), keys.merge(other.keys));
+    return equals(other) ? this : with(groups.merge(other.groups), keys.merge(other.keys));
+  }
+
+  /**
+   * Merges like {@link #merge}, but keeps track of which keyspaces the evicted stamps came from.
+   *
+   * @throws CapstanException with {@link Failure#TOKEN_FOREIGN} if the other token belongs to a
+   *     different cluster
+   */
+  public SessionToken mergeByKeyspace(SessionToken other) {
+    Map<Integer, UnsettledFloors> floors = unsettled();
+    other
+        .unsettled()
+        .forEach((keyspace, rows) -> floors.merge(keyspace, rows, UnsettledFloors::merge));
+    return withoutUnsettled().merge(other.withoutUnsettled()).withUnsettled(floors);
   }
 
   /**
@@ -269,13 +420,21 @@ public final class SessionToken {
    * has made that unknown.
    */
   public boolean hasKeyIn(int keyspaceIncarnation, int slice) {
+    return latestUnsettledIn(keyspaceIncarnation, slice).isPresent();
+  }
+
+  /** Returns an upper bound on the unsettled stamps in a slice, or empty if there are none. */
+  public Optional<Stamp> latestUnsettledIn(int keyspaceIncarnation, int slice) {
+    Stamp latest = evictedIn(keyspaceIncarnation).orElse(null);
     for (Map.Entry<KeyId, Stamp> each : keys.listed()) {
       KeyId key = each.getKey();
-      if (key.incarnation() == keyspaceIncarnation && Token.sliceOf(key.keyHash()) == slice) {
-        return true;
+      if (key.incarnation() == keyspaceIncarnation
+          && Token.sliceOf(key.keyHash()) == slice
+          && (latest == null || each.getValue().compareTo(latest) > 0)) {
+        latest = each.getValue();
       }
     }
-    return keys.forgotten().isPresent();
+    return Optional.ofNullable(latest);
   }
 
   /**
@@ -283,7 +442,8 @@ public final class SessionToken {
    * that keyspace must then query at least a majority of the replicas.
    */
   public boolean hasSettled(int keyspaceIncarnation) {
-    return keys.get(settled(keyspaceIncarnation)) != null;
+    return keys.get(settled(keyspaceIncarnation)) != null
+        || scope.times().containsKey(keyspaceIncarnation);
   }
 
   /**
@@ -308,6 +468,10 @@ public final class SessionToken {
     return new KeyId(0, keyspaceIncarnation);
   }
 
+  EvictionScope scope() {
+    return scope;
+  }
+
   BoundedFloors<Long, Long> groups() {
     return groups;
   }
@@ -326,7 +490,8 @@ public final class SessionToken {
     return other instanceof SessionToken that
         && clusterFingerprint == that.clusterFingerprint
         && groups.equals(that.groups)
-        && keys.equals(that.keys);
+        && keys.equals(that.keys)
+        && scope.equals(that.scope);
   }
 
   @Override

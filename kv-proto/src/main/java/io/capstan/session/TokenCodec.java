@@ -35,6 +35,10 @@ import java.util.zip.CRC32C;
  * <p>The cluster incarnation is encoded as a group whose lineage is the incarnation and whose log
  * index is 2^63 - 2.
  *
+ * <p>An {@link EvictionScope} is encoded as further groups. It is valid only if n is padded to two
+ * bytes. Releases 1 and 2 accept the padding but never write it, so a token that they have
+ * re-encoded, perhaps after evicting more keys, has no scope.
+ *
  * <p>The decoder verifies the checksum first, and still validates every field.
  */
 final class TokenCodec {
@@ -64,15 +68,22 @@ final class TokenCodec {
   private TokenCodec() {}
 
   static byte[] encode(SessionToken token) {
+    Map<Long, Long> scope = token.scope().toGroups();
+    BoundedFloors<Long, Long> groups = token.groups().raiseAll(scope);
     ByteBuffer out =
         ByteBuffer.allocate(
             BYTES_MAX
-                - (SessionToken.GROUPS_MAX - token.groups().size()) * GROUP_BYTES_MAX
+                + 1 // the padding
+                - (SessionToken.GROUPS_MAX - groups.size()) * GROUP_BYTES_MAX
                 - (SessionToken.KEYS_MAX - token.keys().size()) * KEY_BYTES);
     out.put((byte) FORMAT).put((byte) flags(token)).putLong(token.clusterFingerprint());
-    putVarint(out, token.groups().size());
+    if (scope.isEmpty()) {
+      putVarint(out, groups.size());
+    } else {
+      out.put((byte) (groups.size() | 0x80)).put((byte) 0);
+    }
     putVarint(out, token.keys().size());
-    for (Map.Entry<Long, Long> group : token.groups().listed()) {
+    for (Map.Entry<Long, Long> group : groups.listed()) {
       out.putLong(group.getKey());
       putVarint(out, group.getValue());
     }
@@ -122,16 +133,21 @@ final class TokenCodec {
       throw malformed("unknown flags " + flags);
     }
     long fingerprint = in.getLong();
+    int countStart = in.position();
     int groupCount = readCount(in, SessionToken.GROUPS_MAX);
+    boolean padded = in.position() - countStart > 1;
     int keyCount = readCount(in, SessionToken.KEYS_MAX);
     SortedMap<Long, Long> groups = readGroups(in, groupCount);
     SortedMap<KeyId, Stamp> keys = readKeys(in, keyCount);
     Long dropped = (flags & GROUPS_DROPPED) == 0 ? null : Long.valueOf(readVarint(in));
     Stamp evicted = (flags & KEYS_EVICTED) == 0 ? null : Stamp.read(in);
+    EvictionScope scope = padded ? EvictionScope.fromGroups(groups) : EvictionScope.NONE;
+    groups.entrySet().removeIf(group -> EvictionScope.isEntry(group.getKey(), group.getValue()));
     return new SessionToken(
-        fingerprint,
-        BoundedFloors.of(SessionToken.GROUPS_MAX, groups, dropped),
-        BoundedFloors.of(SessionToken.KEYS_MAX, keys, evicted));
+            fingerprint,
+            BoundedFloors.of(SessionToken.GROUPS_MAX, groups, dropped),
+            BoundedFloors.of(SessionToken.KEYS_MAX, keys, evicted))
+        .within(scope);
   }
 
   private static SortedMap<Long, Long> readGroups(ByteBuffer in, int count) {

@@ -37,4 +37,37 @@ class StamperTest {
     assertNotEquals(mine.writerHigh(), other.writerHigh());
     assertNotEquals(mine.writerLow(), other.writerLow());
   }
+
+  @Test
+  void aRejectionResetsTheClockOnceTheWallClockIsCorrected() {
+    stamper.rejected(stamper.next(9000));
+    assertEquals(9001, stamper.next(9001).time().millis());
+    assertEquals(1000, stamper.next(1000).time().millis());
+    assertEquals(1000, stamper.next(900).time().millis(), "one rejection resets it once");
+  }
+
+  @Test
+  void aRejectionIsVoidOnceALaterStampIsAccepted() {
+    stamper.rejected(stamper.next(9000));
+    Stamp accepted = stamper.next(9000);
+    stamper.seen(accepted);
+    assertTrue(accepted.compareTo(stamper.next(1000)) < 0);
+  }
+
+  @Test
+  void aPredecessorNeitherAdvancesNorResetsTheClock() {
+    Stamp before = stamper.next(1000);
+    Stamp future = new Stamp(HybridTime.ofMillis(9000), -1, -1, 7);
+    Stamp first = stamper.nextAfter(future, 1000);
+    Stamp second = stamper.nextAfter(future, 1000);
+    assertTrue(future.compareTo(first) < 0);
+    Stamp derived =
+        new Stamp(first.time(), first.writerHigh(), first.writerLow(), first.sequence() + 1);
+    assertTrue(derived.compareTo(second) < 0);
+
+    stamper.rejected(second);
+    Stamp after = stamper.next(900);
+    assertEquals(1000, after.time().millis());
+    assertTrue(before.compareTo(after) < 0);
+  }
 }

@@ -36,6 +36,7 @@ final class Call implements Exchange.Listener, IdWaiter {
   private final WriteState write;
   private final CallRoute callRoute;
   private final RecoveryActions recovery;
+  private final SkewRecovery skew;
   private final Deadline deadline;
   private final CompletableFuture<Completion> future;
 
@@ -109,6 +110,7 @@ final class Call implements Exchange.Listener, IdWaiter {
     this.write = write;
     this.callRoute = new CallRoute(context, request);
     this.recovery = new RecoveryActions(write, callRoute);
+    this.skew = new SkewRecovery(context.stamps, context.envelope, request, write);
     this.deadline = deadline;
     this.future = future;
     this.hedge = hedge;
@@ -317,7 +319,14 @@ final class Call implements Exchange.Listener, IdWaiter {
   }
 
   private void attempt(Target target, ClusterView view) {
-    callRoute.next(view, target).ifPresentOrElse(to -> send(view, target, to), () -> backOff(0));
+    callRoute
+        .next(view, target)
+        .ifPresentOrElse(to -> send(view, target, to), () -> endRound(view));
+  }
+
+  private void endRound(ClusterView view) {
+    skew.roundFailed(view);
+    backOff(0);
   }
 
   private void send(ClusterView view, Target target, Node to) {
@@ -344,7 +353,7 @@ final class Call implements Exchange.Listener, IdWaiter {
   public void answered(ResponseFrame.Item answer) {
     ownership.landed();
     if (answer.getOutcome().hasError()) {
-      onRejection(CapstanException.from(answer.getOutcome().getError()));
+      onRejection(skew.refused(CapstanException.from(answer.getOutcome().getError())));
     } else {
       succeed(answer);
     }
@@ -439,6 +448,7 @@ final class Call implements Exchange.Listener, IdWaiter {
       return;
     }
     end();
+    skew.callSucceeded();
     write.releaseIdentity();
     long elapsed = deadline.elapsedNanos();
     Completion completion =
@@ -476,6 +486,7 @@ final class Call implements Exchange.Listener, IdWaiter {
   private void fail(CapstanException cause) {
     end();
     if (!hedge) {
+      skew.callFailed();
       Throwable failure = write.failed(cause, callRoute::requestId);
       completeFuture(() -> future.completeExceptionally(failure));
     }

@@ -33,7 +33,7 @@ final class Envelope {
    *
    * @param isLater whether the latest stamp was first read from a majority of replicas
    */
-  Identity stamped(ClusterView view, Request request, Stamps stamps, boolean isLater) {
+  Identity.Stamped stamped(ClusterView view, Request request, Stamps stamps, boolean isLater) {
     HeldToken token = token(request);
     // Read this first, so that the new stamp is later than the seen version.
     ByteString seen = SeenRows.before(token, view, request);
@@ -128,7 +128,7 @@ final class Envelope {
     return switch (read.getKindCase()) {
       case GET -> token.floorOfKey(incarnation, read.getGet().getKey());
       case BATCH_GET -> token.floorOfKeys(incarnation, read.getBatchGet().getKeysList());
-      default -> token.floorOfKeys();
+      default -> token.floorOfKeyspace(incarnation);
     };
   }
 

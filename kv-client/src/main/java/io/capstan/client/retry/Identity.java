@@ -3,6 +3,8 @@ package io.capstan.client.retry;
 import com.google.protobuf.ByteString;
 import io.capstan.client.session.WriteId;
 import io.capstan.v1.OperationHeader;
+import io.capstan.version.Stamp;
+import io.capstan.version.Version;
 
 /**
  * The identifier shared by all attempts of a write, which makes retries idempotent: a request id in
@@ -48,6 +50,10 @@ sealed interface Identity {
    * @param seen the version of the row that the writer last saw, or empty if none
    */
   record Stamped(ByteString stamp, boolean isLater, ByteString seen) implements Identity {
+    Stamp parsed() {
+      return (Stamp) Version.parse(stamp.toByteArray());
+    }
+
     @Override
     public void writeTo(OperationHeader.Builder header) {
       header.setStamp(stamp).setStampIsLater(isLater).setSeenVersion(seen);

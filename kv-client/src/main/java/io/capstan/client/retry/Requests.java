@@ -57,6 +57,10 @@ public final class Requests implements AutoCloseable {
   /** Runs timeouts and backoffs on {@code scheduler} until it is shut down. */
   public void keepTimeOn(ScheduledExecutorService scheduler) {
     context.live.keepTimeOn(scheduler);
+    context.settler.scheduleWith(
+        (task, millis) -> {
+          var unused = scheduler.schedule(task, millis, TimeUnit.MILLISECONDS);
+        });
   }
 
   /**

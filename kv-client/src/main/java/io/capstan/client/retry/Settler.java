@@ -14,13 +14,20 @@ import io.capstan.v1.Quorum;
 import io.capstan.version.Stamp;
 import java.util.Optional;
 import java.util.concurrent.CompletionStage;
+import java.util.concurrent.RejectedExecutionException;
+import java.util.concurrent.Semaphore;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.function.Function;
+import org.jspecify.annotations.Nullable;
 
 /**
- * Settles a session's oldest unsettled rows with background majority reads. The session can then
- * drop their stamps, which keeps room for new ones (protocols.md Q7). Thread-safe.
+ * Settles a session's unsettled rows with background majority reads, so that the session can drop
+ * their stamps (protocols.md Q7). Thread-safe.
+ *
+ * <p>Rows seen at quorum ONE are numerous, and are settled only to make room for new ones. A row
+ * that a majority read could not repair in time is settled at once, because the session's scans
+ * need all replicas until then.
  */
 final class Settler {
   /** More than one, so that a backlog shrinks. */
@@ -30,15 +37,34 @@ final class Settler {
   private static final long DEADLINE_NANOS = TimeUnit.SECONDS.toNanos(5);
   private static final long PAUSE_AFTER_FAILURE_NANOS = TimeUnit.MILLISECONDS.toNanos(100);
 
+  /** The pause before a claimed key's first read. It doubles, for about seven minutes in total. */
+  private static final long FIRST_PAUSE_MILLIS = 100;
+
+  private static final int TRIES_MAX = 12;
+
+  /** The limit on claimed keys over all sessions. */
+  private static final int CLAIMED_MAX = 1_024;
+
   private final Function<Request, CompletionStage<Completion>> send;
   private final Ticker ticker;
   private final AtomicInteger inFlight = new AtomicInteger();
+  private final Semaphore claims = new Semaphore(CLAIMED_MAX);
   private volatile long resumeNanos;
+  private volatile @Nullable Timer timer;
 
   Settler(Function<Request, CompletionStage<Completion>> send, Ticker ticker) {
     this.send = send;
     this.ticker = ticker;
     this.resumeNanos = ticker.nanos();
+  }
+
+  /** A scheduler of delayed tasks, which throws RejectedExecutionException once it is shut down. */
+  interface Timer {
+    void schedule(Runnable task, long delayMillis);
+  }
+
+  void scheduleWith(Timer scheduler) {
+    timer = scheduler;
   }
 
   /** Queues the keys of a request that saw unsettled rows, and starts any reads that are due. */
@@ -50,16 +76,61 @@ final class Settler {
     }
     session.settleQueue().sawEpoch(view.epoch());
     for (ByteString key : SeenRows.keys(request.operation())) {
-      enqueue(session, new QueuedKey(keyspace.getName(), keyspace.getIncarnation(), key));
+      QueuedKey queued = new QueuedKey(keyspace.getName(), keyspace.getIncarnation(), key);
+      enqueue(session, queued);
+      if (isMajorityRead(request, keyspace)
+          && isUnsettled(session, queued)
+          && claim(session, queued)) {
+        settleSoon(session, queued, 0);
+      }
       for (int i = 0; i < READS_PER_ROW && maySend(); i++) {
         session.settleQueue().takeDue().ifPresent(due -> settleOrForget(session, view, due));
       }
     }
   }
 
+  private static boolean isMajorityRead(Request request, Keyspace keyspace) {
+    Quorum requested = request.header().getQuorum();
+    Quorum quorum =
+        requested == Quorum.QUORUM_UNSPECIFIED ? keyspace.getOptions().getReadQuorum() : requested;
+    return !request.isWrite() && quorum != Quorum.QUORUM_ONE;
+  }
+
+  private boolean claim(HeldToken session, QueuedKey key) {
+    if (!claims.tryAcquire()) {
+      return false;
+    }
+    boolean claimed = session.settleQueue().claim(key);
+    if (!claimed) {
+      claims.release();
+    }
+    return claimed;
+  }
+
+  /** Reads a claimed key after a pause, and repeats until it is settled or no try is left. */
+  private void settleSoon(HeldToken session, QueuedKey key, int tries) {
+    Timer scheduler = timer;
+    if (scheduler == null || tries == TRIES_MAX || !isUnsettled(session, key)) {
+      session.settleQueue().release(key);
+      claims.release();
+      return;
+    }
+    Runnable read = () -> settle(session, key, () -> settleSoon(session, key, tries + 1));
+    try {
+      scheduler.schedule(read, FIRST_PAUSE_MILLIS << tries);
+    } catch (RejectedExecutionException closed) {
+      // The client is closed. Another client may continue the session.
+      session.settleQueue().release(key);
+    }
+  }
+
+  private static boolean isUnsettled(HeldToken session, QueuedKey key) {
+    return session.unsettled(key.incarnation(), key.bytes()).isPresent();
+  }
+
   private void settleOrForget(HeldToken session, ClusterView view, QueuedKey key) {
     if (exists(view, key)) {
-      settle(session, key);
+      settle(session, key, () -> {});
     } else if (session.settleQueue().isLatest(view.epoch())) { // the keyspace was dropped
       session
           .unsettled(key.incarnation(), key.bytes())
@@ -80,14 +151,15 @@ final class Settler {
   }
 
   private static void enqueue(HeldToken session, QueuedKey key) {
-    if (session.unsettled(key.incarnation(), key.bytes()).isPresent()) {
+    if (isUnsettled(session, key)) {
       session.settleQueue().add(key);
     }
   }
 
-  private void settle(HeldToken session, QueuedKey key) {
+  private void settle(HeldToken session, QueuedKey key, Runnable then) {
     Stamp floor = session.unsettled(key.incarnation(), key.bytes()).orElse(null);
     if (floor == null) {
+      then.run();
       return;
     }
     inFlight.incrementAndGet();
@@ -103,6 +175,7 @@ final class Settler {
                     session.purged(key.incarnation(), key.bytes(), floor);
                   }
                   enqueue(session, key); // the row may exist only on a node that is down
+                  then.run();
                 });
   }
 
@@ -117,6 +190,6 @@ final class Settler {
             .build(),
         view -> view.targetOf(key.keyspace(), key.bytes()),
         DEADLINE_NANOS,
-        Optional.of(session.sharingFloors()));
+        Optional.of(session.forBackgroundRead()));
   }
 }

@@ -1,11 +1,10 @@
 package io.capstan.client.session;
 
-import static java.util.Objects.requireNonNull;
-
 import com.google.protobuf.ByteString;
 import io.capstan.ring.Token;
 import io.capstan.session.KeyId;
 import io.capstan.session.SessionToken;
+import io.capstan.session.UnsettledFloors;
 import io.capstan.v1.OutcomeHeader;
 import io.capstan.version.Stamp;
 import java.util.List;
@@ -13,40 +12,52 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.atomic.AtomicReference;
-import java.util.function.UnaryOperator;
+import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
 /**
  * The mutable token of a session. Every response advances it, and every SESSION read sends part of
  * it.
  *
+ * <p>The floors of unsettled rows are kept apart from the token, by keyspace. A read carries only
+ * those of its own keyspace.
+ *
  * <p>Thread-safe. Floors move between the token and the unsettled rows under the latter's monitor,
  * so a reader always finds a floor in one of the two.
  */
 public final class HeldToken {
   private static final SessionToken UNBOUND = SessionToken.empty(0);
+  private static final int CLAIMS_MAX = 256;
 
   private final AtomicReference<@Nullable SessionToken> token;
   private final UnsettledRows unsettled;
-  private final SettleQueue settleQueue = new SettleQueue();
+  private final SettleQueue settleQueue;
   private final SeenVersions versions = new SeenVersions();
   private final Map<Long, Projection> projections = new ConcurrentHashMap<>();
   private volatile OutcomeHeader lastMerged = OutcomeHeader.getDefaultInstance();
-  private volatile @Nullable Latest latest;
 
   public HeldToken(Optional<SessionToken> initial) {
-    this(new AtomicReference<>(), new UnsettledRows());
+    this(new AtomicReference<>(), new UnsettledRows(), CLAIMS_MAX);
     initial.ifPresent(this::merge);
   }
 
-  private HeldToken(AtomicReference<@Nullable SessionToken> token, UnsettledRows unsettled) {
+  private HeldToken(
+      AtomicReference<@Nullable SessionToken> token, UnsettledRows unsettled, int claimsMax) {
+    this.settleQueue = new SettleQueue(claimsMax);
     this.token = token;
     this.unsettled = unsettled;
   }
 
   /** Returns a session that shares this one's floors but has its own {@link #lastSeen}. */
   public HeldToken sharingFloors() {
-    return new HeldToken(token, unsettled);
+    return new HeldToken(token, unsettled, CLAIMS_MAX);
+  }
+
+  /**
+   * Returns a session like {@link #sharingFloors} whose reads start no further background reads.
+   */
+  public HeldToken forBackgroundRead() {
+    return new HeldToken(token, unsettled, 0);
   }
 
   public SettleQueue settleQueue() {
@@ -56,14 +67,10 @@ public final class HeldToken {
   /** The cached projection of a token onto one Raft group. */
   private record Projection(SessionToken whole, ByteString bytes) {}
 
-  /** The cached latest stamp of a token. */
-  private record Latest(SessionToken whole, Optional<Stamp> stamp) {}
-
   /** Returns the current token, which is empty and bound to no cluster until the first merge. */
   public SessionToken current() {
     synchronized (unsettled) {
-      // Add one more than fits: the token evicts it, and its stamp then covers all older ones.
-      return held().withStamps(unsettled.latest(SessionToken.KEYS_MAX + 1));
+      return held().withUnsettled(unsettled.all());
     }
   }
 
@@ -87,10 +94,18 @@ public final class HeldToken {
 
   /** Raises the floors to those of {@code other}. An empty token of any cluster is ignored. */
   public void merge(SessionToken other) {
-    if (!other.isEmpty()) {
-      token.accumulateAndGet(
-          other, (held, added) -> held == null || added == null ? added : held.merge(added));
+    if (other.hasStamps()) {
+      synchronized (unsettled) {
+        mergeIntoToken(other.withoutUnsettled());
+        other.unsettled().forEach(unsettled::add);
+      }
+    } else if (!other.isEmpty()) {
+      mergeIntoToken(other);
     }
+  }
+
+  private void mergeIntoToken(SessionToken other) {
+    token.updateAndGet(held -> held == null ? other : held.merge(other));
   }
 
   /** Raises the floors to those of a serialized token. Empty bytes are ignored. */
@@ -113,7 +128,8 @@ public final class HeldToken {
           seen,
           unsettledBytes.isEmpty()
               ? SessionToken.empty(seen.clusterFingerprint())
-              : SessionToken.parse(unsettledBytes.toByteArray()));
+              : SessionToken.parse(unsettledBytes.toByteArray()),
+          answer.getCrdt());
     } else {
       merge(session); // the node does not report unsettled rows
     }
@@ -121,20 +137,29 @@ public final class HeldToken {
   }
 
   /** Merges the rows of a response, of which the unsettled ones may not be on a majority. */
-  private void mergeRows(SessionToken seen, SessionToken unsettledRows) {
+  private void mergeRows(SessionToken seen, SessionToken unsettledRows, boolean crdt) {
+    Map<Integer, UnsettledFloors> floors = unsettledRows.unsettled();
+    // A response is about one keyspace. If its listed rows name that keyspace, the stamp that a
+    // large batch has evicted binds no other.
+    SessionToken rest =
+        floors.isEmpty()
+            ? unsettledRows.withoutUnsettled()
+            : SessionToken.empty(seen.clusterFingerprint());
     synchronized (unsettled) {
-      SessionToken rest = unsettledRows.withoutStamps();
       // Merge even if no row is settled: SESSION reads then query a majority and add no more.
       token.updateAndGet(held -> (held == null ? rest : held.merge(rest)).mergeSettled(seen));
-      seen.stamps().forEach(unsettled::removeThrough);
-      unsettledRows.stamps().forEach(unsettled::add);
-      Map<KeyId, Stamp> excess = unsettled.takeExcess();
-      token.updateAndGet(held -> requireNonNull(held).withStamps(excess));
+      // A later version of a CRDT does not imply the earlier ones.
+      seen.stamps().forEach(crdt ? unsettled::removeExact : unsettled::removeThrough);
+      floors.forEach(
+          (keyspace, rows) ->
+              unsettled.add(
+                  keyspace, new UnsettledFloors(rows.exact(), unsettledRows.evicted()), crdt));
     }
   }
 
   private static boolean addsNothingTo(OutcomeHeader last, OutcomeHeader answer) {
-    return answer.getSession().equals(last.getSession())
+    return !answer.getCrdt()
+        && answer.getSession().equals(last.getSession())
         && answer.hasUnsettled() == last.hasUnsettled()
         && answer.getUnsettled().equals(last.getUnsettled());
   }
@@ -169,36 +194,35 @@ public final class HeldToken {
 
   /** Returns the floor for a read of one EVENTUAL key, or empty if there is none. */
   public ByteString floorOfKey(int keyspaceIncarnation, ByteString key) {
-    KeyId id = id(keyspaceIncarnation, key);
-    return floorsOf(List.of(id), held -> held.projectKey(keyspaceIncarnation, id.keyHash()));
+    return floorOfKeys(keyspaceIncarnation, List.of(key));
   }
 
   /** Returns the floors to send with a read of several keys in an EVENTUAL keyspace. */
   public ByteString floorOfKeys(int keyspaceIncarnation, List<ByteString> keys) {
-    return floorsOf(
-        keys.stream().map(key -> id(keyspaceIncarnation, key)).toList(), SessionToken::projectKeys);
+    List<Long> hashes = keys.stream().map(key -> Token.of(key.toByteArray())).toList();
+    return floorsIn(keyspaceIncarnation, () -> unsettled.of(keyspaceIncarnation, hashes));
   }
 
   /** Returns the floors to send with a scan of an EVENTUAL keyspace, or empty if there are none. */
-  public ByteString floorOfKeys() {
-    return bytes(current().projectKeys());
+  public ByteString floorOfKeyspace(int keyspaceIncarnation) {
+    return floorsIn(keyspaceIncarnation, () -> unsettled.of(keyspaceIncarnation));
   }
 
-  private ByteString floorsOf(List<KeyId> keys, UnaryOperator<SessionToken> projection) {
+  private ByteString floorsIn(int keyspaceIncarnation, Supplier<UnsettledFloors> rows) {
     SessionToken held;
-    Map<KeyId, Stamp> exact;
+    UnsettledFloors floors;
     synchronized (unsettled) {
       held = held();
-      exact = unsettled.of(keys);
+      floors = rows.get();
     }
-    return held.hasStamps() ? bytes(projection.apply(held).withStamps(exact)) : ByteString.EMPTY;
+    return bytes(held.projectKeyspace(keyspaceIncarnation, floors));
   }
 
   /** Returns the key's stamp if this process saw a version that may not be on a majority. */
   public Optional<Stamp> unsettled(int keyspaceIncarnation, ByteString key) {
     KeyId id = id(keyspaceIncarnation, key);
     synchronized (unsettled) {
-      return Optional.ofNullable(unsettled.of(List.of(id)).get(id));
+      return unsettled.get(id);
     }
   }
 
@@ -219,18 +243,10 @@ public final class HeldToken {
   }
 
   /** Returns the latest stamp that the session has seen in any EVENTUAL keyspace. */
-  @SuppressWarnings("ReferenceEquality") // a false mismatch only repeats the search
   public Optional<Stamp> latestStamp() {
-    SessionToken held = token.get();
-    if (held == null || !held.hasStamps()) {
-      return Optional.empty();
-    }
-    Latest cached = latest;
-    if (cached == null || cached.whole != held) {
-      cached = new Latest(held, held.latestStamp());
-      latest = cached;
-    }
-    return cached.stamp;
+    Stamp ofRows = unsettled.latestStamp();
+    Stamp ofToken = held().latestStamp().orElse(null);
+    return Optional.ofNullable(ofToken == null ? ofRows : KeyspaceFloors.later(ofRows, ofToken));
   }
 
   /** Records a version that the session read or wrote in an EVENTUAL keyspace. */

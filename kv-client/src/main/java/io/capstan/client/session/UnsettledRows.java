@@ -1,79 +1,105 @@
 package io.capstan.client.session;
 
 import io.capstan.session.KeyId;
+import io.capstan.session.SessionToken;
+import io.capstan.session.UnsettledFloors;
 import io.capstan.version.Stamp;
+import java.util.Collections;
 import java.util.Comparator;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
-import java.util.NavigableSet;
-import java.util.TreeSet;
+import java.util.Optional;
+import org.jspecify.annotations.Nullable;
 
 /**
  * The stamps of rows that a session has seen and that may not be on a majority of their replicas
- * (protocols.md Q7). They stay in this process, so there can be many more than fit in a token.
- * Callers must synchronize on the instance.
+ * (protocols.md Q7). They stay in this process, so there can be many more than fit in a token. A
+ * full table evicts from the keyspace with the most rows, and the evicted stamps bind only that
+ * keyspace. Callers must synchronize on the instance, except for {@link #latestStamp}.
  */
 final class UnsettledRows {
   static final int ROWS_MAX = 8_192;
 
-  /** The minimum eviction batch: adding one row to a full token costs as much as adding 100. */
-  static final int EXCESS_MIN = 128;
+  /** One more than a token lists: the token evicts it, and its stamp then covers all older ones. */
+  private static final int EXPORTED_MAX = SessionToken.KEYS_MAX + 1;
 
-  private static final Comparator<Seen> OLDEST_FIRST =
-      Comparator.comparing(Seen::stamp).thenComparing(Seen::key);
+  private static final UnsettledFloors NONE = new UnsettledFloors(Map.of(), Optional.empty());
 
-  private final Map<KeyId, Seen> byKey = new HashMap<>();
-  private final NavigableSet<Seen> byAge = new TreeSet<>(OLDEST_FIRST);
+  private final Map<Integer, KeyspaceFloors> keyspaces = new HashMap<>();
+  private volatile @Nullable Stamp latestStamp;
 
-  private record Seen(KeyId key, Stamp stamp) {}
+  /** Raises floors to the given ones. */
+  void add(int keyspaceIncarnation, UnsettledFloors floors) {
+    add(keyspaceIncarnation, floors, false);
+  }
 
-  /** Raises the floor of a key. */
-  void add(KeyId key, Stamp stamp) {
-    removeThrough(key, stamp);
-    Seen seen = new Seen(key, stamp);
-    if (byKey.putIfAbsent(key, seen) == null) {
-      byAge.add(seen);
+  /**
+   * Raises floors to the given ones.
+   *
+   * @param crdt whether each exact floor must exceed every earlier floor, so that a read that was
+   *     sent with an earlier floor cannot clear it
+   */
+  void add(int keyspaceIncarnation, UnsettledFloors floors, boolean crdt) {
+    KeyspaceFloors rows =
+        keyspaces.computeIfAbsent(keyspaceIncarnation, unused -> new KeyspaceFloors());
+    floors.evicted().ifPresent(stamp -> rows.raiseEvicted(noted(stamp)));
+    floors
+        .exact()
+        .forEach((key, stamp) -> rows.add(key, noted(crdt ? rows.aboveAll(stamp) : stamp)));
+    int size = keyspaces.values().stream().mapToInt(KeyspaceFloors::size).sum();
+    for (; size > ROWS_MAX; size--) {
+      Collections.max(keyspaces.values(), Comparator.comparingInt(KeyspaceFloors::size))
+          .evictOldest();
     }
+  }
+
+  private Stamp noted(Stamp stamp) {
+    latestStamp = KeyspaceFloors.later(latestStamp, stamp);
+    return stamp;
+  }
+
+  /** Returns the highest floor ever held, or null. */
+  @Nullable Stamp latestStamp() {
+    return latestStamp;
+  }
+
+  Optional<Stamp> get(KeyId key) {
+    KeyspaceFloors rows = keyspaces.get(key.incarnation());
+    return rows == null ? Optional.empty() : rows.get(key.keyHash());
   }
 
   /** Forgets a key, unless it was seen with a later stamp. */
   void removeThrough(KeyId key, Stamp stamp) {
-    Seen seen = byKey.get(key);
-    if (seen != null && seen.stamp().compareTo(stamp) <= 0) {
-      byKey.remove(key);
-      byAge.remove(seen);
+    KeyspaceFloors rows = keyspaces.get(key.incarnation());
+    if (rows != null) {
+      rows.removeThrough(key.keyHash(), stamp);
     }
   }
 
-  /** Removes and returns the oldest rows beyond {@link #ROWS_MAX}, once there are enough. */
-  Map<KeyId, Stamp> takeExcess() {
-    if (byAge.size() < ROWS_MAX + EXCESS_MIN) {
-      return Map.of();
+  /** Forgets a key if it has exactly this floor. */
+  void removeExact(KeyId key, Stamp stamp) {
+    if (get(key).filter(stamp::equals).isPresent()) {
+      removeThrough(key, stamp);
     }
-    Map<KeyId, Stamp> excess = new HashMap<>();
-    while (byAge.size() > ROWS_MAX) {
-      Seen oldest = byAge.first();
-      removeThrough(oldest.key(), oldest.stamp());
-      excess.put(oldest.key(), oldest.stamp());
-    }
-    return excess;
   }
 
-  /** Returns the floor of each given key that has one. */
-  Map<KeyId, Stamp> of(List<KeyId> keys) {
-    Map<KeyId, Stamp> floors = new HashMap<>();
-    for (KeyId key : keys) {
-      Seen seen = byKey.get(key);
-      if (seen != null) {
-        floors.put(key, seen.stamp());
-      }
-    }
-    return floors;
+  /** Returns the floors of the given key hashes. */
+  UnsettledFloors of(int keyspaceIncarnation, List<Long> keys) {
+    KeyspaceFloors rows = keyspaces.get(keyspaceIncarnation);
+    return rows == null ? NONE : rows.of(keys);
   }
 
-  /** Returns the {@code count} floors with the latest stamps. */
-  Map<KeyId, Stamp> latest(int count) {
-    return of(byAge.descendingSet().stream().limit(count).map(Seen::key).toList());
+  /** Returns enough floors for a token to cover all rows of a keyspace. */
+  UnsettledFloors of(int keyspaceIncarnation) {
+    KeyspaceFloors rows = keyspaces.get(keyspaceIncarnation);
+    return rows == null ? NONE : rows.latest(EXPORTED_MAX);
+  }
+
+  /** Returns enough floors for a token to cover all rows. */
+  Map<Integer, UnsettledFloors> all() {
+    Map<Integer, UnsettledFloors> all = new HashMap<>();
+    keyspaces.keySet().forEach(keyspace -> all.put(keyspace, of(keyspace)));
+    return all;
   }
 }

@@ -8,6 +8,7 @@ import io.capstan.client.routing.ClusterView;
 import io.capstan.client.session.HeldToken;
 import io.capstan.ring.Token;
 import io.capstan.session.SessionToken;
+import io.capstan.v1.Get;
 import io.capstan.v1.GetClusterResponse;
 import io.capstan.v1.Keyspace;
 import io.capstan.v1.Mode;
@@ -16,11 +17,14 @@ import io.capstan.v1.OperationHeader;
 import io.capstan.v1.Outcome;
 import io.capstan.v1.OutcomeHeader;
 import io.capstan.v1.Put;
+import io.capstan.v1.Quorum;
 import io.capstan.v1.Receipt;
 import io.capstan.version.HybridTime;
 import io.capstan.version.Stamp;
+import java.util.ArrayDeque;
 import java.util.List;
 import java.util.Optional;
+import java.util.Queue;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 import java.util.function.IntPredicate;
@@ -38,6 +42,11 @@ class SettlerTest {
   private boolean partitioned;
   private boolean purged;
   private final Settler settler = new Settler(this::read, () -> nanos);
+  private final Queue<Runnable> scheduled = new ArrayDeque<>();
+
+  SettlerTest() {
+    settler.scheduleWith((task, delayMillis) -> scheduled.add(task));
+  }
 
   @Test
   void aThousandKeysKeepTheirOwnFloors() {
@@ -135,6 +144,53 @@ class SettlerTest {
     assertEquals(Optional.empty(), floor(1).evicted());
   }
 
+  @Test
+  void aRowThatAMajorityReadLeftUnsettledIsReadUntilItIsSettled() {
+    onMajority = key -> false;
+    get(7, Quorum.QUORUM_MAJORITY);
+    get(7, Quorum.QUORUM_UNSPECIFIED);
+    assertEquals(1, scheduled.size());
+    scheduled.remove().run();
+    assertEquals(Optional.of(stamp(7)), session.unsettled(KEYSPACE, key(7)));
+
+    onMajority = key -> true;
+    scheduled.remove().run();
+    assertEquals(Optional.empty(), session.unsettled(KEYSPACE, key(7)));
+    assertEquals(0, scheduled.size());
+    assertEquals(2, reads);
+  }
+
+  @Test
+  void aRowThatNeverSettlesIsReadABoundedNumberOfTimes() {
+    onMajority = key -> false;
+    get(7, Quorum.QUORUM_MAJORITY);
+    while (!scheduled.isEmpty() && reads < 100) {
+      scheduled.remove().run();
+    }
+    assertEquals(12, reads);
+    get(7, Quorum.QUORUM_MAJORITY);
+    assertEquals(1, scheduled.size(), "the next read starts over");
+  }
+
+  @Test
+  void rowsSeenAtQuorumOneAreNotSettledAtOnce() {
+    get(7, Quorum.QUORUM_ONE);
+    write(8, 8);
+    assertEquals(0, scheduled.size());
+  }
+
+  private void get(int n, Quorum quorum) {
+    session.merge(answer(n, stamp(n), false));
+    settler.sawUnsettled(
+        session,
+        view,
+        new Request(
+            Operation.newBuilder().setGet(Get.newBuilder().setKey(key(n))).build(),
+            OperationHeader.newBuilder().setKeyspace("e").setQuorum(quorum).build(),
+            known -> known.targetOf("e", key(n)),
+            1));
+  }
+
   private static ClusterView view(long epoch, int incarnation) {
     return new ClusterView(
         GetClusterResponse.newBuilder()
@@ -175,6 +231,9 @@ class SettlerTest {
     Receipt.Builder receipt = Receipt.newBuilder();
     if (!purged) {
       request.session().orElseThrow().merge(answer(n, stamp(n), onMajority.test(n)));
+      if (!onMajority.test(n)) {
+        settler.sawUnsettled(request.session().orElseThrow(), view, request); // as a call does
+      }
       receipt.setVersion(ByteString.copyFrom(stamp(n).toBytes()));
     }
     return CompletableFuture.completedFuture(

@@ -105,6 +105,10 @@ public final class ClockSkew {
     return nowMillis() - row.expiryMillis() > 2 * limitMillis;
   }
 
+  boolean isTooFarAhead(Stamp stamp, long nowMillis) {
+    return stamp.time().millis() - nowMillis > limitMillis;
+  }
+
   /** Checks a stamp against {@link #nowMillis}, and throws CLOCK_SKEW or STAMP_TOO_OLD. */
   void check(Stamp stamp) {
     long ahead = stamp.time().millis() - nowMillis();

@@ -91,6 +91,11 @@ record EventualContext(ClusterState state, String self, Keyspace keyspace, Reque
     return state.session(header().getSession());
   }
 
+  /** Returns the time before which each row of a slice is on all replicas or on none. */
+  long gcHorizonMillis(int slice) {
+    return state.purgedMillis(incarnation(), slice);
+  }
+
   /** Returns a session token fragment that records a key as seen at the given stamp. */
   SessionToken seen(ByteString key, Stamp stamp) {
     return state.newSession().withStamp(incarnation(), Token.of(key.toByteArray()), stamp);
@@ -121,6 +126,12 @@ record EventualContext(ClusterState state, String self, Keyspace keyspace, Reque
   /** Returns a session token that advances the session's time without setting any key's floor. */
   ByteString seenTime(Stamp stamp) {
     SessionToken seen = state.newSession().withTime(stamp);
+    return UnsafeByteOperations.unsafeWrap(seen.toBytes());
+  }
+
+  /** Returns a token that advances the session's time and makes its reads here query a majority. */
+  ByteString seenSettled(Stamp stamp) {
+    SessionToken seen = state.newSession().mergeSettled(seen(ByteString.EMPTY, stamp));
     return UnsafeByteOperations.unsafeWrap(seen.toBytes());
   }
 

@@ -35,7 +35,7 @@ public final class EventualOperations {
     this.retries = new PlacementRetries(placements, ticker, workers);
     this.reads = new EventualReads(quorum, skew, checks, workers);
     this.writes = new EventualWrites(quorum, stamps);
-    this.scans = new EventualScans(quorum, skew, workers);
+    this.scans = new EventualScans(quorum, skew, ticker, workers);
   }
 
   /** Executes one operation. The stage fails if it is rejected or its outcome is unknown. */

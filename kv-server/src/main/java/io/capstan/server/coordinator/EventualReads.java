@@ -153,8 +153,8 @@ final class EventualReads {
         level == Level.LEVEL_SESSION
             ? new SessionFloor(
                     session.exact(context.incarnation(), Token.of(userKey.toByteArray())),
-                    session.evicted())
-                .since(context.state().purgedMillis(context.incarnation(), key.slice()))
+                    session.evictedIn(context.incarnation()))
+                .since(context.gcHorizonMillis(key.slice()))
             : SessionFloor.NONE;
     if (context.request().operation().hasGet()) {
       RequestSpans.noteQuorum(context, key.slice(), needed);

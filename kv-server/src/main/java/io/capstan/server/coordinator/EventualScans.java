@@ -3,8 +3,10 @@ package io.capstan.server.coordinator;
 import io.capstan.error.CapstanException;
 import io.capstan.error.Failure;
 import io.capstan.limits.Limits;
+import io.capstan.runtime.Ticker;
 import io.capstan.server.core.quorum.LastWriteWins;
 import io.capstan.server.core.quorum.PageQuorum.Need;
+import io.capstan.server.core.quorum.Quorums;
 import io.capstan.server.replication.quorum.PageRequest;
 import io.capstan.server.replication.quorum.RowPage;
 import io.capstan.server.replication.quorum.SliceQuorums;
@@ -17,30 +19,40 @@ import io.capstan.v1.ScanResult;
 import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.List;
+import java.util.Map;
 import java.util.Set;
+import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 import java.util.concurrent.Executor;
+import java.util.function.Function;
 
 /**
  * Paged scans in EVENTUAL keyspaces, in key order across the requested slices. Thread-safe.
  *
- * <p>A page does not raise the session's read floors, because the next page and all reads of other
+ * <p>A page does not raise the floors of its keys, because the next page and all reads of other
  * keys would then need every replica. It does advance the session's time, so the next write is
- * later than every row and tombstone in the page, even if their writers' clocks were ahead.
+ * later than every row and tombstone in the page, even if their writers' clocks were ahead. At
+ * level SESSION, it also makes the session's later reads of the keyspace query a majority.
  *
  * <p>Each slice is read with the same quorum as a get. At level SESSION, all replicas are read if
  * the session has seen an unsettled row in the slice, because the token does not say which keys a
- * page should contain. Tombstones are filtered out, so an empty page is not necessarily the last.
+ * page should contain. A page skips a bounded number of tombstones ({@link PageFill}), so an empty
+ * page is not necessarily the last.
  */
 final class EventualScans {
+  /** A page starts no further read after its timeout divided by this. */
+  private static final int FILL_TIME_DIVISOR = 4;
+
   private final SliceQuorums quorum;
   private final ClockSkew skew;
+  private final Ticker ticker;
   private final Executor workers;
 
   /** Merges pages on {@code workers}, as merging is too slow for the threads that receive them. */
-  EventualScans(SliceQuorums quorum, ClockSkew skew, Executor workers) {
+  EventualScans(SliceQuorums quorum, ClockSkew skew, Ticker ticker, Executor workers) {
     this.quorum = quorum;
     this.skew = skew;
+    this.ticker = ticker;
     this.workers = workers;
   }
 
@@ -48,18 +60,42 @@ final class EventualScans {
     Level level = level(context);
     Scan scan = Scans.of(context.request().operation());
     List<Need> needs = needs(context, scan, level);
-    PageRequest page = page(context, scan);
+    PageRequest request = page(context, scan);
     RequestSpans.noteLevel(context.request().span(), level);
-    return quorum
-        .under(context.request().span())
-        .pages(page, needs, context.request().deadlineNanos())
-        .thenApplyAsync(
+    ClockSkew.Judge expiry = skew.expiryCheck();
+    PageFill fill = new PageFill(request, expiry::isLive);
+    return mergedPage(context, needs, request, fill)
+        .thenApply(
+            merged ->
+                new Response(
+                    header(context, level, merged, fill.nodes(), needs.get(0)),
+                    Scans.outcome(result(merged, request.order(), expiry), request.order())));
+  }
+
+  /** Returns the newest row of each key in the page, including tombstones and expired rows. */
+  private CompletionStage<RowPage> mergedPage(
+      EventualContext context, List<Need> needs, PageRequest first, PageFill fill) {
+    long deadlineNanos = context.request().deadlineNanos();
+    long nowNanos = ticker.nanos();
+    long stopNanos = nowNanos + (deadlineNanos - nowNanos) / FILL_TIME_DIVISOR;
+    SliceQuorums traced = quorum.under(context.request().span());
+    return read(first, request -> traced.pages(request, needs, deadlineNanos), fill, stopNanos);
+  }
+
+  private CompletionStage<RowPage> read(
+      PageRequest request,
+      Function<PageRequest, CompletionStage<Map<String, RowPage>>> replicas,
+      PageFill fill,
+      long stopNanos) {
+    return replicas
+        .apply(request)
+        .thenComposeAsync(
             pages -> {
-              RowPage merged =
-                  RowPage.merge(pages.values(), page.order(), page.rows(), page.bytes());
-              return new Response(
-                  header(context, level, merged, pages.keySet(), needs.get(0).count()),
-                  Scans.outcome(result(merged, page.order()), page.order()));
+              fill.add(request, pages);
+              return fill.nextRead()
+                  .filter(next -> ticker.nanos() - stopNanos < 0)
+                  .map(next -> read(next, replicas, fill, stopNanos))
+                  .orElseGet(() -> CompletableFuture.completedFuture(fill.page()));
             },
             workers);
   }
@@ -93,7 +129,11 @@ final class EventualScans {
     for (int slice : scan.getSlicesList()) {
       List<String> replicas = context.replicas(slice);
       int count =
-          sessionLevel && session.hasKeyIn(context.incarnation(), slice)
+          sessionLevel
+                  && session
+                      .latestUnsettledIn(context.incarnation(), slice)
+                      .filter(stamp -> stamp.time().millis() >= context.gcHorizonMillis(slice))
+                      .isPresent()
               ? replicas.size()
               : EventualReads.needed(context, level, session, replicas.size());
       needs.add(new Need(replicas, count));
@@ -114,8 +154,7 @@ final class EventualScans {
         scan.getKeysOnly());
   }
 
-  private ScanResult result(RowPage page, ScanOrder order) {
-    ClockSkew.Judge expiry = skew.expiryCheck();
+  private static ScanResult result(RowPage page, ScanOrder order, ClockSkew.Judge expiry) {
     var result = ScanResult.newBuilder();
     for (RowPage.Entry entry : page.rows()) {
       if (expiry.isLive(entry.row())) {
@@ -134,15 +173,21 @@ final class EventualScans {
   }
 
   private static OutcomeHeader header(
-      EventualContext context, Level given, RowPage page, Set<String> nodes, int needed) {
+      EventualContext context, Level given, RowPage page, Set<String> nodes, Need need) {
+    int replicas = need.replicas().size();
+    // If a majority is all replicas, each of them has every row that a majority has.
+    boolean needsMajority = given == Level.LEVEL_SESSION && Quorums.majority(replicas) < replicas;
     var header = OutcomeHeader.newBuilder();
     page.rows().stream()
         .map(entry -> LastWriteWins.stamp(entry.row()))
         .max(Comparator.naturalOrder())
-        .ifPresent(latest -> header.setSession(context.seenTime(latest)));
+        .ifPresent(
+            latest ->
+                header.setSession(
+                    needsMajority ? context.seenSettled(latest) : context.seenTime(latest)));
     if (context.header().getWantReceipt()) {
       int shard = Scans.of(context.request().operation()).getSlices(0);
-      header.setReceipt(context.receipt(shard, nodes, needed).setLevelGiven(given));
+      header.setReceipt(context.receipt(shard, nodes, need.count()).setLevelGiven(given));
     }
     return header.build();
   }

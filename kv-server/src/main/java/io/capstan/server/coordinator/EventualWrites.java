@@ -52,11 +52,12 @@ final class EventualWrites {
   /** Assigns a register write a stamp later than the one that its first phase returned. */
   Request stampedAfter(Response latest, Request request) {
     ByteString seen = latest.header().getSession();
-    if (!seen.isEmpty()) {
-      SessionToken.parse(seen.toByteArray()).latestStamp().ifPresent(stamps::seen);
-    }
-    Request stamped = stamped(request);
-    return stamped.with(stamped.header().toBuilder().setStampIsLater(true).build());
+    Stamp stamp =
+        seen.isEmpty()
+            ? stamps.of(ByteString.EMPTY)
+            : stamps.after(SessionToken.parse(seen.toByteArray()).latestStamp().orElseThrow());
+    var header = request.header().toBuilder().setStamp(EventualContext.bytes(stamp));
+    return request.with(header.setStampIsLater(true).build());
   }
 
   CompletionStage<Response> write(EventualContext context) {

@@ -6,6 +6,7 @@ import io.capstan.error.Failure;
 import io.capstan.runtime.Stamper;
 import io.capstan.version.Stamp;
 import io.capstan.version.Version;
+import java.util.function.LongFunction;
 
 /**
  * A source of write stamps that checks for clock skew. It uses the client's stamp, which stays the
@@ -21,14 +22,25 @@ public final class GuardedStamps implements WriteStamps {
   }
 
   @Override
-  public void seen(Stamp stamp) {
-    stamper.seen(stamp);
+  public Stamp after(Stamp predecessor) {
+    return issue(nowMillis -> stamper.nextAfter(predecessor, nowMillis));
+  }
+
+  /** Issues a stamp, and resets the stamper if a clock that was ahead has left it in the future. */
+  private Stamp issue(LongFunction<Stamp> next) {
+    long nowMillis = skew.nowMillis();
+    Stamp stamp = next.apply(nowMillis);
+    if (!skew.isTooFarAhead(stamp, nowMillis)) {
+      return stamp;
+    }
+    stamper.rejected(stamp);
+    return next.apply(nowMillis);
   }
 
   @Override
   public Stamp of(ByteString given) {
     if (given.isEmpty()) {
-      return stamper.next(skew.nowMillis());
+      return issue(stamper::next);
     }
     try {
       if (Version.parse(given.toByteArray()) instanceof Stamp stamp) {

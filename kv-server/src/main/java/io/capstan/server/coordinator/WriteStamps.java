@@ -14,6 +14,12 @@ public interface WriteStamps {
    */
   Stamp of(ByteString given);
 
-  /** Observes another writer's stamp, so that stamps issued from now on are later. */
-  default void seen(Stamp stamp) {}
+  /**
+   * Issues a stamp that is later than {@code predecessor}, without affecting other writes.
+   *
+   * @throws io.capstan.error.CapstanException as {@link #of} does
+   */
+  default Stamp after(Stamp predecessor) {
+    return of(ByteString.EMPTY);
+  }
 }

@@ -22,6 +22,7 @@ import io.capstan.server.membership.ClusterState;
 import io.capstan.server.replication.Await;
 import io.capstan.server.replication.quorum.ReplicaKey;
 import io.capstan.session.SessionToken;
+import io.capstan.session.UnsettledFloors;
 import io.capstan.v1.Error;
 import io.capstan.v1.GetResult;
 import io.capstan.v1.Level;
@@ -35,6 +36,7 @@ import io.capstan.version.HybridTime;
 import io.capstan.version.Stamp;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Map;
 import java.util.Optional;
 import java.util.stream.IntStream;
 import org.junit.jupiter.api.Test;
@@ -185,6 +187,14 @@ class EventualOperationsTest {
     assertEquals(Optional.empty(), node.n1.held(key("k")));
     node.clockErrorMillis = 0;
     assertFalse(run(header(), put("k", "v")).outcome().hasError());
+  }
+
+  @Test
+  void aNodeIssuesCurrentStampsAgainAfterItsClockWasAhead() {
+    node.clockErrorMillis = 3_600_000; // trusted, because the node knows no other clock
+    assertTrue(run(header(), put("early", "v")).outcome().hasPut());
+    node.clockErrorMillis = 0;
+    assertTrue(run(header(), put("k", "v")).outcome().hasPut());
   }
 
   @Test
@@ -496,6 +506,35 @@ class EventualOperationsTest {
   private Row newer(String value) {
     Stamp stamp = new Stamp(HybridTime.ofMillis(node.nowMillis), 0, 0, 0);
     return Row.of(stamp, ByteString.copyFromUtf8(value));
+  }
+
+  @Test
+  void floorsOlderThanTheGcHorizonDoNotBindAScan() {
+    ByteString token = run(header(), put("k", "v")).header().getSession();
+    OperationHeader.Builder one = header().setQuorum(Quorum.QUORUM_ONE).setSession(token);
+    node.n2.outOfReach(true);
+    assertEquals(Failure.UNAVAILABLE, refused(one, scan(10, ByteString.EMPTY)));
+    Purge.Builder purge =
+        Purge.newBuilder().setKeyspaceIncarnation(INCARNATION).setThroughMillis(node.nowMillis + 1);
+    node.metadata = node.metadata.toBuilder().addPurges(purge).build();
+    assertEquals(1, run(one, scan(10, ByteString.EMPTY)).outcome().getScan().getRowsCount());
+  }
+
+  @Test
+  void aWholeTokenBindsOnlyTheKeyspaceWhoseStampsWereEvicted() {
+    run(header(), put("k", "v"));
+    node.n2.outOfReach(true);
+    for (Operation read : List.of(get("k"), scan(10, ByteString.EMPTY))) {
+      assertFalse(run(evictedIn(INCARNATION + 1), read).outcome().hasError());
+      assertTrue(run(evictedIn(INCARNATION), read).outcome().hasError());
+    }
+  }
+
+  private OperationHeader.Builder evictedIn(int incarnation) {
+    Stamp stamp = new Stamp(HybridTime.ofMillis(node.nowMillis + 1), 1, 2, 3);
+    var floors = new UnsettledFloors(Map.of(), Optional.of(stamp));
+    SessionToken token = node.state().newSession().withUnsettled(Map.of(incarnation, floors));
+    return header().setQuorum(Quorum.QUORUM_ONE).setSession(ByteString.copyFrom(token.toBytes()));
   }
 
   @Test

@@ -49,6 +49,7 @@ import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ScheduledExecutorService;
 import java.util.concurrent.atomic.AtomicInteger;
+import java.util.stream.Stream;
 
 /**
  * A coordinator on {@code n1} of a cluster of two nodes with two shards, both on both nodes, over
@@ -65,7 +66,7 @@ public final class OneNode {
   public final Coordinator coordinator;
 
   /** What the coordinator knows of the cluster; a test may change it. */
-  ClusterMetadata metadata = formed();
+  ClusterMetadata metadata = formed("n1", "n2");
 
   /** The keyspaces whose drop the shards have applied. */
   final Set<Integer> dropped = new HashSet<>();
@@ -180,13 +181,14 @@ public final class OneNode {
     return new ClusterState(metadata);
   }
 
-  private static ClusterMetadata formed() {
+  /** Returns a cluster in which each node replicates everything. Only n1 and n2 are reachable. */
+  static ClusterMetadata formed(String... nodes) {
     Bootstrap bootstrap =
         Bootstrap.newBuilder()
             .setClusterId(CLUSTER)
-            .addAllNodes(List.of(node("n1"), node("n2")))
+            .addAllNodes(Stream.of(nodes).map(OneNode::node).toList())
             .setStrongShards(2)
-            .setReplication(2)
+            .setReplication(nodes.length)
             .build();
     return run(
         ClusterMetadata.getDefaultInstance(),

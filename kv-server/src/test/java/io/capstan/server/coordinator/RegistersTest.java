@@ -98,6 +98,14 @@ class RegistersTest {
   }
 
   @Test
+  void aRowFromTheFutureBlocksWritesOfItsOwnKeyOnly() {
+    node.n2.with(key("future"), row(3_600_000, "v"));
+    assertEquals(Failure.CLOCK_SKEW, refused(header(), put("future", "w")));
+    run(header(), put("k", "w"));
+    assertEquals("w", read());
+  }
+
+  @Test
   void whatAMajorityCannotStoreIsNotShown() {
     node.n2.with(key("k"), row(0, "of one replica"));
     node.n1.full(true);

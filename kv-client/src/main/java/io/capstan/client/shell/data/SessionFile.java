@@ -112,7 +112,8 @@ public final class SessionFile implements SessionStore {
       if (unusable && Files.exists(path) && Files.size(path) > 0) {
         return; // do not overwrite what may be an unrelated file
       }
-      byte[] merged = (isFromSameNamedCluster(stored) ? newSession : stored).merge(seen).toBytes();
+      byte[] merged =
+          (isFromSameNamedCluster(stored) ? newSession : stored).mergeByKeyspace(seen).toBytes();
       if (lock.isValid() && !Arrays.equals(merged, stored.toBytes())) {
         replace(merged);
       }

@@ -115,7 +115,7 @@ record EventualExplanation(
   /** Returns true if the session has no exact entry for the key but may have evicted one. */
   private boolean mayHaveSeen(byte[] key) {
     return session.exact(keyspace.getIncarnation(), Token.of(key)).isEmpty()
-        && session.evicted().isPresent();
+        && session.evictedIn(keyspace.getIncarnation()).isPresent();
   }
 
   private static String guarantee(Level level) {

@@ -9,6 +9,8 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 import io.capstan.client.shell.CapturedTerminal;
 import io.capstan.client.shell.Terminal;
 import io.capstan.session.SessionToken;
+import io.capstan.version.HybridTime;
+import io.capstan.version.Stamp;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -47,6 +49,19 @@ class SessionFileTest {
     assertEquals(42, stored.strongFloor(7));
     assertEquals(1, stored.strongFloor(8));
     assertEquals(5, stored.strongFloor(9));
+  }
+
+  @Test
+  void stampsEvictedFromTheFileBindOnlyTheirOwnKeyspace() throws IOException {
+    for (int run = 0; run < 3; run++) {
+      SessionToken seen = SessionToken.empty(CLUSTER);
+      for (int key = 100 * run + 1; key <= 100 * run + 100; key++) {
+        seen = seen.withStamp(1, key, new Stamp(HybridTime.ofMillis(key), 1, 2, 3));
+      }
+      file().merge(seen);
+    }
+    assertEquals(172, file().read().evictedIn(1).orElseThrow().time().millis());
+    assertTrue(file().read().evictedIn(2).isEmpty());
   }
 
   @Test

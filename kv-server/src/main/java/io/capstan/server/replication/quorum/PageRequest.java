@@ -80,6 +80,23 @@ public record PageRequest(
         millis);
   }
 
+  /** Returns the request for the page that starts at {@code key}, in scan order. */
+  public PageRequest from(ByteString key, int rowsMax) {
+    boolean forward = order == ScanOrder.FORWARD;
+    return new PageRequest(
+        keyspaceIncarnation,
+        slices,
+        prefix,
+        forward ? key : start,
+        forward ? end : key.concat(ByteString.copyFrom(new byte[1])), // the end is exclusive
+        order,
+        rowsMax,
+        bytes,
+        versionsOnly,
+        parts,
+        timeoutMillis);
+  }
+
   /** Returns a copy restricted to the given parts. */
   public PageRequest of(SliceParts subset) {
     return new PageRequest(

@@ -1,0 +1,81 @@
+package io.capstan.session;
+
+import io.capstan.version.HybridTime;
+import io.capstan.version.Stamp;
+import java.util.Map;
+import java.util.Optional;
+import java.util.SortedMap;
+import java.util.TreeMap;
+
+/**
+ * The keyspaces to which a token's evicted stamp applies. Without a scope, it applies to all.
+ *
+ * <p>Each keyspace is encoded as a group with a reserved lineage and an unreachable log index,
+ * which releases 1 and 2 treat as a group that is never read.
+ *
+ * @param times the time of the latest evicted stamp, by keyspace incarnation. Zero means that only
+ *     settled rows were evicted. The entry for {@link SessionToken#ALL_KEYSPACES} applies to every
+ *     keyspace
+ */
+record EvictionScope(Map<Integer, HybridTime> times) {
+  static final EvictionScope NONE = new EvictionScope(Map.of());
+
+  /** The upper half of a reserved lineage: "evic" in ASCII. */
+  private static final long LINEAGE_TAG = 0x65766963L;
+
+  /** The bit that makes a time an unreachable log index. */
+  private static final long INDEX_TAG = 1L << 62;
+
+  EvictionScope {
+    times = Map.copyOf(times);
+  }
+
+  /** Returns true if a group entry belongs to a scope. */
+  static boolean isEntry(long lineage, long index) {
+    return lineage >>> Integer.SIZE == LINEAGE_TAG
+        && index >= INDEX_TAG
+        && index < SessionToken.IS_INCARNATION;
+  }
+
+  /** Decodes the scope from the group entries for which {@link #isEntry} is true. */
+  static EvictionScope fromGroups(SortedMap<Long, Long> groups) {
+    Map<Integer, HybridTime> times = new TreeMap<>();
+    groups.forEach(
+        (lineage, index) -> {
+          if (isEntry(lineage, index)) {
+            times.put(lineage.intValue(), new HybridTime(index - INDEX_TAG));
+          }
+        });
+    return new EvictionScope(times);
+  }
+
+  Map<Long, Long> toGroups() {
+    Map<Long, Long> groups = new TreeMap<>();
+    times.forEach(
+        (keyspace, time) ->
+            groups.put(
+                (LINEAGE_TAG << Integer.SIZE) | Integer.toUnsignedLong(keyspace),
+                INDEX_TAG + time.value()));
+    return groups;
+  }
+
+  /** Returns true if this scope can be encoded beside the groups, with one slot to spare. */
+  boolean fitsBeside(BoundedFloors<Long, Long> groups) {
+    return groups.size() + times.size() < SessionToken.GROUPS_MAX
+        && groups.forgotten().orElse(0L) < INDEX_TAG
+        && toGroups().entrySet().stream()
+            .allMatch(
+                each ->
+                    isEntry(each.getKey(), each.getValue()) && groups.get(each.getKey()) == null);
+  }
+
+  /** Returns an upper bound on the stamps in one entry, given the token's evicted stamp. */
+  Optional<Stamp> bound(int keyspaceIncarnation, Stamp evicted) {
+    HybridTime time = times.getOrDefault(keyspaceIncarnation, HybridTime.ZERO);
+    if (time.equals(HybridTime.ZERO)) {
+      return Optional.empty();
+    }
+    Stamp lastOfTime = new Stamp(time, -1, -1, Long.MAX_VALUE);
+    return Optional.of(lastOfTime.compareTo(evicted) < 0 ? lastOfTime : evicted);
+  }
+}
