@@ -13,6 +13,7 @@ import io.capstan.v1.AlterKeyspaceRequest;
 import io.capstan.v1.BeginCheckpointRequest;
 import io.capstan.v1.ChangeNodesRequest;
 import io.capstan.v1.ChangeNodesResponse;
+import io.capstan.v1.Compaction;
 import io.capstan.v1.CreateKeyspaceRequest;
 import io.capstan.v1.DropKeyspaceRequest;
 import io.capstan.v1.ExportUsersResponse;
@@ -21,6 +22,7 @@ import io.capstan.v1.GetNodeStatusResponse;
 import io.capstan.v1.HotKey;
 import io.capstan.v1.Keyspace;
 import io.capstan.v1.KeyspaceOptions;
+import io.capstan.v1.KeyspaceSpace;
 import io.capstan.v1.Mode;
 import io.capstan.v1.Node;
 import io.capstan.v1.RaiseVersionsRequest;
@@ -274,6 +276,41 @@ public final class Admin {
                 .within(deadline)
                 .thenCompose(view -> calls.hotKeys(address(view, nodeId), deadline)))
         .thenApply(GetNodeStatusResponse::getHotKeysList);
+  }
+
+  /**
+   * Returns the estimated disk space of each keyspace on one node. Releases 1 and 2 fail with
+   * VERSION_UNSUPPORTED.
+   */
+  public CompletionStage<List<KeyspaceSpace>> keyspaceSpace(String nodeId) {
+    return asRead(
+            freshViews
+                .within(deadline)
+                .thenCompose(view -> calls.space(address(view, nodeId), deadline)))
+        .thenApply(
+            status -> {
+              if (!status.hasSpace()) {
+                throw CapstanException.of(
+                    Failure.VERSION_UNSUPPORTED,
+                    "the node runs an earlier release, which does not report keyspace sizes");
+              }
+              return status.getSpace().getKeyspacesList();
+            });
+  }
+
+  /**
+   * Makes a node compact its row files, which frees the space of deleted and overwritten rows.
+   * {@link #nodeStatus} reports the progress. Fails with UNAVAILABLE while the node runs a
+   * requested compaction of another keyspace. Releases 1 and 2 fail with VERSION_UNSUPPORTED.
+   *
+   * @param keyspace the keyspace to compact, or empty for all of the node's data
+   * @return the compaction, once it has started
+   */
+  public CompletionStage<Compaction> compact(String nodeId, String keyspace) {
+    return asRead(
+        freshViews
+            .within(deadline)
+            .thenCompose(view -> calls.compact(address(view, nodeId), keyspace, deadline)));
   }
 
   /**

@@ -35,8 +35,10 @@ import io.capstan.server.replication.quorum.replica.Completeness;
 import io.capstan.server.replication.rows.ShardContents;
 import io.capstan.server.security.Access;
 import io.capstan.server.status.NodeEvents;
+import io.capstan.server.status.NodeSpace;
 import io.capstan.server.status.NodeStatus;
 import io.capstan.server.status.Readiness;
+import io.capstan.server.status.RequestedCompactions;
 import io.capstan.server.storage.RowStore;
 import io.capstan.server.storage.ShardKeys;
 import io.capstan.server.storage.SpaceReclaimer;
@@ -228,6 +230,8 @@ final class NodeComponents {
                 runtime.ticker()),
             new LeaderBalance(id, view, shards::logs, peers, runtime.ticker(), threads.moving()));
     requests = new RecentRequests(metrics::requests, seams.ticker());
+    NodeSpace space = new NodeSpace(view, rows, eventualRows);
+    space.watch(metrics);
     status =
         new NodeStatus(
             self,
@@ -240,6 +244,9 @@ final class NodeComponents {
             strong.states().metadataLineage(),
             shard -> ShardContents.diskBytes(rows.get(), new ShardKeys(shard)),
             disk,
+            space,
+            new RequestedCompactions(
+                space, disk::usableBytes, seams.random()::nextLong, threads.compacting()),
             requests,
             rates,
             metrics.staleness(),

@@ -11,6 +11,8 @@ import io.capstan.v1.AlterKeyspaceRequest;
 import io.capstan.v1.AlterKeyspaceResponse;
 import io.capstan.v1.ChangeNodesRequest;
 import io.capstan.v1.ChangeNodesResponse;
+import io.capstan.v1.CompactRequest;
+import io.capstan.v1.Compaction;
 import io.capstan.v1.CreateKeyspaceRequest;
 import io.capstan.v1.CreateKeyspaceResponse;
 import io.capstan.v1.DigestRequest;
@@ -83,6 +85,16 @@ public final class AdminCalls {
   public CompletableFuture<GetNodeStatusResponse> hotKeys(String address, Duration limit) {
     GetNodeStatusRequest request = GetNodeStatusRequest.newBuilder().setHotKeys(true).build();
     return call(stub(address, limit), AdminStub::getNodeStatus, request);
+  }
+
+  public CompletableFuture<GetNodeStatusResponse> space(String address, Duration limit) {
+    GetNodeStatusRequest request = GetNodeStatusRequest.newBuilder().setSpace(true).build();
+    return call(stub(address, limit), AdminStub::getNodeStatus, request);
+  }
+
+  public CompletableFuture<Compaction> compact(String address, String keyspace, Duration limit) {
+    CompactRequest request = CompactRequest.newBuilder().setKeyspace(keyspace).build();
+    return call(stub(address, limit), AdminStub::compact, request);
   }
 
   public CompletableFuture<Keyspace> createKeyspace(

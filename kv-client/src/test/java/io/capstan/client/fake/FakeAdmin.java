@@ -7,6 +7,8 @@ import io.capstan.error.GrpcErrors;
 import io.capstan.v1.AdminGrpc;
 import io.capstan.v1.AlterKeyspaceRequest;
 import io.capstan.v1.AlterKeyspaceResponse;
+import io.capstan.v1.CompactRequest;
+import io.capstan.v1.Compaction;
 import io.capstan.v1.Conflict;
 import io.capstan.v1.CreateKeyspaceRequest;
 import io.capstan.v1.CreateKeyspaceResponse;
@@ -19,6 +21,7 @@ import io.capstan.v1.GetClusterResponse;
 import io.capstan.v1.GetNodeStatusRequest;
 import io.capstan.v1.GetNodeStatusResponse;
 import io.capstan.v1.Keyspace;
+import io.capstan.v1.KeyspaceSpace;
 import io.capstan.v1.ListConflictsRequest;
 import io.capstan.v1.ListConflictsResponse;
 import io.capstan.v1.MarkRequest;
@@ -49,6 +52,7 @@ final class FakeAdmin extends AdminGrpc.AdminImplBase {
   private final Queue<StreamObserver<DigestResponse>> digests = new ConcurrentLinkedQueue<>();
   private final AtomicInteger clusterCalls = new AtomicInteger();
   private final AtomicInteger changeCalls = new AtomicInteger();
+  private volatile @Nullable KeyspaceSpace space;
   private volatile DigestScript digestScript = DigestScript.HONEST;
   private volatile List<Conflict> conflicts = List.of();
   private volatile List<ReadStaleness> staleness = List.of();
@@ -58,6 +62,10 @@ final class FakeAdmin extends AdminGrpc.AdminImplBase {
   FakeAdmin(String id, FakeCluster cluster) {
     this.id = id;
     this.cluster = cluster;
+  }
+
+  void space(KeyspaceSpace size) {
+    space = size;
   }
 
   void staleness(List<ReadStaleness> counted) {
@@ -153,14 +161,30 @@ final class FakeAdmin extends AdminGrpc.AdminImplBase {
   @Override
   public void getNodeStatus(
       GetNodeStatusRequest request, StreamObserver<GetNodeStatusResponse> response) {
-    answer(
-        () ->
-            GetNodeStatusResponse.newBuilder()
-                .setNodeId(id)
-                .setReady(true)
-                .addAllStaleness(staleness)
-                .build(),
-        response);
+    var status =
+        GetNodeStatusResponse.newBuilder().setNodeId(id).setReady(true).addAllStaleness(staleness);
+    KeyspaceSpace size = space;
+    if (size != null) {
+      status.getSpaceBuilder().addKeyspaces(size);
+      status.setCompaction(compaction(size).setBytesAfter(size.getLiveBytes()));
+    }
+    answer(status::build, response);
+  }
+
+  @Override
+  public void compact(CompactRequest request, StreamObserver<Compaction> response) {
+    KeyspaceSpace size = space;
+    if (size == null) {
+      super.compact(request, response);
+    } else {
+      answer(() -> compaction(size).setRunning(true).build(), response);
+    }
+  }
+
+  private static Compaction.Builder compaction(KeyspaceSpace size) {
+    return Compaction.newBuilder()
+        .setId(1)
+        .setBytesBefore(size.getLiveBytes() + size.getReclaimableBytes());
   }
 
   @Override

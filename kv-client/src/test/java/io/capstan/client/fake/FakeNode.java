@@ -6,6 +6,7 @@ import io.capstan.session.SessionToken;
 import io.capstan.v1.Conflict;
 import io.capstan.v1.Error;
 import io.capstan.v1.KeyValueGrpc;
+import io.capstan.v1.KeyspaceSpace;
 import io.capstan.v1.Level;
 import io.capstan.v1.Operation;
 import io.capstan.v1.OperationHeader;
@@ -127,6 +128,11 @@ public final class FakeNode {
   /** How stale the gets were that it has compared. */
   public void staleness(ReadStaleness... counted) {
     admin.staleness(List.of(counted));
+  }
+
+  /** Makes the node report a size and accept compactions, which release 2 does not. */
+  public void space(KeyspaceSpace size) {
+    admin.space(size);
   }
 
   /** What its journal of conflicts has, in order. */

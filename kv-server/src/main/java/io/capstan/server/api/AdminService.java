@@ -22,6 +22,8 @@ import io.capstan.v1.AlterKeyspaceRequest;
 import io.capstan.v1.AlterKeyspaceResponse;
 import io.capstan.v1.ChangeNodesRequest;
 import io.capstan.v1.ChangeNodesResponse;
+import io.capstan.v1.CompactRequest;
+import io.capstan.v1.Compaction;
 import io.capstan.v1.CreateKeyspaceRequest;
 import io.capstan.v1.CreateKeyspaceResponse;
 import io.capstan.v1.DigestRequest;
@@ -71,6 +73,7 @@ import java.util.concurrent.CompletionStage;
 import java.util.concurrent.Executor;
 import java.util.function.Function;
 import java.util.function.Supplier;
+import org.jspecify.annotations.Nullable;
 
 /** The gRPC service for cluster status and administration. Thread-safe; calls run on workers. */
 public final class AdminService extends AdminGrpc.AdminImplBase {
@@ -102,6 +105,9 @@ public final class AdminService extends AdminGrpc.AdminImplBase {
 
     /** Starts replacing a shard's local replica with a snapshot, and returns the sender's id. */
     String rebuild(int shard);
+
+    /** Starts compacting a keyspace or, for null, all local data. */
+    Compaction compact(@Nullable Keyspace keyspace);
 
     /** Enables the formats that earlier releases cannot read. */
     CompletionStage<Void> finishUpgrade(Collection<String> without);
@@ -373,6 +379,17 @@ public final class AdminService extends AdminGrpc.AdminImplBase {
                 RebuildShardResponse.newBuilder()
                     .setFrom(local.rebuild(request.getShard()))
                     .build()),
+        answer);
+  }
+
+  @Override
+  public void compact(CompactRequest request, StreamObserver<Compaction> answer) {
+    String name = request.getKeyspace();
+    onWorker(
+        Need.admin(name.isEmpty() ? "compact all keyspaces" : "compact keyspace " + name),
+        () ->
+            CompletableFuture.completedFuture(
+                local.compact(name.isEmpty() ? null : cluster.get().keyspace(name, 0))),
         answer);
   }
 

@@ -273,6 +273,21 @@ public enum Metric {
 
   DISK_FREE("capstan_disk_free_bytes", Kind.GAUGE, Labels.NONE, "free space on the node's disk"),
   DISK_TOTAL("capstan_disk_size_bytes", Kind.GAUGE, Labels.NONE, "size of the node's disk"),
+  DISK_RECLAIMABLE(
+      "capstan_disk_reclaimable_bytes",
+      Kind.GAUGE,
+      Labels.NONE,
+      "estimated space of deleted data that awaits compaction, including dropped keyspaces and hints"),
+  KEYSPACE_LIVE(
+      "capstan_keyspace_live_bytes",
+      Kind.GAUGE,
+      Labels.KEYSPACE,
+      "estimated space of the keyspace on this node, without its reclaimable bytes"),
+  KEYSPACE_RECLAIMABLE(
+      "capstan_keyspace_reclaimable_bytes",
+      Kind.GAUGE,
+      Labels.KEYSPACE,
+      "estimated space of the keyspace's deleted data that awaits compaction on this node"),
   DISK_REFUSING(
       "capstan_disk_refusing_boolean",
       Kind.GAUGE,

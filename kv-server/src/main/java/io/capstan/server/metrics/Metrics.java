@@ -13,9 +13,11 @@ import io.micrometer.core.instrument.MultiGauge;
 import io.micrometer.core.instrument.Tags;
 import io.micrometer.prometheusmetrics.PrometheusConfig;
 import io.micrometer.prometheusmetrics.PrometheusMeterRegistry;
+import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Queue;
+import java.util.TreeMap;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.ConcurrentLinkedQueue;
 import java.util.function.DoubleSupplier;
@@ -44,7 +46,8 @@ public final class Metrics implements AutoCloseable {
   // Keeps the counters' sources reachable, because the registry references them weakly.
   private final Queue<Object> counted = new ConcurrentLinkedQueue<>();
 
-  private final Map<MultiGauge, Supplier<Map<String, Long>>> byPeer = new ConcurrentHashMap<>();
+  private final Map<MultiGauge, Supplier<List<MultiGauge.Row<?>>>> labeled =
+      new ConcurrentHashMap<>();
 
   public Metrics() {
     counted.add(JvmMeters.register(registry));
@@ -97,8 +100,25 @@ public final class Metrics implements AutoCloseable {
 
   /** Registers the source of a gauge that has one value per peer. The set of peers may change. */
   public void watchByPeer(Metric gauge, Supplier<Map<String, Long>> values) {
-    byPeer.put(
-        MultiGauge.builder(gauge.fullName()).description(gauge.doc()).register(registry), values);
+    labeled.put(multiGauge(gauge), () -> rows("peer", values.get()));
+  }
+
+  /** Registers the source of a gauge that has one value per keyspace. */
+  public void watchByKeyspace(Metric gauge, Supplier<Map<String, Long>> values) {
+    // Separate labels, so that idle keyspaces do not use up those of the request metrics.
+    KeyspaceLabels own = new KeyspaceLabels();
+    labeled.put(
+        multiGauge(gauge),
+        () -> {
+          Map<String, Long> sums = new HashMap<>();
+          new TreeMap<>(values.get())
+              .forEach((name, value) -> sums.merge(own.of(name), value, Long::sum));
+          return rows("keyspace", sums);
+        });
+  }
+
+  private MultiGauge multiGauge(Metric gauge) {
+    return MultiGauge.builder(gauge.fullName()).description(gauge.doc()).register(registry);
   }
 
   /** Registers a counter once, at startup. Its source must be monotonic, cheap and thread-safe. */
@@ -123,14 +143,14 @@ public final class Metrics implements AutoCloseable {
 
   /** Returns all metrics in the Prometheus text format. */
   public synchronized String scrape() {
-    byPeer.forEach((gauge, values) -> gauge.register(rows(values.get()), true));
+    labeled.forEach((gauge, rows) -> gauge.register(rows.get(), true));
     return registry.scrape();
   }
 
-  private static List<MultiGauge.Row<?>> rows(Map<String, Long> values) {
+  private static List<MultiGauge.Row<?>> rows(String label, Map<String, Long> values) {
     return values.entrySet().stream()
         .<MultiGauge.Row<?>>map(
-            each -> MultiGauge.Row.of(Tags.of("peer", each.getKey()), each.getValue()))
+            each -> MultiGauge.Row.of(Tags.of(label, each.getKey()), each.getValue()))
         .toList();
   }
 

@@ -20,6 +20,7 @@ import io.capstan.server.strong.LocalShards;
 import io.capstan.server.strong.ShardCommands;
 import io.capstan.server.strong.ShardRestore;
 import io.capstan.server.upgrade.Upgrade;
+import io.capstan.v1.Compaction;
 import io.capstan.v1.GetNodeStatusRequest;
 import io.capstan.v1.GetNodeStatusResponse;
 import io.capstan.v1.Keyspace;
@@ -57,6 +58,8 @@ public final class NodeStatus implements AdminService.LocalNode {
   private final long metadataLineage;
   private final IntToLongFunction rowBytes;
   private final DiskGuard disk;
+  private final NodeSpace space;
+  private final RequestedCompactions compactions;
   private final RecentRequests requests;
   private final RequestRates rates;
   private final StalenessMeters staleness;
@@ -77,6 +80,8 @@ public final class NodeStatus implements AdminService.LocalNode {
       long metadataLineage,
       IntToLongFunction rowBytes,
       DiskGuard disk,
+      NodeSpace space,
+      RequestedCompactions compactions,
       RecentRequests requests,
       RequestRates rates,
       StalenessMeters staleness,
@@ -94,6 +99,8 @@ public final class NodeStatus implements AdminService.LocalNode {
     this.metadataLineage = metadataLineage;
     this.rowBytes = rowBytes;
     this.disk = disk;
+    this.space = space;
+    this.compactions = compactions;
     this.requests = requests;
     this.rates = rates;
     this.staleness = staleness;
@@ -202,6 +209,10 @@ public final class NodeStatus implements AdminService.LocalNode {
                         .toBuilder()
                         .setRowBytes(rowBytes.applyAsLong(shard))
                         .setTimeAheadMillis(shards.timeAheadMillis(shard))));
+    if (request.getSpace()) {
+      status.getSpaceBuilder().addAllKeyspaces(space.keyspaces());
+    }
+    compactions.latest().ifPresent(status::setCompaction);
     status.setEventualBytes(eventual.diskBytes());
     eventual.hints().forEach((node, rows) -> status.addHintsBuilder().setNode(node).setRows(rows));
     host.group(metadataLineage)
@@ -244,6 +255,11 @@ public final class NodeStatus implements AdminService.LocalNode {
   @Override
   public String rebuild(int shard) {
     return restore.rebuild(shard, view.get());
+  }
+
+  @Override
+  public Compaction compact(@Nullable Keyspace keyspace) {
+    return compactions.start(keyspace);
   }
 
   @Override

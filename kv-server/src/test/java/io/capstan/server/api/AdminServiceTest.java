@@ -17,6 +17,7 @@ import io.capstan.server.security.Access;
 import io.capstan.server.security.UserAccounts;
 import io.capstan.v1.AdminGrpc;
 import io.capstan.v1.AlterKeyspaceRequest;
+import io.capstan.v1.Compaction;
 import io.capstan.v1.DigestRequest;
 import io.capstan.v1.DigestResponse;
 import io.capstan.v1.GetNodeStatusRequest;
@@ -45,6 +46,7 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 import java.util.concurrent.ConcurrentLinkedQueue;
 import java.util.concurrent.ExecutionException;
+import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
@@ -95,6 +97,11 @@ class AdminServiceTest {
     @Override
     public CompletionStage<Void> awaitReady() {
       return CompletableFuture.completedFuture(null);
+    }
+
+    @Override
+    public Compaction compact(@Nullable Keyspace keyspace) {
+      throw new AssertionError("nothing is compacted here");
     }
 
     @Override

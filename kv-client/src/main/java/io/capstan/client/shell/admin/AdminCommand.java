@@ -17,6 +17,7 @@ import picocli.CommandLine.Spec;
     synopsisSubcommandLabel = "COMMAND",
     footer = {
       "%nExamples:",
+      "  kv admin compact       frees the disk space of deleted rows",
       "  kv admin digest        do all replicas hold the same rows?",
       "  kv admin hot           which keys get the most requests?",
       "  kv admin node drain n1 moves all replicas off n1",
@@ -34,6 +35,7 @@ public final class AdminCommand implements Callable<Integer> {
     CommandLine admin =
         new CommandLine(new AdminCommand())
             .addSubcommand(new ClockCommand(terminal))
+            .addSubcommand(new CompactCommand(terminal))
             .addSubcommand(new DigestCommand(terminal))
             .addSubcommand(new HotCommand(terminal))
             .addSubcommand(NodeCommand.create(terminal))

@@ -21,6 +21,10 @@ final class AdminFlags {
     return connection.timeout();
   }
 
+  Optional<String> node() {
+    return connection.node();
+  }
+
   boolean json() {
     return json;
   }

@@ -14,7 +14,7 @@ import picocli.CommandLine.Parameters;
 /** The {@code kv keyspace describe} command. */
 @Command(
     name = "describe",
-    description = "Shows one keyspace.",
+    description = "Shows one keyspace, with its estimated disk space on all nodes together.",
     footer = {"%nExamples:", "  kv keyspace describe orders"})
 final class KeyspaceDescribeCommand implements Callable<Integer> {
   @Mixin private AdminFlags flags = new AdminFlags();
@@ -32,7 +32,8 @@ final class KeyspaceDescribeCommand implements Callable<Integer> {
   public Integer call() {
     ClusterView view = flags.ask(terminal, CapstanClient::cluster);
     Keyspace keyspace = KeyspaceText.require(view, name);
-    KeyspaceText.print(terminal, flags.json(), List.of(keyspace));
+    KeyspaceText.print(
+        terminal, flags.json(), List.of(keyspace), KeyspaceSizes.fetch(terminal, flags));
     return Exit.OK.code();
   }
 }

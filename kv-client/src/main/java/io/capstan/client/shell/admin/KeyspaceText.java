@@ -2,46 +2,72 @@ package io.capstan.client.shell.admin;
 
 import io.capstan.client.routing.ClusterView;
 import io.capstan.client.shell.Terminal;
+import io.capstan.client.shell.output.ByteSizes;
 import io.capstan.client.shell.output.Json;
 import io.capstan.client.shell.output.Table;
 import io.capstan.error.CapstanException;
 import io.capstan.error.Failure;
 import io.capstan.util.Spelling;
 import io.capstan.v1.Keyspace;
+import io.capstan.v1.KeyspaceSpace;
 import io.capstan.v1.Level;
 import io.capstan.v1.Mode;
 import io.capstan.v1.Quorum;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.Locale;
+import java.util.Map;
+import org.jspecify.annotations.Nullable;
 
 /** Table and JSON formatting of keyspaces. */
 final class KeyspaceText {
   private KeyspaceText() {}
 
   static void print(Terminal terminal, boolean json, List<Keyspace> keyspaces) {
+    print(terminal, json, keyspaces, Map.of());
+  }
+
+  /** Prints the keyspaces, with their sizes if any are given. */
+  static void print(
+      Terminal terminal, boolean json, List<Keyspace> keyspaces, Map<String, KeyspaceSpace> sizes) {
     if (json) {
-      keyspaces.forEach(keyspace -> printJson(terminal, keyspace));
+      keyspaces.forEach(keyspace -> printJson(terminal, keyspace, sizes.get(keyspace.getName())));
       return;
     }
-    var table =
-        new Table("KEYSPACE", "MODE", "DEFAULT LEVEL", "MAX VALUE BYTES", "QUORUMS", "INCARNATION");
+    List<String> headings =
+        new ArrayList<>(
+            List.of(
+                "KEYSPACE", "MODE", "DEFAULT LEVEL", "MAX VALUE BYTES", "QUORUMS", "INCARNATION"));
+    if (!sizes.isEmpty()) {
+      headings.addAll(List.of("LIVE", "RECLAIMABLE"));
+    }
+    var table = new Table(headings.toArray(String[]::new));
     for (Keyspace keyspace : keyspaces) {
-      table.row(
-          keyspace.getName(),
-          mode(keyspace.getMode())
-              + (keyspace.getHashTags() ? ", tags" : "")
-              + (keyspace.getLinearizableRegister() ? ", registers" : "")
-              + (keyspace.getSiblings() ? ", siblings" : "")
-              + (keyspace.hasHistory()
-                  ? ", history " + RetentionText.of(keyspace.getHistory())
-                  : "")
-              + journal(keyspace.getOptions().getConflictJournal()),
-          level(keyspace.getOptions().getDefaultLevel()),
-          maxValueBytes(keyspace),
-          quorums(keyspace),
-          keyspace.getIncarnation());
+      List<Object> cells = new ArrayList<>(settings(keyspace));
+      if (!sizes.isEmpty()) {
+        KeyspaceSpace size =
+            sizes.getOrDefault(keyspace.getName(), KeyspaceSpace.getDefaultInstance());
+        cells.add(ByteSizes.text(size.getLiveBytes()));
+        cells.add(ByteSizes.text(size.getReclaimableBytes()));
+      }
+      table.row(cells.toArray());
     }
     table.print(terminal.out());
+  }
+
+  private static List<Object> settings(Keyspace keyspace) {
+    return List.of(
+        keyspace.getName(),
+        mode(keyspace.getMode())
+            + (keyspace.getHashTags() ? ", tags" : "")
+            + (keyspace.getLinearizableRegister() ? ", registers" : "")
+            + (keyspace.getSiblings() ? ", siblings" : "")
+            + (keyspace.hasHistory() ? ", history " + RetentionText.of(keyspace.getHistory()) : "")
+            + journal(keyspace.getOptions().getConflictJournal()),
+        level(keyspace.getOptions().getDefaultLevel()),
+        maxValueBytes(keyspace),
+        quorums(keyspace),
+        keyspace.getIncarnation());
   }
 
   /** Returns the named keyspace, or throws KEYSPACE_UNKNOWN and suggests a similar name. */
@@ -63,7 +89,8 @@ final class KeyspaceText {
     return conflicts == 0 ? "" : ", journal of " + conflicts;
   }
 
-  private static void printJson(Terminal terminal, Keyspace keyspace) {
+  private static void printJson(
+      Terminal terminal, Keyspace keyspace, @Nullable KeyspaceSpace size) {
     Json.print(
         terminal.out(),
         json -> {
@@ -88,6 +115,10 @@ final class KeyspaceText {
             json.writeStringField("history", RetentionText.of(keyspace.getHistory()));
           }
           json.writeNumberField("incarnation", keyspace.getIncarnation());
+          if (size != null) {
+            json.writeNumberField("live_bytes", size.getLiveBytes());
+            json.writeNumberField("reclaimable_bytes", size.getReclaimableBytes());
+          }
         });
   }
 

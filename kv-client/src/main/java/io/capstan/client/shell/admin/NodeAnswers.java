@@ -51,10 +51,17 @@ record NodeAnswers<T>(
     if (responses.isEmpty()) {
       throw CapstanException.from(unresponsive.values().iterator().next());
     }
+    warnOfUnresponsive(terminal);
+  }
+
+  void warnOfUnresponsive(Terminal terminal) {
     unresponsive.forEach(
         (node, failure) ->
             terminal.warn(
                 "statistics from %s are missing: %s"
-                    .formatted(node, Bytes.visible(String.valueOf(failure.getMessage())))));
+                    .formatted(
+                        node,
+                        Bytes.visible(
+                            String.valueOf(CapstanException.from(failure).getMessage())))));
   }
 }

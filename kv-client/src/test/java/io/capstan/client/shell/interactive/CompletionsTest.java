@@ -50,7 +50,9 @@ final class CompletionsTest {
   @Test
   void aGroupGoesOnWithItsCommands() {
     assertEquals(List.of("list", "describe", "create", "alter", "drop"), after("keyspace "));
-    assertEquals(List.of("clock", "digest", "hot", "node", "rebuild", "upgrade"), after("admin "));
+    assertEquals(
+        List.of("clock", "compact", "digest", "hot", "node", "rebuild", "upgrade"),
+        after("admin "));
   }
 
   @Test
