@@ -10,6 +10,7 @@ import io.capstan.client.routing.Target;
 import io.capstan.client.session.HeldToken;
 import io.capstan.error.CapstanException;
 import io.capstan.error.Failure;
+import io.capstan.ring.CrdtKey;
 import io.capstan.ring.Token;
 import io.capstan.v1.Operation;
 import io.capstan.v1.OperationHeader;
@@ -36,6 +37,7 @@ import java.util.function.Function;
 public final class AsyncKeyspace {
   private final Requests requests;
   private final WatchCalls watchCalls;
+  private final CrdtWriter crdts;
   private final String name;
   private final RequestOptions options;
   private final OperationHeader header;
@@ -45,12 +47,14 @@ public final class AsyncKeyspace {
   AsyncKeyspace(
       Requests requests,
       WatchCalls watchCalls,
+      CrdtWriter crdts,
       String name,
       RequestOptions options,
       Duration deadline,
       Optional<HeldToken> session) {
     this.requests = requests;
     this.watchCalls = watchCalls;
+    this.crdts = crdts;
     this.session = session;
     this.name = name;
     this.options = options;
@@ -69,7 +73,7 @@ public final class AsyncKeyspace {
   /** Returns a view of this keyspace with the given request options. */
   public AsyncKeyspace with(RequestOptions options) {
     return new AsyncKeyspace(
-        requests, watchCalls, name, options, Duration.ofNanos(deadlineNanos), session);
+        requests, watchCalls, crdts, name, options, Duration.ofNanos(deadlineNanos), session);
   }
 
   /** Returns a view whose requests belong to {@code session} instead of the default session. */
@@ -77,6 +81,7 @@ public final class AsyncKeyspace {
     return new AsyncKeyspace(
         requests,
         watchCalls,
+        crdts,
         name,
         options,
         Duration.ofNanos(deadlineNanos),
@@ -280,6 +285,18 @@ public final class AsyncKeyspace {
     return new Scanner(reads(), range, Target.slices(List.of(Token.sliceOf(key))));
   }
 
+  /** Returns the protocol operations on a CRDT. Requires a keyspace that keeps siblings. */
+  public CrdtRow crdt(CrdtKey key) {
+    return new CrdtRow(this, crdts, key);
+  }
+
+  /** Returns true if one write can stand for writes through this view and the other. */
+  boolean writesLike(AsyncKeyspace other) {
+    return session.equals(other.session)
+        && options.quorum() == other.options.quorum()
+        && deadlineNanos == other.deadlineNanos;
+  }
+
   /** Returns the keyspace's cached metadata, or empty if there is no such keyspace. */
   public CompletionStage<Optional<io.capstan.v1.Keyspace>> described() {
     return requests.viewWith(name, deadlineNanos).thenApply(view -> view.keyspace(name));
@@ -402,7 +419,7 @@ public final class AsyncKeyspace {
         .thenApply(completion -> answer(completion, Results::written));
   }
 
-  private <T> CompletionStage<Answer<T>> keyed(
+  <T> CompletionStage<Answer<T>> keyed(
       byte[] key, Function<ByteString, Operation> operation, Function<Outcome, T> result) {
     try {
       ByteString bytes = ByteString.copyFrom(key);

@@ -74,7 +74,13 @@ public final class CapstanClient implements AutoCloseable {
    */
   public AsyncKeyspace keyspaceAsync(String name) {
     return new AsyncKeyspace(
-        requests(), watchCalls, name, RequestOptions.DEFAULT, deadline, Optional.empty());
+        requests(),
+        watchCalls,
+        wiring.crdts(),
+        name,
+        RequestOptions.DEFAULT,
+        deadline,
+        Optional.empty());
   }
 
   /** Like {@link #keyspaceAsync}, but returns a blocking view. */

@@ -2,8 +2,16 @@ package io.capstan.client;
 
 import com.google.protobuf.ByteString;
 import io.capstan.client.retry.UnknownWrite;
+import io.capstan.client.routing.ClusterView;
 import io.capstan.client.routing.Target;
+import io.capstan.ring.CrdtKey;
+import io.capstan.ring.PartKey;
+import io.capstan.v1.CrdtRemoval;
+import java.util.ArrayList;
+import java.util.Collections;
+import java.util.LinkedHashMap;
 import java.util.List;
+import java.util.Map;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 import org.jspecify.annotations.Nullable;
@@ -115,9 +123,8 @@ public final class RangeDeletion {
   /** Deletes the rows of a page, keeping the page for a retry until all deletes have succeeded. */
   private CompletionStage<Progress> deleteAll(ScanPage found) {
     page = found;
-    List<CompletableFuture<Answer<WriteResult.Delete>>> deletes =
-        found.rows().stream().map(row -> rows.delete(row.key()).toCompletableFuture()).toList();
-    return ShardedReads.allOf(deletes)
+    return rows.view()
+        .thenCompose(view -> ShardedReads.allOf(deletes(view, found)))
         .thenApply(
             answers -> {
               page = null;
@@ -130,5 +137,29 @@ public final class RangeDeletion {
                   answers.stream().flatMap(answer -> answer.receipts().stream()).toList();
               return new Progress(deleted, 1, found.last() ? 1 : 0, receipts);
             });
+  }
+
+  /** Returns a result per row. The entries of one CRDT are removed by a single request. */
+  private List<CompletableFuture<Answer<WriteResult.Delete>>> deletes(
+      ClusterView view, ScanPage found) {
+    boolean hasCrdts = CrdtRow.isSupported(view, rows.name());
+    List<CompletionStage<Answer<WriteResult.Delete>>> deletes = new ArrayList<>();
+    Map<CrdtKey, List<Long>> entries = new LinkedHashMap<>();
+    for (Row row : found.rows()) {
+      PartKey part = hasCrdts ? PartKey.parse(ByteString.copyFrom(row.key())).orElse(null) : null;
+      if (part == null || part.kind() == PartKey.Kind.COUNT) {
+        deletes.add(rows.delete(row.key()));
+      } else {
+        entries
+            .computeIfAbsent(new CrdtKey(part.key(), part.kind()), unused -> new ArrayList<>())
+            .add(part.id());
+      }
+    }
+    entries.forEach(
+        (crdt, ids) -> {
+          var removed = rows.crdt(crdt).remove(CrdtRemoval.newBuilder().addAllIds(ids).build());
+          deletes.addAll(Collections.nCopies(ids.size(), removed));
+        });
+    return deletes.stream().map(CompletionStage::toCompletableFuture).toList();
   }
 }

@@ -73,6 +73,7 @@ final class Wiring implements AutoCloseable {
   private final Leaders leaders = new Leaders();
   private final ClusterViews views;
   private final Requests requests;
+  private final CrdtWriter crdts;
 
   /**
    * The settings collected by the builder.
@@ -100,6 +101,7 @@ final class Wiring implements AutoCloseable {
     this.token = new HeldToken(settings.session());
     this.ticker = ticker;
     this.clock = clock;
+    this.crdts = new CrdtWriter(clock);
     this.healths = new NodeHealths(ticker, settings.nodes());
     this.nodes = new Nodes(channels, Events::new);
     this.adminCalls = new AdminCalls(nodes, random);
@@ -163,6 +165,10 @@ final class Wiring implements AutoCloseable {
 
   BackupCalls backupCalls() {
     return new BackupCalls(nodes);
+  }
+
+  CrdtWriter crdts() {
+    return crdts;
   }
 
   Requests requests() {

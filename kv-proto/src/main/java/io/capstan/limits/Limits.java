@@ -61,6 +61,15 @@ public final class Limits {
   /** The maximum nesting depth of transactions. */
   public static final int TRANSACTION_DEPTH_MAX = 16;
 
+  /** The maximum number of siblings of a key. */
+  public static final int SIBLINGS_MAX = 1000;
+
+  /** The maximum number of elements of a set, or of fields of a map. */
+  public static final int ELEMENTS_MAX = 10_000;
+
+  /** The maximum stored size in bytes of one key's siblings, set, map or counter. */
+  public static final int CRDT_BYTES_MAX = 4 << 20;
+
   private static final Pattern KEYSPACE_NAME = Pattern.compile("[a-z][a-z0-9_-]*");
 
   private Limits() {}

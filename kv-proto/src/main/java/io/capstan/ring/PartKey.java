@@ -34,7 +34,9 @@ public record PartKey(ByteString key, Kind kind, ByteString name, long id) {
     /** An element of a set. */
     ELEMENT('s'),
     /** The value of a field of a map. */
-    FIELD('m');
+    FIELD('m'),
+    /** The marker of a request id whose addition is being folded into a counter, or has been. */
+    FOLDED_REQUEST('r');
 
     private final byte letter;
 
@@ -71,34 +73,41 @@ public record PartKey(ByteString key, Kind kind, ByteString name, long id) {
    *     average
    */
   public static PartKey near(ByteString key, Kind kind, ByteString name, long random) {
+    return new PartKey(key, kind, name, nextId(key, prefix(key, kind, name), random));
+  }
+
+  /** Returns the first id above {@code after} that puts a row key in the slice of {@code key}. */
+  static long nextId(ByteString key, ByteString prefix, long after) {
     int slice = Token.sliceOf(key.toByteArray());
-    ByteString prefix = prefix(key, kind, name);
     byte[] row = prefix.concat(ByteString.copyFrom(new byte[Long.BYTES])).toByteArray();
-    long id = random;
+    long id = after;
     do {
       id++;
       ByteBuffer.wrap(row).putLong(prefix.size(), id);
     } while (Token.sliceOf(row) != slice);
-    return new PartKey(key, kind, name, id);
+    return id;
   }
 
   /** Parses a row key. Returns empty if it is not the key of a part. */
   public static Optional<PartKey> parse(ByteString row) {
-    int keyEnd = end(row, 0);
-    if (keyEnd < 0 || keyEnd + 2 >= row.size()) {
-      return Optional.empty();
-    }
-    byte letter = row.byteAt(keyEnd + 2);
-    int nameEnd = end(row, keyEnd + 3);
+    int nameStart = end(row, 0) + 3;
+    int nameEnd = nameStart < 3 ? -1 : end(row, nameStart);
     if (nameEnd < 0 || row.size() != nameEnd + 2 + Long.BYTES) {
       return Optional.empty();
     }
-    ByteString key = text(row.substring(0, keyEnd));
-    ByteString name = text(row.substring(keyEnd + 3, nameEnd));
+    ByteString name = text(row.substring(nameStart, nameEnd));
     long id = row.substring(nameEnd + 2).asReadOnlyByteBuffer().getLong();
-    for (Kind kind : Kind.values()) {
-      if (kind.letter == letter) {
-        return Optional.of(new PartKey(key, kind, name, id));
+    return owner(row).map(owner -> new PartKey(owner.key(), owner.kind(), name, id));
+  }
+
+  /** Returns the user key and kind with whose {@link #prefix} the bytes start, if any. */
+  static Optional<CrdtKey> owner(ByteString row) {
+    int keyEnd = end(row, 0);
+    if (keyEnd >= 0 && keyEnd + 2 < row.size()) {
+      for (Kind kind : Kind.values()) {
+        if (kind.letter == row.byteAt(keyEnd + 2)) {
+          return Optional.of(new CrdtKey(text(row.substring(0, keyEnd)), kind));
+        }
       }
     }
     return Optional.empty();

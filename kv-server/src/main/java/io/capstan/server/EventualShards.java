@@ -36,6 +36,8 @@ import io.capstan.server.replication.quorum.antientropy.AntiEntropy;
 import io.capstan.server.replication.quorum.antientropy.FileRepair;
 import io.capstan.server.replication.quorum.antientropy.Rebuild;
 import io.capstan.server.replication.quorum.antientropy.RepairBudget;
+import io.capstan.server.replication.quorum.crdt.CrdtFolder;
+import io.capstan.server.replication.quorum.crdt.CrdtHints;
 import io.capstan.server.replication.quorum.hints.HintDelivery;
 import io.capstan.server.replication.quorum.hints.HintStore;
 import io.capstan.server.replication.quorum.purge.Purge;
@@ -183,14 +185,18 @@ final class EventualShards implements AutoCloseable {
     quorum =
         new QuorumOperations(
             replicas::of,
-            substitutes.hintKeeper(hints),
+            CrdtHints.keeper(substitutes.hintKeeper(hints)),
             runtime.ticker(),
             runtime.timers(),
             eventual.hedgeAfter(),
             this::hasRegisters);
     delivery =
         new HintDelivery(
-            hints, replicas::of, runtime.clock()::millis, runtime.replies(), runtime.timers());
+            hints,
+            node -> replicas.of(node).map(target -> CrdtHints.target(target, own)),
+            runtime.clock()::millis,
+            runtime.replies(),
+            runtime.timers());
     RepairBudget budget =
         new RepairBudget(eventual.repairBytesPerSecond(), remotes::comparedBytes, ticker, timeout);
     antiEntropy =
@@ -271,6 +277,12 @@ final class EventualShards implements AutoCloseable {
             writer,
             own,
             replicas.local(),
+            new CrdtFolder(
+                replicas::folding,
+                skew::nowMillis,
+                eventual.clockSkewMax().multipliedBy(2),
+                new Stamper(runtime.random()),
+                runtime.replies()),
             () -> clock.getAsLong() - inFlight.minus(eventual.clockSkewMax()).toMillis(),
             // Release 2 shows expiry marks as deletes in watches, and they fail its GC rounds.
             () -> view.get().hasFormat9() ? expiry.expiredMillis() : 0,

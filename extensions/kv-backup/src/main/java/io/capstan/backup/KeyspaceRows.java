@@ -4,6 +4,7 @@ import com.google.protobuf.ByteString;
 import io.capstan.client.Row;
 import io.capstan.client.shell.bulk.RowLoad;
 import io.capstan.server.core.ShardTime;
+import io.capstan.server.core.crdt.Part;
 import io.capstan.server.core.history.HistoryView;
 import io.capstan.server.core.quorum.LastWriteWins;
 import io.capstan.server.replication.rows.AppliedRecords;
@@ -39,6 +40,7 @@ final class KeyspaceRows implements RowLoad.Rows {
   private final boolean strong;
   private final InstantSource clock;
   private final PriorityQueue<Cursor> cursors = new PriorityQueue<>();
+  private final @Nullable CrdtParts crdts;
   private long expired;
 
   /** A store and the shards or slices to read from it, in ascending order. */
@@ -49,6 +51,7 @@ final class KeyspaceRows implements RowLoad.Rows {
     this.hasLeases = keyspace.hasHistory();
     this.strong = keyspace.getMode() == Mode.MODE_STRONG;
     this.clock = clock;
+    this.crdts = keyspace.getSiblings() ? new CrdtParts() : null;
     sources.forEach(source -> advance(new Cursor(source)));
   }
 
@@ -65,37 +68,74 @@ final class KeyspaceRows implements RowLoad.Rows {
 
   @Override
   public @Nullable Row next() {
-    for (Cursor first = cursors.poll(); first != null; first = cursors.poll()) {
-      byte[] key = first.entry().key();
-      io.capstan.server.core.Row row = first.row();
-      ShardTime time = first.time;
-      advance(first);
-      Cursor same = cursors.peek();
-      while (same != null && Arrays.equals(same.entry().key(), key)) {
-        row = LastWriteWins.merge(row, same.row()).row();
-        advance(cursors.remove());
-        same = cursors.peek();
-      }
-      if (row.isLiveAt(time.millis())
-          && time.withWallExpiry(row).isLiveAt(clock.millis())
-          && !first.isLeased(key)) {
-        return toClientRow(key, time.withWallExpiry(row));
+    if (crdts != null) {
+      return nextPart(crdts);
+    }
+    for (Merged next = merged(); next != null; next = merged()) {
+      io.capstan.server.core.Row row = next.time().withWallExpiry(next.row());
+      if (next.row().isLiveAt(next.time().millis())
+          && row.isLiveAt(clock.millis())
+          && !next.cursor().isLeased(next.diskKey())) {
+        return toClientRow(next.key(), row);
       }
       expired += row.isDeleted() ? 0 : 1;
     }
     return null;
   }
 
-  private static Row toClientRow(byte[] key, io.capstan.server.core.Row row) {
+  private @Nullable Row nextPart(CrdtParts parts) {
+    while (true) {
+      Part part = parts.poll();
+      if (part == null) {
+        Merged next = merged();
+        if (next == null) {
+          return null;
+        }
+        parts.add(next.key(), next.row());
+        if (cursors.isEmpty()) {
+          parts.flush();
+        }
+      } else if (part.row().isLiveAt(clock.millis())) {
+        return toClientRow(part.key().row(), part.row());
+      } else {
+        expired += part.row().isDeleted() ? 0 : 1;
+      }
+    }
+  }
+
+  /** The merge of all replicas' rows of one key. */
+  @SuppressWarnings("ArrayRecordComponent") // never compared
+  private record Merged(
+      byte[] diskKey, io.capstan.server.core.Row row, ShardTime time, Cursor cursor) {
+    ByteString key() {
+      return RowKey.parse(diskKey).rest();
+    }
+  }
+
+  private @Nullable Merged merged() {
+    Cursor first = cursors.poll();
+    if (first == null) {
+      return null;
+    }
+    byte[] key = first.entry().key();
+    io.capstan.server.core.Row row = first.row();
+    ShardTime time = first.time;
+    advance(first);
+    Cursor same = cursors.peek();
+    while (same != null && Arrays.equals(same.entry().key(), key)) {
+      row = LastWriteWins.merge(row, same.row()).row();
+      advance(cursors.remove());
+      same = cursors.peek();
+    }
+    return new Merged(key, row, time, first);
+  }
+
+  private static Row toClientRow(ByteString key, io.capstan.server.core.Row row) {
     Optional<Instant> expiry =
         row.expiryMillis() == 0
             ? Optional.empty()
             : Optional.of(Instant.ofEpochMilli(row.expiryMillis()));
-    return new Row(
-        RowKey.parse(key).rest().toByteArray(),
-        row.payload().toByteArray(),
-        row.version().toBytes(),
-        expiry);
+    return new Row(key.toByteArray(), row.payload().toByteArray(), row.version().toBytes(), expiry);
   }
 
   /** A cursor over the rows of one store, in on-disk key order. */

@@ -4,9 +4,9 @@ import com.google.protobuf.ByteString;
 import io.capstan.client.Answer;
 import io.capstan.client.AsyncKeyspace;
 import io.capstan.client.Value;
+import io.capstan.limits.Limits;
 import io.capstan.ring.PartKey;
 import java.time.Duration;
-import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.TreeMap;
@@ -19,10 +19,10 @@ import java.util.concurrent.CompletionStage;
  * field, the last writer wins. Immutable.
  *
  * <p>Requires a keyspace that keeps siblings. Stages fail like those of {@link AsyncKeyspace}. An
- * operation may send several requests, each with its own deadline.
+ * update is a read and a write, each with its own deadline.
  */
 public final class AsyncMaps {
-  private final Parts parts;
+  private final AsyncKeyspace rows;
   private final PartKey.Kind kind;
 
   /** Creates maps that are stored in {@code rows} and use its request options. */
@@ -31,15 +31,14 @@ public final class AsyncMaps {
   }
 
   AsyncMaps(AsyncKeyspace rows, PartKey.Kind kind) {
-    this.parts = new Parts(rows);
+    this.rows = rows;
     this.kind = kind;
   }
 
   /** Returns all fields of a map, ordered by name as unsigned bytes. */
   public CompletionStage<Answer<Map<ByteString, Value>>> get(byte[] key) {
-    ByteString bytes = ByteString.copyFrom(key);
-    return parts
-        .read(bytes, PartKey.prefix(bytes, kind))
+    return new Entries(rows, key, kind)
+        .read()
         .thenApply(
             read -> {
               Map<ByteString, Value> fields =
@@ -54,37 +53,38 @@ public final class AsyncMaps {
 
   /** Returns the value of one field, or empty if it does not exist. */
   public CompletionStage<Answer<Optional<Value>>> get(byte[] key, byte[] field) {
-    return read(ByteString.copyFrom(key), ByteString.copyFrom(field))
+    return new Entries(rows, key, kind)
+        .read(ByteString.copyFrom(field))
         .thenApply(
             read ->
                 new Answer<>(
                     read.value().stream().map(Parts.Part::value).findFirst(), read.receipts()));
   }
 
-  private CompletionStage<Answer<List<Parts.Part>>> read(ByteString key, ByteString field) {
-    return parts.read(key, PartKey.prefix(key, kind, field));
-  }
-
   /**
-   * Writes one field.
+   * Writes one field. Fails with LIMIT_EXCEEDED if the map would grow beyond {@link
+   * Limits#ELEMENTS_MAX} or {@link Limits#CRDT_BYTES_MAX}.
    *
    * @param ttl the time to live, or zero for no expiration. Once this value expires, the field
    *     reverts to the value of a concurrent put, if any.
    */
   public CompletionStage<Void> put(byte[] key, byte[] field, byte[] value, Duration ttl) {
-    ByteString bytes = ByteString.copyFrom(key);
+    Entries entries = new Entries(rows, key, kind);
     ByteString name = ByteString.copyFrom(field);
-    return read(bytes, name)
-        .thenCompose(read -> parts.replace(bytes, kind, name, value, ttl, Parts.keys(read.value())))
+    return entries
+        .read(name)
+        .thenCompose(read -> entries.replace(name, value, ttl, Parts.keys(read.value())))
         .thenAccept(done -> {});
   }
 
   /** Removes one field and returns whether it existed. */
   public CompletionStage<Boolean> remove(byte[] key, byte[] field) {
-    return read(ByteString.copyFrom(key), ByteString.copyFrom(field))
+    Entries entries = new Entries(rows, key, kind);
+    return entries
+        .read(ByteString.copyFrom(field))
         .thenCompose(
             read ->
-                parts
+                entries
                     .remove(Parts.keys(read.value()))
                     .thenApply(removed -> !read.value().isEmpty()));
   }

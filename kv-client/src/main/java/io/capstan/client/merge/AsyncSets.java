@@ -13,7 +13,7 @@ import java.util.concurrent.CompletionStage;
  * removal of the same element (an observed-remove set; Shapiro et al., 2011). Immutable.
  *
  * <p>Requires a keyspace that keeps siblings. Stages fail like those of {@link AsyncKeyspace}. An
- * operation may send several requests, each with its own deadline.
+ * update is a read and a write, each with its own deadline.
  */
 public final class AsyncSets {
   private static final byte[] NOTHING = {};

@@ -4,32 +4,30 @@ import com.google.protobuf.ByteString;
 import io.capstan.client.Answer;
 import io.capstan.client.AsyncKeyspace;
 import io.capstan.client.WriteResult;
+import io.capstan.limits.Limits;
 import io.capstan.ring.PartKey;
 import java.time.Duration;
 import java.util.concurrent.CompletionStage;
 
 /**
- * Multi-value registers, in which no write is lost. A write replaces only the values that its
+ * Multi-value registers, in which no write is lost. A write atomically replaces the values that its
  * writer has seen, and concurrent writes remain as siblings (DeCandia et al., <em>Dynamo</em>,
- * 2007, section 4.4). While a write is in progress, readers may see both its value and those it
- * replaces. Immutable.
+ * 2007, section 4.4). Immutable.
  *
- * <p>Requires a keyspace that keeps siblings. Stages fail like those of {@link AsyncKeyspace}. An
- * operation may send several requests, each with its own deadline.
+ * <p>Requires a keyspace that keeps siblings. Stages fail like those of {@link AsyncKeyspace}.
  */
 public final class AsyncSiblings {
-  private final Parts parts;
+  private final AsyncKeyspace rows;
 
   /** Creates registers that are stored in {@code rows} and use its request options. */
   public AsyncSiblings(AsyncKeyspace rows) {
-    this.parts = new Parts(rows);
+    this.rows = rows;
   }
 
   /** Returns all siblings of a key. */
   public CompletionStage<Siblings> get(byte[] key) {
-    ByteString bytes = ByteString.copyFrom(key);
-    return parts
-        .read(bytes, PartKey.prefix(bytes, PartKey.Kind.VALUE))
+    return entries(key)
+        .read()
         .thenApply(
             read ->
                 new Siblings(
@@ -39,18 +37,22 @@ public final class AsyncSiblings {
   }
 
   /**
-   * Writes a value that replaces the siblings in {@code seen}.
+   * Writes a value that replaces the siblings in {@code seen}. Fails with LIMIT_EXCEEDED if the key
+   * would grow beyond {@link Limits#SIBLINGS_MAX} or {@link Limits#CRDT_BYTES_MAX}.
    *
    * @param ttl the time to live, or zero for no expiration
    */
   public CompletionStage<Answer<WriteResult.Put>> put(
       byte[] key, byte[] value, Duration ttl, Seen seen) {
-    ByteString bytes = ByteString.copyFrom(key);
-    return parts.replace(bytes, PartKey.Kind.VALUE, ByteString.EMPTY, value, ttl, seen.of(bytes));
+    return entries(key).replace(ByteString.EMPTY, value, ttl, seen.of(ByteString.copyFrom(key)));
   }
 
   /** Deletes the siblings in {@code seen}. */
   public CompletionStage<Void> delete(byte[] key, Seen seen) {
-    return parts.remove(seen.of(ByteString.copyFrom(key)));
+    return entries(key).remove(seen.of(ByteString.copyFrom(key)));
+  }
+
+  private Entries entries(byte[] key) {
+    return new Entries(rows, key, PartKey.Kind.VALUE);
   }
 }

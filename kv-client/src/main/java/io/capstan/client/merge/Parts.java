@@ -25,31 +25,24 @@ import java.util.concurrent.CompletionStage;
 import java.util.stream.IntStream;
 
 /**
- * The storage of a CRDT value as several rows, called parts (protocols.md Q10). Each write adds a
- * new part and then deletes the parts that its writer has seen. Unseen parts are therefore never
- * deleted, and a crash between the two steps leaves both old and new parts. Immutable.
+ * The storage of a CRDT as several rows, called parts, for clusters that have not finished the
+ * upgrade from release 2 (protocols.md Q10). Each write adds a new part and then deletes the parts
+ * that its writer has seen. Unseen parts are therefore never deleted, and a crash between the two
+ * steps leaves both old and new parts. Immutable.
  */
 record Parts(AsyncKeyspace rows) {
   private static final int DELETE_BATCH_SIZE = 64;
   private static final int TRIES = 3;
 
-  record Part(PartKey key, Row row) {
-    Value value() {
-      return new Value(row.value(), row.version(), row.expiresAt());
-    }
-
+  record Part(PartKey key, Value value) {
     private Version version() {
-      return Version.parse(row.version());
+      return Version.parse(value.version());
     }
   }
 
   /** Reads the parts whose row keys start with {@code prefix}, newest first. */
   CompletionStage<Answer<List<Part>>> read(ByteString key, ByteString prefix) {
-    try {
-      Limits.checkKey(key.size());
-    } catch (CapstanException e) {
-      return CompletableFuture.failedFuture(e);
-    }
+
     ScanRange range = ScanRange.prefix(prefix.toByteArray()).pageRows(Limits.SCAN_ROWS_MAX);
     return readPages(
         rows.scanBeside(key.toByteArray(), range), new ArrayList<>(), new ArrayList<>());
@@ -63,7 +56,11 @@ record Parts(AsyncKeyspace rows) {
             page -> {
               for (Row row : page.rows()) {
                 PartKey.parse(ByteString.copyFrom(row.key()))
-                    .ifPresent(key -> parts.add(new Part(key, row)));
+                    .ifPresent(
+                        key ->
+                            parts.add(
+                                new Part(
+                                    key, new Value(row.value(), row.version(), row.expiresAt()))));
               }
               receipts.addAll(page.receipts());
               if (!page.last()) {

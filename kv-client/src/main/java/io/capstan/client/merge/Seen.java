@@ -24,8 +24,7 @@ public record Seen(List<Long> ids) {
   }
 
   /**
-   * Parses the output of {@link #text}. Read the key before writing with the result, so that the
-   * write is stamped later than the siblings it replaces.
+   * Parses the output of {@link #text}.
    *
    * @throws CapstanException INVALID_ARGUMENT if the text is empty or malformed
    */

@@ -1,5 +1,7 @@
 package io.capstan.server.api;
 
+import com.google.protobuf.ByteString;
+import com.google.protobuf.InvalidProtocolBufferException;
 import io.capstan.error.CapstanException;
 import io.capstan.error.Failure;
 import io.capstan.error.GrpcErrors;
@@ -32,6 +34,8 @@ final class ReplicaAnswerStream
   /** The size of the response backlog above which reads are rejected. */
   private static final long ANSWER_BYTES_MAX = 32 << 20;
 
+  private static final int REQUEST_BYTES_MAX = 64 << 20;
+
   private final String clusterId;
   private final Function<ReplicaRequest, CompletionStage<ReplicaAnswer>> replicas;
   private final InboundFrameQueue inbound;
@@ -42,6 +46,9 @@ final class ReplicaAnswerStream
   private final AtomicReference<@Nullable Runnable> end = new AtomicReference<>();
   private final AtomicLong answerBytes = new AtomicLong();
   private volatile boolean closed;
+
+  /** The fragments of a large request received so far. Confined to gRPC's callbacks. */
+  private ByteString fragments = ByteString.EMPTY;
 
   ReplicaAnswerStream(
       String clusterId,
@@ -75,27 +82,46 @@ final class ReplicaAnswerStream
               Failure.WRONG_CLUSTER,
               "the frame is for cluster %s, this node belongs to %s"
                   .formatted(frame.getClusterId(), clusterId)));
+    } else if (frame.getFragment().isEmpty()) {
+      inbound.add(frame.getRequestsCount(), () -> execute(frame.getRequestsList()));
     } else {
-      inbound.add(frame.getRequestsCount(), () -> execute(frame));
+      onFragment(frame);
     }
   }
 
-  private void execute(ReplicaFrame frame) {
-    frame
-        .getRequestsList()
-        .forEach(
-            request -> {
-              if (isRefused(request)) {
-                answer(overloaded(request));
-              } else {
-                // Check again on completion: many reads may be admitted before a backlog builds up.
-                var unused =
-                    replicas
-                        .apply(request)
-                        .thenAccept(
-                            done -> answer(isRefused(request) ? overloaded(request) : done));
-              }
-            });
+  private void onFragment(ReplicaFrame frame) {
+    fragments = fragments.concat(frame.getFragment());
+    if (fragments.size() > REQUEST_BYTES_MAX) {
+      refuse(
+          CapstanException.of(
+              Failure.MALFORMED_FRAME,
+              "a request has more than %d bytes".formatted(REQUEST_BYTES_MAX)));
+    } else if (frame.getLastFragment()) {
+      try {
+        List<ReplicaRequest> request = List.of(ReplicaRequest.parseFrom(fragments));
+        fragments = ByteString.EMPTY;
+        inbound.add(1, () -> execute(request));
+      } catch (InvalidProtocolBufferException e) {
+        refuse(
+            CapstanException.of(
+                Failure.MALFORMED_FRAME, "the fragments are not a request: " + e.getMessage()));
+      }
+    }
+  }
+
+  private void execute(List<ReplicaRequest> requests) {
+    requests.forEach(
+        request -> {
+          if (isRefused(request)) {
+            answer(overloaded(request));
+          } else {
+            // Check again on completion: many reads may be admitted before a backlog builds up.
+            var unused =
+                replicas
+                    .apply(request)
+                    .thenAccept(done -> answer(isRefused(request) ? overloaded(request) : done));
+          }
+        });
   }
 
   private boolean isRefused(ReplicaRequest request) {

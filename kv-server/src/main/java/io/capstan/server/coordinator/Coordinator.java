@@ -180,6 +180,7 @@ public final class Coordinator {
     Keyspace keyspace = state.keyspace(header.getKeyspace(), header.getKeyspaceIncarnation());
     rates.admit(keyspace.getName(), operation);
     HistoryWrites.requireHistory(keyspace, operation);
+    SiblingsOperations.checkCrdtKey(keyspace, operation);
     boolean isWrite = StrongWrites.isWrite(operation);
     if (isWrite) {
       Routing.checkMode(header, keyspace);

@@ -1,15 +1,12 @@
 package io.capstan.server.coordinator;
 
-import com.google.protobuf.ByteString;
 import io.capstan.error.CapstanException;
 import io.capstan.error.Failure;
-import io.capstan.ring.PartKey;
 import io.capstan.runtime.Ticker;
 import io.capstan.server.membership.ClusterState;
 import io.capstan.server.replication.quorum.SliceQuorums;
 import io.capstan.v1.Keyspace;
 import io.capstan.v1.Operation;
-import java.util.List;
 import java.util.concurrent.CompletionStage;
 import java.util.concurrent.Executor;
 
@@ -20,6 +17,7 @@ public final class EventualOperations {
   private final EventualReads reads;
   private final EventualWrites writes;
   private final EventualScans scans;
+  private final SiblingsOperations siblings;
 
   /** Creates the coordinator. {@code workers} merges scan pages and continues batch reads. */
   public EventualOperations(
@@ -35,6 +33,7 @@ public final class EventualOperations {
     this.retries = new PlacementRetries(placements, ticker, workers);
     this.reads = new EventualReads(quorum, skew, checks, workers);
     this.writes = new EventualWrites(quorum, stamps);
+    this.siblings = new SiblingsOperations(quorum, skew, reads, writes, workers);
     this.scans = new EventualScans(quorum, skew, ticker, workers);
   }
 
@@ -56,42 +55,20 @@ public final class EventualOperations {
 
   private CompletionStage<Response> once(EventualContext context) {
     Operation.KindCase kind = context.request().operation().getKindCase();
-    if (context.keyspace().getSiblings()) {
-      requireParts(context);
-    }
+    boolean hasSiblings = context.keyspace().getSiblings();
     return switch (kind) {
-      case GET -> reads.get(context);
-      case BATCH_GET -> reads.batchGet(context);
+      case GET -> hasSiblings ? siblings.get(context) : reads.get(context);
+      case BATCH_GET -> hasSiblings ? siblings.batchGet(context) : reads.batchGet(context);
       case SCAN, REVERSE_SCAN -> scans.scan(context);
-      case PUT, DELETE -> writes.write(context);
+      case PUT, DELETE -> hasSiblings ? siblings.write(context) : writes.write(context);
       default ->
           throw CapstanException.of(
               Failure.OPERATION_UNSUPPORTED,
               "keyspace '%s' is EVENTUAL: %s"
                   .formatted(
                       context.keyspace().getName(),
-                      context.keyspace().getSiblings()
-                          ? alternativeWithSiblings(kind)
-                          : alternative(kind)));
+                      hasSiblings ? alternativeWithSiblings(kind) : alternative(kind)));
     };
-  }
-
-  /** Rejects plain keys in a keyspace with siblings, whose readers see only part rows. */
-  private static void requireParts(EventualContext context) {
-    Operation operation = context.request().operation();
-    List<ByteString> keys =
-        switch (operation.getKindCase()) {
-          case GET -> List.of(operation.getGet().getKey());
-          case BATCH_GET -> operation.getBatchGet().getKeysList();
-          case PUT, DELETE -> List.of(EventualWrites.key(operation));
-          default -> List.of();
-        };
-    if (!keys.stream().allMatch(key -> PartKey.parse(key).isPresent())) {
-      throw CapstanException.of(
-          Failure.INVALID_ARGUMENT,
-          "keyspace '%s' stores siblings and does not accept plain requests: see docs/client.md, or use kv"
-              .formatted(context.keyspace().getName()));
-    }
   }
 
   private static String alternativeWithSiblings(Operation.KindCase kind) {

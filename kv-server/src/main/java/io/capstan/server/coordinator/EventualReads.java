@@ -149,13 +149,7 @@ final class EventualReads {
     ReplicaKey key = context.key(userKey);
     List<String> nodes = context.replicas(key.slice());
     int needed = needed(context, level, session, nodes.size());
-    SessionFloor floor =
-        level == Level.LEVEL_SESSION
-            ? new SessionFloor(
-                    session.exact(context.incarnation(), Token.of(userKey.toByteArray())),
-                    session.evictedIn(context.incarnation()))
-                .since(context.gcHorizonMillis(key.slice()))
-            : SessionFloor.NONE;
+    SessionFloor floor = floor(context, level, session, key);
     if (context.request().operation().hasGet()) {
       RequestSpans.noteQuorum(context, key.slice(), needed);
     }
@@ -282,5 +276,16 @@ final class EventualReads {
       receipt.setStalenessBoundMillis(0);
     }
     return receipt.build();
+  }
+
+  /** Returns the oldest version of a key that a read at this level may return. */
+  static SessionFloor floor(
+      EventualContext context, Level level, SessionToken session, ReplicaKey key) {
+    return level == Level.LEVEL_SESSION
+        ? new SessionFloor(
+                session.exact(context.incarnation(), Token.of(key.key().toByteArray())),
+                session.evictedIn(context.incarnation()))
+            .since(context.gcHorizonMillis(key.slice()))
+        : SessionFloor.NONE;
   }
 }

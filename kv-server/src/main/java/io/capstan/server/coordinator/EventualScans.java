@@ -1,5 +1,6 @@
 package io.capstan.server.coordinator;
 
+import com.google.protobuf.ByteString;
 import io.capstan.error.CapstanException;
 import io.capstan.error.Failure;
 import io.capstan.limits.Limits;
@@ -47,6 +48,7 @@ final class EventualScans {
   private final ClockSkew skew;
   private final Ticker ticker;
   private final Executor workers;
+  private final PartScans parts;
 
   /** Merges pages on {@code workers}, as merging is too slow for the threads that receive them. */
   EventualScans(SliceQuorums quorum, ClockSkew skew, Ticker ticker, Executor workers) {
@@ -54,6 +56,7 @@ final class EventualScans {
     this.skew = skew;
     this.ticker = ticker;
     this.workers = workers;
+    this.parts = new PartScans(quorum, workers);
   }
 
   CompletionStage<Response> scan(EventualContext context) {
@@ -69,7 +72,9 @@ final class EventualScans {
             merged ->
                 new Response(
                     header(context, level, merged, fill.nodes(), needs.get(0)),
-                    Scans.outcome(result(merged, request.order(), expiry), request.order())));
+                    Scans.outcome(
+                        result(merged, request.order(), scan.getKeysOnly(), expiry),
+                        request.order())));
   }
 
   /** Returns the newest row of each key in the page, including tombstones and expired rows. */
@@ -79,7 +84,13 @@ final class EventualScans {
     long nowNanos = ticker.nanos();
     long stopNanos = nowNanos + (deadlineNanos - nowNanos) / FILL_TIME_DIVISOR;
     SliceQuorums traced = quorum.under(context.request().span());
-    return read(first, request -> traced.pages(request, needs, deadlineNanos), fill, stopNanos);
+    Function<PageRequest, CompletionStage<Map<String, RowPage>>> stored =
+        request -> traced.pages(request, needs, deadlineNanos);
+    return read(
+        first,
+        context.keyspace().getSiblings() ? parts.shown(context, needs, stored) : stored,
+        fill,
+        stopNanos);
   }
 
   private CompletionStage<RowPage> read(
@@ -151,17 +162,19 @@ final class EventualScans {
         Scans.order(context.request().operation()),
         scan.getLimit() == 0 ? Limits.SCAN_ROWS_MAX : scan.getLimit(),
         Limits.SCAN_BYTES_MAX,
-        scan.getKeysOnly());
+        // Only the payload of a state row says which parts it stands for.
+        scan.getKeysOnly() && !context.keyspace().getSiblings());
   }
 
-  private static ScanResult result(RowPage page, ScanOrder order, ClockSkew.Judge expiry) {
+  private static ScanResult result(
+      RowPage page, ScanOrder order, boolean keysOnly, ClockSkew.Judge expiry) {
     var result = ScanResult.newBuilder();
     for (RowPage.Entry entry : page.rows()) {
       if (expiry.isLive(entry.row())) {
         result
             .addRowsBuilder()
             .setKey(entry.key())
-            .setValue(entry.row().payload())
+            .setValue(keysOnly ? ByteString.EMPTY : entry.row().payload())
             .setExpiresAtMillis(entry.row().expiryMillis())
             .setVersion(EventualContext.bytes(LastWriteWins.stamp(entry.row())));
       }

@@ -4,6 +4,7 @@ import com.google.protobuf.ByteString;
 import io.capstan.error.CapstanException;
 import io.capstan.error.Failure;
 import io.capstan.server.core.Row;
+import io.capstan.server.core.quorum.LastWriteWins;
 import io.capstan.server.core.quorum.Quorums;
 import io.capstan.server.replication.quorum.ReplicaKey;
 import io.capstan.server.replication.quorum.SliceQuorums;
@@ -33,6 +34,9 @@ import org.jspecify.annotations.Nullable;
 final class EventualWrites {
   private final SliceQuorums quorum;
   private final WriteStamps stamps;
+
+  /** A completed quorum write, which is settled if a majority of the replicas has stored it. */
+  record Written(int slice, int needed, WriteResult done, boolean settled) {}
 
   EventualWrites(SliceQuorums quorum, WriteStamps stamps) {
     this.quorum = quorum;
@@ -66,11 +70,36 @@ final class EventualWrites {
     }
     Operation operation = context.request().operation();
     ReplicaKey key = context.key(key(operation));
-    List<List<String>> sets = context.replicaSets(key.slice());
-    int needed = needed(context, sets.get(0).size());
+    Stamp stamp = stamp(context, key);
+    return write(context, key, row(operation, stamp).withSeen(seen(context, stamp)));
+  }
+
+  /** Stores a row, and returns the response to the request's put or delete. */
+  CompletionStage<Response> write(EventualContext context, ReplicaKey key, Row row) {
+    Stamp stamp = LastWriteWins.stamp(row);
+    return store(context, key, row)
+        .thenApply(
+            written -> {
+              var header = OutcomeHeader.newBuilder();
+              SessionToken seen = context.seen(key.key(), stamp);
+              context.setSessionTokens(
+                  header, seen, written.settled() ? context.state().newSession() : seen);
+              return response(context, header, stamp, written);
+            });
+  }
+
+  /** Returns the stamp of the request's write, or throws if the write must be rejected. */
+  Stamp stamp(EventualContext context, ReplicaKey key) {
+    var unused = needed(context, context.replicas(key.slice()).size());
     Stamp stamp = stamps.of(context.header().getStamp());
     requireLaterThanPurge(context, key.slice(), stamp);
-    Row row = row(operation, stamp).withSeen(seen(context, stamp));
+    return stamp;
+  }
+
+  /** Stores a row with the request's write quorum, in both replica sets if its slice is moving. */
+  CompletionStage<Written> store(EventualContext context, ReplicaKey key, Row row) {
+    List<List<String>> sets = context.replicaSets(key.slice());
+    int needed = needed(context, sets.get(0).size());
     RequestSpans.noteQuorum(context, key.slice(), needed);
     SliceQuorums traced = quorum.under(context.request().span());
     SliceQuorums replicas = sets.size() == 1 ? traced : traced.storingOnce();
@@ -89,7 +118,7 @@ final class EventualWrites {
         .thenApply(
             done -> {
               boolean settled = sets.stream().allMatch(nodes -> hasMajority(nodes, done.stored()));
-              return response(context, key, needed, stamp, done, settled);
+              return new Written(key.slice(), needed, done, settled);
             });
   }
 
@@ -148,7 +177,7 @@ final class EventualWrites {
     return operation.hasPut() ? operation.getPut().getKey() : operation.getDelete().getKey();
   }
 
-  private static int needed(EventualContext context, int replicas) {
+  static int needed(EventualContext context, int replicas) {
     KeyspaceOptions options = context.keyspace().getOptions();
     int needed = Quorums.needed(context.header().getQuorum(), options.getWriteQuorum(), replicas);
     if (needed < options.getMinWrite()) {
@@ -161,7 +190,7 @@ final class EventualWrites {
   }
 
   /** Builds the row. The TTL counts from the stamp, so that a retry produces an identical row. */
-  private static Row row(Operation operation, Stamp stamp) {
+  static Row row(Operation operation, Stamp stamp) {
     if (operation.hasDelete()) {
       return Row.tombstone(stamp);
     }
@@ -189,20 +218,14 @@ final class EventualWrites {
     }
   }
 
-  private static Response response(
-      EventualContext context,
-      ReplicaKey key,
-      int needed,
-      Stamp stamp,
-      WriteResult done,
-      boolean settled) {
-    var header = OutcomeHeader.newBuilder();
-    SessionToken seen = context.seen(key.key(), stamp);
-    context.setSessionTokens(header, seen, settled ? context.state().newSession() : seen);
+  /** Returns the response to the request's put or delete, given a header with its tokens. */
+  static Response response(
+      EventualContext context, OutcomeHeader.Builder header, Stamp stamp, Written written) {
+    WriteResult done = written.done();
     if (context.header().getWantReceipt()) {
       header.setReceipt(
           context
-              .receipt(key.slice(), done.stored(), needed)
+              .receipt(written.slice(), done.stored(), written.needed())
               .setLevelAsked(Level.LEVEL_UNSPECIFIED)
               .setLevelGiven(
                   context.keyspace().getLinearizableRegister()

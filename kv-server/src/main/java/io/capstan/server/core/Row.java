@@ -20,6 +20,15 @@ public record Row(
   /** The flag that marks a tombstone. Used only in EVENTUAL keyspaces. */
   public static final int DELETED = 1;
 
+  /** The flag of a CRDT's state, which is merged with the stored state instead of replacing it. */
+  public static final int CRDT = 2;
+
+  /** The flag of a CRDT state without values, such as a removal. */
+  public static final int EMPTY = 4;
+
+  /** The flag of an addition with a request id, which is eventually folded into its counter. */
+  public static final int FOLDABLE = 8;
+
   public Row {
     if (flags < 0 || flags > 0xFF) {
       throw new IllegalArgumentException("flags are one byte, not " + flags);
@@ -49,6 +58,15 @@ public record Row(
 
   public boolean isDeleted() {
     return (flags & DELETED) != 0;
+  }
+
+  public boolean isCrdt() {
+    return (flags & CRDT) != 0;
+  }
+
+  /** Returns true if the row only removes data, so that a replica accepts it on a full disk. */
+  public boolean isRemoval() {
+    return (flags & (DELETED | EMPTY)) != 0;
   }
 
   /** Returns true if the row is neither deleted nor expired at a time on its expiry's clock. */

@@ -80,6 +80,14 @@ public final class SliceReplicas {
     return Optional.of(node.equals(self) ? counted : remotes.of(node));
   }
 
+  /** Returns all replicas of a slice if this node is the first and the slice is not moving. */
+  public List<Replica> folding(int slice) {
+    SliceHolders holders = view.get().holdersOfSlice(slice);
+    return holders.areChanging() || !holders.read().get(0).equals(self)
+        ? List.of()
+        : holders.read().stream().flatMap(node -> of(node).stream()).toList();
+  }
+
   private RepairingReplica.Others others(ReplicaKey key) {
     Held held = slices.held(key.keyspaceIncarnation(), key.slice());
     SliceHolders holders = view.get().holdersOfSlice(key.slice());

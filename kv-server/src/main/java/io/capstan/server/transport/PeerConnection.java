@@ -125,8 +125,8 @@ final class PeerConnection implements AutoCloseable {
 
   /** Opens a bidirectional stream. The handshake must have succeeded. */
   <Q, R> void stream(MethodDescriptor<Q, R> method, StreamObserver<R> reachable) {
-    var unused =
-        ClientCalls.asyncBidiStreamingCall(channel.newCall(method, CallOptions.DEFAULT), reachable);
+    CallOptions options = CallOptions.DEFAULT.withMaxInboundMessageSize(ANSWER_BYTES_MAX);
+    var unused = ClientCalls.asyncBidiStreamingCall(channel.newCall(method, options), reachable);
   }
 
   /** Drops an unresponsive connection, so that the next call reconnects. */

@@ -1,5 +1,6 @@
 package io.capstan.server.transport;
 
+import com.google.protobuf.ByteString;
 import io.capstan.error.CapstanException;
 import io.capstan.error.Failure;
 import io.capstan.error.GrpcErrors;
@@ -37,6 +38,9 @@ final class ReplicaStream implements ClientResponseObserver<ReplicaFrame, Replic
   private static final int REQUESTS_PER_FRAME = 256;
   private static final int BYTES_PER_FRAME = 512 << 10;
 
+  /** The size above which a request is sent in fragments, because a frame could not hold it. */
+  private static final int FRAGMENT_BYTES = 2 << 20;
+
   private final ReplicaFrame template;
   private final long inFlightBytesMax;
   private final Queue<Pending> queue = new ConcurrentLinkedQueue<>();
@@ -52,6 +56,11 @@ final class ReplicaStream implements ClientResponseObserver<ReplicaFrame, Replic
 
   /** Accessed only by the draining thread. */
   private boolean cancelled;
+
+  /**
+   * The unsent rest of a request that is being sent in fragments. Accessed like {@code cancelled}.
+   */
+  private ByteString unsent = ByteString.EMPTY;
 
   private record Pending(
       ReplicaRequest request, int bytes, CompletableFuture<ReplicaAnswer> promise) {}
@@ -170,7 +179,10 @@ final class ReplicaStream implements ClientResponseObserver<ReplicaFrame, Replic
     int seen = 1;
     do {
       ClientCallStreamObserver<ReplicaFrame> stream = requests;
-      while (stream != null && broken == null && stream.isReady() && !queue.isEmpty()) {
+      while (stream != null
+          && broken == null
+          && stream.isReady()
+          && !(queue.isEmpty() && unsent.isEmpty())) {
         stream.onNext(nextFrame());
       }
       CapstanException cause = broken;
@@ -185,13 +197,24 @@ final class ReplicaStream implements ClientResponseObserver<ReplicaFrame, Replic
   private ReplicaFrame nextFrame() {
     ReplicaFrame.Builder frame = template.toBuilder();
     int bytes = 0;
-    while (frame.getRequestsCount() < REQUESTS_PER_FRAME && bytes < BYTES_PER_FRAME) {
+    while (unsent.isEmpty()
+        && frame.getRequestsCount() < REQUESTS_PER_FRAME
+        && bytes < BYTES_PER_FRAME) {
       Pending pending = queue.poll();
       if (pending == null) {
         break;
       }
-      frame.addRequests(pending.request());
-      bytes += pending.bytes();
+      if (pending.bytes() > FRAGMENT_BYTES) {
+        unsent = pending.request().toByteString();
+      } else {
+        frame.addRequests(pending.request());
+        bytes += pending.bytes();
+      }
+    }
+    if (frame.getRequestsCount() == 0) {
+      int size = Math.min(FRAGMENT_BYTES, unsent.size());
+      frame.setFragment(unsent.substring(0, size)).setLastFragment(size == unsent.size());
+      unsent = unsent.substring(size);
     }
     return frame.build();
   }

@@ -2,6 +2,7 @@ package io.capstan.server.core.quorum;
 
 import com.google.protobuf.ByteString;
 import io.capstan.server.core.Row;
+import io.capstan.server.core.crdt.CrdtRows;
 import io.capstan.version.Stamp;
 import java.util.Comparator;
 import org.jspecify.annotations.Nullable;
@@ -12,6 +13,8 @@ import org.jspecify.annotations.Nullable;
  *
  * <p>Two different rows with the same stamp indicate a faulty writer. The greater row then wins on
  * every replica, and the merge reports {@link Fate#CONFLICT} (protocols.md Q1).
+ *
+ * <p>The state rows of CRDTs are the exception: neither wins, and {@link CrdtRows} combines them.
  */
 public final class LastWriteWins {
   private static final Comparator<Row> CONTENT =
@@ -56,6 +59,11 @@ public final class LastWriteWins {
     if (present == null) {
       return new Merged(arriving, Fate.STORED);
     }
+    if (present.isCrdt() || arriving.isCrdt()) {
+      Row merged = mergeStates(present, arriving);
+      return new Merged(
+          merged, merged.version().equals(present.version()) ? Fate.KNOWN : Fate.STORED);
+    }
     int order = stamp(arriving).compareTo(stamp(present));
     if (order != 0) {
       return order > 0 ? new Merged(arriving, Fate.STORED) : new Merged(present, Fate.SUPERSEDED);
@@ -67,7 +75,17 @@ public final class LastWriteWins {
     return new Merged(content > 0 ? arriving : present, Fate.CONFLICT);
   }
 
-  /** Returns the later of two rows, either of which may be null. */
+  /** Merges a state row with another, or with a tombstone that can replace only that very row. */
+  private static Row mergeStates(Row a, Row b) {
+    if (a.isCrdt() && b.isCrdt()) {
+      return CrdtRows.merge(a, b);
+    }
+    Row state = a.isCrdt() ? a : b;
+    Row plain = a.isCrdt() ? b : a;
+    return isDeletionOf(plain, state) ? plain : state;
+  }
+
+  /** Returns the merge of two rows, either of which may be null. */
   public static @Nullable Row later(@Nullable Row a, @Nullable Row b) {
     if (a == null || b == null) {
       return a == null ? b : a;
@@ -84,7 +102,9 @@ public final class LastWriteWins {
     if (row.isDeleted()) {
       return Math.max(written, row.expiryMillis());
     }
-    return row.expiryMillis() == 0 ? Long.MAX_VALUE : Math.max(written, row.expiryMillis());
+    return row.expiryMillis() == 0 || row.isCrdt()
+        ? Long.MAX_VALUE
+        : Math.max(written, row.expiryMillis());
   }
 
   /** Returns a tombstone for only this row: no other write can have a stamp between the two. */

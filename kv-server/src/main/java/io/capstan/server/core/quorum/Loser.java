@@ -14,6 +14,9 @@ public final class Loser {
    * as a write.
    */
   public static Optional<Row> of(Row present, Row arriving) {
+    if (present.isCrdt() || arriving.isCrdt()) {
+      return Optional.empty();
+    }
     boolean arrivingWins = LastWriteWins.merge(present, arriving).row().equals(arriving);
     Row lost = arrivingWins ? present : arriving;
     Row winner = arrivingWins ? arriving : present;

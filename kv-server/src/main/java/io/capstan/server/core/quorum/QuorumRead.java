@@ -81,6 +81,7 @@ public final class QuorumRead {
     for (Optional<Row> other : answers.values()) {
       if (row != null
           && other.isPresent()
+          && other.get().version().equals(row.version())
           && LastWriteWins.merge(other.get(), row).fate() == Fate.KNOWN) {
         return other;
       }

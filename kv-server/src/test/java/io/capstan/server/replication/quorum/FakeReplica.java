@@ -2,9 +2,12 @@ package io.capstan.server.replication.quorum;
 
 import io.capstan.error.CapstanException;
 import io.capstan.error.Failure;
+import io.capstan.runtime.Randoms;
+import io.capstan.runtime.Stamper;
 import io.capstan.runtime.Ticker;
 import io.capstan.server.core.Row;
 import io.capstan.server.files.FakeDisk;
+import io.capstan.server.replication.quorum.crdt.CrdtFolder;
 import io.capstan.server.replication.quorum.merkle.MerkleRequest;
 import io.capstan.server.replication.quorum.merkle.MerkleResponse;
 import io.capstan.server.replication.quorum.merkle.SliceSum;
@@ -34,6 +37,15 @@ import org.jspecify.annotations.Nullable;
  * answer. Safe for use by several threads.
  */
 public final class FakeReplica implements Replica, AutoCloseable {
+  /** The folder of a node that folds no slice. */
+  public static final CrdtFolder NO_FOLDER =
+      new CrdtFolder(
+          slice -> List.of(),
+          () -> 0,
+          Duration.ZERO,
+          new Stamper(Randoms.seeded(1)),
+          Runnable::run);
+
   public final RowStore store = new MemoryRowStore();
   private volatile @Nullable String full;
   private final ClosedStamps closed = closedStamps();
@@ -178,6 +190,7 @@ public final class FakeReplica implements Replica, AutoCloseable {
         writer,
         real,
         real,
+        NO_FOLDER,
         () -> Long.MAX_VALUE,
         () -> 0,
         Optional::empty,

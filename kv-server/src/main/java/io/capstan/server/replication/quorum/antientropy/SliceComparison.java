@@ -4,6 +4,7 @@ import com.google.protobuf.ByteString;
 import io.capstan.error.CapstanException;
 import io.capstan.error.Failure;
 import io.capstan.limits.Limits;
+import io.capstan.ring.CrdtKey;
 import io.capstan.server.core.Row;
 import io.capstan.server.core.quorum.LastWriteWins;
 import io.capstan.server.replication.quorum.KnownRows;
@@ -145,8 +146,10 @@ public final class SliceComparison {
     if (sums.mine().equals(sums.theirs())) {
       return 0;
     }
+    // Only routine repair runs again, and can afford to miss a difference now and then.
+    boolean needsProof = purpose != Purpose.REPAIR;
     SliceParts parts =
-        new DifferingParts(local, remote, timeout, false)
+        new DifferingParts(local, remote, timeout, needsProof)
             .find(keyspaceIncarnation, slice, sums.salt());
     if (parts.isEmpty() && sums.equals(sums(keyspaceIncarnation, slice))) {
       parts = SliceParts.ALL; // the roots are unchanged, so the short digests collided
@@ -154,14 +157,14 @@ public final class SliceComparison {
     if (parts.isEmpty()) {
       return 0;
     }
-    if (parts.equals(SliceParts.ALL)) {
-      return walk(keyspaceIncarnation, slice);
+    if (needsProof || parts.equals(SliceParts.ALL)) {
+      return walk(keyspaceIncarnation, slice, parts); // an exchange trusts 32-bit hashes
     }
     int repaired = exchange(keyspaceIncarnation, slice, parts);
     // Two different rows may have the same short hash, so fall back to a full scan.
     return repaired > 0 || !sums.equals(sums(keyspaceIncarnation, slice))
         ? repaired
-        : walk(keyspaceIncarnation, slice);
+        : walk(keyspaceIncarnation, slice, SliceParts.ALL);
   }
 
   private Sums sums(int keyspaceIncarnation, int slice)
@@ -215,13 +218,14 @@ public final class SliceComparison {
     return given;
   }
 
-  /** Scans both replicas and copies the rows whose versions differ. */
-  private int walk(int keyspaceIncarnation, int slice)
+  /** Scans some parts of both replicas and copies the rows whose versions differ. */
+  private int walk(int keyspaceIncarnation, int slice, SliceParts parts)
       throws ReplicaLostException, InterruptedException {
     int repaired = 0;
     ByteString from = ByteString.EMPTY;
     while (from != null) {
-      PageRequest page = page(keyspaceIncarnation, slice, from, Limits.SCAN_BYTES_MAX, true);
+      PageRequest page =
+          page(keyspaceIncarnation, slice, from, Limits.SCAN_BYTES_MAX, true).of(parts);
       CompletionStage<RowPage> remotePage = remote.page(page);
       RowPage mine = timeout.answer(local.page(page));
       RowPage other = timeout.answer(remotePage);
@@ -313,7 +317,7 @@ public final class SliceComparison {
     all.putAll(other);
     List<CompletionStage<Boolean>> copies = new ArrayList<>();
     for (ByteString key : all.keySet()) {
-      int order = order(mine.get(key), other.get(key));
+      int order = order(key, mine.get(key), other.get(key));
       ReplicaKey at = new ReplicaKey(incarnation, slice, key);
       if (order >= 0) {
         copies.add(copyToRemote(at));
@@ -341,11 +345,14 @@ public final class SliceComparison {
     }
   }
 
-  private static int order(@Nullable Row a, @Nullable Row b) {
+  /** Returns 0 if each side may lack something, which is always so for two states of a CRDT. */
+  private static int order(ByteString key, @Nullable Row a, @Nullable Row b) {
     if (a == null || b == null) {
       return a == null ? -1 : 1;
     }
-    return LastWriteWins.stamp(a).time().compareTo(LastWriteWins.stamp(b).time());
+    return CrdtKey.parse(key).isPresent()
+        ? 0
+        : LastWriteWins.stamp(a).time().compareTo(LastWriteWins.stamp(b).time());
   }
 
   private CompletionStage<Boolean> copyToRemote(ReplicaKey key) {

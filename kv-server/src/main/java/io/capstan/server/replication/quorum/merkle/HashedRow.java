@@ -2,8 +2,7 @@ package io.capstan.server.replication.quorum.merkle;
 
 import io.capstan.ring.Token;
 import io.capstan.server.core.Row;
-import io.capstan.server.core.quorum.ExpiryMark;
-import io.capstan.server.core.quorum.LastWriteWins;
+import io.capstan.server.core.quorum.Garbage;
 import io.capstan.server.storage.RowKey;
 import java.security.MessageDigest;
 
@@ -11,8 +10,8 @@ import java.security.MessageDigest;
  * One row's contribution to the Merkle tree of its slice.
  *
  * @param part the row's part of the slice, at a depth of {@link MerkleTree#BITS_MAX} bits
- * @param removableFromMillis the time at which the row was deleted or expires, or {@link
- *     Long#MAX_VALUE} for a permanent value
+ * @param removableFromMillis the time at which the row was deleted, expires or can be folded, or
+ *     {@link Long#MAX_VALUE} for a permanent value
  * @param expiresMillis the time from which the row's value can be discarded, or {@link
  *     Long#MAX_VALUE}
  */
@@ -30,7 +29,7 @@ record HashedRow(
         Token.partOf(key, MerkleTree.BITS_MAX),
         SliceSum.EMPTY.plus(diskKey, value, sha256),
         row.isDeleted(),
-        LastWriteWins.removableFromMillis(row),
-        ExpiryMark.dueMillis(row));
+        Garbage.collectableFromMillis(row),
+        Garbage.expiresMillis(row));
   }
 }

@@ -4,9 +4,13 @@ import com.google.protobuf.ByteString;
 import io.capstan.error.CapstanException;
 import io.capstan.error.Failure;
 import io.capstan.limits.Limits;
+import io.capstan.ring.CrdtKey;
 import io.capstan.runtime.Ticker;
 import io.capstan.server.core.Row;
+import io.capstan.server.core.crdt.CrdtRows;
+import io.capstan.server.core.crdt.Entries;
 import io.capstan.server.core.quorum.ExpiryMark;
+import io.capstan.server.core.quorum.Garbage;
 import io.capstan.server.core.quorum.LastWriteWins;
 import io.capstan.server.core.quorum.PurgeHorizon;
 import io.capstan.server.replication.quorum.PageRequest;
@@ -16,6 +20,7 @@ import io.capstan.server.replication.quorum.ReplicaKey;
 import io.capstan.server.replication.quorum.ReplicaLostException;
 import io.capstan.server.replication.quorum.RowPage;
 import io.capstan.server.replication.quorum.Stored;
+import io.capstan.server.replication.quorum.crdt.CrdtFolder;
 import io.capstan.server.replication.quorum.merkle.KeyspaceSlice;
 import io.capstan.server.replication.quorum.merkle.MerkleTree;
 import io.capstan.server.replication.quorum.replica.ClosedStamps;
@@ -26,9 +31,11 @@ import java.io.IOException;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.HashMap;
+import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 import java.util.concurrent.Executor;
@@ -43,8 +50,8 @@ import org.slf4j.LoggerFactory;
 /**
  * The local side of tombstone GC (protocols.md Q4). It takes part in the cluster's GC rounds, and
  * removes tombstones and expired rows once a round has established that no replica needs them.
- * Until then, it replaces expired values with {@link ExpiryMark}s, which needs no round.
- * Thread-safe.
+ * Until then, it replaces expired values with {@link ExpiryMark}s, which needs no round. The same
+ * pass folds CRDTs. Thread-safe.
  */
 public final class Purge {
   private static final Logger LOG = LoggerFactory.getLogger(Purge.class);
@@ -57,11 +64,14 @@ public final class Purge {
 
   private static final long REST_NANOS_MAX = Duration.ofMinutes(1).toNanos();
 
+  private static final int FOLDS_AT_ONCE = 32;
+
   private final ClosedStamps closed;
   private final BooleanSupplier lacksRows;
   private final ReplicaWriter writer;
   private final LocalReplica local;
   private final Replica repairing;
+  private final CrdtFolder folder;
   private final LongSupplier youngestMillis;
   private final LongSupplier expiredMillis;
   private final Supplier<Optional<CapstanException>> newFeatureRefusal;
@@ -92,6 +102,7 @@ public final class Purge {
       ReplicaWriter writer,
       LocalReplica local,
       Replica repairing,
+      CrdtFolder folder,
       LongSupplier youngestMillis,
       LongSupplier expiredMillis,
       Supplier<Optional<CapstanException>> newFeatureRefusal,
@@ -103,6 +114,7 @@ public final class Purge {
     this.writer = writer;
     this.local = local;
     this.repairing = repairing;
+    this.folder = folder;
     this.youngestMillis = youngestMillis;
     this.expiredMillis = expiredMillis;
     this.newFeatureRefusal = newFeatureRefusal;
@@ -256,27 +268,69 @@ public final class Purge {
       throws ReplicaLostException, InterruptedException {
     tree.resetBounds();
     ByteString from = ByteString.EMPTY;
+    Set<CrdtKey> foldable = new LinkedHashSet<>();
     while (from != null) {
       RowPage page = timeout.answer(local.page(page(slice, from)));
       List<CompletionStage<?>> changes = new ArrayList<>();
       for (RowPage.Entry entry : page.rows()) {
         ReplicaKey key = new ReplicaKey(slice.keyspaceIncarnation(), slice.slice(), entry.key());
         Row row = entry.row();
-        long removable = LastWriteWins.removableFromMillis(row);
-        long expires = ExpiryMark.dueMillis(row);
-        if (removable < purgedMillis) {
+        long expires = Garbage.expiresMillis(row);
+        if (LastWriteWins.removableFromMillis(row) < purgedMillis) {
           changes.add(local.remove(key, row.version()).thenAccept(this::countRemoval));
         } else if (expires < expiredMillis) {
-          changes.add(local.replace(key, row.version(), ExpiryMark.of(row)));
+          changes.add(expire(key, row, expiredMillis));
         } else {
-          tree.lowerBounds(removable, expires);
+          tree.lowerBounds(Garbage.collectableFromMillis(row), expires);
+        }
+        if (CrdtRows.foldableFromMillis(row) < purgedMillis) {
+          CrdtKey.containing(key.key()).ifPresent(foldable::add);
         }
       }
-      for (CompletionStage<?> change : changes) {
-        var unused = timeout.answer(change);
-      }
+      awaitAll(changes);
       from = page.next();
     }
+    if (folder.folds(slice.slice())) {
+      fold(slice.keyspaceIncarnation(), foldable, purgedMillis);
+    }
+  }
+
+  private CompletionStage<?> expire(ReplicaKey key, Row row, long expiredMillis) {
+    return row.isCrdt()
+        ? local
+            .read(key)
+            .thenApply(
+                state -> Entries.expiration(CrdtRows.decode(state.orElse(null)), expiredMillis))
+            .thenCompose(removal -> local.store(key, CrdtRows.encode(removal)))
+        : local.replace(key, row.version(), ExpiryMark.of(row));
+  }
+
+  /** Folds CRDTs a few at a time. One that fails is folded by a later pass. */
+  private void fold(int keyspaceIncarnation, Set<CrdtKey> crdts, long purgedMillis)
+      throws ReplicaLostException, InterruptedException {
+    List<CompletionStage<?>> folds = new ArrayList<>();
+    for (CrdtKey crdt : crdts) {
+      folds.add(
+          folder
+              .fold(keyspaceIncarnation, crdt, purgedMillis)
+              .exceptionally(
+                  failure -> {
+                    LOG.debug("Cannot fold a CRDT now; will retry", failure);
+                    return null;
+                  }));
+      if (folds.size() == FOLDS_AT_ONCE) {
+        awaitAll(folds);
+      }
+    }
+    awaitAll(folds);
+  }
+
+  private void awaitAll(List<CompletionStage<?>> stages)
+      throws ReplicaLostException, InterruptedException {
+    for (CompletionStage<?> stage : stages) {
+      var unused = timeout.answer(stage);
+    }
+    stages.clear();
   }
 
   private void countRemoval(Stored result) {

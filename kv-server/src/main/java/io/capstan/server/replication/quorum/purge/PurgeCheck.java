@@ -8,8 +8,10 @@ import io.capstan.server.core.quorum.LastWriteWins;
 import io.capstan.server.replication.quorum.PageRequest;
 import io.capstan.server.replication.quorum.PeerTimeout;
 import io.capstan.server.replication.quorum.Replica;
+import io.capstan.server.replication.quorum.ReplicaKey;
 import io.capstan.server.replication.quorum.ReplicaLostException;
 import io.capstan.server.replication.quorum.RowPage;
+import io.capstan.server.replication.quorum.Stored;
 import io.capstan.server.replication.quorum.antientropy.DifferingParts;
 import io.capstan.server.replication.quorum.merkle.MerkleTree;
 import io.capstan.server.replication.quorum.merkle.SliceParts;
@@ -21,6 +23,8 @@ import java.util.BitSet;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
+import java.util.Set;
 import java.util.concurrent.CompletionStage;
 import java.util.random.RandomGenerator;
 
@@ -40,7 +44,7 @@ public record PurgeCheck(PeerTimeout timeout, RandomGenerator random) {
    * @param written the stamp that the other replicas must have reached. Each replica replaces an
    *     expired value with its mark at its own pace, so the value is as good as the mark
    */
-  private record Found(Stamp stamp, Stamp written, long removableFromMillis) {}
+  private record Found(Stamp stamp, Stamp written, long removableFromMillis, boolean isCrdt) {}
 
   /** If more rows than this differ, the replicas are out of date and the check fails for now. */
   private static final int ROWS_MAX = 10_000;
@@ -64,8 +68,46 @@ public record PurgeCheck(PeerTimeout timeout, RandomGenerator random) {
         return false;
       }
     }
-    return found.values().stream()
-        .allMatch(each -> isSettled(each, replicas.size(), throughMillis));
+    for (Map.Entry<ByteString, List<Found>> each : found.entrySet()) {
+      List<Found> versions = each.getValue();
+      // Rows that would all be purged need not be copied to the replicas that lack them.
+      boolean same =
+          versions.stream().allMatch(version -> version.removableFromMillis() < throughMillis)
+              || (versions.stream().anyMatch(Found::isCrdt)
+                  ? isEqual(versions, replicas.size())
+                      || merge(new ReplicaKey(keyspaceIncarnation, slice, each.getKey()), replicas)
+                  : isSettled(versions, replicas.size(), throughMillis));
+      if (!same) {
+        return false;
+      }
+    }
+    return true;
+  }
+
+  private static boolean isEqual(List<Found> versions, int replicas) {
+    return versions.size() == replicas && Set.copyOf(versions).size() == 1;
+  }
+
+  /**
+   * Gives every replica the merged state of a CRDT, and returns true if all accepted it. Stamps
+   * cannot show that a state has the old updates of another, and a busy CRDT is never equal.
+   */
+  private boolean merge(ReplicaKey key, List<Replica> replicas)
+      throws ReplicaLostException, InterruptedException {
+    Row merged = null;
+    for (CompletionStage<Optional<Row>> read :
+        replicas.stream().map(replica -> replica.read(key)).toList()) {
+      merged = LastWriteWins.later(merged, timeout.answer(read).orElse(null));
+    }
+    Row state = merged;
+    boolean accepted = true;
+    if (state != null) {
+      for (CompletionStage<Stored> store :
+          replicas.stream().map(replica -> replica.store(key, state)).toList()) {
+        accepted &= !timeout.answer(store).superseded();
+      }
+    }
+    return accepted;
   }
 
   private boolean haveSameDigests(int keyspaceIncarnation, int slice, List<Replica> replicas)
@@ -127,7 +169,8 @@ public record PurgeCheck(PeerTimeout timeout, RandomGenerator random) {
                 new Found(
                     LastWriteWins.stamp(row),
                     ExpiryMark.stampOfWrite(row),
-                    LastWriteWins.removableFromMillis(row)));
+                    LastWriteWins.removableFromMillis(row),
+                    row.isCrdt()));
       }
       from = page.next();
     }
@@ -135,15 +178,12 @@ public record PurgeCheck(PeerTimeout timeout, RandomGenerator random) {
   }
 
   /**
-   * Returns true if every replica has the key's latest old row or a newer one, or if all of the
-   * key's rows would be purged. Expired rows are not copied to replicas that lack them.
+   * Returns true if every replica has the key's latest old row or a newer one.
    *
    * @param found the version from each replica that has the key
    */
   private static boolean isSettled(List<Found> found, int replicas, long throughMillis) {
-    if (found.stream().allMatch(each -> each.removableFromMillis() < throughMillis)) {
-      return true;
-    }
+
     Stamp old =
         found.stream()
             .map(Found::written)

@@ -197,13 +197,13 @@ public final class RemoteReplica implements Replica {
 
     boolean isFor(Row row) {
       Long since = fullSinceNanos;
-      return row.isDeleted() || since == null || ticker.nanos() - since >= FULL_NANOS;
+      return row.isRemoval() || since == null || ticker.nanos() - since >= FULL_NANOS;
     }
 
     void note(Row row, @Nullable Throwable failure) {
       if (failure != null && CapstanException.from(failure).failure() == Failure.DISK_FULL) {
         fullSinceNanos = ticker.nanos();
-      } else if (failure == null && !row.isDeleted()) {
+      } else if (failure == null && !row.isRemoval()) {
         fullSinceNanos = null;
       }
     }

@@ -101,10 +101,10 @@ public final class LocalReplica implements Replica {
     return writer.failure().isEmpty();
   }
 
-  /** Accepts tombstones even on a full disk, because they are small and free space later. */
+  /** Accepts removals even on a full disk, because they are small and free space later. */
   @Override
   public boolean hasRoomFor(Row row) {
-    return row.isDeleted() || full.get().isEmpty();
+    return row.isRemoval() || full.get().isEmpty();
   }
 
   @Override

@@ -1,5 +1,7 @@
 package io.capstan.server.replication.quorum.replica;
 
+import static java.util.Objects.requireNonNull;
+
 import io.capstan.error.CapstanException;
 import io.capstan.error.Failure;
 import io.capstan.server.core.Row;
@@ -23,6 +25,7 @@ import java.time.Duration;
 import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.HashSet;
+import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
@@ -50,6 +53,9 @@ final class MergedBatch {
   private final Map<ByteBuffer, Optional<Row>> changed = new HashMap<>();
   private final List<Stored> done = new ArrayList<>();
 
+  /** The merged updates of each CRDT, so that a batch rewrites a large state only once. */
+  private final Map<ByteBuffer, Task> updates = new LinkedHashMap<>();
+
   /**
    * A store, replace or remove operation on one key.
    *
@@ -69,6 +75,11 @@ final class MergedBatch {
       CompletableFuture<Stored> promise) {
     boolean removesAll() {
       return row == null && removes == null;
+    }
+
+    /** Returns a task that stores the merge of both tasks' rows. */
+    Task plus(Task other) {
+      return new Task(key, LastWriteWins.later(row, other.row), null, source, syncWithin, promise);
     }
 
     long bytes() {
@@ -118,6 +129,7 @@ final class MergedBatch {
     boolean written = false;
     try {
       tasks.forEach(batch::add);
+      batch.updates.values().forEach(batch::applyUpdates);
       hints.addTo(batch.changes);
       conflicts.trim(batch.changes);
       if (!batch.changes.changes().isEmpty()) {
@@ -190,6 +202,11 @@ final class MergedBatch {
     }
     // Use the write's own time, not the local clock, so that all replicas give the same answer.
     long writtenMillis = LastWriteWins.stamp(row).time().millis();
+    if (row.isCrdt() && task.source() != Source.ALL_REPLICAS && !isClosed(task, row)) {
+      changed.put(ByteBuffer.wrap(task.key()), Optional.ofNullable(before));
+      updates.merge(ByteBuffer.wrap(task.key()), task, Task::plus);
+      return new Stored(LastWriteWins.Fate.STORED, false);
+    }
     boolean hadValue = before != null && before.isLiveAt(writtenMillis);
     Merged merged = LastWriteWins.merge(before, row);
     boolean isChanged = !merged.row().equals(before);
@@ -202,6 +219,22 @@ final class MergedBatch {
       changed(task, before, merged.row());
     }
     return new Stored(merged.fate(), hadValue);
+  }
+
+  private void applyUpdates(Task task) {
+    Row before = before(task);
+    Row after = requireNonNull(LastWriteWins.later(before, task.row()));
+    if (!after.equals(before)) {
+      changes.put(task.key(), RowCodec.encode(task.key(), after));
+      changed(task, before, after);
+    }
+  }
+
+  private boolean isClosed(Task task, Row row) {
+    RowKey key = RowKey.parse(task.key());
+    return key.kind() == Kind.ROW
+        && LastWriteWins.stamp(row).time().millis()
+            < closed.closedMillis(key.keyspaceIncarnation(), key.shard());
   }
 
   /** Replaces or removes a row, unless it has changed since the caller read it. */
@@ -228,9 +261,8 @@ final class MergedBatch {
   private boolean isAlreadyPurged(Task task, Row row, @Nullable Row before) {
     RowKey key = RowKey.parse(task.key());
     long written = LastWriteWins.stamp(row).time().millis();
-    if (key.kind() != Kind.ROW
+    if (!isClosed(task, row)
         || task.source() == Source.ALL_REPLICAS
-        || written >= closed.closedMillis(key.keyspaceIncarnation(), key.shard())
         || (before != null && LastWriteWins.isDeletionOf(row, before))) {
       return false;
     }

@@ -105,6 +105,14 @@ public final class RepairingReplica extends ForwardingReplica {
    */
   private CompletionStage<Stored> verifyOldRow(ReplicaKey key, Row row, Throwable refusal) {
     Others peers = others.apply(key);
+    if (row.isCrdt()) {
+      return readFromAll(key, peers)
+          .thenCombine(
+              own.read(key),
+              (found, stored) ->
+                  verifyOldState(key, row, found, stored.isPresent(), peers, refusal))
+          .thenCompose(Function.identity());
+    }
     return readFromAll(key, peers)
         .thenCompose(
             found -> {
@@ -119,12 +127,37 @@ public final class RepairingReplica extends ForwardingReplica {
               if (wasDeleted || 2L * (found.rows().size() + own - matching.size()) > voting) {
                 return refuse(key, refusal);
               }
-              return CompletableFuture.failedFuture(
-                  CapstanException.of(
-                      Failure.UNAVAILABLE,
-                      "the row is older than the purge time, and too few replicas responded to"
-                          + " verify it"));
+              return tooFewResponded();
             });
+  }
+
+  /**
+   * Decides on an old state of a CRDT. If at least half of the replicas have the CRDT, this replica
+   * merges their states instead, because no new update that old may enter any replica.
+   */
+  private CompletionStage<Stored> verifyOldState(
+      ReplicaKey key, Row row, Found found, boolean isStored, Others peers, Throwable refusal) {
+    int own = parts.apply(key.slice()) == Part.WHOLE ? 1 : 0;
+    long voting = (long) peers.replicas().size() - found.incomplete() + own;
+    List<Row> states = found.rows().stream().flatMap(Optional::stream).filter(Row::isCrdt).toList();
+    long having = states.size() + (isStored ? own : 0L);
+    if (2 * (found.rows().size() + own - having) > voting) {
+      return refuse(key, refusal);
+    }
+    if (2 * having < voting || states.isEmpty()) {
+      return tooFewResponded();
+    }
+    Row merged = states.stream().reduce(RepairingReplica::later).orElseThrow();
+    boolean isIncluded = later(merged, row).version().equals(merged.version());
+    return storeIfHeld(key, () -> takingOldRows.store(key, merged))
+        .thenApply(done -> isIncluded ? done : new Stored(Fate.SUPERSEDED, done.hadValue()));
+  }
+
+  private static CompletionStage<Stored> tooFewResponded() {
+    return CompletableFuture.failedFuture(
+        CapstanException.of(
+            Failure.UNAVAILABLE,
+            "the row is older than the purge time, and too few replicas responded to verify it"));
   }
 
   /**

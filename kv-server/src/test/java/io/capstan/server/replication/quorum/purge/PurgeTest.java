@@ -14,6 +14,7 @@ import io.capstan.server.core.quorum.LastWriteWins;
 import io.capstan.server.core.quorum.PurgeHorizon;
 import io.capstan.server.files.FileOps;
 import io.capstan.server.replication.Await;
+import io.capstan.server.replication.quorum.FakeReplica;
 import io.capstan.server.replication.quorum.PeerTimeout;
 import io.capstan.server.replication.quorum.ReplicaKey;
 import io.capstan.server.replication.quorum.merkle.KeyspaceSlice;
@@ -83,6 +84,7 @@ class PurgeTest {
             writer,
             replica,
             replica,
+            FakeReplica.NO_FOLDER,
             () -> youngestMillis,
             () -> expiredMillis,
             () ->

@@ -1,0 +1,19 @@
+package io.capstan.client;
+
+import io.capstan.runtime.Randoms;
+import java.time.InstantSource;
+
+/** What one client remembers of its own updates to CRDTs (protocols.md Q10). Thread-safe. */
+record CrdtWriter(EntryIds ids, RunningTotals totals) {
+  /** The number of CRDTs of each kind that a client remembers. Others get a new writer identity. */
+  static final int REMEMBERED_MAX = 65_536;
+
+  CrdtWriter(InstantSource clock) {
+    this(new EntryIds(), new RunningTotals(clock));
+  }
+
+  /** Returns a random start for a sequence of ids, far from both ends of the range. */
+  static long newIdentity() {
+    return Randoms.system().nextLong(1L << 40, 1L << 62);
+  }
+}

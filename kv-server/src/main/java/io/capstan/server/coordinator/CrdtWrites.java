@@ -1,0 +1,127 @@
+package io.capstan.server.coordinator;
+
+import io.capstan.error.CapstanException;
+import io.capstan.error.Failure;
+import io.capstan.limits.Limits;
+import io.capstan.log.v1.CrdtState;
+import io.capstan.ring.CrdtKey;
+import io.capstan.ring.PartKey;
+import io.capstan.server.coordinator.EventualWrites.Written;
+import io.capstan.server.core.crdt.CrdtRows;
+import io.capstan.server.core.crdt.Part;
+import io.capstan.server.core.quorum.SessionFloor;
+import io.capstan.server.replication.quorum.ReplicaKey;
+import io.capstan.server.replication.quorum.SliceQuorums;
+import io.capstan.server.replication.quorum.WriteResult;
+import io.capstan.v1.CrdtUpdate;
+import io.capstan.v1.Operation;
+import io.capstan.version.Stamp;
+import java.math.BigInteger;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Optional;
+import java.util.concurrent.CompletionStage;
+import java.util.concurrent.Executor;
+
+/**
+ * Updates of siblings, sets, maps and counters (protocols.md Q10). An update is one small state row
+ * that each replica merges into its own. Thread-safe.
+ */
+final class CrdtWrites {
+  private final EventualWrites writes;
+  private final SliceQuorums quorum;
+  private final RequestAdditions requests;
+  private final Executor workers;
+  private final CrdtLimits limits = new CrdtLimits();
+
+  /** Whether this node missed the last update, as on a full disk, and so cannot judge limits. */
+  private volatile boolean isOwnStateStale;
+
+  CrdtWrites(
+      EventualWrites writes, SliceQuorums quorum, RequestAdditions requests, Executor workers) {
+    this.writes = writes;
+    this.quorum = quorum;
+    this.requests = requests;
+    this.workers = workers;
+  }
+
+  CompletionStage<Response> write(EventualContext context, CrdtKey crdt) {
+    context.state().requireFormat9("an atomic update of a CRDT");
+    Operation operation = context.request().operation();
+    ReplicaKey key = context.key(EventualWrites.key(operation));
+    Stamp stamp = writes.stamp(context, key);
+    CompletionStage<Written> written;
+    if (crdt.isCounter() && operation.getPut().getCrdt().hasAddOnce()) {
+      written = addOnce(context, crdt, operation.getPut().getCrdt().getAddOnce(), stamp);
+    } else {
+      CrdtState update =
+          operation.hasPut()
+              ? CrdtUpdates.of(crdt, operation.getPut(), stamp)
+              : CrdtUpdates.of(crdt, operation.getDelete().getCrdt(), stamp);
+      written = admitted(context, crdt, key, update);
+    }
+    // A removal names what its sender has just read.
+    return written.thenApply(done -> response(context, key, stamp, done, true));
+  }
+
+  private CompletionStage<Written> addOnce(
+      EventualContext context, CrdtKey crdt, CrdtUpdate.AddOnce addition, Stamp stamp) {
+    if (addition.getRequestId().isEmpty()) {
+      throw CapstanException.of(Failure.INVALID_ARGUMENT, "the request id is empty");
+    }
+    Limits.checkKey(addition.getRequestId().size());
+    PartKey request = Part.request(crdt.key(), addition.getRequestId());
+    Limits.checkKey(request.row().size());
+    return requests.add(context, request, BigInteger.valueOf(addition.getDelta()), stamp);
+  }
+
+  private CompletionStage<Written> admitted(
+      EventualContext context, CrdtKey crdt, ReplicaKey key, CrdtState update) {
+    List<String> nodes = new ArrayList<>(context.replicas(key.slice()));
+    if (isOwnStateStale && nodes.remove(context.self())) {
+      nodes.add(context.self());
+    }
+    return quorum
+        .under(context.request().span())
+        .read(key, nodes, 1, SessionFloor.NONE, context.request().deadlineNanos())
+        .thenComposeAsync(
+            read ->
+                limits.admit(
+                    key,
+                    crdt.kind(),
+                    CrdtRows.decode(read.row().orElse(null)),
+                    update,
+                    () -> merge(context, key, update)),
+            workers);
+  }
+
+  /** Sends an update to the replicas, regardless of limits. */
+  CompletionStage<Written> merge(EventualContext context, ReplicaKey key, CrdtState update) {
+    return writes
+        .store(context, key, CrdtRows.encode(update))
+        .thenApply(
+            written -> {
+              isOwnStateStale = written.done().hinted().contains(context.self());
+              if (written.done().superseded()) {
+                throw CapstanException.of(
+                    Failure.OUTCOME_UNKNOWN,
+                    "a replica rejected the update as older than its GC horizon");
+              }
+              return written;
+            });
+  }
+
+  /** Returns the response to an update, given the key of the CRDT's state row. */
+  static Response response(
+      EventualContext context, ReplicaKey key, Stamp stamp, Written written, boolean existed) {
+    WriteResult done = written.done();
+    WriteResult result = new WriteResult(done.stored(), done.hinted(), done.superseded(), existed);
+    boolean settled = written.settled() && CrdtTokens.canSettle(context);
+    Optional<Stamp> floor = settled ? Optional.empty() : Optional.of(stamp);
+    return EventualWrites.response(
+        context,
+        CrdtTokens.header(context, key.key(), Optional.of(stamp), floor, settled),
+        stamp,
+        new Written(written.slice(), written.needed(), result, written.settled()));
+  }
+}

@@ -1,0 +1,68 @@
+package io.capstan.server.coordinator;
+
+import com.google.protobuf.ByteString;
+import io.capstan.ring.CrdtKey;
+import io.capstan.server.core.quorum.PageQuorum.Need;
+import io.capstan.server.replication.quorum.PageRequest;
+import io.capstan.server.replication.quorum.RowPage;
+import io.capstan.server.replication.quorum.SliceQuorums;
+import io.capstan.server.replication.quorum.crdt.PartPages;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CompletionStage;
+import java.util.concurrent.Executor;
+import java.util.function.Function;
+import java.util.stream.Collectors;
+
+/** The pages of a keyspace with siblings, in which CRDTs appear as part rows. Thread-safe. */
+final class PartScans {
+  private final CrdtSnapshots rows;
+  private final Executor workers;
+
+  PartScans(SliceQuorums quorum, Executor workers) {
+    this.rows = new CrdtSnapshots(quorum, workers);
+    this.workers = workers;
+  }
+
+  /**
+   * Wraps a quorum read of stored pages. The wrapper gives the same merged page for each replica.
+   *
+   * @param needs the quorum of each slice of the scan, in request order
+   */
+  Function<PageRequest, CompletionStage<Map<String, RowPage>>> shown(
+      EventualContext context,
+      List<Need> needs,
+      Function<PageRequest, CompletionStage<Map<String, RowPage>>> stored) {
+    return request ->
+        stored
+            .apply(request)
+            .thenComposeAsync(
+                pages ->
+                    shown(
+                            context,
+                            needs,
+                            request,
+                            RowPage.merge(
+                                pages.values(), request.order(), request.rows(), request.bytes()))
+                        .thenApply(
+                            page ->
+                                pages.keySet().stream()
+                                    .collect(Collectors.toMap(node -> node, node -> page))),
+                workers);
+  }
+
+  private CompletionStage<RowPage> shown(
+      EventualContext context, List<Need> needs, PageRequest request, RowPage page) {
+    ByteString key = PartPages.cutOff(request, page).map(CrdtKey::row).orElse(null);
+    if (key == null) {
+      return CompletableFuture.completedFuture(PartPages.expand(request, page, Optional.empty()));
+    }
+    Need need = needs.get(request.slices().indexOf(context.key(key).slice()));
+    return rows.row(context, key, need.count())
+        .thenApplyAsync(
+            state -> PartPages.expand(request, page, state.map(row -> new RowPage.Entry(key, row))),
+            workers);
+  }
+}

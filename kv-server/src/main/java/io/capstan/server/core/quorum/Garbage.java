@@ -1,0 +1,19 @@
+package io.capstan.server.core.quorum;
+
+import io.capstan.server.core.Row;
+import io.capstan.server.core.crdt.CrdtRows;
+
+/** The times from which a row needs the attention of garbage collection (protocols.md Q4, Q10). */
+public final class Garbage {
+  private Garbage() {}
+
+  /** Returns the GC horizon above which a row can be removed or its CRDT folded. */
+  public static long collectableFromMillis(Row row) {
+    return Math.min(LastWriteWins.removableFromMillis(row), CrdtRows.foldableFromMillis(row));
+  }
+
+  /** Returns the time at which a value in the row expires, or {@link Long#MAX_VALUE}. */
+  public static long expiresMillis(Row row) {
+    return row.isCrdt() && row.expiryMillis() != 0 ? row.expiryMillis() : ExpiryMark.dueMillis(row);
+  }
+}

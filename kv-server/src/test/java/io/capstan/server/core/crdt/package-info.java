@@ -1,0 +1,4 @@
+@NullMarked
+package io.capstan.server.core.crdt;
+
+import org.jspecify.annotations.NullMarked;
