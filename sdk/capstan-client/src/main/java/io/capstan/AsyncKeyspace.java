@@ -676,6 +676,15 @@ public final class AsyncKeyspace<K, V> {
     return new AsyncMaps<>(this, caller, fields);
   }
 
+  /**
+   * Returns a view that maps each key to a CRDT counter.
+   *
+   * @see Keyspace#counters
+   */
+  public AsyncCounters<K> counters() {
+    return new AsyncCounters<>(this, caller);
+  }
+
   /** Returns a watch of all keys. */
   public Watch<K, V> watch() {
     return Watch.fromNow(this, KeyRanges.ALL);

@@ -56,7 +56,7 @@ public final class AsyncSiblings<K, V> extends CrdtView<AsyncSiblings<K, V>> {
               sender.notifyListener(found.receipts());
               List<V> values =
                   found.values().stream().map(value -> rows.value(key, value.bytes())).toList();
-              return new SiblingValues<>(values, new Seen(found.seen(), false));
+              return new SiblingValues<>(values, new Seen(found.seen()));
             });
   }
 
@@ -74,13 +74,7 @@ public final class AsyncSiblings<K, V> extends CrdtView<AsyncSiblings<K, V>> {
     return caller.write(
         "put",
         key,
-        sender -> {
-          byte[] keyBytes = rows.key(key);
-          byte[] valueBytes = rows.value(value);
-          return observe(sender, keyBytes, seen)
-              .thenCompose(context -> siblings(sender).put(keyBytes, valueBytes, ttl, context))
-              .thenApply(sender::answered);
-        },
+        sender -> siblings(sender).put(rows.key(key), rows.value(value), ttl, seen.raw()).thenApply(sender::answered),
         AsyncKeyspace::version);
   }
 
@@ -89,22 +83,7 @@ public final class AsyncSiblings<K, V> extends CrdtView<AsyncSiblings<K, V>> {
     return caller.write(
         "delete",
         key,
-        sender -> {
-          byte[] bytes = rows.key(key);
-          return observe(sender, bytes, seen)
-              .thenCompose(context -> siblings(sender).delete(bytes, context));
-        });
-  }
-
-  /**
-   * Returns the context for a write. If it came from text, first reads the key, so that the write
-   * is stamped later than the siblings that it replaces.
-   */
-  private static CompletionStage<io.capstan.client.merge.Seen> observe(
-      Caller sender, byte[] key, Seen seen) {
-    return seen.isParsed()
-        ? siblings(sender).get(key).thenApply(found -> seen.raw())
-        : CompletableFuture.completedStage(seen.raw());
+        sender -> siblings(sender).delete(rows.key(key), seen.raw()));
   }
 
   /** Like {@link #update(Object, Function, Duration)}, but the new value does not expire. */

@@ -1,7 +1,6 @@
 package io.capstan;
 
 import io.capstan.client.CapstanClient;
-import io.capstan.client.merge.AsyncCounters;
 import io.capstan.transport.ChannelFactory;
 import io.capstan.transport.TlsFiles;
 import java.nio.file.Path;
@@ -23,9 +22,6 @@ public final class Capstan implements AutoCloseable {
   private final Duration deadline;
   private final Executor callbacks;
   private final RequestListener listener;
-
-  /** One instance per keyspace, because each instance writes its own row for every counter. */
-  private final Map<String, AsyncCounters> counters = new ConcurrentHashMap<>();
 
   private Capstan(Builder builder) {
     this.client = builder.client.onNode(Capstan::log).build();
@@ -83,10 +79,7 @@ public final class Capstan implements AutoCloseable {
    * @param name the keyspace name
    */
   public <K> Counters<K> counters(String name, Codec<K> keys) {
-    AsyncCounters shared =
-        counters.computeIfAbsent(name, each -> new AsyncCounters(client.keyspaceAsync(each)));
-    Caller caller = new Caller(client.keyspaceAsync(name), callbacks, listener, null);
-    return new Counters<>(caller, keys, shared);
+    return keyspace(name, keys, Codec.bytes()).counters();
   }
 
   /** Returns a new, empty session for use with {@link Keyspace#in}. */

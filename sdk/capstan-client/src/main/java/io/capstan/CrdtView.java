@@ -11,7 +11,7 @@ import java.util.function.UnaryOperator;
  * @param <T> the type of the view
  */
 public abstract sealed class CrdtView<T>
-    permits Siblings, AsyncSiblings, Sets, AsyncSets, Maps, AsyncMaps {
+    permits Siblings, AsyncSiblings, Sets, AsyncSets, Maps, AsyncMaps, Counters, AsyncCounters {
   CrdtView() {}
 
   /** Returns a copy of this view with a changed request context. */

@@ -122,6 +122,13 @@ public final class Keyspace<K, V> {
     return new Maps<>(async.maps(fields));
   }
 
+  /**
+   * Returns a view that maps each key to a CRDT counter. Requires a keyspace that keeps siblings.
+   */
+  public Counters<K> counters() {
+    return new Counters<>(async.counters());
+  }
+
   /** Returns a watch of all keys. Requires a keyspace with history or an EVENTUAL keyspace. */
   public Watch<K, V> watch() {
     return async.watch();

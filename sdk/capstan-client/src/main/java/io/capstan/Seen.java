@@ -11,16 +11,14 @@ import java.util.Objects;
  */
 public final class Seen {
   /** The empty context. A write with it adds a sibling and replaces none. */
-  public static final Seen NOTHING = new Seen(io.capstan.client.merge.Seen.NOTHING, false);
+  public static final Seen NOTHING = new Seen(io.capstan.client.merge.Seen.NOTHING);
 
   private static final String NOTHING_TEXT = "none";
 
   private final io.capstan.client.merge.Seen seen;
-  private final boolean parsed;
 
-  Seen(io.capstan.client.merge.Seen seen, boolean parsed) {
+  Seen(io.capstan.client.merge.Seen seen) {
     this.seen = seen;
-    this.parsed = parsed;
   }
 
   /**
@@ -33,7 +31,7 @@ public final class Seen {
       return NOTHING;
     }
     try {
-      return new Seen(io.capstan.client.merge.Seen.parse(text), true);
+      return new Seen(io.capstan.client.merge.Seen.parse(text));
     } catch (io.capstan.error.CapstanException e) {
       throw Failures.here(Failures.of(e, "causal context"));
     }
@@ -46,11 +44,6 @@ public final class Seen {
 
   io.capstan.client.merge.Seen raw() {
     return seen;
-  }
-
-  /** Returns true if this context came from text, so this client may not have read its siblings. */
-  boolean isParsed() {
-    return parsed;
   }
 
   @Override

@@ -136,9 +136,20 @@ class MergingTest {
   }
 
   @Test
+  void aDeletedCounterStartsFromZero() {
+    Counters<String> counters = rows.counters();
+    counters.add("deleted", 100);
+    counters.delete("deleted");
+    assertEquals(0, counters.get("deleted"));
+    AsyncCounters<String> async = counters.in(client.newSession()).async();
+    assertEquals(1, async.add("deleted", 1).thenCompose(done -> async.get("deleted")).join());
+  }
+
+  @Test
   void eachViewAppliesItsOptions() {
     checkOptions(
         carts, view -> view.put("options", "a", Seen.NOTHING), view -> view.get("options"));
+    checkOptions(client.counters("carts", Codec.utf8()), view -> view.add("options", 1), view -> view.get("options"));
     checkOptions(rows.sets(), view -> view.add("options", "a"), view -> view.get("options"));
     checkOptions(
         rows.maps(Codec.utf8()),

@@ -25,6 +25,7 @@ import picocli.CommandLine.Parameters;
     footer = {
       "%nExamples:",
       "  kv del greeting",
+      "  kv del hits --counter -k carts     only the counter, in a keyspace with siblings",
       "  kv del --prefix user:7:            asks first",
       "  kv del --start b --end d --yes     from b (inclusive) to d (exclusive)",
       "%nA range is deleted in batches of up to 1000 rows, shard by shard. If interrupted, run it"
@@ -54,6 +55,9 @@ public final class DeleteCommand implements Callable<Integer>, WritingCommand {
   @Option(names = "--yes", description = "Deletes a range without asking.")
   private boolean confirmed;
 
+  @Option(names = "--counter", description = "In a keyspace with siblings: deletes only the key's counter. Concurrent increments survive.")
+  private boolean counter;
+
   private final Terminal terminal;
 
   public DeleteCommand(Terminal terminal) {
@@ -72,12 +76,10 @@ public final class DeleteCommand implements Callable<Integer>, WritingCommand {
     }
     if (key != null) {
       byte[] bytes = form.bytes(key);
-      return request.run(
-          terminal,
-          rows ->
-              SiblingValues.areIn(rows)
-                  ? new SiblingValues(terminal, request.json(), rows).delete(bytes)
-                  : delete(rows, bytes));
+      return request.run(terminal, rows -> deleteKey(rows, bytes));
+    }
+    if (counter) {
+      throw CommandFailed.usage("--counter deletes one counter, not a range", "give a KEY");
     }
     ScanRange range =
         ScanRange.prefix(form.bytes(prefix)).from(form.bytes(start)).to(form.bytes(end));
@@ -88,6 +90,18 @@ public final class DeleteCommand implements Callable<Integer>, WritingCommand {
           Exit exit = confirmed || deleter.isConfirmed() ? deleter.run() : Exit.REFUSED;
           return exit.code();
         });
+  }
+
+  private int deleteKey(Keyspace rows, byte[] bytes) {
+    if (SiblingValues.areIn(rows)) {
+      var values = new SiblingValues(terminal, request.json(), rows);
+      return counter ? values.deleteCounter(bytes) : values.delete(bytes);
+    }
+    if (counter) {
+      throw CommandFailed.usage(
+          "--counter is for keyspaces that keep siblings, and '" + rows.name() + "' does not", "leave it out");
+    }
+    return delete(rows, bytes);
   }
 
   private int delete(Keyspace rows, byte[] bytes) {

@@ -17,6 +17,9 @@ import io.capstan.client.shell.Exit;
 import io.capstan.client.shell.Terminal;
 import io.capstan.client.shell.output.Bytes;
 import io.capstan.client.shell.output.Json;
+import io.capstan.error.CapstanException;
+import io.capstan.error.Failure;
+import java.util.concurrent.CompletionException;
 import io.capstan.ring.PartKey;
 import java.time.Duration;
 import java.util.List;
@@ -161,8 +164,8 @@ record SiblingValues(Terminal terminal, boolean json, Keyspace rows) {
   }
 
   /**
-   * Deletes a key's current siblings, set elements and map fields. Counters are not deleted,
-   * because other clients may be incrementing them.
+   * Deletes a key's current siblings, set elements and map fields, or its counter if it has nothing
+   * else. A counter next to other values is kept, as in release 2.
    */
   int delete(byte[] key) {
     Siblings found = await(siblings().get(key));
@@ -178,15 +181,35 @@ record SiblingValues(Terminal terminal, boolean json, Keyspace rows) {
     boolean existed =
         !found.values().isEmpty() || !others.set().isEmpty() || !others.map().isEmpty();
     if (!existed && others.counter() != 0) {
+      return deleteCounter(key);
+    }
+    if (others.counter() != 0) {
+      terminal.say("kv: the key's counter was kept; to delete it: kv del KEY --counter");
+    }
+    return printDeleted(key, existed);
+  }
+
+  /** Deletes a key's counter. A counter whose value is 0 is reported as absent. */
+  int deleteCounter(byte[] key) {
+    AsyncCounters counters = new AsyncCounters(rows.async());
+    long value = await(counters.get(key)).value();
+    try {
+      await(counters.delete(key));
+    } catch (CompletionException e) {
+      if (CapstanException.from(e).failure() != Failure.VERSION_UNSUPPORTED) {
+        throw e;
+      }
       // No single increment can cancel the minimum value.
       String reset =
-          others.counter() == Long.MIN_VALUE
-              ? "1, then kv incr KEY -- " + Long.MAX_VALUE
-              : Long.toString(-others.counter());
+          value == Long.MIN_VALUE ? "1, then kv incr KEY -- " + Long.MAX_VALUE : Long.toString(-value);
       throw CommandFailed.usage(
-          "a counter cannot be deleted, because other clients may be incrementing it",
-          "set it to 0: kv incr KEY -- " + reset);
+          "a counter cannot be deleted until the cluster's upgrade is finished",
+          "run kv admin upgrade --finish, or set it to 0: kv incr KEY -- " + reset);
     }
+    return printDeleted(key, value != 0);
+  }
+
+  private int printDeleted(byte[] key, boolean existed) {
     var answers = new Answers(terminal, json);
     answers.print(
         List.of(),

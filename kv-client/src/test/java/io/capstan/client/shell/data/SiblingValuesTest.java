@@ -193,6 +193,8 @@ class SiblingValuesTest {
     run(2, "put", "a", "1", "-k", "k", "--seen", "none");
     run(2, "put", "a", "1", "-k", "carts", "--seen", "%");
     run(2, "incr", "hits", "1", "-k", "carts", "--ttl", "1m");
+    run(2, "del", "hits", "--counter", "-k", "k");
+    run(2, "del", "--prefix", "h", "--yes", "--counter", "-k", "carts");
     run(2, "keyspace", "create", "x", "--siblings");
     run(
         2,
