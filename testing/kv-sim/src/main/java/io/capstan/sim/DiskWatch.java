@@ -1,5 +1,6 @@
 package io.capstan.sim;
 
+import io.capstan.ring.PartKey;
 import io.capstan.server.core.Row;
 import io.capstan.server.core.quorum.ExpiryMark;
 import io.capstan.server.core.quorum.LastWriteWins;
@@ -10,7 +11,7 @@ import io.capstan.version.Stamp;
 import java.util.Arrays;
 import java.util.List;
 import java.util.function.IntPredicate;
-import java.util.function.IntToLongFunction;
+import java.util.function.ToLongFunction;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -23,14 +24,15 @@ final class DiskWatch {
   private final IntPredicate holds;
   private final Judge judge;
   private final Coverage coverage;
-  private final IntToLongFunction purgedMillis;
+  private final ToLongFunction<RowKey> purgedMillis;
 
   /**
    * Creates an observer.
    *
    * @param keys the on-disk keys of all rows that clients use, indexed by key number
    * @param holds tests whether the node considers itself a replica of a key
-   * @param purgedMillis maps a slice to the time up to which its tombstones may be removed
+   * @param purgedMillis maps a row to the time up to which the tombstones of its slice may be
+   *     removed
    */
   DiskWatch(
       String node,
@@ -38,7 +40,7 @@ final class DiskWatch {
       IntPredicate holds,
       Judge judge,
       Coverage coverage,
-      IntToLongFunction purgedMillis) {
+      ToLongFunction<RowKey> purgedMillis) {
     this.purgedMillis = purgedMillis;
     this.node = node;
     this.keys = keys;
@@ -51,7 +53,7 @@ final class DiskWatch {
   void changes(RowStore rows, RowStore.Change change) {
     if (change instanceof RowStore.Change.Put put) {
       switch (RowKey.parse(put.key()).kind()) {
-        case ROW -> replaces(stamp(rows, put.key()), put);
+        case ROW -> replaces(rows.get(put.key()), put);
         case HINT -> coverage.saw(Mechanism.HINT_KEPT);
         default -> {}
       }
@@ -83,18 +85,20 @@ final class DiskWatch {
     byte[] value = rows.get(key);
     if (value != null
         && LastWriteWins.removableFromMillis(RowCodec.decode(key, value))
-            >= purgedMillis.applyAsLong(RowKey.parse(key).shard())) {
+            >= purgedMillis.applyAsLong(RowKey.parse(key))) {
       judge.violated(node + ": removed a row that was not yet eligible for tombstone GC");
     }
     judge.purged();
   }
 
-  private void replaces(@Nullable Stamp present, RowStore.Change.Put put) {
-    if (present != null && stamp(put.key(), put.value()).compareTo(present) < 0) {
+  private void replaces(byte @Nullable [] present, RowStore.Change.Put put) {
+    Row row = RowCodec.decode(put.key(), put.value());
+    if (present != null
+        && !LastWriteWins.merge(RowCodec.decode(put.key(), present), row).row().equals(row)) {
       judge.violated(node + ": an earlier row replaced a later one");
     }
-    Row row = RowCodec.decode(put.key(), put.value());
-    if (ExpiryMark.is(row) && !judge.mayBeDiscarded(ExpiryMark.stampOfWrite(row))) {
+    boolean isPlain = PartKey.parse(RowKey.parse(put.key()).rest()).isEmpty();
+    if (isPlain && ExpiryMark.is(row) && !judge.mayBeDiscarded(ExpiryMark.stampOfWrite(row))) {
       judge.violated(node + ": discarded a value that has not expired by two clocks");
     }
   }

@@ -4,13 +4,17 @@ import com.google.protobuf.ByteString;
 import io.capstan.log.v1.Bootstrap;
 import io.capstan.log.v1.ClusterMetadata;
 import io.capstan.log.v1.MetadataCommand;
+import io.capstan.ring.CrdtKey;
+import io.capstan.ring.PartKey;
 import io.capstan.ring.Token;
 import io.capstan.server.membership.ClusterState;
 import io.capstan.server.membership.MetadataApplier;
 import io.capstan.server.membership.MetadataTransition;
 import io.capstan.server.storage.ShardKeys;
 import io.capstan.v1.AlterKeyspaceRequest;
+import io.capstan.v1.CreateKeyspaceRequest;
 import io.capstan.v1.Keyspace;
+import io.capstan.v1.Mode;
 import io.capstan.v1.Node;
 import java.util.List;
 import java.util.Map;
@@ -23,6 +27,7 @@ import java.util.stream.IntStream;
  */
 final class Formation {
   static final String KEYSPACE = MetadataTransition.FIRST_EVENTUAL_KEYSPACE;
+  private static final String CRDT_KEYSPACE = "crdts";
   private static final int REPLICATION = 3;
 
   /** All keys fall into this many slices, which limits the work of anti-entropy. */
@@ -43,15 +48,24 @@ final class Formation {
   private final List<byte[]> diskKeys;
   private final int[] slices = KEYS.stream().mapToInt(Formation::slice).toArray();
 
-  private record Size(int nodes, int syncMillis, boolean hasFormat9) {}
+  private record Size(int nodes, int syncMillis, boolean hasFormat9, boolean hasCrdts) {}
 
   private Formation(Size size) {
     nodes = IntStream.rangeClosed(1, size.nodes()).mapToObj(n -> "n" + n).toList();
+    ClusterMetadata plain = metadata(nodes, size.syncMillis());
+    var crdts =
+        CreateKeyspaceRequest.newBuilder()
+            .setName(CRDT_KEYSPACE)
+            .setMode(Mode.MODE_EVENTUAL)
+            .setSiblings(true);
     state =
         new ClusterState(
-            metadata(nodes, size.syncMillis()).toBuilder()
-                .setFormat(size.hasFormat9() ? MetadataApplier.FORMAT_OF_RECOVERY : 0)
-                .build());
+            (size.hasCrdts()
+                    ? after(plain, MetadataCommand.newBuilder().setCreateKeyspace(crdts))
+                    : plain)
+                .toBuilder()
+                    .setFormat(size.hasFormat9() ? MetadataApplier.FORMAT_OF_RECOVERY : 0)
+                    .build());
     int incarnation = keyspace().getIncarnation();
     diskKeys =
         KEYS.stream()
@@ -61,7 +75,8 @@ final class Formation {
 
   static Formation of(Plan plan) {
     return MADE.computeIfAbsent(
-        new Size(plan.nodes(), plan.syncMillis(), plan.hasFormat9()), Formation::new);
+        new Size(plan.nodes(), plan.syncMillis(), plan.hasFormat9(), plan.hasCrdts()),
+        Formation::new);
   }
 
   private static ClusterMetadata metadata(List<String> ids, int syncMillis) {
@@ -125,6 +140,17 @@ final class Formation {
 
   Keyspace keyspace() {
     return state.keyspace(KEYSPACE, 0);
+  }
+
+  Keyspace crdtKeyspace() {
+    return state.keyspace(CRDT_KEYSPACE, 0);
+  }
+
+  /** Returns the CRDT under a key: siblings, a set or a counter. */
+  CrdtKey crdt(int number) {
+    return new CrdtKey(
+        key(number),
+        List.of(PartKey.Kind.VALUE, PartKey.Kind.ELEMENT, PartKey.Kind.COUNT).get(number % 3));
   }
 
   ByteString key(int number) {

@@ -160,6 +160,11 @@ final class Judge {
     }
   }
 
+  /** Counts a successful read. */
+  void counted(Level level) {
+    reads.merge(level, 1L, Long::sum);
+  }
+
   /** Returns the number of successful reads by level. */
   Map<Level, Long> reads() {
     return reads;
@@ -196,7 +201,7 @@ final class Judge {
       ClockSpan clock,
       @Nullable Stamp version,
       Optional<ByteString> value) {
-    reads.merge(read.level(), 1L, Long::sum);
+    counted(read.level());
     if (value.isEmpty() && isMark(version, least(read.key(), floor))) {
       return;
     }

@@ -38,6 +38,10 @@ record Plan(
   private static final int MOVES_EVERY = 3;
   private static final int RELEASE_2_FORMAT_EVERY = 7;
   private static final int MOVES_MAX = 3;
+  private static final int CRDTS_EVERY = 5;
+  private static final int CRDT_KEYS = 6;
+  private static final int EXCURSIONS_EVERY = 4;
+  private static final long EXCURSION_MILLIS = 3_600_000;
   private static final int SLOWER = 8;
   private static final int NODES_MAX = 7;
   private static final int OPERATIONS = 200;
@@ -69,6 +73,16 @@ record Plan(
       addMoves(random, nodes, steps);
     }
     steps.add(new Step.HandOver(random.nextInt(MILLIS), random.nextInt(clients)));
+    if (hasCrdts(seed)) {
+      // Keep a few plain operations, so that sessions span two keyspaces.
+      steps.subList(0, OPERATIONS * 3 / 4).clear();
+      for (int i = 0; i < OPERATIONS; i++) {
+        steps.add(crdtOperation(random, clients, hasty));
+      }
+    }
+    if (random.nextInt(EXCURSIONS_EVERY) == 0) {
+      addExcursion(random, clients, steps);
+    }
     steps.sort(Comparator.comparingLong(Step::atMillis));
     long last = steps.get(steps.size() - 1).atMillis();
     return new Plan(seed, nodes, clients, keys, syncMillis, steps, last);
@@ -124,6 +138,39 @@ record Plan(
     return new Step.Read(at, client, key, level, quorum);
   }
 
+  private static Step crdtOperation(SplittableRandom random, int clients, boolean hasty) {
+    Step.Crdt.Action action =
+        switch (random.nextInt(10)) {
+          case 0, 1, 2, 3 -> Step.Crdt.Action.READ;
+          case 4 -> Step.Crdt.Action.REMOVE;
+          default -> Step.Crdt.Action.ADD;
+        };
+    Quorum quorum =
+        hasty && random.nextInt(4) > 0 ? Quorum.QUORUM_ONE : Quorum.forNumber(random.nextInt(4));
+    Level level = random.nextBoolean() ? Level.LEVEL_SESSION : Level.LEVEL_EVENTUAL;
+    return new Step.Crdt(
+        random.nextInt(MILLIS),
+        random.nextInt(clients),
+        random.nextInt(CRDT_KEYS),
+        action,
+        level,
+        quorum,
+        random.nextInt(1_000));
+  }
+
+  /** Sets a client's clock an hour off for a while, and gives a client a cookie from the future. */
+  private static void addExcursion(SplittableRandom random, int clients, List<Step> steps) {
+    int client = random.nextInt(clients);
+    long at = random.nextInt(MILLIS / 2);
+    steps.add(
+        new Step.SetClientClock(
+            at, client, random.nextInt(4) == 0 ? -EXCURSION_MILLIS : EXCURSION_MILLIS));
+    steps.add(
+        new Step.SetClientClock(
+            at + random.nextInt(FAULT_MILLIS_MIN, FAULT_MILLIS_MAX), client, 0));
+    steps.add(new Step.FutureCookie(random.nextInt(MILLIS), random.nextInt(clients)));
+  }
+
   /** Drains some nodes and adds most of them back, whether or not the drain has finished. */
   private static void addMoves(SplittableRandom random, int nodes, List<Step> steps) {
     int moves = random.nextInt(1, MOVES_MAX + 1);
@@ -144,6 +191,26 @@ record Plan(
 
   /** Returns false if the cluster can still be downgraded to release 2. */
   boolean hasFormat9() {
-    return seed % RELEASE_2_FORMAT_EVERY != 0;
+    return seed % RELEASE_2_FORMAT_EVERY != 0 || hasCrdts();
+  }
+
+  /** Returns true if most operations are on CRDTs, in a second keyspace. */
+  boolean hasCrdts() {
+    return hasCrdts(seed);
+  }
+
+  /** Enables CRDTs more often in runs with tombstone GC, where they are folded. */
+  private static boolean hasCrdts(long seed) {
+    return seed % CRDTS_EVERY == 0 || seed % (3 * PURGES_EVERY) == PURGES_EVERY;
+  }
+
+  /** Returns true if the first client uses CRDTs as release 2 does, through part rows. */
+  boolean hasRelease2Client() {
+    return seed % RELEASE_2_FORMAT_EVERY <= 1;
+  }
+
+  /** Returns true if an update that only one replica has stored may be lost. */
+  boolean mayLoseUnsettled() {
+    return (moves() && purges()) || steps.stream().anyMatch(Step.Wipe.class::isInstance);
   }
 }

@@ -42,6 +42,7 @@ final class SimulatedCall {
   private final OperationHeader header;
   private final Operation operation;
   private final End end;
+  private final Runnable onClockSkew;
   private final List<String> nodes;
   private final long endNanos;
   private int attempts;
@@ -76,7 +77,9 @@ final class SimulatedCall {
       List<String> holders,
       OperationHeader header,
       Operation operation,
+      Runnable onClockSkew,
       End end) {
+    this.onClockSkew = onClockSkew;
     this.client = client;
     this.avoided = avoided;
     this.cluster = cluster;
@@ -103,7 +106,7 @@ final class SimulatedCall {
     String node = nodes.get(attempts % nodes.size());
     int attempt = ++attempts;
     awaitedAttempt = attempt;
-    if (attempt > 1 && !operation.hasGet()) {
+    if (attempt > 1 && (operation.hasPut() || operation.hasDelete())) {
       cluster.coverage().saw(Mechanism.WRITE_RETRIED);
     }
     Request request =
@@ -163,7 +166,10 @@ final class SimulatedCall {
       case INTERNAL ->
           cluster.judge().violated(node + " failed: " + response.outcome().getError().getMessage());
       case NOT_CAUGHT_UP -> cluster.coverage().saw(Mechanism.FLOOR);
-      case CLOCK_SKEW -> cluster.coverage().saw(Mechanism.CLOCK_GUARD);
+      case CLOCK_SKEW -> {
+        cluster.coverage().saw(Mechanism.CLOCK_GUARD);
+        onClockSkew.run();
+      }
       default -> {}
     }
   }

@@ -5,8 +5,8 @@ import io.capstan.client.session.HeldToken;
 import io.capstan.client.session.Stamps;
 import io.capstan.runtime.Stamper;
 import io.capstan.server.membership.ClusterState;
-import io.capstan.session.KeyId;
 import io.capstan.session.SessionToken;
+import io.capstan.session.UnsettledFloors;
 import io.capstan.sim.ClientWrite.Fate;
 import io.capstan.sim.SimulatedCall.Answer;
 import io.capstan.v1.Delete;
@@ -19,8 +19,10 @@ import io.capstan.v1.OperationHeader;
 import io.capstan.v1.OutcomeHeader;
 import io.capstan.v1.Put;
 import io.capstan.v1.Quorum;
+import io.capstan.version.HybridTime;
 import io.capstan.version.Stamp;
 import io.capstan.version.Version;
+import java.time.Duration;
 import java.time.Instant;
 import java.util.ArrayDeque;
 import java.util.Comparator;
@@ -42,6 +44,9 @@ final class SimulatedClient {
   /** The average number of requests between placement refreshes. */
   private static final int REFRESH_EVERY = 8;
 
+  /** More than any clock is off, except during an excursion. */
+  private static final long AHEAD_MILLIS_MAX = 600_000;
+
   private final String id;
   private final SimulatedCluster cluster;
   private final SplittableRandom random;
@@ -53,7 +58,13 @@ final class SimulatedClient {
   private final Map<String, Long> avoided = new HashMap<>();
   private HeldToken token = new HeldToken(Optional.empty());
   private ClusterState placed;
-  private boolean busy;
+  private final CrdtClient crdts;
+  private long excursionMillis;
+  private int calls;
+
+  /** Whether the client has stamped a write during an excursion, and no node has rejected one. */
+  private boolean awaitsRejection;
+
   private int values;
 
   SimulatedClient(String id, SimulatedCluster cluster, SplittableRandom random) {
@@ -63,13 +74,50 @@ final class SimulatedClient {
     this.placed = cluster.metadata().state();
     this.clockErrorMillis = random.nextInt(-2_000, 2_000);
     this.stamps =
-        new Stamps(
-            new Stamper(random.split()),
-            () -> Instant.ofEpochMilli(cluster.wallMillis() + clockErrorMillis));
+        new Stamps(new Stamper(random.split()), () -> Instant.ofEpochMilli(clockMillis()));
+    this.crdts =
+        new CrdtClient(
+            this, cluster, random, id.equals("c0") && cluster.plan().hasRelease2Client());
+  }
+
+  long clockMillis() {
+    return cluster.wallMillis() + clockErrorMillis + excursionMillis;
+  }
+
+  void setClock(long errorMillis) {
+    excursionMillis = errorMillis;
+  }
+
+  HeldToken token() {
+    return token;
+  }
+
+  /** Issues a stamp in another session, whose token is an hour ahead. No node would accept it. */
+  void useFutureCookie() {
+    Stamp future =
+        new Stamp(
+            HybridTime.ofMillis(cluster.wallMillis() + Duration.ofHours(1).toMillis()), 0, 0, 0);
+    HeldToken cookie = new HeldToken(Optional.of(placed.newSession().withTime(future)));
+    stamps.rejected(cluster.clientBugs().stamp(id, stamp(stamps.next(cookie))));
+  }
+
+  /**
+   * Returns the stamp of the next write. Once a node has rejected a stamp from the future, the next
+   * one must follow the clock again.
+   */
+  Stamp nextStamp() {
+    Stamp stamp = cluster.clientBugs().stamp(id, stamp(stamps.next(token)));
+    if (!awaitsRejection
+        && excursionMillis <= 0
+        && stamp.time().millis() - cluster.wallMillis() > AHEAD_MILLIS_MAX) {
+      cluster.judge().violated(id + " still stamps its writes in the future: " + stamp);
+    }
+    awaitsRejection |= excursionMillis > 0;
+    return stamp;
   }
 
   boolean isIdle() {
-    return !busy && waiting.isEmpty();
+    return calls == 0 && waiting.isEmpty();
   }
 
   /** Queues a step, which runs after all earlier steps have completed. */
@@ -82,32 +130,36 @@ final class SimulatedClient {
    * Continues with a token in which other keys have evicted everything that the session has seen.
    */
   void handOver() {
-    Map<KeyId, Stamp> others = new HashMap<>();
     int keyspace = cluster.formation().keyspace().getIncarnation();
-    for (int hash = 0; hash <= SessionToken.KEYS_MAX; hash++) {
-      KeyId key = new KeyId(keyspace, hash);
-      token.latestStamp().ifPresent(latest -> others.put(key, latest));
-    }
-    token = new HeldToken(Optional.of(token.current().withStamps(others)));
+    token.merge(
+        placed
+            .newSession()
+            .withUnsettled(Map.of(keyspace, new UnsettledFloors(Map.of(), token.latestStamp()))));
+    token = new HeldToken(Optional.of(SessionToken.parse(token.current().toBytes())));
   }
 
   private void next() {
-    if (busy || waiting.isEmpty()) {
-      return;
-    }
-    busy = true;
-    Step step = waiting.remove();
-    if (step instanceof Step.Write write) {
-      write(write);
-    } else if (step instanceof Step.Read read) {
-      read(read);
-    } else {
-      throw new AssertionError(step);
+    while (calls == 0 && !waiting.isEmpty()) {
+      Step step = waiting.remove();
+      if (step instanceof Step.Write write) {
+        write(write);
+      } else if (step instanceof Step.Read read) {
+        read(read);
+      } else if (step instanceof Step.Crdt crdt) {
+        crdts.run(crdt);
+      } else {
+        throw new AssertionError(step);
+      }
     }
   }
 
-  private void call(
-      int key, OperationHeader.Builder header, Operation operation, SimulatedCall.End end) {
+  /** Sends a request. The next step begins once no request is in flight. */
+  void call(int key, OperationHeader.Builder header, Operation operation, SimulatedCall.End end) {
+    calls++;
+    Optional<Stamp> stamp =
+        Optional.of(header.getStamp())
+            .filter(bytes -> !bytes.isEmpty())
+            .map(SimulatedClient::stamp);
     new SimulatedCall(
             id,
             avoided,
@@ -116,23 +168,30 @@ final class SimulatedClient {
             placed.holdersOfSlice(cluster.formation().slice(key)).all(),
             header.build(),
             operation,
+            () -> stamp.ifPresent(this::rejected),
             (answer, mayHaveHappened) -> {
               if (answer != null) {
                 token.merge(answer.response().header());
+                stamp.ifPresent(stamps::accepted);
               }
               end.with(answer, mayHaveHappened);
               if (answer == null || random.nextInt(REFRESH_EVERY) == 0) {
                 placed = cluster.metadata().state();
               }
-              busy = false;
+              calls--;
               next();
             })
         .attempt();
   }
 
+  private void rejected(Stamp stamp) {
+    stamps.rejected(stamp);
+    awaitsRejection &= stamp.time().millis() - cluster.wallMillis() < AHEAD_MILLIS_MAX;
+  }
+
   private void write(Step.Write step) {
-    ByteString stampBytes = stamps.next(token);
-    Stamp stamp = stamp(stampBytes);
+    Stamp stamp = nextStamp();
+    ByteString stampBytes = ByteString.copyFrom(stamp.toBytes());
     Optional<ByteString> value =
         step.deletes()
             ? Optional.empty()
@@ -220,12 +279,20 @@ final class SimulatedClient {
     }
   }
 
-  private static Stamp stamp(ByteString version) {
+  static Stamp stamp(ByteString version) {
     return (Stamp) Version.parse(version.toByteArray());
   }
 
+  @Override
+  public String toString() {
+    return id;
+  }
+
   private OperationHeader.Builder header(Quorum quorum) {
-    Keyspace keyspace = cluster.formation().keyspace();
+    return header(cluster.formation().keyspace(), quorum);
+  }
+
+  static OperationHeader.Builder header(Keyspace keyspace, Quorum quorum) {
     return OperationHeader.newBuilder()
         .setKeyspace(keyspace.getName())
         .setKeyspaceIncarnation(keyspace.getIncarnation())

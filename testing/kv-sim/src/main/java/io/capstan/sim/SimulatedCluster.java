@@ -28,9 +28,17 @@ final class SimulatedCluster {
   private final Map<String, SimulatedNode> nodes = new LinkedHashMap<>();
   private final List<SimulatedClient> clients = new ArrayList<>();
   private final EndState end;
+  private final ClientBugs clientBugs;
+  private final CrdtJudge crdts;
 
   SimulatedCluster(Plan plan, Substitutes substitutes) {
+    this(plan, substitutes, ClientBugs.NONE);
+  }
+
+  SimulatedCluster(Plan plan, Substitutes substitutes, ClientBugs clientBugs) {
     this.plan = plan;
+    this.clientBugs = clientBugs;
+    this.crdts = new CrdtJudge(this, plan);
     this.formation = Formation.of(plan);
     SplittableRandom random = new SplittableRandom(~plan.seed());
     this.metadata = new SimulatedMetadata(this, formation, plan, random.split());
@@ -44,6 +52,18 @@ final class SimulatedCluster {
     for (int i = 0; i < plan.clients(); i++) {
       clients.add(new SimulatedClient("c" + i, this, random.split()));
     }
+  }
+
+  Plan plan() {
+    return plan;
+  }
+
+  ClientBugs clientBugs() {
+    return clientBugs;
+  }
+
+  CrdtJudge crdts() {
+    return crdts;
   }
 
   Formation formation() {
@@ -93,6 +113,14 @@ final class SimulatedCluster {
     return referenceClock.millis();
   }
 
+  /** Returns the latest time that the clock of any node has reached. */
+  long latestMillis() {
+    return nodes.values().stream()
+        .mapToLong(node -> node.clock().latestMillis())
+        .max()
+        .orElseThrow();
+  }
+
   /** Returns the latest time that the clocks of two nodes have reached. */
   private long reachedByTwoMillis() {
     long[] latest =
@@ -111,6 +139,7 @@ final class SimulatedCluster {
     }
     if (judge.violation().isEmpty()) {
       end.judge(judge);
+      crdts.atEnd();
     }
     return new Outcome(
         plan.seed(),
@@ -146,6 +175,12 @@ final class SimulatedCluster {
       clients.get(write.client()).take(write);
     } else if (step instanceof Step.Read read) {
       clients.get(read.client()).take(read);
+    } else if (step instanceof Step.Crdt crdt) {
+      clients.get(crdt.client()).take(crdt);
+    } else if (step instanceof Step.SetClientClock clock) {
+      clients.get(clock.client()).setClock(clock.errorMillis());
+    } else if (step instanceof Step.FutureCookie cookie) {
+      clients.get(cookie.client()).useFutureCookie();
     } else if (step instanceof Step.HandOver handOver) {
       clients.get(handOver.client()).handOver();
     } else if (step instanceof Step.Cut cut) {
@@ -195,6 +230,7 @@ final class SimulatedCluster {
   private void healAll() {
     network.cut(Set.of());
     network.disturb(0, Network.TWICE_USUAL);
+    clients.forEach(client -> client.setClock(0));
     for (SimulatedNode node : nodes.values()) {
       node.clock().drift(0);
       node.clock().set(0);
@@ -225,6 +261,8 @@ final class SimulatedCluster {
   }
 
   private boolean isSettled() {
-    return clients.stream().allMatch(SimulatedClient::isIdle) && end.isSettled();
+    return clients.stream().allMatch(SimulatedClient::isIdle)
+        && end.isSettled()
+        && crdts.unfinished().isEmpty();
   }
 }

@@ -10,6 +10,7 @@ import io.capstan.server.eventual.Decisions;
 import io.capstan.server.membership.ClusterState;
 import io.capstan.server.membership.MetadataTransition;
 import io.capstan.server.membership.MovePlan;
+import io.capstan.server.storage.RowKey;
 import io.capstan.v1.ChangeNodesRequest.Change;
 import io.capstan.v1.Duty;
 import java.time.Duration;
@@ -57,6 +58,10 @@ final class SimulatedMetadata {
   /** Returns the time before which the tombstones of a slice may have been removed. */
   long purgedMillis(int slice) {
     return state.purgedMillis(keyspace, slice);
+  }
+
+  long purgedMillis(RowKey row) {
+    return state.purgedMillis(row.keyspaceIncarnation(), row.shard());
   }
 
   /** Commits tombstone GC up to the given time without checking the replicas. */

@@ -19,6 +19,27 @@ sealed interface Step {
 
   record Read(long atMillis, int client, int key, Level level, Quorum quorum) implements Step {}
 
+  /**
+   * An operation on a CRDT, whose type follows from its key.
+   *
+   * @param choice a random number that selects the element, the TTL or the request id
+   */
+  record Crdt(
+      long atMillis, int client, int key, Action action, Level level, Quorum quorum, int choice)
+      implements Step {
+    enum Action {
+      READ,
+      ADD,
+      REMOVE
+    }
+  }
+
+  /** A jump of a client's clock to its usual time plus an offset. */
+  record SetClientClock(long atMillis, int client, long errorMillis) implements Step {}
+
+  /** A write in another session of the same client, whose token has a stamp from the future. */
+  record FutureCookie(long atMillis, int client) implements Step {}
+
   /** A network partition between these nodes and all others. */
   record Cut(long atMillis, Set<String> nodes) implements Step {}
 

@@ -120,6 +120,25 @@ class SimulationTest {
     assertFound(bug.name(), bug::plant);
   }
 
+  @ParameterizedTest
+  @EnumSource
+  @Tag("slow")
+  void aBugOfRelease2IsFound(PlantedCrdtBug bug) {
+    long seed =
+        LongStream.rangeClosed(1, SEEDS_TO_FIND_A_RARE_BUG)
+            .mapToObj(Plan::of)
+            .filter(Plan::hasCrdts)
+            .map(plan -> new SimulatedCluster(plan, bug.plant(), bug.plantInClients()).run())
+            .filter(
+                outcome ->
+                    outcome.violation().filter(what -> what.contains(bug.violation)).isPresent())
+            .findFirst()
+            .orElseThrow(() -> new AssertionError(bug + " is not found"))
+            .seed();
+    assertEquals(Optional.empty(), run(Plan.of(seed), Substitutes.NONE).violation());
+    System.out.printf("[measured] %s is found by seed %d%n", bug, seed);
+  }
+
   private static void assertFound(String name, Supplier<Substitutes> planted) {
 
     Outcome first =
