@@ -375,6 +375,12 @@ public final class AsyncKeyspace {
     return header.toBuilder().setKeyspaceIncarnation(incarnation).build();
   }
 
+  /** Sends an operation to the replicas of a key. */
+  CompletionStage<Completion> submitTo(ByteString key, Operation operation) {
+    return requests.submit(
+        new Request(operation, header, view -> view.targetOf(name, key), deadlineNanos, session));
+  }
+
   /** Sends an operation to one incarnation, so that it cannot reach a recreated keyspace. */
   CompletionStage<Outcome> submitTo(
       int incarnation, Operation operation, Function<ClusterView, Target> target) {

@@ -1,6 +1,7 @@
 package io.capstan.client;
 
 import com.google.protobuf.ByteString;
+import io.capstan.client.retry.Completion;
 import io.capstan.client.routing.ClusterView;
 import io.capstan.ring.CrdtKey;
 import io.capstan.v1.CrdtRead;
@@ -11,6 +12,7 @@ import io.capstan.v1.Operation;
 import io.capstan.v1.Outcome;
 import java.time.Duration;
 import java.util.List;
+import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 import java.util.function.Consumer;
 import java.util.function.Function;
@@ -74,6 +76,19 @@ public final class CrdtRow {
         outcome -> Results.deleted(outcome.getDelete()));
   }
 
+  /** Deletes a counter by reading it and subtracting what the read observed. */
+  public CompletionStage<Answer<WriteResult.Delete>> reset() {
+    return read(CrdtRead.newBuilder().setWantContext(true).build())
+        .thenCompose(
+            read ->
+                read.value().getContext().isEmpty()
+                    ? CompletableFuture.completedFuture(
+                        new Answer<>(
+                            new WriteResult.Delete(false, new byte[0], false), read.receipts()))
+                    : remove(
+                        CrdtRemoval.newBuilder().setContext(read.value().getContext()).build()));
+  }
+
   /**
    * Adds to a counter through one of this client's running totals.
    *
@@ -90,7 +105,14 @@ public final class CrdtRow {
     return update(update, ByteString.EMPTY, Duration.ZERO).thenAccept(done -> {});
   }
 
-  CompletionStage<Answer<WriteResult.Put>> update(
+  /** Sets a running total, and returns whether a majority of the replicas has it durably. */
+  CompletionStage<Boolean> contribute(CrdtUpdate.Contribute.Builder total) {
+    Operation.Builder put = Operations.put(key.row(), ByteString.EMPTY, Duration.ZERO).toBuilder();
+    put.getPutBuilder().getCrdtBuilder().setContribute(total);
+    return rows.submitTo(put.getPut().getKey(), put.build()).thenApply(Completion::settled);
+  }
+
+  private CompletionStage<Answer<WriteResult.Put>> update(
       CrdtUpdate.Builder update, ByteString value, Duration ttl) {
     return send(
         row -> Operations.put(row, value, ttl),

@@ -139,7 +139,9 @@ public final class RangeDeletion {
             });
   }
 
-  /** Returns a result per row. The entries of one CRDT are removed by a single request. */
+  /**
+   * Returns a result per row. The rows of one CRDT are removed together, and a counter entirely.
+   */
   private List<CompletableFuture<Answer<WriteResult.Delete>>> deletes(
       ClusterView view, ScanPage found) {
     boolean hasCrdts = CrdtRow.isSupported(view, rows.name());
@@ -147,7 +149,7 @@ public final class RangeDeletion {
     Map<CrdtKey, List<Long>> entries = new LinkedHashMap<>();
     for (Row row : found.rows()) {
       PartKey part = hasCrdts ? PartKey.parse(ByteString.copyFrom(row.key())).orElse(null) : null;
-      if (part == null || part.kind() == PartKey.Kind.COUNT) {
+      if (part == null) {
         deletes.add(rows.delete(row.key()));
       } else {
         entries
@@ -157,7 +159,10 @@ public final class RangeDeletion {
     }
     entries.forEach(
         (crdt, ids) -> {
-          var removed = rows.crdt(crdt).remove(CrdtRemoval.newBuilder().addAllIds(ids).build());
+          var removed =
+              crdt.isCounter()
+                  ? rows.crdt(crdt).reset()
+                  : rows.crdt(crdt).remove(CrdtRemoval.newBuilder().addAllIds(ids).build());
           deletes.addAll(Collections.nCopies(ids.size(), removed));
         });
     return deletes.stream().map(CompletionStage::toCompletableFuture).toList();

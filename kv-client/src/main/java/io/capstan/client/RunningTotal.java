@@ -18,6 +18,9 @@ import java.util.concurrent.CompletionStage;
 final class RunningTotal {
   private static final long MARGIN_MILLIS_MAX = 60_000;
 
+  /** A lease that ends later than this comes from a clock that has since been corrected. */
+  private static final long AHEAD_MILLIS_MAX = Duration.ofHours(2).toMillis();
+
   private int incarnation;
   private long writer;
   private long sequence;
@@ -33,6 +36,9 @@ final class RunningTotal {
   private long requestedUntilMillis;
   private long usableUntilMillis;
 
+  /** After this time, the rest of the lease is reserved for settling an unknown outcome. */
+  private long renewableUntilMillis;
+
   /** Returns true if the last write had an unknown outcome and another write can settle it. */
   boolean isUncertain(long nowMillis) {
     return isUncertain && nowMillis < usableUntilMillis;
@@ -44,7 +50,9 @@ final class RunningTotal {
         view.keyspace(counter.rows().name()).map(io.capstan.v1.Keyspace::getIncarnation).orElse(0);
     boolean needsPart = !CrdtRow.isSupported(view, counter.rows().name());
     if (current != incarnation
-        || nowMillis >= usableUntilMillis
+        || nowMillis
+            >= (isUncertain ? usableUntilMillis : Math.min(usableUntilMillis, renewableUntilMillis))
+        || (!isPart && requestedUntilMillis - nowMillis > AHEAD_MILLIS_MAX)
         || (isPart != needsPart && !isUncertain)) {
       incarnation = current;
       isPart = needsPart;
@@ -54,6 +62,7 @@ final class RunningTotal {
       leaseUntilMillis = 0;
       requestedUntilMillis = 0;
       usableUntilMillis = isPart ? Long.MAX_VALUE : 0;
+      renewableUntilMillis = usableUntilMillis;
     }
     return total;
   }
@@ -62,14 +71,17 @@ final class RunningTotal {
     long until = Math.max(requestedUntilMillis, nowMillis + lease.toMillis());
     return send(counter, sum, until)
         .whenComplete(
-            (done, thrown) -> {
+            (settled, thrown) -> {
               Failure failure = thrown == null ? null : CapstanException.from(thrown).failure();
               if (failure == null || !failure.definite()) {
                 total = sum; // even if unknown, so that the next write includes it
                 isUncertain = failure != null;
                 requestedUntilMillis = until;
-                if (!isPart && (failure == null || leaseUntilMillis == 0)) {
+                // A renewal that replicas may lose would let them fold a total that is still in
+                // use.
+                if (!isPart && ((failure == null && settled) || leaseUntilMillis == 0)) {
                   leaseUntilMillis = until;
+                  renewableUntilMillis = until - lease.toMillis() / 2;
                   usableUntilMillis = until - Math.min(MARGIN_MILLIS_MAX, lease.toMillis() / 4);
                 }
               } else if (failure == Failure.STAMP_TOO_OLD && !isPart && !isUncertain) {
@@ -78,20 +90,22 @@ final class RunningTotal {
             });
   }
 
-  private CompletionStage<?> send(CrdtRow counter, long sum, long untilMillis) {
+  /** Returns whether a majority of the replicas has stored the renewed lease. */
+  private CompletionStage<Boolean> send(CrdtRow counter, long sum, long untilMillis) {
     if (isPart) {
       PartKey part =
           PartKey.near(counter.key().key(), PartKey.Kind.COUNT, ByteString.EMPTY, writer);
-      return counter.rows().put(part.row().toByteArray(), Long.toString(sum).getBytes(US_ASCII));
+      return counter
+          .rows()
+          .put(part.row().toByteArray(), Long.toString(sum).getBytes(US_ASCII))
+          .thenApply(done -> false);
     }
-    CrdtUpdate.Builder update = CrdtUpdate.newBuilder();
-    update
-        .getContributeBuilder()
-        .setWriter(writer)
-        .setSequence(++sequence)
-        .setTotal(sum)
-        .setLeaseUntilMillis(untilMillis)
-        .setPreviousLeaseUntilMillis(leaseUntilMillis);
-    return counter.update(update, ByteString.EMPTY, Duration.ZERO);
+    return counter.contribute(
+        CrdtUpdate.Contribute.newBuilder()
+            .setWriter(writer)
+            .setSequence(++sequence)
+            .setTotal(sum)
+            .setLeaseUntilMillis(untilMillis)
+            .setPreviousLeaseUntilMillis(leaseUntilMillis));
   }
 }

@@ -132,7 +132,7 @@ final class EventualShards implements AutoCloseable {
     PeerTimeout timeout =
         new PeerTimeout(config.timeouts().requestDeadlineMax(), threads.waiting());
     placements = new Placements(view, runtime.replies(), runtime.timers());
-    remotes = new RemoteReplicas(links, view, placements, runtime.ticker());
+    remotes = new RemoteReplicas(links, view, placements, runtime.ticker(), runtime.replies());
     writer =
         new ReplicaWriter(
             threads.writing(),
@@ -190,10 +190,15 @@ final class EventualShards implements AutoCloseable {
             runtime.timers(),
             eventual.hedgeAfter(),
             this::hasRegisters);
+    CrdtHints crdtHints =
+        new CrdtHints(
+            own,
+            key -> view.get().purgedMillis(key.keyspaceIncarnation(), key.slice()),
+            runtime.replies());
     delivery =
         new HintDelivery(
             hints,
-            node -> replicas.of(node).map(target -> CrdtHints.target(target, own)),
+            node -> replicas.of(node).map(crdtHints::target),
             runtime.clock()::millis,
             runtime.replies(),
             runtime.timers());

@@ -9,7 +9,6 @@ import io.capstan.error.CapstanException;
 import io.capstan.error.Failure;
 import io.capstan.ring.PartKey;
 import io.capstan.v1.CrdtRead;
-import io.capstan.v1.CrdtRemoval;
 import java.math.BigInteger;
 import java.time.Duration;
 import java.util.List;
@@ -68,7 +67,7 @@ public final class AsyncCounters {
   /**
    * Adds {@code delta} to a counter. If the outcome is unknown, do not repeat the addition: this
    * instance's next successful addition to the counter includes it, even an addition of 0. That
-   * holds until the lease of its last successful addition ends; the outcome then stays unknown.
+   * holds for about half the lease; afterward, the outcome stays unknown.
    */
   public CompletionStage<Void> add(byte[] key, long delta) {
     Entries counter = counter(key);
@@ -109,15 +108,7 @@ public final class AsyncCounters {
   public CompletionStage<Void> delete(byte[] key) {
     return counter(key)
         .either(
-            crdt ->
-                crdt.read(CrdtRead.newBuilder().setWantContext(true).build())
-                    .thenApply(read -> read.value().getContext())
-                    .thenCompose(
-                        context ->
-                            context.isEmpty()
-                                ? CompletableFuture.completedFuture(null)
-                                : crdt.remove(CrdtRemoval.newBuilder().setContext(context).build())
-                                    .thenAccept(done -> {})),
+            crdt -> crdt.reset().thenAccept(done -> {}),
             parts ->
                 CompletableFuture.failedFuture(
                     CapstanException.of(

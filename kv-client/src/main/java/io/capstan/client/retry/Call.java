@@ -457,7 +457,8 @@ final class Call implements Exchange.Listener, IdWaiter {
             answer.getHeader().getReceipt(),
             attempts,
             callRoute.address(),
-            elapsed);
+            elapsed,
+            answer.getHeader().getUnsettled().isEmpty());
     if (!isWatch()) {
       context.limit.succeeded(elapsed, deadline.endNanos() - deadline.startNanos());
     }

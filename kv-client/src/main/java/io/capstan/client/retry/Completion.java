@@ -11,6 +11,12 @@ import io.capstan.v1.Receipt;
  * @param attempts the number of attempts, which is 1 if there was no retry
  * @param address the {@code host:port} that responded
  * @param elapsedNanos the time from the call to the response
+ * @param settled false if fewer than a majority of the replicas may have a row in the response
  */
 public record Completion(
-    Outcome outcome, Receipt receipt, int attempts, String address, long elapsedNanos) {}
+    Outcome outcome,
+    Receipt receipt,
+    int attempts,
+    String address,
+    long elapsedNanos,
+    boolean settled) {}

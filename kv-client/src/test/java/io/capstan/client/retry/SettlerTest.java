@@ -237,7 +237,7 @@ class SettlerTest {
       receipt.setVersion(ByteString.copyFrom(stamp(n).toBytes()));
     }
     return CompletableFuture.completedFuture(
-        new Completion(Outcome.getDefaultInstance(), receipt.build(), 1, "n1", 0));
+        new Completion(Outcome.getDefaultInstance(), receipt.build(), 1, "n1", 0, true));
   }
 
   private OutcomeHeader answer(int n, Stamp stamp, boolean settled) {

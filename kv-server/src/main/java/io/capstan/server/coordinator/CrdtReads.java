@@ -84,10 +84,16 @@ final class CrdtReads {
               List<Part> parts = live(snapshot, read);
               CrdtValue value =
                   crdt.isCounter()
-                      ? count(snapshot, parts, read, startMillis)
+                      ? count(crdt, snapshot, parts, read, startMillis)
                       : entries(snapshot, parts);
-              boolean settled =
-                  snapshot.settled() && snapshot.isWhole() && CrdtTokens.canSettle(context);
+              boolean settled = snapshot.settled() && snapshot.isWhole();
+              // Only a majority read that failed to write back adds a floor, which costs
+              // availability.
+              boolean addsFloor = level == Level.LEVEL_SESSION && !snapshot.settled();
+              Optional<Stamp> reported =
+                  addsFloor
+                      ? floor(snapshot)
+                      : floor.exact().filter(given -> settled && CrdtTokens.canSettle(context));
               // The stamps of a counter's state are not those of writes.
               Optional<Stamp> latest =
                   parts.stream()
@@ -95,12 +101,7 @@ final class CrdtReads {
                       .findFirst()
                       .map(part -> LastWriteWins.stamp(part.row()));
               OutcomeHeader.Builder header =
-                  CrdtTokens.header(
-                      context,
-                      key.key(),
-                      latest,
-                      settled ? floor.exact() : floor(snapshot),
-                      settled);
+                  CrdtTokens.header(context, key.key(), latest, reported, !addsFloor);
               if (context.header().getWantReceipt()) {
                 header.setReceipt(receipt(context, level, key, snapshot, needed));
               }
@@ -162,13 +163,13 @@ final class CrdtReads {
   }
 
   private static CrdtValue count(
-      Snapshot snapshot, List<Part> parts, CrdtRead read, long startMillis) {
+      CrdtKey crdt, Snapshot snapshot, List<Part> parts, CrdtRead read, long startMillis) {
     BigInteger sum = parts.stream().map(Part::amount).reduce(BigInteger.ZERO, BigInteger::add);
     if (!read.getWantContext() || (!snapshot.view().state().hasCounter() && parts.isEmpty())) {
       return CrdtValue.newBuilder().setCount(Counters.exact(sum)).build();
     }
     ByteString observed =
-        Counters.observed(snapshot.view().state(), snapshot.stored(), startMillis).toByteString();
+        CrdtUpdates.context(crdt, snapshot.view().observed(snapshot.stored(), startMillis));
     if (observed.size() > Limits.CRDT_BYTES_MAX / 2) {
       throw CapstanException.of(
           Failure.LIMIT_EXCEEDED,

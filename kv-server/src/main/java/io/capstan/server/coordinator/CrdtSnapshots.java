@@ -70,7 +70,7 @@ final class CrdtSnapshots {
         PartPages.request(key.keyspaceIncarnation(), key.slice(), prefix, afterState);
     return parts(context, crdt, first, needed, found)
         // A fold updates the state before it deletes parts, so the state must be read after them.
-        .thenCompose(done -> found.isEmpty ? early : state(context, key, needed))
+        .thenComposeAsync(done -> found.isEmpty ? early : state(context, key, needed), workers)
         .thenApplyAsync(
             state ->
                 new Snapshot(

@@ -29,7 +29,11 @@ final class CrdtTokens {
     SessionToken seen = latest.map(ofKey::withTime).orElse(ofKey);
     OutcomeHeader.Builder header = OutcomeHeader.newBuilder();
     if (!seen.isEmpty()) {
-      context.setSessionTokens(header.setCrdt(true), seen, settled ? none : ofKey);
+      header
+          .setCrdt(true)
+          .setSession(ByteString.copyFrom(seen.toBytes()))
+          .setUnsettled(
+              settled || ofKey.isEmpty() ? ByteString.EMPTY : ByteString.copyFrom(ofKey.toBytes()));
     }
     return header;
   }

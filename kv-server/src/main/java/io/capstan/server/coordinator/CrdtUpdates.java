@@ -18,6 +18,7 @@ import io.capstan.v1.CrdtRemoval;
 import io.capstan.v1.CrdtUpdate;
 import io.capstan.v1.Put;
 import io.capstan.version.Stamp;
+import java.nio.ByteBuffer;
 import java.time.Duration;
 import java.util.List;
 import java.util.stream.LongStream;
@@ -29,6 +30,8 @@ import java.util.stream.LongStream;
 final class CrdtUpdates {
   private static final int SPAN_MAX = 1 << 20;
   private static final long LEASE_MILLIS_MAX = Duration.ofDays(1).toMillis();
+
+  private static final String FOREIGN_CONTEXT = "the context is not from a read of this counter";
 
   private CrdtUpdates() {}
 
@@ -48,25 +51,36 @@ final class CrdtUpdates {
       require(removal.getIdsCount() > 0, "the removal names no entries");
       return Entries.removal(ids(removal.getIdsList()), millis);
     }
+    CounterState observed = observed(crdt, removal.getContext());
+    Tally tally = observed.getDeleted();
+    require(
+        observed.getDeletedMillis() > 0
+            && LongStream.of(tally.getWritersBeforeMillis(), tally.getRequestsBeforeMillis())
+                .allMatch(cutoff -> cutoff >= 0 && cutoff <= millis),
+        FOREIGN_CONTEXT);
+    return Counters.deletion(
+        observed.toBuilder()
+            .setDeletedMillis(Math.min(millis, observed.getDeletedMillis()))
+            .build());
+  }
+
+  /** Returns the context with which a client can delete what a read of a counter observed. */
+  static ByteString context(CrdtKey counter, CounterState observed) {
+    return fingerprint(counter).concat(observed.toByteString());
+  }
+
+  private static CounterState observed(CrdtKey counter, ByteString context) {
+    require(context.startsWith(fingerprint(counter)), FOREIGN_CONTEXT);
     try {
-      CounterState observed = CounterState.parseFrom(removal.getContext());
-      long latest = millis + LEASE_MILLIS_MAX;
-      require(
-          LongStream.of(
-                      observed.getDeleted().getWritersBeforeMillis(),
-                      observed.getDeleted().getRequestsBeforeMillis())
-                  .allMatch(cutoff -> cutoff >= 0 && cutoff <= observed.getDeletedMillis())
-              && observed.getDeletedMillis() > 0
-              && observed.getDeletedMillis() < latest,
-          "the context is not from a read of a counter");
-      return Counters.deletion(
-          observed.toBuilder()
-              .setDeletedMillis(Math.min(millis, observed.getDeletedMillis()))
-              .build());
+      return CounterState.parseFrom(context.substring(Long.BYTES));
     } catch (InvalidProtocolBufferException e) {
-      throw CapstanException.of(
-          Failure.INVALID_ARGUMENT, "the context is not from a read of a counter");
+      throw CapstanException.of(Failure.INVALID_ARGUMENT, FOREIGN_CONTEXT);
     }
+  }
+
+  private static ByteString fingerprint(CrdtKey counter) {
+    return ByteString.copyFrom(
+        ByteBuffer.allocate(Long.BYTES).putLong(0, Token.of(counter.key().toByteArray())));
   }
 
   private static CrdtState addition(CrdtKey crdt, Put put, Stamp stamp) {

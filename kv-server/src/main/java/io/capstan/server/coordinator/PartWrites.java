@@ -1,5 +1,6 @@
 package io.capstan.server.coordinator;
 
+import io.capstan.log.v1.CounterState;
 import io.capstan.log.v1.CrdtState;
 import io.capstan.ring.CrdtKey;
 import io.capstan.ring.PartKey;
@@ -57,7 +58,10 @@ final class PartWrites {
     }
     boolean isShare = part.equals(Part.share(part.key()));
     if (operation.hasDelete()) {
-      return isShare ? deleteCounter(context, crdt, key) : writes.write(context);
+      if (isShare) {
+        return deleteCounter(context, crdt, key);
+      }
+      return Part.isRequest(part) ? deleteRequest(context, crdt, part) : writes.write(context);
     }
     BigInteger amount = Part.number(operation.getPut().getValue()).orElse(null);
     if (amount == null
@@ -110,10 +114,36 @@ final class PartWrites {
                       context,
                       crdt,
                       Counters.deletion(
-                          Counters.observed(state, found.stored(), stamp.time().millis())),
+                          found.view().observed(found.stored(), stamp.time().millis())),
                       stamp,
                       true)
                   : writes.write(context);
+            });
+  }
+
+  /**
+   * Subtracts an addition with a request id. A tombstone would race with the fold of the row, and
+   * with a deletion of the counter that has observed it.
+   */
+  private CompletionStage<Response> deleteRequest(
+      EventualContext context, CrdtKey crdt, PartKey key) {
+    Stamp stamp = writes.stamp(context, context.key(key.row()));
+    return rows.row(context, key.row(), needed(context, crdt))
+        .thenCompose(
+            stored -> {
+              if (stored
+                  .filter(
+                      row ->
+                          row.expiryMillis() != 0
+                              || (!row.isDeleted() && Part.number(row.payload()).isEmpty()))
+                  .isPresent()) {
+                return writes.write(context); // never folded
+              }
+              List<Part> found =
+                  stored.map(row -> new Part(key, row)).filter(Part::isRequest).stream().toList();
+              CounterState observed =
+                  new PartView(crdt, null).observed(found, stamp.time().millis());
+              return merge(context, crdt, Counters.deletion(observed), stamp, !found.isEmpty());
             });
   }
 

@@ -8,6 +8,7 @@ import io.capstan.runtime.Ticker;
 import io.capstan.server.coordinator.Placements;
 import io.capstan.server.membership.MembershipView;
 import io.capstan.server.replication.quorum.Replica;
+import io.capstan.server.replication.quorum.crdt.LargeStates;
 import io.capstan.server.replication.quorum.remote.AntiEntropyTraffic;
 import io.capstan.server.replication.quorum.remote.RemoteReplica;
 import io.capstan.server.transport.ReplicaPeers;
@@ -15,6 +16,7 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.concurrent.CompletionStage;
 import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.Executor;
 import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
 
@@ -27,12 +29,18 @@ public final class RemoteReplicas {
   private final MembershipView view;
   private final Placements placements;
   private final Ticker ticker;
+  private final Executor workers;
   private final Map<String, Replica> plain = new ConcurrentHashMap<>();
   private final Map<String, Replica> compared = new ConcurrentHashMap<>();
   private final AntiEntropyTraffic comparedBytes = new AntiEntropyTraffic();
 
   public RemoteReplicas(
-      ReplicaPeers links, MembershipView view, Placements placements, Ticker ticker) {
+      ReplicaPeers links,
+      MembershipView view,
+      Placements placements,
+      Ticker ticker,
+      Executor workers) {
+    this.workers = workers;
     this.links = links;
     this.view = view;
     this.placements = placements;
@@ -40,7 +48,8 @@ public final class RemoteReplicas {
   }
 
   public Replica of(String node) {
-    return plain.computeIfAbsent(node, each -> remote(each, request -> send(each, request)));
+    return plain.computeIfAbsent(
+        node, each -> new LargeStates(remote(each, request -> send(each, request)), workers));
   }
 
   /** Returns a node's replica for anti-entropy, with its traffic counted. Never empty. */

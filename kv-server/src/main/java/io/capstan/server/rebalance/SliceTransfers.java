@@ -15,6 +15,7 @@ import io.capstan.server.replication.quorum.PeerTimeout;
 import io.capstan.server.replication.quorum.Replica;
 import io.capstan.server.replication.quorum.ReplicaLostException;
 import io.capstan.server.replication.quorum.antientropy.SliceComparison;
+import io.capstan.server.replication.quorum.crdt.StaleStates;
 import io.capstan.server.replication.quorum.replica.ReplicaWriter;
 import io.capstan.server.replication.quorum.replica.SliceRows;
 import io.capstan.v1.Keyspace;
@@ -267,6 +268,9 @@ public final class SliceTransfers {
   /** Merges a slice with the given nodes, and returns those with which the merge succeeded. */
   private List<String> merge(ClusterState state, int slice, List<String> nodes) {
     List<String> merged = new ArrayList<>();
+    if (!trimCrdts(state, slice)) {
+      return merged;
+    }
     for (String node : nodes) {
       Optional<Replica> remote = replicas.apply(node).filter(Replica::isReachable);
       if (remote.isPresent() && merge(state, slice, node, remote.get())) {
@@ -274,6 +278,24 @@ public final class SliceTransfers {
       }
     }
     return merged;
+  }
+
+  private boolean trimCrdts(ClusterState state, int slice) {
+    try {
+      for (Keyspace keyspace : eventual(state)) {
+        if (keyspace.getSiblings()) {
+          int incarnation = keyspace.getIncarnation();
+          new StaleStates(local, writer, timeout)
+              .trim(incarnation, slice, view.get().purgedMillis(incarnation, slice));
+        }
+      }
+      return true;
+    } catch (InterruptedException e) {
+      Thread.currentThread().interrupt(); // The node is shutting down.
+    } catch (ReplicaLostException e) {
+      LOG.debug("Cannot prepare the CRDTs of slice {} for a move; will retry", slice, e);
+    }
+    return false;
   }
 
   private boolean merge(ClusterState state, int slice, String node, Replica remote) {

@@ -14,8 +14,13 @@ import io.capstan.ring.PartKey;
 import io.capstan.server.core.Row;
 import io.capstan.server.core.crdt.CrdtRows;
 import io.capstan.server.core.crdt.Part;
+import io.capstan.server.replication.quorum.FakeReplica;
+import io.capstan.server.replication.quorum.PeerTimeout;
 import io.capstan.server.replication.quorum.ReplicaKey;
+import io.capstan.server.replication.quorum.antientropy.SliceComparison;
+import io.capstan.server.replication.quorum.crdt.StaleStates;
 import io.capstan.v1.Operation;
+import java.time.Duration;
 import java.util.List;
 import java.util.concurrent.CompletionException;
 import org.junit.jupiter.api.AfterEach;
@@ -134,6 +139,10 @@ class CrdtFoldingTest {
     nodes.fold(HITS);
     assertEquals(1, nodes.count(HITS));
     assertFalse(nodes.stateRow(nodes.n1, HITS).isDeleted());
+    assertEquals(
+        Long.MAX_VALUE,
+        CrdtRows.foldableFromMillis(nodes.stateRow(nodes.n1, HITS)),
+        "no further fold");
   }
 
   @Test
@@ -178,5 +187,50 @@ class CrdtFoldingTest {
     nodes.only(nodes.n1, nodes.n2);
     assertThrows(CompletionException.class, () -> nodes.fold(HITS));
     assertEquals(1, state(HITS).getCounter().getAdded().getWritersCount());
+  }
+
+  @Test
+  void aDeletionThatReadATombstoneIsHarmlessAfterItsPurge() {
+    nodes.contribute(HITS, 1, 1, 100);
+    nodes.run(nodes.deletion(HITS));
+    nodes.fold(HITS);
+    nodes.addOnce(HITS, "a", 10);
+    Operation.Builder deletion = nodes.deletion(HITS);
+    purge(HITS);
+    nodes.fold(HITS);
+    nodes.run(deletion);
+    assertEquals(0, nodes.count(HITS));
+  }
+
+  @Test
+  void aFormerReplicaDoesNotRestoreWhatWasPurged() throws Exception {
+    long id = nodes.add(CART, "", "removed");
+    ReplicaKey key = nodes.key(CART.row());
+    try (FakeReplica former = new FakeReplica().with(key, nodes.stateRow(nodes.n1, CART))) {
+      nodes.remove(CART, id);
+      nodes.fold(CART);
+      purge(CART);
+      nodes.add(CART, "", "new");
+      PeerTimeout timeout = PeerTimeout.of(Duration.ofSeconds(30));
+      former.with(key, nodes.stateRow(nodes.n1, CART));
+      new StaleStates(former, former.writer(), timeout)
+          .trim(nodes.incarnation(), key.slice(), nodes.nowMillis - 1);
+      SliceComparison.forLeaving(former, nodes.n2, timeout, () -> {})
+          .compare(nodes.incarnation(), key.slice());
+    }
+    assertEquals(List.of("new"), nodes.values(CART));
+  }
+
+  /** Removes the tombstone of a CRDT from all replicas. */
+  private void purge(CrdtKey crdt) {
+    for (FakeReplica replica : nodes.replicas) {
+      Row tombstone = nodes.stateRow(replica, crdt);
+      assertTrue(tombstone.isDeleted());
+      replica
+          .writer()
+          .remove(nodes.key(crdt.row()).toBytes(), tombstone.version(), Duration.ZERO)
+          .toCompletableFuture()
+          .join();
+    }
   }
 }

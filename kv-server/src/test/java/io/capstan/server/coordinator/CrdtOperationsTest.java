@@ -131,6 +131,16 @@ class CrdtOperationsTest {
   }
 
   @Test
+  void aReadAtQuorumOneDoesNotMakeTheSessionNeedAllReplicas() {
+    nodes.add(CART, "", "a");
+    nodes.only(nodes.n1, nodes.n2);
+    Response weak = nodes.run(header(Level.LEVEL_EVENTUAL, Quorum.QUORUM_ONE), get(CART.row()));
+    OperationHeader.Builder session =
+        header(Level.LEVEL_SESSION, Quorum.QUORUM_ONE).setSession(weak.header().getSession());
+    assertEquals(List.of("a"), values(nodes.run(session, get(CART.row())).outcome()));
+  }
+
+  @Test
   void anEntryExpires() {
     Operation.Builder add = nodes.add(CART, "", text("brief"), List.of());
     add.getPutBuilder().setTtlMillis(1000);
@@ -227,6 +237,10 @@ class CrdtOperationsTest {
     Operation.Builder garbage = delete(HITS.row());
     garbage.getDeleteBuilder().getCrdtBuilder().setContext(text("garbage"));
     assertEquals(Failure.INVALID_ARGUMENT, failure(garbage));
+    nodes.contribute(HITS, 1, 1, 5);
+    Operation.Builder foreign = nodes.deletion(HITS);
+    foreign.getDeleteBuilder().setKey(new CrdtKey(text("other"), HITS.kind()).row());
+    assertEquals(Failure.INVALID_ARGUMENT, failure(foreign));
   }
 
   @Test

@@ -147,6 +147,11 @@ class PartRowsTest {
     assertEquals(List.of(), scan(HITS.prefix()));
     nodes.contribute(HITS, 1, 2, 101);
     assertEquals(1, nodes.count(HITS));
+    nodes.addOnce(HITS, "later", 1);
+    for (int fold = 0; fold < 3; fold++) {
+      nodes.fold(HITS);
+      assertEquals(2, nodes.count(HITS));
+    }
   }
 
   @Test

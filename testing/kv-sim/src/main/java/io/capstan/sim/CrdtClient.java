@@ -134,9 +134,11 @@ final class CrdtClient {
               new Known()
                   .add(
                       items.keySet(), model.missing(floor, items.keySet(), cluster.latestMillis()));
-          known(step).add(seen);
-          if (isSettled(answer.response().header())) {
-            model.settled().add(seen);
+          if (inSession) {
+            known(step).add(seen);
+            if (isSettled(answer.response().header())) {
+              model.settled().add(seen);
+            }
           }
           then.accept(new Found(items, value.getContext()));
         });
@@ -283,6 +285,9 @@ final class CrdtClient {
 
   /** Follows {@code RunningTotal}, but leaves it to the nodes to notice that a lease has ended. */
   private void contribute(Step.Crdt step, CrdtKey crdt, long addition) {
+    totals
+        .values()
+        .removeIf(total -> total.getLeaseUntilMillis() > client.clockMillis() + 2 * LEASE_MILLIS);
     CrdtUpdate.Contribute last =
         totals.getOrDefault(
             step.key(), CrdtUpdate.Contribute.newBuilder().setWriter(newIdentity()).build());
@@ -304,7 +309,9 @@ final class CrdtClient {
           if (outcome == Fate.REFUSED) {
             totals.remove(step.key());
           } else {
-            boolean renewed = outcome == Fate.STORED || last.getPreviousLeaseUntilMillis() == 0;
+            boolean renewed =
+                (outcome == Fate.STORED && step.quorum() != Quorum.QUORUM_ONE)
+                    || last.getPreviousLeaseUntilMillis() == 0;
             totals.put(
                 step.key(),
                 renewed

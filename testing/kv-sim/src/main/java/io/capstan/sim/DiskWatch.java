@@ -30,7 +30,7 @@ final class DiskWatch {
    * Creates an observer.
    *
    * @param keys the on-disk keys of all rows that clients use, indexed by key number
-   * @param holds tests whether the node considers itself a replica of a key
+   * @param holds tests whether the node considers itself a replica of a slice
    * @param purgedMillis maps a row to the time up to which the tombstones of its slice may be
    *     removed
    */
@@ -75,7 +75,7 @@ final class DiskWatch {
       if (Arrays.compareUnsigned(range.from(), diskKey) <= 0
           && Arrays.compareUnsigned(diskKey, range.to()) < 0
           && rows.get(diskKey) != null
-          && holds.test(key)) {
+          && holds.test(RowKey.parse(diskKey).shard())) {
         judge.violated(node + ": removed the rows of a slice that it still holds");
       }
     }
@@ -93,7 +93,10 @@ final class DiskWatch {
 
   private void replaces(byte @Nullable [] present, RowStore.Change.Put put) {
     Row row = RowCodec.decode(put.key(), put.value());
+    // A node trims the CRDTs of a slice that it does not hold.
+    boolean mayTrim = row.isCrdt() && !holds.test(RowKey.parse(put.key()).shard());
     if (present != null
+        && !mayTrim
         && !LastWriteWins.merge(RowCodec.decode(put.key(), present), row).row().equals(row)) {
       judge.violated(node + ": an earlier row replaced a later one");
     }

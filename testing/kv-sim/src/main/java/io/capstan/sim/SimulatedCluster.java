@@ -94,7 +94,7 @@ final class SimulatedCluster {
     return new DiskWatch(
         node,
         formation.diskKeys(),
-        key -> node(node).holdsSlice(formation.slice(key)),
+        slice -> node(node).holdsSlice(slice),
         judge,
         coverage,
         metadata::purgedMillis);

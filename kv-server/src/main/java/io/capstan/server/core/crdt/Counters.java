@@ -30,13 +30,7 @@ public final class Counters {
         CounterState.newBuilder().setAdded(Tally.newBuilder().addWriters(writer)), millis);
   }
 
-  /**
-   * Returns the context of a read, from which {@link #deletion} makes an update.
-   *
-   * @param parts the live part rows that the read found
-   * @param millis the time at which the read began
-   */
-  public static CounterState observed(CrdtState state, List<Part> parts, long millis) {
+  static CounterState observed(CrdtState state, List<Part> parts, long millis) {
     CounterState.Builder observed =
         CounterState.newBuilder()
             .setDeleted(state.getCounter().getAdded())
@@ -89,6 +83,7 @@ public final class Counters {
         .setDeletedMillis(Math.max(a.getDeletedMillis(), b.getDeletedMillis()))
         .setSealedBeforeMillis(Math.max(a.getSealedBeforeMillis(), b.getSealedBeforeMillis()))
         .setSealedAtMillis(Math.max(a.getSealedAtMillis(), b.getSealedAtMillis()))
+        .setOffsetsNeededMillis(Math.max(a.getOffsetsNeededMillis(), b.getOffsetsNeededMillis()))
         .setCleanedBeforeMillis(Math.max(a.getCleanedBeforeMillis(), b.getCleanedBeforeMillis()))
         .build();
   }
@@ -157,6 +152,23 @@ public final class Counters {
 
   static boolean isEmpty(CrdtState state) {
     return share(state).signum() == 0;
+  }
+
+  static CrdtState since(CrdtState state, long millis) {
+    CounterState counter = state.getCounter();
+    CounterState.Builder recent = CounterState.newBuilder();
+    counter.getAdded().getWritersList().stream()
+        .filter(writer -> writer.getLeaseUntilMillis() >= millis)
+        .forEach(recent.getAddedBuilder()::addWriters);
+    return counter.getDeletedMillis() >= Math.max(1, millis)
+        ? CrdtRows.merge(update(recent, 0), deletion(counter))
+        : update(recent, 0);
+  }
+
+  static boolean needsOffsets(CrdtState state) {
+    CounterState counter = state.getCounter();
+    return counter.getOffsetsNeededMillis()
+        >= Math.max(1, counter.getAdded().getWritersBeforeMillis());
   }
 
   static long foldableFromMillis(CrdtState state) {

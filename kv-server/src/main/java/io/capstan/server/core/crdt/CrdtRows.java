@@ -41,7 +41,8 @@ public final class CrdtRows {
     long foldable =
         counter ? Counters.foldableFromMillis(state) : Entries.foldableFromMillis(state);
     boolean empty = counter ? Counters.isEmpty(state) : state.getEntriesCount() == 0;
-    int flags = Row.CRDT | (empty ? Row.EMPTY : 0) | (empty && foldable == NEVER ? Row.DELETED : 0);
+    boolean dead = empty && foldable == NEVER && !Counters.needsOffsets(state);
+    int flags = Row.CRDT | (empty ? Row.EMPTY : 0) | (dead ? Row.DELETED : 0);
     long expiry =
         state.getEntriesList().stream()
             .mapToLong(CrdtEntry::getExpiresAtMillis)
@@ -95,6 +96,19 @@ public final class CrdtRows {
       return stamp(row).sequence() == NEVER ? Long.MAX_VALUE : stamp(row).sequence();
     }
     return (row.flags() & Row.FOLDABLE) != 0 ? millis(row) : Long.MAX_VALUE;
+  }
+
+  /**
+   * Returns a state row without the updates from before a GC horizon. The slice's replicas have
+   * those updates, or have forgotten that they were removed.
+   */
+  public static Row since(Row row, long horizonMillis) {
+    CrdtState state = decode(row);
+    CrdtState recent =
+        state.hasCounter()
+            ? Counters.since(state, horizonMillis)
+            : Entries.since(state, horizonMillis);
+    return encode(recent.toBuilder().setUpdatedMillis(state.getUpdatedMillis()).build());
   }
 
   /** Returns a state row that has the time of the given one and no content. */

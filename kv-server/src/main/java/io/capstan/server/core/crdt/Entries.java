@@ -39,14 +39,30 @@ public final class Entries {
         .build();
   }
 
-  /** Returns the update that removes the entries that expired before a time. */
+  /**
+   * Returns the update that removes the entries that expired before a time. It has no time of its
+   * own, so replicas that apply it reach the same state, and an old state stays old.
+   */
   public static CrdtState expiration(CrdtState state, long beforeMillis) {
-    return removal(
+    List<IdRange> expired =
         state.getEntriesList().stream()
-            .filter(entry -> !row(entry).isLiveAt(beforeMillis))
-            .map(CrdtEntry::getId)
-            .toList(),
-        beforeMillis);
+            .filter(
+                entry ->
+                    entry.getExpiresAtMillis() != 0 && entry.getExpiresAtMillis() <= beforeMillis)
+            .map(entry -> IdRanges.of(entry.getId(), entry.getId(), entry.getExpiresAtMillis()))
+            .toList();
+    return CrdtState.newBuilder().addAllRemoved(IdRanges.union(expired)).build();
+  }
+
+  static CrdtState since(CrdtState state, long millis) {
+    CrdtState.Builder recent = CrdtState.newBuilder();
+    state.getEntriesList().stream()
+        .filter(entry -> millis(entry) >= millis)
+        .forEach(recent::addEntries);
+    state.getRemovedList().stream()
+        .filter(range -> range.getRemovedMillis() >= millis)
+        .forEach(recent::addRemoved);
+    return recent.build();
   }
 
   /**

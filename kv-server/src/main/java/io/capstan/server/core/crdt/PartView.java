@@ -1,5 +1,6 @@
 package io.capstan.server.core.crdt;
 
+import io.capstan.log.v1.CounterState;
 import io.capstan.log.v1.CounterState.Offset;
 import io.capstan.log.v1.CrdtEntry;
 import io.capstan.log.v1.CrdtState;
@@ -73,6 +74,19 @@ public final class PartView {
     }
     BigInteger rest = part.amount().subtract(offset(part.key()));
     return rest.signum() == 0 ? Optional.empty() : Optional.of(part.withAmount(rest));
+  }
+
+  /**
+   * Returns what a read of a counter has observed, from which {@link Counters#deletion} makes an
+   * update.
+   *
+   * @param stored the part rows that the read found
+   * @param millis the time at which the read began
+   */
+  public CounterState observed(List<Part> stored, long millis) {
+    // The sums in a tombstone mean nothing once it is purged and the counter starts over.
+    return Counters.observed(
+        row != null && row.isDeleted() ? CrdtState.getDefaultInstance() : state, stored, millis);
   }
 
   /** Returns true if a deletion of the counter has observed the part. */

@@ -41,6 +41,7 @@ public final class QuorumRead {
   private final Map<String, Row> repairs = new HashMap<>();
   private final Set<String> unrepaired = new HashSet<>();
   private boolean completed;
+  private @Nullable Row merged;
 
   /** Creates a read of R = {@code needed} out of N distinct replicas, given in preference order. */
   public QuorumRead(List<String> replicas, int needed, SessionFloor floor) {
@@ -72,7 +73,9 @@ public final class QuorumRead {
     if (!pending.remove(node)) {
       return List.of();
     }
-    answers.put(node, shared(row));
+    Optional<Row> answer = shared(row);
+    answers.put(node, answer);
+    merged = LastWriteWins.later(merged, answer.orElse(null));
     return completed ? repair() : decide();
   }
 
@@ -124,9 +127,7 @@ public final class QuorumRead {
     if (completed) {
       return List.of();
     }
-    return unqueried.isEmpty() && isEnough()
-        ? answer(merged())
-        : ask(Math.max(1, needed - answers.size()));
+    return unqueried.isEmpty() && isEnough() ? answer() : ask(Math.max(1, needed - answers.size()));
   }
 
   /** Handles the expiry of the request's deadline. */
@@ -137,7 +138,7 @@ public final class QuorumRead {
     if (completed) {
       return List.of();
     }
-    return isEnough() ? answer(merged()) : decide();
+    return isEnough() ? answer() : decide();
   }
 
   /** Returns true if the read has completed and no responses are pending. */
@@ -147,8 +148,8 @@ public final class QuorumRead {
 
   private List<ReadEffect> decide() {
     if (isEnough()) {
-      Row merged = merged();
-      return isSettled(merged) || !maySettle() ? answer(merged) : repair();
+
+      return isSettled() || !maySettle() ? answer() : repair();
     }
     if (answers.size() + pending.size() < needed && !unqueried.isEmpty()) {
       return ask(needed - answers.size() - pending.size());
@@ -162,18 +163,18 @@ public final class QuorumRead {
 
   /** Returns true if the responses meet both the quorum and the session's floor. */
   private boolean isEnough() {
-    return answers.size() >= needed && floor.isMetBy(merged(), answers.size() == replicas.size());
+    return answers.size() >= needed && floor.isMetBy(merged, answers.size() == replicas.size());
   }
 
-  private List<ReadEffect> answer(@Nullable Row merged) {
+  private List<ReadEffect> answer() {
     completed = true;
     List<ReadEffect> effects = new ArrayList<>();
-    effects.add(new Answer(merged, Set.copyOf(answers.keySet()), isSettled(merged)));
+    effects.add(new Answer(merged, Set.copyOf(answers.keySet()), isSettled()));
     effects.addAll(repair());
     return effects;
   }
 
-  private boolean isSettled(@Nullable Row merged) {
+  private boolean isSettled() {
     return merged == null
         || answers.values().stream().filter(Optional.of(merged)::equals).count()
             >= Quorums.majority(replicas.size());
@@ -200,17 +201,9 @@ public final class QuorumRead {
     return effects;
   }
 
-  private @Nullable Row merged() {
-    Row merged = null;
-    for (Optional<Row> row : answers.values()) {
-      merged = LastWriteWins.later(merged, row.orElse(null));
-    }
-    return merged;
-  }
-
   /** Sends the merged row once to each replica that responded without it. */
   private List<ReadEffect> repair() {
-    Row merged = merged();
+
     List<ReadEffect> effects = new ArrayList<>();
     answers.forEach(
         (node, row) -> {

@@ -173,4 +173,14 @@ class CrdtRowsTest {
     assertEquals(2, state.getRemovedCount());
     assertFalse(Entries.isRemoved(state, 0));
   }
+
+  @Test
+  void replicasThatExpireAnEntryAtDifferentTimesAgree() {
+    CrdtState state =
+        Entries.addition(entry(3, 1).toBuilder().setExpiresAtMillis(10).build(), List.of());
+    CrdtState early = CrdtRows.merge(state, Entries.expiration(state, 20));
+    assertEquals(early, CrdtRows.merge(state, Entries.expiration(state, 30)));
+    assertEquals(0, early.getEntriesCount());
+    assertEquals(1, early.getUpdatedMillis());
+  }
 }

@@ -156,12 +156,16 @@ public final class CrdtFolder {
           select(
               part ->
                   !part.isRequest() && part.millis() < horizonMillis && view.shown(part).isEmpty());
-      // A deletion is remembered for as long as a row that it has observed remains.
-      boolean remember = parts.stream().anyMatch(view::hasOffset);
-      CrdtState renewed =
-          Counters.update(
-              CounterState.newBuilder().setDeletedMillis(remember ? startMillis : 0), 0);
-      return store(CrdtRows.merge(folded, renewed))
+      // A deletion is remembered while a row that it has observed remains. It needs another fold
+      // only if one can remove such a row.
+      List<Part> observed = select(view::hasOffset);
+      boolean again =
+          observed.stream().anyMatch(part -> part.isRequest() || view.shown(part).isEmpty());
+      CounterState.Builder renewed =
+          CounterState.newBuilder()
+              .setDeletedMillis(again ? startMillis : 0)
+              .setOffsetsNeededMillis(observed.isEmpty() ? 0 : horizonMillis);
+      return store(CrdtRows.merge(folded, Counters.update(renewed, 0)))
           .thenCompose(done -> delete(absorbed))
           .thenCompose(done -> delete(deleted))
           .thenCompose(done -> seal(folded));

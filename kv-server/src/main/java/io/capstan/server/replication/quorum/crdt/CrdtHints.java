@@ -8,16 +8,23 @@ import io.capstan.server.replication.quorum.HintKeeper;
 import io.capstan.server.replication.quorum.Replica;
 import io.capstan.server.replication.quorum.ReplicaKey;
 import io.capstan.server.replication.quorum.Stored;
+import java.util.ArrayDeque;
+import java.util.Queue;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
+import java.util.concurrent.Executor;
+import java.util.function.ToLongFunction;
 
 /**
- * Hinted handoff for CRDTs. A hint only names the row, and delivery sends this node's current
- * state. A stored update could otherwise surface long after its time, inside a hint with a recent
- * stamp, which folding must rule out (protocols.md Q10).
+ * Hinted handoff for CRDTs. A hint only names the row, and delivery sends the recent part of this
+ * node's state. A stored update could otherwise surface long after its time, inside a hint with a
+ * recent stamp, which folding must rule out (protocols.md Q10).
+ *
+ * @param horizons returns the GC horizon of a row's slice
  */
-public final class CrdtHints {
-  private CrdtHints() {}
+public record CrdtHints(Replica local, ToLongFunction<ReplicaKey> horizons, Executor workers) {
+  /** Hints are small whatever the size of their states, so a page of them must be throttled. */
+  private static final int STATES_AT_ONCE = 4;
 
   /** Returns a keeper that stores hints for CRDTs without their content. */
   public static HintKeeper keeper(HintKeeper hints) {
@@ -26,21 +33,37 @@ public final class CrdtHints {
   }
 
   /** Returns a view of a hint's target that receives the local state in place of such a hint. */
-  public static Replica target(Replica target, Replica local) {
+  public Replica target(Replica target) {
     return new ForwardingReplica(target) {
+      private final Queue<CompletionStage<?>> inFlight = new ArrayDeque<>();
+
       @Override
-      public CompletionStage<Stored> store(ReplicaKey key, Row hint) {
-        return hint.isCrdt()
-            ? local
-                .read(key)
-                .thenCompose(
-                    state ->
-                        state.isPresent()
-                            ? super.store(key, state.get())
-                            : CompletableFuture.completedFuture(
-                                new Stored(LastWriteWins.Fate.KNOWN, false)))
-            : super.store(key, hint);
+      public synchronized CompletionStage<Stored> store(ReplicaKey key, Row hint) {
+        if (!hint.isCrdt()) {
+          return super.store(key, hint);
+        }
+        CompletionStage<?> turn =
+            inFlight.size() < STATES_AT_ONCE
+                ? CompletableFuture.completedFuture(null)
+                : inFlight.remove();
+        CompletionStage<Stored> sent = turn.thenComposeAsync(done -> send(key, target), workers);
+        inFlight.add(sent.exceptionally(failure -> null));
+        return sent;
       }
     };
+  }
+
+  private CompletionStage<Stored> send(ReplicaKey key, Replica target) {
+    return local
+        .read(key)
+        .thenCompose(
+            state ->
+                state
+                    .filter(Row::isCrdt)
+                    .map(row -> target.store(key, CrdtRows.since(row, horizons.applyAsLong(key))))
+                    .orElseGet(
+                        () ->
+                            CompletableFuture.completedFuture(
+                                new Stored(LastWriteWins.Fate.KNOWN, false))));
   }
 }

@@ -301,7 +301,7 @@ public final class Purge {
             .read(key)
             .thenApply(
                 state -> Entries.expiration(CrdtRows.decode(state.orElse(null)), expiredMillis))
-            .thenCompose(removal -> local.store(key, CrdtRows.encode(removal)))
+            .thenCompose(removal -> local.takingOldRows().store(key, CrdtRows.encode(removal)))
         : local.replace(key, row.version(), ExpiryMark.of(row));
   }
 

@@ -143,7 +143,8 @@ public final class ReplicaWriter implements AutoCloseable {
   }
 
   /** Replaces a row if it still has the given version. Syncs like {@link #store}. */
-  CompletionStage<Stored> replace(byte[] key, Version version, Row row, Duration syncWithin) {
+  public CompletionStage<Stored> replace(
+      byte[] key, Version version, Row row, Duration syncWithin) {
     return enqueue(
         new Task(key, row, version, Source.WRITE, syncWithin, new CompletableFuture<>()));
   }
