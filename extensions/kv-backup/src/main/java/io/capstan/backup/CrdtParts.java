@@ -24,7 +24,7 @@ final class CrdtParts {
   /** The stored parts of the current CRDT if it is a counter. Other parts can be large. */
   private final List<Part> counted = new ArrayList<>();
 
-  /** The restored additions of the last counter that have request ids. */
+  /** The additions of the last counter that have request ids and were not folded. */
   private final Set<PartKey> unfolded = new HashSet<>();
 
   private @Nullable CrdtKey current;
@@ -62,6 +62,12 @@ final class CrdtParts {
       if (current.isCounter()) {
         unfolded.clear();
         parts.stream().filter(Part::isRequest).forEach(part -> unfolded.add(part.key()));
+        for (Part part : counted) {
+          // A deletion hides the addition, but its request id must still count only once.
+          if (part.isRequest() && view.hasOffset(part) && unfolded.add(part.key())) {
+            ready.add(new Part(Part.marker(part.key()), part.row()));
+          }
+        }
       }
     }
     counted.clear();

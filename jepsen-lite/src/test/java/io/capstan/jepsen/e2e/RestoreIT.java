@@ -10,9 +10,12 @@ import com.google.protobuf.ByteString;
 import io.capstan.client.CapstanClient;
 import io.capstan.client.Keyspace;
 import io.capstan.client.ShardHistory;
+import io.capstan.client.merge.AsyncCounters;
 import io.capstan.error.Failure;
 import io.capstan.jepsen.analyze.Shell;
+import io.capstan.jepsen.cluster.NodePlan;
 import io.capstan.jepsen.cluster.ProcessCluster;
+import io.capstan.ring.PartKey;
 import io.capstan.runtime.Randoms;
 import io.capstan.v1.ReadChanges;
 import io.capstan.v1.Transaction;
@@ -27,6 +30,7 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.Set;
 import java.util.concurrent.TimeUnit;
 import java.util.regex.Pattern;
 import java.util.stream.Stream;
@@ -106,6 +110,74 @@ class RestoreIT {
     assertTrue(put("newer").compareTo(last) > 0);
     assertEquals(users, get(client.admin().users()));
     assertEquals(keyspaces, get(client.admin().latestCluster()).keyspaces().size());
+  }
+
+  @Test
+  void crdtsKeepTheirValuesAndRequestIdsWhenRestoredTwice() throws IOException {
+    NodePlan plan = cluster.node("n1").plan();
+    restart(Folding.soon(plan));
+    run(0, "keyspace", "create", "carts", "--mode", "eventual", "--siblings");
+    Crdts before = lab.closing(new ClientCrdts(cluster.addresses(), "carts"));
+    before.addOnce("key", 1, "folded");
+    Folding.await(client.keyspaceAsync("carts"), "key", "folded");
+    restart(plan);
+    before.addOnce("key", 20, "unfolded");
+    before.add("key", 300);
+    putPart(PartKey.Kind.COUNT, "", "4000");
+    putPart(PartKey.Kind.VALUE, "", "replaced");
+    before.replaceSiblings("key", "entry");
+    putPart(PartKey.Kind.VALUE, "", "part");
+    putPart(PartKey.Kind.ELEMENT, "part", "");
+    before.addElement("key", "entry");
+    before.addElement("key", "removed");
+    assertTrue(before.removeElement("key", "removed"));
+    before.putField("key", "field", "value");
+    before.addOnce("deleted", 100, "unfolded");
+    get(new AsyncCounters(client.keyspaceAsync("carts")).delete(bytes("deleted")));
+    backUp();
+
+    run(0, "backup", "restore", backups, "--overwrite");
+    assertCrdtsAreAsBackedUp("over the original");
+    startAnew();
+    run(0, "backup", "restore", backups);
+    assertCrdtsAreAsBackedUp("in an empty cluster");
+    run(0, "backup", "restore", backups, "--overwrite");
+    assertCrdtsAreAsBackedUp("over a restore");
+    restart(Folding.soon(plan));
+    Folding.await(client.keyspaceAsync("carts"), "key", "unfolded");
+    assertCrdtsAreAsBackedUp("after folding");
+  }
+
+  private void assertCrdtsAreAsBackedUp(String when) {
+    try (Crdts crdts = new ClientCrdts(cluster.addresses(), "carts")) {
+      assertEquals(Set.of("entry", "part"), crdts.siblings("key"), when);
+      assertEquals(Set.of("entry", "part"), crdts.elements("key"), when);
+      assertEquals(Map.of("field", "value"), crdts.fields("key"), when);
+      assertEquals(4321, crdts.count("key"), when);
+      assertEquals(0, crdts.count("deleted"), when);
+      crdts.addOnce("key", 1, "folded");
+      crdts.addOnce("key", 20, "unfolded");
+      crdts.addOnce("deleted", 100, "unfolded");
+      assertEquals(4321, crdts.count("key"), "repeated request ids " + when);
+      assertEquals(0, crdts.count("deleted"), "a repeated request id " + when);
+    }
+  }
+
+  /** Writes a part row, as a client of release 2 does. */
+  private void putPart(PartKey.Kind kind, String name, String value) {
+    PartKey part =
+        PartKey.near(
+            ByteString.copyFrom(KEY),
+            kind,
+            ByteString.copyFromUtf8(name),
+            Randoms.seeded(value.hashCode()).nextLong());
+    client.keyspace("carts").put(part.row().toByteArray(), bytes(value));
+  }
+
+  private void restart(NodePlan plan) {
+    var unused = cluster.node(plan.id()).stop();
+    var unusedToo = cluster.add(plan);
+    cluster.start();
   }
 
   @Test
