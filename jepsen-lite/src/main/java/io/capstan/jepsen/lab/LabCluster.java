@@ -170,15 +170,16 @@ public final class LabCluster implements AutoCloseable {
     return bytes[0];
   }
 
+  /** Returns the value of a metric on one node, summed over its labels. */
   public long metric(ServerProcess node, String name) {
     URI page = URI.create("http://127.0.0.1:" + node.plan().ports().admin() + "/metrics");
     try {
       return http.send(HttpRequest.newBuilder(page).build(), BodyHandlers.ofString())
           .body()
           .lines()
-          .filter(line -> line.startsWith(name + " "))
-          .mapToLong(line -> (long) Double.parseDouble(line.substring(name.length() + 1)))
-          .findFirst()
+          .filter(line -> line.startsWith(name + " ") || line.startsWith(name + "{"))
+          .mapToLong(line -> (long) Double.parseDouble(line.substring(line.lastIndexOf(' '))))
+          .reduce(Long::sum)
           .orElseThrow();
     } catch (IOException e) {
       throw new UncheckedIOException(e);

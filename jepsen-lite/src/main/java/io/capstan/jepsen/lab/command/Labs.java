@@ -13,6 +13,7 @@ import io.capstan.jepsen.lab.scenario.DeletesLab;
 import io.capstan.jepsen.lab.scenario.ExpansionLab;
 import io.capstan.jepsen.lab.scenario.GrowthLab;
 import io.capstan.jepsen.lab.scenario.HonestLab;
+import io.capstan.jepsen.lab.scenario.HotKeyLab;
 import io.capstan.jepsen.lab.scenario.JournalLab;
 import io.capstan.jepsen.lab.scenario.LargeMoveLab;
 import io.capstan.jepsen.lab.scenario.MovesLab;
@@ -51,6 +52,7 @@ record Labs(List<Lab> each) {
             new PartitionLab(),
             new JournalLab(),
             new ConflictsLab(),
+            new HotKeyLab(),
             new SoakLab()));
   }
 
