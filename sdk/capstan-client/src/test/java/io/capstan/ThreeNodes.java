@@ -22,6 +22,7 @@ final class ThreeNodes implements AutoCloseable {
 
   private final List<Node> nodes = new ArrayList<>();
   private final List<Node> stopped = new ArrayList<>();
+  private final List<ServerConfig> configs = new ArrayList<>();
   private final HttpClient http = HttpClient.newHttpClient();
   final List<String> addresses = IDS.stream().map(id -> "127.0.0.1:" + UnusedPorts.one()).toList();
 
@@ -61,7 +62,8 @@ final class ThreeNodes implements AutoCloseable {
                 "--raft-port=" + UnusedPorts.one(),
                 "--admin-port=" + adminPort));
     flags.addAll(List.of(settings));
-    Node node = new Node(ServerConfig.ofFlags(flags), Seams.system());
+    configs.add(ServerConfig.ofFlags(flags));
+    Node node = new Node(configs.get(i), Seams.system());
     nodes.add(node);
     node.start();
   }
@@ -81,6 +83,12 @@ final class ThreeNodes implements AutoCloseable {
   void stop(int place) {
     nodes.get(place).close();
     stopped.add(nodes.get(place));
+  }
+
+  /** Starts a stopped node again, without waiting until it is ready. */
+  void restart(int place) throws IOException {
+    nodes.set(place, new Node(configs.get(place), Seams.system()));
+    nodes.get(place).start();
   }
 
   @Override

@@ -43,6 +43,7 @@ public final class FakeCluster implements AutoCloseable {
   private final List<Server> servers = new ArrayList<>();
   private final Channels channels = new Channels();
   private volatile String leader = "n1";
+  private volatile int format;
   private volatile long epoch = 1;
   private volatile long incarnation = 1;
   private volatile boolean undescribedAfterAChange;
@@ -128,6 +129,11 @@ public final class FakeCluster implements AutoCloseable {
     keyspaces.describeLate(descriptions);
   }
 
+  /** Sets the metadata format that the nodes report. */
+  public void formatIs(int newFormat) {
+    format = newFormat;
+  }
+
   public void forgetSessions() {
     store.forgetSessions();
   }
@@ -191,6 +197,7 @@ public final class FakeCluster implements AutoCloseable {
             .setClusterIncarnation(incarnation)
             .setEpoch(nodes.get(nodeNumber(nodeId) - 1).describedEpoch())
             .setSlices(Token.SLICES)
+            .setFormat(format)
             .setAnsweredBy(nodeId)
             .addAllKeyspaces(keyspaces.described());
     for (FakeNode node : nodes) {

@@ -5,6 +5,7 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import com.google.protobuf.ByteString;
 import io.capstan.error.Failure;
+import io.capstan.error.GrpcErrors;
 import io.capstan.peer.v1.Mutation;
 import io.capstan.peer.v1.ReplicaAnswer;
 import io.capstan.peer.v1.ReplicaAnswers;
@@ -87,9 +88,50 @@ class ReplicaAnswerStreamTest {
     assertTrue(overloaded() > 0);
   }
 
+  @Test
+  void fragmentsAreJoinedIntoOneRequestEach() {
+    List<ReplicaRequest> requests = List.of(page().setId(1).build(), page().setId(2).build());
+    for (ReplicaRequest request : requests) {
+      sendFragment(request.toByteString().substring(0, 1), false);
+      sendFragment(request.toByteString().substring(1), true);
+    }
+
+    assertEquals(requests, asked);
+    assertEquals(List.of(), peer.failures);
+  }
+
+  @Test
+  void fragmentsThatAreNotARequestCloseTheStream() {
+    peer.read();
+    sendFragment(page().setId(1).build().toByteString().substring(0, 1), true);
+    ask(1, page());
+
+    assertEquals(List.of(Failure.MALFORMED_FRAME), peer.failures);
+    assertEquals(List.of(), asked);
+  }
+
+  @Test
+  void tooManyFragmentsCloseTheStream() {
+    peer.read();
+    ByteString mebibyte = ByteString.copyFrom(new byte[1 << 20]);
+    for (int i = 0; i < 64; i++) {
+      sendFragment(mebibyte, false);
+    }
+    assertEquals(List.of(), peer.failures);
+
+    sendFragment(mebibyte, false);
+    assertEquals(List.of(Failure.MALFORMED_FRAME), peer.failures);
+  }
+
+  private void sendFragment(ByteString fragment, boolean last) {
+    var frame = ReplicaFrame.newBuilder().setFormat(1).setClusterId("demo");
+    stream.onNext(frame.setFragment(fragment).setLastFragment(last).build());
+  }
+
   /** Takes nothing until it is told to. */
   private static final class SlowPeer extends ServerCallStreamObserver<ReplicaAnswers> {
     private final List<ReplicaAnswer> answers = new ArrayList<>();
+    private final List<Failure> failures = new ArrayList<>();
     private boolean ready;
     private Runnable onReady = () -> {};
 
@@ -114,7 +156,9 @@ class ReplicaAnswerStreamTest {
     }
 
     @Override
-    public void onError(Throwable failure) {}
+    public void onError(Throwable failure) {
+      failures.add(GrpcErrors.fromStatus(failure).failure());
+    }
 
     @Override
     public void onCompleted() {}

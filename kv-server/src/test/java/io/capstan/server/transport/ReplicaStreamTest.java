@@ -5,6 +5,7 @@ import static org.junit.jupiter.api.Assertions.assertSame;
 import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
+import com.google.protobuf.ByteString;
 import io.capstan.error.CapstanException;
 import io.capstan.error.Failure;
 import io.capstan.peer.v1.ReplicaFrame;
@@ -44,9 +45,31 @@ class ReplicaStreamTest {
     assertEquals(List.of("cancel"), call.events);
   }
 
+  @Test
+  void aLargeRequestIsSentInFragmentsAndKeepsItsPlace() throws Exception {
+    ReplicaStream roomy = new ReplicaStream(ReplicaFrame.getDefaultInstance(), 16 << 20);
+    ReplicaRequest.Builder large = ReplicaRequest.newBuilder();
+    large.getPageBuilder().setPrefix(ByteString.copyFrom(new byte[5 << 20]));
+    var unused = List.of(roomy.send(ReplicaRequest.newBuilder()), roomy.send(large));
+
+    roomy.beforeStart(call);
+    var unusedToo = roomy.send(ReplicaRequest.newBuilder());
+
+    assertEquals(
+        List.of(1, 0, 0, 0, 1), call.frames.stream().map(ReplicaFrame::getRequestsCount).toList());
+    assertEquals(
+        List.of(false, false, false, true, false),
+        call.frames.stream().map(ReplicaFrame::getLastFragment).toList());
+    assertTrue(call.frames.stream().allMatch(frame -> frame.getSerializedSize() < 4 << 20));
+    ByteString joined =
+        ByteString.copyFrom(call.frames.stream().map(ReplicaFrame::getFragment).toList());
+    assertEquals(large.setId(2).build(), ReplicaRequest.parseFrom(joined));
+  }
+
   /** Refuses frames after it was cancelled, as gRPC's does. */
   private static final class Call extends ClientCallStreamObserver<ReplicaFrame> {
     final List<String> events = new ArrayList<>();
+    final List<ReplicaFrame> frames = new ArrayList<>();
     Runnable beforeSending = () -> {};
 
     @Override
@@ -56,6 +79,7 @@ class ReplicaStreamTest {
         throw new IllegalStateException("call was cancelled");
       }
       events.add("frame");
+      frames.add(frame);
     }
 
     @Override

@@ -9,9 +9,12 @@ import io.capstan.ring.Token;
 import io.capstan.runtime.Ticker;
 import io.capstan.server.core.Row;
 import io.capstan.server.replication.quorum.FakeReplica;
+import io.capstan.server.replication.quorum.ForwardingReplica;
 import io.capstan.server.replication.quorum.PeerTimeout;
 import io.capstan.server.replication.quorum.Replica;
 import io.capstan.server.replication.quorum.ReplicaKey;
+import io.capstan.server.replication.quorum.merkle.MerkleRequest;
+import io.capstan.server.replication.quorum.merkle.MerkleResponse;
 import io.capstan.server.replication.quorum.remote.RemoteReplica;
 import io.capstan.server.replication.quorum.remote.ReplicaRequests;
 import io.capstan.server.storage.RowCodec;
@@ -23,6 +26,7 @@ import java.time.Duration;
 import java.util.List;
 import java.util.Optional;
 import java.util.SplittableRandom;
+import java.util.concurrent.CompletionStage;
 import java.util.concurrent.atomic.AtomicLong;
 import java.util.stream.IntStream;
 import org.junit.jupiter.api.AfterEach;
@@ -187,6 +191,39 @@ class SliceComparisonTest {
 
     assertEquals(Optional.of(later), here.held(KEYS.get(1)));
     assertEquals(Optional.of(later), there.held(KEYS.get(2)));
+  }
+
+  @Test
+  void movesAndRebuildsFindARowWhoseShortDigestsCollide() throws Exception {
+    try (FakeReplica lookalike = new FakeReplica()) {
+      fillBoth();
+      fill(lookalike);
+      // The short digests of the peer are those of a replica without the hidden row.
+      Replica colliding =
+          new ForwardingReplica(remote) {
+            @Override
+            public CompletionStage<MerkleResponse> tree(MerkleRequest request) {
+              return request.isProof() ? super.tree(request) : lookalike.tree(request);
+            }
+          };
+      ReplicaKey visible = KEYS.get(1);
+      ReplicaKey hidden = KEYS.get(2);
+      PeerTimeout timeout = PeerTimeout.of(Duration.ofSeconds(30));
+      long millis = 1;
+      for (SliceComparison comparison :
+          List.of(
+              SliceComparison.forMove(here, colliding, timeout, () -> {}),
+              SliceComparison.forLeaving(here, colliding, timeout, () -> {}),
+              SliceComparison.forRebuild(here, colliding, timeout, () -> {}))) {
+        Row later = row(++millis);
+        lookalike.with(visible, later);
+        there.with(visible, later).with(hidden, later);
+
+        assertEquals(2, comparison.compare(KEYSPACE, SLICE));
+        assertEquals(Optional.of(later), here.held(hidden));
+        lookalike.with(hidden, later);
+      }
+    }
   }
 
   @Test
