@@ -143,10 +143,15 @@ public final class LabCluster implements AutoCloseable {
 
   /** Returns the size of a node's data directory in bytes. */
   public static long diskBytes(ServerProcess node) {
+    return diskBytes(node.plan().data());
+  }
+
+  /** Returns the total size of the files under a directory. */
+  public static long diskBytes(Path directory) {
     long[] bytes = {0};
     try {
       Files.walkFileTree(
-          node.plan().data(),
+          directory,
           new SimpleFileVisitor<>() {
             @Override
             public FileVisitResult visitFile(Path file, BasicFileAttributes attributes) {

@@ -237,6 +237,32 @@ class EventualOperationsTest {
     assertTrue(run(header(), put("k", "v")).outcome().hasPut());
   }
 
+  private void purgeSliceOf(String key, long throughMillis) {
+    Purge.Builder purge = Purge.newBuilder().setKeyspaceIncarnation(INCARNATION);
+    purge.addAheadBuilder().setThroughMillis(throughMillis).addSlices(key(key).slice());
+    node.metadata = node.metadata.toBuilder().addPurges(purge).build();
+  }
+
+  @Test
+  void aWriteIsCheckedAgainstThePurgeOfItsOwnSlice() {
+    purgeSliceOf("k", node.nowMillis + 60_000);
+    assertEquals(Failure.CLOCK_SKEW, refused(header(), put("k", "v")));
+    assertTrue(run(header(), put("other", "v")).outcome().hasPut());
+  }
+
+  @Test
+  void aSessionFloorEndsOnlyWithThePurgeOfItsOwnSlice() {
+    Stamp seen = new Stamp(HybridTime.ofMillis(node.nowMillis - 1_000), 1, 2, 3);
+    SessionToken session = new ClusterState(node.metadata).newSession();
+    for (String key : List.of("k", "other")) {
+      session = session.withStamp(INCARNATION, Token.of(key(key).key().toByteArray()), seen);
+    }
+    OperationHeader.Builder inSession = header().setSession(ByteString.copyFrom(session.toBytes()));
+    purgeSliceOf("k", node.nowMillis);
+    assertTrue(run(inSession, get("k")).outcome().hasGet());
+    assertTrue(run(inSession, get("other")).outcome().hasError());
+  }
+
   @Test
   void aStampThatIsNoneIsRefused() {
     OperationHeader.Builder garbage = header().setStamp(ByteString.copyFromUtf8("garbage"));

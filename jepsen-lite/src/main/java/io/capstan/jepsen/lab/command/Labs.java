@@ -4,6 +4,7 @@ import io.capstan.client.shell.CommandFailed;
 import io.capstan.jepsen.lab.Lab;
 import io.capstan.jepsen.lab.scenario.BackupLab;
 import io.capstan.jepsen.lab.scenario.BrokenLab;
+import io.capstan.jepsen.lab.scenario.CacheLab;
 import io.capstan.jepsen.lab.scenario.CheckerLab;
 import io.capstan.jepsen.lab.scenario.ChurnLab;
 import io.capstan.jepsen.lab.scenario.ConflictsLab;
@@ -49,6 +50,7 @@ record Labs(List<Lab> each) {
             new RebuildLab(),
             new DeletesLab(),
             new TombstonesLab(),
+            new CacheLab(),
             new PartitionLab(),
             new JournalLab(),
             new ConflictsLab(),
