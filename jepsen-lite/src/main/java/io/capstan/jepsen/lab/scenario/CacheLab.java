@@ -121,8 +121,9 @@ public final class CacheLab implements Lab {
         watchOutage(brief);
       }
       load.current().awaitAnswers(ANSWERS_WITHIN);
-      var unused = cluster.start(STOPPED);
+      cluster.nodes().node(STOPPED).start();
       watchRecovery(brief);
+      cluster.nodes().awaitReady(STOPPED);
       results.put("failed_requests", Long.toString(load.failures()));
       results.put("checked_gets", Long.toString(traffic.checked()));
       results.put("missing_values", Long.toString(traffic.missing()));

@@ -56,11 +56,21 @@ import org.slf4j.LoggerFactory;
 public final class Purge {
   private static final Logger LOG = LoggerFactory.getLogger(Purge.class);
 
-  /** A run starts no further slice after this time. */
+  /** A run starts no further slice after this much work. */
   private static final long RUN_NANOS = Duration.ofSeconds(2).toNanos();
 
   /** The ratio of rest time to work time. GC scans whole slices, so it is throttled. */
   private static final int REST = 9;
+
+  /** A run waits for its changes once this many are in flight. */
+  private static final int CHANGES_AT_ONCE = 1_000;
+
+  /**
+   * Scanning a slice counts as only 1/{@link #REST} of its time if at least one in this many rows
+   * has expired. Such work is proportional to the writes, and must keep up with them on a busy
+   * node.
+   */
+  private static final int ROWS_PER_EXPIRED_MAX = 8;
 
   private static final long REST_NANOS_MAX = Duration.ofMinutes(1).toNanos();
 
@@ -212,22 +222,32 @@ public final class Purge {
    * @param held the slices that this node holds
    */
   public void run(List<KeyspaceSlice> held) throws InterruptedException {
-    long startNanos = ticker.nanos();
-    if (startNanos - restsUntilNanos < 0) {
+    if (ticker.nanos() - restsUntilNanos < 0) {
       return;
     }
     long expired = expiredMillis.getAsLong();
     Map<KeyspaceSlice, MerkleTree> trees = writer.trees().present();
-    for (int i = 0; i < held.size() && ticker.nanos() - startNanos < RUN_NANOS; i++) {
+    // Changes of many slices share a sync. Waiting for each slice's would use up the run's time.
+    List<CompletionStage<?>> changes = new ArrayList<>();
+    long workNanos = 0;
+    for (int i = 0; i < held.size() && workNanos < RUN_NANOS; i++) {
+      long sliceStartNanos = ticker.nanos();
+      boolean hadManyExpired = false;
       next = (next + 1) % held.size();
       KeyspaceSlice slice = held.get(next);
       try {
-        collect(slice, trees.get(slice), expired);
+        hadManyExpired = collect(slice, trees.get(slice), expired, changes);
       } catch (ReplicaLostException | RuntimeException e) {
         LOG.debug("Cannot remove the tombstones of {} now; will retry", slice, e);
       }
+      workNanos += (ticker.nanos() - sliceStartNanos) / (hadManyExpired ? REST : 1);
     }
-    restsUntilNanos = ticker.nanos() + restNanos(ticker.nanos() - startNanos);
+    try {
+      awaitAll(changes);
+    } catch (ReplicaLostException e) {
+      LOG.debug("Tombstone GC is still waiting for the disk", e);
+    }
+    restsUntilNanos = ticker.nanos() + restNanos(workNanos);
   }
 
   /**
@@ -239,47 +259,63 @@ public final class Purge {
     return Math.min(REST * workNanos, Math.max(REST_NANOS_MAX, workNanos));
   }
 
-  private void collect(KeyspaceSlice slice, @Nullable MerkleTree tree, long expiredMillis)
+  /** Reclaims the rows of a slice that are due. Returns true if many of its values had expired. */
+  private boolean collect(
+      KeyspaceSlice slice,
+      @Nullable MerkleTree tree,
+      long expiredMillis,
+      List<CompletionStage<?>> changes)
       throws ReplicaLostException, InterruptedException {
     if (tree == null) {
       var unused = timeout.answer(repairing.sum(slice.keyspaceIncarnation(), slice.slice()));
-      return;
+      return false;
     }
     long removableFrom = tree.removableFromMillis();
     long expiresFrom = tree.expiresFromMillis();
     long purgedMillis = closed.removableMillis(slice.keyspaceIncarnation(), slice.slice());
-    if (removableFrom < purgedMillis || expiresFrom < expiredMillis) {
-      boolean done = false;
-      try {
-        sweep(slice, tree, purgedMillis, expiredMillis);
-        done = true;
-      } finally {
-        if (!done) {
-          tree.lowerBounds(removableFrom, expiresFrom);
-        }
-      }
+    if (removableFrom >= purgedMillis && expiresFrom >= expiredMillis) {
+      return false;
+    }
+    try {
+      return sweep(slice, tree, purgedMillis, expiredMillis, changes);
+    } catch (ReplicaLostException | RuntimeException e) {
+      tree.lowerBounds(removableFrom, expiresFrom);
+      throw e;
     }
   }
 
   /**
    * Scans a slice, reclaims the rows that are due, and recomputes the tree's bounds from the rest.
+   *
+   * @param changes the run's changes that may still be in flight, to which this method adds
+   * @return whether many of the slice's values had expired
    */
-  private void sweep(KeyspaceSlice slice, MerkleTree tree, long purgedMillis, long expiredMillis)
+  private boolean sweep(
+      KeyspaceSlice slice,
+      MerkleTree tree,
+      long purgedMillis,
+      long expiredMillis,
+      List<CompletionStage<?>> changes)
       throws ReplicaLostException, InterruptedException {
     tree.resetBounds();
     ByteString from = ByteString.EMPTY;
+    long rows = 0;
+    long expiredRows = 0;
     Set<CrdtKey> foldable = new LinkedHashSet<>();
     while (from != null) {
       RowPage page = timeout.answer(local.page(page(slice, from)));
-      List<CompletionStage<?>> changes = new ArrayList<>();
       for (RowPage.Entry entry : page.rows()) {
         ReplicaKey key = new ReplicaKey(slice.keyspaceIncarnation(), slice.slice(), entry.key());
         Row row = entry.row();
         long expires = Garbage.expiresMillis(row);
+        rows++;
+        expiredRows += expires < expiredMillis ? 1 : 0;
         if (LastWriteWins.removableFromMillis(row) < purgedMillis) {
-          changes.add(local.remove(key, row.version()).thenAccept(this::countRemoval));
+          changes.add(
+              retriedLater(
+                  local.remove(key, row.version()).thenAccept(this::countRemoval), row, tree));
         } else if (expires < expiredMillis) {
-          changes.add(expire(key, row, expiredMillis));
+          changes.add(retriedLater(expire(key, row, expiredMillis), row, tree));
         } else {
           tree.lowerBounds(Garbage.collectableFromMillis(row), expires);
         }
@@ -287,12 +323,26 @@ public final class Purge {
           CrdtKey.containing(key.key()).ifPresent(foldable::add);
         }
       }
-      awaitAll(changes);
+      if (changes.size() >= CHANGES_AT_ONCE || !foldable.isEmpty()) {
+        awaitAll(changes);
+      }
       from = page.next();
     }
     if (folder.folds(slice.slice())) {
       fold(slice.keyspaceIncarnation(), foldable, purgedMillis);
     }
+    return expiredRows > 0 && rows <= ROWS_PER_EXPIRED_MAX * expiredRows;
+  }
+
+  /** Keeps a row within its tree's bounds if the change fails, so that a later run finds it. */
+  private static CompletionStage<?> retriedLater(
+      CompletionStage<?> change, Row row, MerkleTree tree) {
+    return change.exceptionally(
+        failure -> {
+          LOG.debug("Cannot reclaim a row now; will retry", failure);
+          tree.lowerBounds(Garbage.collectableFromMillis(row), Garbage.expiresMillis(row));
+          return null;
+        });
   }
 
   private CompletionStage<?> expire(ReplicaKey key, Row row, long expiredMillis) {

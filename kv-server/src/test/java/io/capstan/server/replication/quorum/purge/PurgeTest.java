@@ -23,35 +23,46 @@ import io.capstan.server.replication.quorum.replica.LocalReplica;
 import io.capstan.server.replication.quorum.replica.ReplicaWriter;
 import io.capstan.server.replication.quorum.replica.SliceRows;
 import io.capstan.server.replication.quorum.replica.TestWriters;
+import io.capstan.server.storage.FaultyRowStore;
 import io.capstan.server.storage.MemoryRowStore;
 import io.capstan.version.HybridTime;
 import io.capstan.version.Stamp;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.time.Duration;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.ExecutionException;
+import java.util.concurrent.ScheduledExecutorService;
+import java.util.concurrent.TimeoutException;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
 
 /** What a replica takes and forgets once old rows are closed or purged. */
 @Timeout(60)
 class PurgeTest {
   private static final int KEYSPACE = 2;
   private static final KeyspaceSlice SLICE = new KeyspaceSlice(KEYSPACE, 3);
-  private static final PeerTimeout TIMEOUT = PeerTimeout.of(Duration.ofSeconds(10));
 
   @TempDir private Path directory;
-  private final MemoryRowStore store = new MemoryRowStore();
+  private final FaultyRowStore store = new FaultyRowStore(new MemoryRowStore());
+  private final CompletableFuture<Void> purgeWaits = new CompletableFuture<>();
+  private ScheduledExecutorService writerThread;
   private ClosedStamps closed;
   private ReplicaWriter writer;
   private LocalReplica replica;
   private Purge purge;
   private long youngestMillis = 1000;
   private long expiredMillis;
+  private long nanos;
+  private long pageNanos; // 0, so that the purge need not rest
   private boolean full;
   private boolean lacksRows;
   private boolean mayGoBack;
@@ -59,21 +70,19 @@ class PurgeTest {
   @BeforeEach
   void open() throws IOException {
     closed = ClosedStamps.of(FileOps.system(), directory, Ticker.system());
+    writerThread = ReplicaWriter.thread();
     writer =
         TestWriters.on(
-            ReplicaWriter.thread(),
-            store,
-            Ticker.system(),
-            dropped -> false,
-            closed,
-            Runnable::run,
-            1 << 20);
+            writerThread, store, Ticker.system(), dropped -> false, closed, Runnable::run, 1 << 20);
     replica =
         new LocalReplica(
             writer,
             new SliceRows(store),
             keyspace -> Duration.ZERO,
-            Runnable::run,
+            read -> {
+              nanos += pageNanos;
+              read.run();
+            },
             Runnable::run,
             () -> full ? Optional.of("the disk is full") : Optional.empty(),
             Ticker.system());
@@ -91,9 +100,17 @@ class PurgeTest {
                 mayGoBack
                     ? Optional.of(CapstanException.of(Failure.VERSION_UNSUPPORTED, "new"))
                     : Optional.empty(),
-            TIMEOUT,
-            () -> 0, // so that it need not rest
+            new PeerTimeout(Duration.ofSeconds(10), this::await),
+            () -> nanos,
             Runnable::run);
+  }
+
+  private <T> T await(CompletableFuture<T> future, Duration limit)
+      throws ExecutionException, TimeoutException, InterruptedException {
+    if (!future.isDone()) {
+      purgeWaits.complete(null);
+    }
+    return PeerTimeout.BLOCKING.await(future, limit);
   }
 
   @AfterEach
@@ -271,6 +288,62 @@ class PurgeTest {
     purge.run(List.of(SLICE));
 
     assertEquals(Optional.empty(), held("k"));
+  }
+
+  @Test
+  void theChangesOfSeveralSlicesShareOneWrite() throws Exception {
+    List<KeyspaceSlice> slices = List.of(SLICE, new KeyspaceSlice(KEYSPACE, 4));
+    for (KeyspaceSlice each : slices) {
+      Await.result(
+          replica.store(new ReplicaKey(KEYSPACE, each.slice(), key("k").key()), expiring(10, 20)));
+      var unused = Await.result(replica.sum(KEYSPACE, each.slice()));
+    }
+    int writes = store.written().size();
+    expiredMillis = 100;
+    writerThread.execute(purgeWaits::join);
+
+    purge.run(slices);
+
+    assertEquals(2, purge.deletedRows());
+    assertEquals(writes + 1, store.written().size());
+  }
+
+  @ParameterizedTest
+  @CsvSource({"7, 3", "8, 1"})
+  void aSlowRunContinuesOnlyWhileManyValuesHaveExpired(int livePerExpired, int sweptSlices)
+      throws Exception {
+    List<KeyspaceSlice> slices = new ArrayList<>();
+    for (int slice = 0; slice < 3; slice++) {
+      for (int row = 0; row <= livePerExpired; row++) {
+        Await.result(
+            replica.store(
+                new ReplicaKey(KEYSPACE, slice, key("k" + row).key()),
+                row == 0 ? expiring(10, 20) : value(10)));
+      }
+      var unused = Await.result(replica.sum(KEYSPACE, slice));
+      slices.add(new KeyspaceSlice(KEYSPACE, slice));
+    }
+    expiredMillis = 100;
+    pageNanos = Duration.ofSeconds(3).toNanos();
+
+    purge.run(slices);
+
+    assertEquals(sweptSlices, purge.deletedRows());
+  }
+
+  @Test
+  void aValueThatCouldNotBeDiscardedIsFoundByTheNextRun() throws Exception {
+    store("k", expiring(10, 20));
+    var unused = Await.result(replica.sum(KEYSPACE, 3));
+    expiredMillis = 100;
+    store.failToReadForNow(key("k").toBytes());
+    purge.run(List.of(SLICE));
+    assertEquals(0, purge.deletedRows());
+
+    store.readAgain();
+    purge.run(List.of(SLICE));
+
+    assertEquals(1, purge.deletedRows());
   }
 
   @Test
