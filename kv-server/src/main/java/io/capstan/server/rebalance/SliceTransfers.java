@@ -268,25 +268,26 @@ public final class SliceTransfers {
   /** Merges a slice with the given nodes, and returns those with which the merge succeeded. */
   private List<String> merge(ClusterState state, int slice, List<String> nodes) {
     List<String> merged = new ArrayList<>();
-    if (!trimCrdts(state, slice)) {
-      return merged;
-    }
+    boolean trimmed = false;
     for (String node : nodes) {
       Optional<Replica> remote = replicas.apply(node).filter(Replica::isReachable);
-      if (remote.isPresent() && merge(state, slice, node, remote.get())) {
+      trimmed = trimmed || (remote.isPresent() && trimCrdts(state, slice, remote.get()));
+      if (trimmed && remote.isPresent() && merge(state, slice, node, remote.get())) {
         merged.add(node);
       }
     }
     return merged;
   }
 
-  private boolean trimCrdts(ClusterState state, int slice) {
+  private boolean trimCrdts(ClusterState state, int slice, Replica remote) {
+    StaleStates states =
+        new StaleStates(
+            local, state.holdersOfSlice(slice).include(self) ? remote : null, writer, timeout);
     try {
       for (Keyspace keyspace : eventual(state)) {
         if (keyspace.getSiblings()) {
           int incarnation = keyspace.getIncarnation();
-          new StaleStates(local, writer, timeout)
-              .trim(incarnation, slice, view.get().purgedMillis(incarnation, slice));
+          states.trim(incarnation, slice, view.get().purgedMillis(incarnation, slice));
         }
       }
       return true;

@@ -213,12 +213,26 @@ class CrdtFoldingTest {
       nodes.add(CART, "", "new");
       PeerTimeout timeout = PeerTimeout.of(Duration.ofSeconds(30));
       former.with(key, nodes.stateRow(nodes.n1, CART));
-      new StaleStates(former, former.writer(), timeout)
+      new StaleStates(former, null, former.writer(), timeout)
           .trim(nodes.incarnation(), key.slice(), nodes.nowMillis - 1);
       SliceComparison.forLeaving(former, nodes.n2, timeout, () -> {})
           .compare(nodes.incarnation(), key.slice());
     }
     assertEquals(List.of("new"), nodes.values(CART));
+  }
+
+  @Test
+  void aReceivingNodeKeepsTheOldEntriesThatAReplicaHas() throws Exception {
+    nodes.add(CART, "", "old");
+    nodes.only(nodes.n3);
+    nodes.add(CART, "", "left over");
+    nodes.nowMillis += 1000;
+    nodes.add(CART, "", "recent");
+    nodes.heal();
+    new StaleStates(nodes.n3, nodes.n1, nodes.n3.writer(), PeerTimeout.of(Duration.ofSeconds(30)))
+        .trim(nodes.incarnation(), nodes.key(CART.row()).slice(), nodes.nowMillis);
+    nodes.only(nodes.n3);
+    assertEquals(List.of("recent", "old"), nodes.values(CART));
   }
 
   /** Removes the tombstone of a CRDT from all replicas. */

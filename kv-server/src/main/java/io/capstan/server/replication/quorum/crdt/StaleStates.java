@@ -12,6 +12,7 @@ import io.capstan.server.replication.quorum.replica.ReplicaWriter;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 import org.jspecify.annotations.Nullable;
@@ -21,8 +22,13 @@ import org.jspecify.annotations.Nullable;
  * Such a node may have missed GC rounds. Replicas reject its old rows, but a merge would give an
  * old state a recent stamp, and so restore what they have forgotten (protocols.md Q10). Blocks the
  * caller.
+ *
+ * @param source a current replica, whose old updates take the place of this node's, or null if this
+ *     node is giving up the slice. A receiving node may already count as a replica without knowing
+ *     it
  */
-public record StaleStates(Replica local, ReplicaWriter writer, PeerTimeout timeout) {
+public record StaleStates(
+    Replica local, @Nullable Replica source, ReplicaWriter writer, PeerTimeout timeout) {
   /** Trims every state row of a slice to its updates since the slice's GC horizon. */
   public void trim(int incarnation, int slice, long horizonMillis)
       throws ReplicaLostException, InterruptedException {
@@ -47,8 +53,17 @@ public record StaleStates(Replica local, ReplicaWriter writer, PeerTimeout timeo
     if (row == null || recent == null || recent.equals(row)) {
       return CompletableFuture.completedFuture(null);
     }
-    return writer
-        .replace(key.toBytes(), row.version(), recent, Duration.ZERO)
+    CompletionStage<Optional<Row>> current =
+        source == null ? CompletableFuture.completedFuture(Optional.empty()) : source.read(key);
+    return current
+        .thenApply(
+            found ->
+                found
+                    .filter(Row::isCrdt)
+                    .map(state -> CrdtRows.merge(recent, state))
+                    .orElse(recent))
+        .thenCompose(
+            trimmed -> writer.replace(key.toBytes(), row.version(), trimmed, Duration.ZERO))
         .thenCompose(
             done ->
                 done.superseded()
