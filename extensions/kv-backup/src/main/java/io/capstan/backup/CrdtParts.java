@@ -1,11 +1,15 @@
 package io.capstan.backup;
 
+import static java.util.Objects.requireNonNull;
+
 import com.google.protobuf.ByteString;
 import io.capstan.ring.CrdtKey;
 import io.capstan.ring.PartKey;
 import io.capstan.server.core.Row;
+import io.capstan.server.core.crdt.Counters;
 import io.capstan.server.core.crdt.Part;
 import io.capstan.server.core.crdt.PartView;
+import java.math.BigInteger;
 import java.util.ArrayDeque;
 import java.util.ArrayList;
 import java.util.Deque;
@@ -27,8 +31,19 @@ final class CrdtParts {
   /** The additions of the last counter that have request ids and were not folded. */
   private final Set<PartKey> unfolded = new HashSet<>();
 
+  private final boolean foldsRequests;
   private @Nullable CrdtKey current;
   private @Nullable PartView view;
+
+  /**
+   * Creates a conversion.
+   *
+   * @param foldsRequests whether to restore additions with a request id as already folded, which
+   *     needs metadata format 9. Their amounts then count once even if the target has folded them
+   */
+  CrdtParts(boolean foldsRequests) {
+    this.foldsRequests = foldsRequests;
+  }
 
   /** Adds a stored row, which may be a tombstone. */
   void add(ByteString key, Row row) {
@@ -43,7 +58,7 @@ final class CrdtParts {
 
   private void add(Part part) {
     if (view == null) {
-      // A marker would make the cluster ignore the restored addition as a repetition.
+      // The marker of an unfolded addition is restored with its counter, or not at all.
       if (!unfolded.contains(Part.request(part.key().key(), part.key().name()))) {
         ready.add(part);
       }
@@ -58,21 +73,40 @@ final class CrdtParts {
   void flush() {
     if (view != null && current != null) {
       List<Part> parts = view.parts(counted, key -> true);
-      ready.addAll(parts);
       if (current.isCounter()) {
         unfolded.clear();
-        parts.stream().filter(Part::isRequest).forEach(part -> unfolded.add(part.key()));
-        for (Part part : counted) {
-          // A deletion hides the addition, but its request id must still count only once.
-          if (part.isRequest() && view.hasOffset(part) && unfolded.add(part.key())) {
-            ready.add(new Part(Part.marker(part.key()), part.row()));
-          }
-        }
+        counted.stream()
+            .filter(
+                part -> part.isRequest() && !Counters.isFolded(requireNonNull(view).state(), part))
+            .forEach(part -> unfolded.add(part.key()));
       }
+      ready.addAll(
+          foldsRequests && current.isCounter() && !unfolded.isEmpty()
+              ? folded(current, parts)
+              : parts);
     }
     counted.clear();
     current = null;
     view = null;
+  }
+
+  /** Moves the additions with a request id into the counter's share, and leaves their markers. */
+  private List<Part> folded(CrdtKey counter, List<Part> parts) {
+    PartKey share = Part.share(counter.key());
+    List<Part> restored = new ArrayList<>();
+    BigInteger sum = BigInteger.ZERO;
+    for (Part part : parts) {
+      if (part.isRequest() || part.key().equals(share)) {
+        sum = sum.add(part.amount());
+      } else {
+        restored.add(part);
+      }
+    }
+    restored.add(new Part(share, Row.of(counted.get(0).row().version(), Part.payload(sum))));
+    counted.stream()
+        .filter(part -> unfolded.contains(part.key()))
+        .forEach(part -> restored.add(new Part(Part.marker(part.key()), part.row())));
+    return restored;
   }
 
   /** Removes and returns the next part to restore, or null if more rows must be added first. */

@@ -46,12 +46,12 @@ final class KeyspaceRows implements RowLoad.Rows {
   /** A store and the shards or slices to read from it, in ascending order. */
   record Source(RowStore.View view, List<Integer> parts) {}
 
-  KeyspaceRows(Keyspace keyspace, List<Source> sources, InstantSource clock) {
+  KeyspaceRows(Keyspace keyspace, List<Source> sources, InstantSource clock, boolean hasFormat9) {
     this.incarnation = keyspace.getIncarnation();
     this.hasLeases = keyspace.hasHistory();
     this.strong = keyspace.getMode() == Mode.MODE_STRONG;
     this.clock = clock;
-    this.crdts = keyspace.getSiblings() ? new CrdtParts() : null;
+    this.crdts = keyspace.getSiblings() ? new CrdtParts(hasFormat9) : null;
     sources.forEach(source -> advance(new Cursor(source)));
   }
 

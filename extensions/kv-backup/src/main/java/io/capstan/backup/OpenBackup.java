@@ -60,8 +60,8 @@ final class OpenBackup implements AutoCloseable {
     }
   }
 
-  /** Returns the live rows of a keyspace. */
-  KeyspaceRows rows(Keyspace keyspace, InstantSource clock) {
+  /** Returns the live rows of a keyspace, for a target cluster with or without format 9. */
+  KeyspaceRows rows(Keyspace keyspace, InstantSource clock, boolean hasFormat9) {
     Store wanted =
         keyspace.getMode() == Mode.MODE_EVENTUAL ? Store.STORE_EVENTUAL : Store.STORE_STRONG;
     List<KeyspaceRows.Source> sources =
@@ -72,7 +72,7 @@ final class OpenBackup implements AutoCloseable {
                     new KeyspaceRows.Source(
                         open.view(), open.checkpoint().getShardsList().stream().sorted().toList()))
             .toList();
-    return new KeyspaceRows(keyspace, sources, clock);
+    return new KeyspaceRows(keyspace, sources, clock, hasFormat9);
   }
 
   /** Returns the highest version index or revision that a STRONG keyspace had reached. */

@@ -17,6 +17,7 @@ import io.capstan.client.shell.output.Json;
 import io.capstan.error.CapstanException;
 import io.capstan.error.Failure;
 import io.capstan.runtime.Clocks;
+import io.capstan.server.membership.MetadataApplier;
 import io.capstan.server.storage.StoreException;
 import io.capstan.util.Sha256;
 import io.capstan.v1.ExportedUser;
@@ -373,7 +374,9 @@ final class RestoreCommand implements Callable<Integer> {
   private Optional<Restored> load(
       CapstanClient client, OpenBackup open, Keyspace keyspace, String name, String retry)
       throws IOException, InterruptedException {
-    KeyspaceRows rows = open.rows(keyspace, Clocks.system());
+    int format = client.cluster().toCompletableFuture().join().toProto().getFormat();
+    KeyspaceRows rows =
+        open.rows(keyspace, Clocks.system(), format >= MetadataApplier.FORMAT_OF_RECOVERY);
     Loaded loaded = new RowLoad(terminal, timeout, retry).run(client.keyspaceAsync(name), rows);
     if (!loaded.complete()) {
       return Optional.empty();

@@ -80,6 +80,19 @@ class CrdtPartsTest {
             "4000",
             total,
             "50000"),
+        restored(false));
+    assertEquals(
+        Map.of(
+            Part.share(KEY),
+            "4321",
+            Part.marker(folded),
+            "20",
+            Part.marker(sealed),
+            "300",
+            Part.marker(recent),
+            "4000",
+            total,
+            "50000"),
         restored());
   }
 
@@ -105,7 +118,7 @@ class CrdtPartsTest {
     List<Part> seen = List.of(new Part(request, Row.of(stamp(1), text("100"))));
     store(PartKey.Kind.COUNT, Counters.deletion(observed(null, seen)));
 
-    assertEquals(Map.of(Part.marker(request), "100"), restored());
+    assertEquals(Map.of(Part.share(KEY), "0", Part.marker(request), "100"), restored());
   }
 
   private static CounterState observed(@Nullable Row state, List<Part> parts) {
@@ -121,7 +134,11 @@ class CrdtPartsTest {
   }
 
   private Map<PartKey, String> restored() {
-    CrdtParts parts = new CrdtParts();
+    return restored(true);
+  }
+
+  private Map<PartKey, String> restored(boolean foldsRequests) {
+    CrdtParts parts = new CrdtParts(foldsRequests);
     stored.forEach(parts::add);
     parts.flush();
     return Stream.generate(parts::poll)

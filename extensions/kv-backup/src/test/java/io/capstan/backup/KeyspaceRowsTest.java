@@ -74,7 +74,7 @@ class KeyspaceRowsTest {
 
   private static KeyspaceRows rows(Source... sources) {
     return new KeyspaceRows(
-        Keyspace.newBuilder().setIncarnation(KEYSPACE).build(), List.of(sources), CLOCK);
+        Keyspace.newBuilder().setIncarnation(KEYSPACE).build(), List.of(sources), CLOCK, true);
   }
 
   private static Source source(MemoryRowStore store, Integer... parts) {

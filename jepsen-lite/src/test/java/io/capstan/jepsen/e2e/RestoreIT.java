@@ -146,6 +146,8 @@ class RestoreIT {
     restart(Folding.soon(plan));
     Folding.await(client.keyspaceAsync("carts"), "key", "unfolded");
     assertCrdtsAreAsBackedUp("after folding");
+    run(0, "backup", "restore", backups, "--overwrite");
+    assertCrdtsAreAsBackedUp("over a fold");
   }
 
   private void assertCrdtsAreAsBackedUp(String when) {

@@ -46,12 +46,14 @@ final class PartWrites {
 
   CompletionStage<Response> write(EventualContext context, PartKey part) {
     ReplicaKey key = context.key(part.row());
-    if (!context.state().hasFormat9()
-        || part.kind() == PartKey.Kind.FOLDED_REQUEST
-        || key.slice() != Token.sliceOf(part.key().toByteArray())) {
+    if (!context.state().hasFormat9() || key.slice() != Token.sliceOf(part.key().toByteArray())) {
+
       return writes.write(context);
     }
     Operation operation = context.request().operation();
+    if (part.kind() == PartKey.Kind.FOLDED_REQUEST) {
+      return operation.hasPut() ? restoreMarker(context, part) : writes.write(context);
+    }
     CrdtKey crdt = new CrdtKey(part.key(), part.kind());
     if (!crdt.isCounter()) {
       return operation.hasPut() ? writes.write(context) : deleteEntry(context, crdt, part);
@@ -141,10 +143,34 @@ final class PartWrites {
               }
               List<Part> found =
                   stored.map(row -> new Part(key, row)).filter(Part::isRequest).stream().toList();
-              CounterState observed =
-                  new PartView(crdt, null).observed(found, stamp.time().millis());
-              return merge(context, crdt, Counters.deletion(observed), stamp, !found.isEmpty());
+              return subtract(context, crdt, found, stamp);
             });
+  }
+
+  /**
+   * Writes a marker from a backup, whose share includes the amount, and subtracts any row of it.
+   */
+  private CompletionStage<Response> restoreMarker(EventualContext context, PartKey marker) {
+    CrdtKey counter = new CrdtKey(marker.key(), PartKey.Kind.COUNT);
+    PartKey request = Part.request(marker.key(), marker.name());
+    Stamp stamp = writes.stamp(context, context.key(marker.row()));
+    return rows.row(context, request.row(), needed(context, counter))
+        .thenCompose(
+            stored -> {
+              List<Part> found =
+                  stored.map(row -> new Part(request, row)).filter(Part::isRequest).stream()
+                      .toList();
+              return found.isEmpty()
+                  ? writes.write(context)
+                  : subtract(context, counter, found, stamp)
+                      .thenCompose(done -> writes.write(context));
+            });
+  }
+
+  private CompletionStage<Response> subtract(
+      EventualContext context, CrdtKey counter, List<Part> requests, Stamp stamp) {
+    CounterState observed = new PartView(counter, null).observed(requests, stamp.time().millis());
+    return merge(context, counter, Counters.deletion(observed), stamp, !requests.isEmpty());
   }
 
   private CompletionStage<Response> merge(

@@ -25,6 +25,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
+import org.junit.jupiter.params.provider.ValueSource;
 
 /** CRDTs as clients of release 2 use them: through scans, puts and deletes of part rows. */
 @Timeout(60)
@@ -162,5 +163,21 @@ class PartRowsTest {
     scan(ByteString.EMPTY).forEach(row -> nodes.run(put(row.getKey(), row.getValue())));
     assertEquals(List.of("a"), nodes.values(CART));
     assertEquals(110, nodes.count(HITS));
+  }
+
+  @ParameterizedTest
+  @ValueSource(ints = {0, 1, 2})
+  void aRestoredRequestIdCountsOnceHoweverFarItsFoldHasCome(int folds) {
+    nodes.addOnce(HITS, "order", 10);
+    for (int fold = 0; fold < folds; fold++) {
+      nodes.fold(HITS);
+    }
+    nodes.run(put(Part.share(HITS.key()).row(), text("10")));
+    nodes.run(put(Part.marker(Part.request(HITS.key(), text("order"))).row(), text("10")));
+    for (int fold = 0; fold < 3; fold++) {
+      nodes.addOnce(HITS, "order", 10);
+      assertEquals(10, nodes.count(HITS));
+      nodes.fold(HITS);
+    }
   }
 }
