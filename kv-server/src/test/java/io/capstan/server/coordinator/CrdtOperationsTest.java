@@ -123,7 +123,7 @@ class CrdtOperationsTest {
         header(Level.LEVEL_SESSION, Quorum.QUORUM_ONE).setSession(added.header().getSession());
     CapstanException refusal =
         assertThrows(CapstanException.class, () -> nodes.run(session, get(CART.row())));
-    assertTrue(refusal.getMessage().contains("needs all replicas"), refusal.getMessage());
+    assertTrue(refusal.error().getMessage().contains("needs all replicas"), refusal::toString);
     nodes.heal();
     Response read = nodes.run(session, get(CART.row()));
     assertEquals(List.of("later", "mine"), values(read.outcome()));
