@@ -31,6 +31,7 @@ final class RocksSpace implements DiskSpace {
   // The last state in which no range qualified. It is not evaluated again.
   private volatile State idle = new State(List.of(), false);
 
+  private volatile boolean hasCompacted;
   private final Queue<Pinned> pinned = new ConcurrentLinkedQueue<>();
 
   /** Garbage that survived a compaction, because a view from before the sequence was open. */
@@ -121,6 +122,7 @@ final class RocksSpace implements DiskSpace {
   @Override
   public boolean reclaim(boolean isDiskFull, LongSupplier freeBytes) {
     retryUnpinned();
+    deleteObsoleteFiles();
     State state = new State(ledger.settle(), isDiskFull);
     if (state.equals(idle) || !store.isCompactable()) {
       return true;
@@ -144,6 +146,7 @@ final class RocksSpace implements DiskSpace {
 
   private boolean compactAll(List<Span> spans, LongSupplier freeBytes, LongConsumer progress) {
     boolean isComplete = true;
+    hasCompacted = true;
     for (Span span : spans) {
       isComplete &= compactInSteps(span, freeBytes, progress);
     }
@@ -183,6 +186,21 @@ final class RocksSpace implements DiskSpace {
       pinned.add(new Pinned(garbage, sequence));
     }
     return true;
+  }
+
+  /**
+   * Deletes the inputs of the last compaction that a read still used when it ended. RocksDB would
+   * leave them until its next flush or compaction, which an idle store never runs.
+   */
+  private void deleteObsoleteFiles() {
+    if (hasCompacted) {
+      hasCompacted = false;
+      store.runWhileOpen(
+          open -> {
+            open.db().disableFileDeletions();
+            open.db().enableFileDeletions(); // scans for obsolete files
+          });
+    }
   }
 
   /** Returns garbage to the ledger once the views that kept it are closed. */

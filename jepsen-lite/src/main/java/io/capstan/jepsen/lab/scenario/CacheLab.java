@@ -116,7 +116,7 @@ public final class CacheLab implements Lab {
     Outcome run(boolean brief) throws InterruptedException {
       SteadyLoad load = new SteadyLoad(traffic::request, size.perSecond(), ticker);
       try (load) {
-        var unused = meanBytes("all nodes up", size.healthy());
+        var unused = leastBytes("all nodes up", size.healthy());
         cluster.nodes().node(STOPPED).kill();
         watchOutage(brief);
       }
@@ -135,10 +135,10 @@ public final class CacheLab implements Lab {
 
     private void watchOutage(boolean brief) throws InterruptedException {
       long atStart = traffic.written();
-      var unused = meanBytes("first third of the outage", size.third());
+      var unused = leastBytes("first third of the outage", size.third());
       long afterFirst = traffic.written();
-      long before = meanBytes("second third", size.third());
-      long after = meanBytes("last third", size.third());
+      long before = leastBytes("second third", size.third());
+      long after = leastBytes("last third", size.third());
       long rowsPerThird = Math.max(1, (traffic.written() - afterFirst) / 2);
       long growth = (after - before) / rowsPerThird;
       results.put("growth_bytes_per_row", Long.toString(growth));
@@ -171,23 +171,32 @@ public final class CacheLab implements Lab {
     }
 
     /**
-     * Samples all nodes for a period, and returns the mean disk usage of one that keeps running.
+     * Samples all nodes for a period, and returns the least disk usage of those that keep running,
+     * on average. Usage has a sawtooth shape, whose troughs show what compaction cannot free.
      */
-    private long meanBytes(String period, Duration length) throws InterruptedException {
+    private long leastBytes(String period, Duration length) throws InterruptedException {
       LongSummaryStatistics bytes = new LongSummaryStatistics();
+      Map<String, Long> least = new TreeMap<>();
       long begun = ticker.nanos();
       while (since(begun).compareTo(length) < 0) {
         Await.sleep(SAMPLE_INTERVAL);
-        RUNNING.forEach(node -> bytes.accept(sample(node)));
+        for (String node : RUNNING) {
+          long used = sample(node);
+          bytes.accept(used);
+          least.merge(node, used, Math::min);
+        }
         var unused = sample(STOPPED);
       }
       context
           .progress()
           .accept(
-              "%s: %s MB per node on average, at most %s MB"
+              "%s: %s to %s MB per node, %s MB on average"
                   .formatted(
-                      period, decimal(bytes.getAverage() / 1e6), decimal(bytes.getMax() / 1e6)));
-      return Math.round(bytes.getAverage());
+                      period,
+                      decimal(bytes.getMin() / 1e6),
+                      decimal(bytes.getMax() / 1e6),
+                      decimal(bytes.getAverage() / 1e6)));
+      return least.values().stream().mapToLong(Long::longValue).sum() / RUNNING.size();
     }
 
     private long sample(String node) {
