@@ -11,10 +11,12 @@ import com.google.protobuf.Descriptors.FileDescriptor;
 import com.google.protobuf.Descriptors.MethodDescriptor;
 import com.google.protobuf.Descriptors.OneofDescriptor;
 import io.capstan.backup.v1.BackupManifest;
+import io.capstan.log.v1.CrdtState;
 import io.capstan.log.v1.HistoryHead;
 import io.capstan.log.v1.ShardEntry;
 import io.capstan.peer.v1.TermCheckRequest;
 import io.capstan.v1.BeginCheckpointRequest;
+import io.capstan.v1.CrdtUpdate;
 import io.capstan.v1.Error;
 import io.capstan.v1.GetClusterRequest;
 import io.capstan.v1.HistoryWrite;
@@ -49,7 +51,9 @@ final class SchemaTest {
           BeginCheckpointRequest.getDescriptor().getFile(),
           BackupManifest.getDescriptor().getFile(),
           HistoryWrite.getDescriptor().getFile(),
-          HistoryHead.getDescriptor().getFile());
+          HistoryHead.getDescriptor().getFile(),
+          CrdtUpdate.getDescriptor().getFile(),
+          CrdtState.getDescriptor().getFile());
 
   private static final String INDENT = "  ";
 

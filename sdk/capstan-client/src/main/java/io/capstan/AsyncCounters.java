@@ -5,7 +5,8 @@ import java.util.concurrent.CompletableFuture;
 import java.util.function.UnaryOperator;
 
 /**
- * The non-blocking counterpart of {@link Counters}, which documents each operation. Futures complete like those of {@link AsyncKeyspace}. Immutable.
+ * The non-blocking counterpart of {@link Counters}, which documents each operation. Futures
+ * complete like those of {@link AsyncKeyspace}. Immutable.
  *
  * @param <K> the type of keys
  */
@@ -25,7 +26,8 @@ public final class AsyncCounters<K> extends CrdtView<AsyncCounters<K>> {
 
   /** Reads the value of a counter, which is 0 if nothing has been added to it. */
   public CompletableFuture<Long> get(K key) {
-    return caller.read("get", key, sender -> counters(sender).get(rows.key(key)).thenApply(sender::answered));
+    return caller.read(
+        "get", key, sender -> counters(sender).get(rows.key(key)).thenApply(sender::answered));
   }
 
   /**

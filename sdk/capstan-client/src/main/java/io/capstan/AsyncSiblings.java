@@ -74,16 +74,17 @@ public final class AsyncSiblings<K, V> extends CrdtView<AsyncSiblings<K, V>> {
     return caller.write(
         "put",
         key,
-        sender -> siblings(sender).put(rows.key(key), rows.value(value), ttl, seen.raw()).thenApply(sender::answered),
+        sender ->
+            siblings(sender)
+                .put(rows.key(key), rows.value(value), ttl, seen.raw())
+                .thenApply(sender::answered),
         AsyncKeyspace::version);
   }
 
   /** Deletes the siblings in {@code seen}. */
   public CompletableFuture<Void> delete(K key, Seen seen) {
     return caller.write(
-        "delete",
-        key,
-        sender -> siblings(sender).delete(rows.key(key), seen.raw()));
+        "delete", key, sender -> siblings(sender).delete(rows.key(key), seen.raw()));
   }
 
   /** Like {@link #update(Object, Function, Duration)}, but the new value does not expire. */

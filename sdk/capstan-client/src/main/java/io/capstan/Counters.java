@@ -39,8 +39,8 @@ public final class Counters<K> extends CrdtView<Counters<K>> {
    * Adds {@code delta}, which may be negative, to a counter.
    *
    * @throws OutcomeUnknownException if the addition may not have been stored. Do not repeat it:
-   *     this client's next successful addition to the counter includes it, even an addition of 0, if it
-   *     follows within an hour of the last successful one.
+   *     this client's next successful addition to the counter includes it, even an addition of 0,
+   *     if it follows within an hour of the last successful one.
    */
   public void add(K key, long delta) {
     Call.await(blocking().add(key, delta));
@@ -48,8 +48,8 @@ public final class Counters<K> extends CrdtView<Counters<K>> {
 
   /**
    * Adds {@code delta} to a counter once per request id, such as an order id. Repeating the call
-   * with the same id and delta, from any process, has no effect. Each id is stored permanently in a small
-   * row.
+   * with the same id and delta, from any process, has no effect. Each id is stored permanently in a
+   * small row.
    *
    * @throws OutcomeUnknownException if the addition may not have been stored; repeat the call
    */

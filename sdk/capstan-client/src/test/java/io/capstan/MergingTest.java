@@ -149,7 +149,10 @@ class MergingTest {
   void eachViewAppliesItsOptions() {
     checkOptions(
         carts, view -> view.put("options", "a", Seen.NOTHING), view -> view.get("options"));
-    checkOptions(client.counters("carts", Codec.utf8()), view -> view.add("options", 1), view -> view.get("options"));
+    checkOptions(
+        client.counters("carts", Codec.utf8()),
+        view -> view.add("options", 1),
+        view -> view.get("options"));
     checkOptions(rows.sets(), view -> view.add("options", "a"), view -> view.get("options"));
     checkOptions(
         rows.maps(Codec.utf8()),

@@ -55,7 +55,10 @@ public final class DeleteCommand implements Callable<Integer>, WritingCommand {
   @Option(names = "--yes", description = "Deletes a range without asking.")
   private boolean confirmed;
 
-  @Option(names = "--counter", description = "In a keyspace with siblings: deletes only the key's counter. Concurrent increments survive.")
+  @Option(
+      names = "--counter",
+      description =
+          "In a keyspace with siblings: deletes only the key's counter. Concurrent increments survive.")
   private boolean counter;
 
   private final Terminal terminal;
@@ -99,7 +102,8 @@ public final class DeleteCommand implements Callable<Integer>, WritingCommand {
     }
     if (counter) {
       throw CommandFailed.usage(
-          "--counter is for keyspaces that keep siblings, and '" + rows.name() + "' does not", "leave it out");
+          "--counter is for keyspaces that keep siblings, and '" + rows.name() + "' does not",
+          "leave it out");
     }
     return delete(rows, bytes);
   }

@@ -19,12 +19,12 @@ import io.capstan.client.shell.output.Bytes;
 import io.capstan.client.shell.output.Json;
 import io.capstan.error.CapstanException;
 import io.capstan.error.Failure;
-import java.util.concurrent.CompletionException;
 import io.capstan.ring.PartKey;
 import java.time.Duration;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
+import java.util.concurrent.CompletionException;
 import java.util.concurrent.CompletionStage;
 import org.jspecify.annotations.Nullable;
 
@@ -201,7 +201,9 @@ record SiblingValues(Terminal terminal, boolean json, Keyspace rows) {
       }
       // No single increment can cancel the minimum value.
       String reset =
-          value == Long.MIN_VALUE ? "1, then kv incr KEY -- " + Long.MAX_VALUE : Long.toString(-value);
+          value == Long.MIN_VALUE
+              ? "1, then kv incr KEY -- " + Long.MAX_VALUE
+              : Long.toString(-value);
       throw CommandFailed.usage(
           "a counter cannot be deleted until the cluster's upgrade is finished",
           "run kv admin upgrade --finish, or set it to 0: kv incr KEY -- " + reset);
