@@ -45,12 +45,14 @@ public final class ShardHousekeeping {
 
   private void replicateDrops(int shard, LocalShard local, List<Integer> incarnations) {
     ShardApplier applier = local.applier();
+    int room = DROPS_MAX - local.dropping().size();
     for (int incarnation : incarnations) {
-      if (local.dropping().size() >= DROPS_MAX) {
+      if (room <= 0) {
         return;
       }
       if (!applier.hasDropped(incarnation) && local.dropping().add(incarnation)) {
         drop(shard, local, incarnation);
+        room--;
       }
     }
   }

@@ -244,7 +244,13 @@ final class Judge {
   }
 
   private @Nullable Stamp least(int key, Floor floor) {
-    Stamp least = later(floor.least(), latestKept(key, floor.answers()));
+    Stamp seen = floor.least();
+    // Once the GC cutoff has passed a floor, a read cannot tell that its only copy was lost.
+    boolean lapsed =
+        seen != null
+            && lostOnADisk.contains(written(seen))
+            && seen.time().millis() < purgedMillis.applyAsLong(key);
+    Stamp least = later(lapsed ? null : seen, latestKept(key, floor.answers()));
     return floor.evicted() != null && lostOnADisk.contains(written(floor.evicted()))
         ? least
         : later(least, floor.evicted());

@@ -99,6 +99,7 @@ final class SimulatedClient {
             HybridTime.ofMillis(cluster.wallMillis() + Duration.ofHours(1).toMillis()), 0, 0, 0);
     HeldToken cookie = new HeldToken(Optional.of(placed.newSession().withTime(future)));
     stamps.rejected(cluster.clientBugs().stamp(id, stamp(stamps.next(cookie))));
+    awaitsRejection |= excursionMillis > 0;
   }
 
   /**
