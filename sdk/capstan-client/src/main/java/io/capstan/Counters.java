@@ -40,7 +40,7 @@ public final class Counters<K> extends CrdtView<Counters<K>> {
    *
    * @throws OutcomeUnknownException if the addition may not have been stored. Do not repeat it:
    *     this client's next successful addition to the counter includes it, even an addition of 0,
-   *     if it follows within an hour of the last successful one.
+   *     if it follows within about half an hour.
    */
   public void add(K key, long delta) {
     Call.await(blocking().add(key, delta));

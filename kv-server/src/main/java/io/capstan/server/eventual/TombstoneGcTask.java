@@ -157,6 +157,7 @@ public final class TombstoneGcTask implements AutoCloseable {
     metrics.count(Metric.EVENTUAL_PURGED_ROWS, purge::removedRows);
     metrics.watch(Metric.EVENTUAL_PURGE_DELAY, () -> delaySeconds);
     metrics.count(Metric.EVENTUAL_OLD_ROWS_REFUSED, closed::refused);
+    metrics.count(Metric.EVENTUAL_FOLD_FAILURES, purge::failedFolds);
   }
 
   /** Returns how long the oldest removable row has been eligible for GC, in seconds. */

@@ -231,13 +231,18 @@ public enum Metric {
       "capstan_eventual_purge_delay_seconds",
       Kind.GAUGE,
       Labels.NONE,
-      "how long the oldest tombstone or expired row has been eligible for GC; a node that is down"
-          + " blocks GC of its slices"),
+      "how long the oldest tombstone, expired row or unfolded CRDT has been eligible for GC; a"
+          + " node that is down blocks GC of its slices"),
   EVENTUAL_OLD_ROWS_REFUSED(
       "capstan_eventual_old_rows_refused_total",
       Kind.COUNTER,
       Labels.NONE,
       "late rows refused because they could have resurrected deleted data"),
+  EVENTUAL_FOLD_FAILURES(
+      "capstan_eventual_fold_failures_total",
+      Kind.COUNTER,
+      Labels.NONE,
+      "attempts to fold a CRDT that failed and will be retried"),
   EVENTUAL_STALENESS(
       "capstan_eventual_staleness_seconds",
       Kind.TIMER,

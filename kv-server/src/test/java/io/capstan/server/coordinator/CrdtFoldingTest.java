@@ -247,4 +247,15 @@ class CrdtFoldingTest {
           .join();
     }
   }
+
+  @Test
+  void onlyAFailedFoldIsCountedAsOne() {
+    nodes.contribute(HITS, 1, 1, 5);
+    nodes.only(nodes.n1, nodes.n2);
+    assertThrows(CompletionException.class, () -> nodes.fold(HITS));
+    nodes.heal();
+    nodes.fold(HITS);
+    assertEquals(1, nodes.folder.failedFolds());
+    assertEquals(5, nodes.count(HITS));
+  }
 }

@@ -14,16 +14,20 @@ import com.google.protobuf.ByteString;
 import io.capstan.error.CapstanException;
 import io.capstan.error.Failure;
 import io.capstan.limits.Limits;
+import io.capstan.log.v1.CrdtState;
 import io.capstan.ring.CrdtKey;
 import io.capstan.ring.PartKey;
 import io.capstan.runtime.Randoms;
+import io.capstan.server.core.Row;
 import io.capstan.server.core.crdt.CrdtRows;
+import io.capstan.server.core.crdt.Part;
 import io.capstan.server.replication.Await;
 import io.capstan.server.replication.quorum.FakeReplica;
 import io.capstan.server.replication.quorum.PeerTimeout;
 import io.capstan.server.replication.quorum.antientropy.SliceComparison;
 import io.capstan.server.replication.quorum.purge.PurgeCheck;
 import io.capstan.v1.CrdtValue;
+import io.capstan.v1.Keyspace;
 import io.capstan.v1.Level;
 import io.capstan.v1.Operation;
 import io.capstan.v1.OperationHeader;
@@ -198,6 +202,27 @@ class CrdtOperationsTest {
   }
 
   @Test
+  void aFullMapRefusesNewFieldsButNotUpdatesOfItsFields() {
+    CrdtKey map = new CrdtKey(text("map"), PartKey.Kind.FIELD);
+    CrdtState.Builder full = CrdtState.newBuilder();
+    ByteString version = ByteString.copyFrom(nodes.stamper.next(nodes.nowMillis).toBytes());
+    for (int id = 1; id <= Limits.ELEMENTS_MAX; id++) {
+      full.addEntriesBuilder().setId(id).setName(text("field " + id)).setVersion(version);
+    }
+    Row row = CrdtRows.encode(full.setUpdatedMillis(nodes.nowMillis).build());
+    nodes.replicas.forEach(replica -> replica.with(nodes.key(map.row()), row));
+    CapstanException refusal =
+        assertThrows(CapstanException.class, () -> nodes.add(map, "one more", "v"));
+    assertEquals(
+        "fields: 10001, limit ELEMENTS_MAX = 10000; remove some, or spread them over several keys",
+        refusal.error().getMessage());
+    nodes.add(map, "field 1", "concurrent");
+    nodes.remove(map, 2L);
+    nodes.add(map, "one more", "v");
+    assertEquals(Limits.ELEMENTS_MAX + 1, nodes.values(map).size());
+  }
+
+  @Test
   void aMergeMayExceedTheLimitAndCanBeReadAndShrunk() {
     CrdtKey map = new CrdtKey(text("map"), PartKey.Kind.FIELD);
     ByteString large = ByteString.copyFrom(new byte[700_000]);
@@ -241,6 +266,28 @@ class CrdtOperationsTest {
     Operation.Builder foreign = nodes.deletion(HITS);
     foreign.getDeleteBuilder().setKey(new CrdtKey(text("other"), HITS.kind()).row());
     assertEquals(Failure.INVALID_ARGUMENT, failure(foreign));
+  }
+
+  @Test
+  void aCrdtOperationNeedsAStateRowInAKeyspaceWithSiblings() {
+    Keyspace siblings = Keyspace.newBuilder().setSiblings(true).build();
+    SiblingsOperations.checkCrdtKey(siblings, crdtRead(CART.row()));
+    assertNoCrdtKey(Keyspace.getDefaultInstance(), CART.row());
+    assertNoCrdtKey(siblings, text("plain"));
+    assertNoCrdtKey(siblings, Part.request(HITS.key(), text("id")).row());
+  }
+
+  private static void assertNoCrdtKey(Keyspace keyspace, ByteString key) {
+    CapstanException refusal =
+        assertThrows(
+            CapstanException.class, () -> SiblingsOperations.checkCrdtKey(keyspace, crdtRead(key)));
+    assertEquals(Failure.INVALID_ARGUMENT, refusal.failure());
+  }
+
+  private static Operation crdtRead(ByteString key) {
+    Operation.Builder read = get(key);
+    read.getGetBuilder().getCrdtBuilder();
+    return read.build();
   }
 
   @Test

@@ -60,6 +60,14 @@ final class ThreeCrdtNodes implements AutoCloseable {
   private final EventualOperations operations;
   private long lastId = 1L << 50;
 
+  final CrdtFolder folder =
+      new CrdtFolder(
+          slice -> List.copyOf(replicas),
+          () -> nowMillis,
+          Duration.ofSeconds(10),
+          stamper,
+          Runnable::run);
+
   ThreeCrdtNodes() {
     QuorumOperations quorum =
         new QuorumOperations(
@@ -251,13 +259,6 @@ final class ThreeCrdtNodes implements AutoCloseable {
   /** Lets two minutes pass, and folds a CRDT up to one minute ago. */
   void fold(CrdtKey crdt) {
     nowMillis += 120_000;
-    CrdtFolder folder =
-        new CrdtFolder(
-            slice -> List.copyOf(replicas),
-            () -> nowMillis,
-            Duration.ofSeconds(10),
-            stamper,
-            Runnable::run);
     folder.fold(incarnation(), crdt, nowMillis - 59_000).toCompletableFuture().join();
   }
 

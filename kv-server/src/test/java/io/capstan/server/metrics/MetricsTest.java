@@ -208,6 +208,7 @@ class MetricsTest {
     metrics.count(Metric.EVENTUAL_COMPARED_BYTES, () -> 1);
     metrics.count(Metric.EVENTUAL_PURGED_ROWS, () -> 1);
     metrics.count(Metric.EVENTUAL_OLD_ROWS_REFUSED, () -> 1);
+    metrics.count(Metric.EVENTUAL_FOLD_FAILURES, () -> 1);
     metrics.count(Metric.EVENTUAL_COMPARISONS_FAILED, () -> 1);
     metrics.count(Metric.EVENTUAL_FILE_REPAIRS, () -> 1);
     metrics.count(Metric.EVENTUAL_STAMP_CONFLICTS, () -> 1);

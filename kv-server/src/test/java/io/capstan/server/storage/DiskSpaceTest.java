@@ -13,7 +13,10 @@ import io.capstan.server.replication.Await;
 import io.capstan.server.storage.RowStore.Batch;
 import io.capstan.server.storage.RowStore.KeyRange;
 import java.io.File;
+import java.io.IOException;
+import java.nio.file.Files;
 import java.nio.file.Path;
+import java.nio.file.StandardOpenOption;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Random;
@@ -140,6 +143,24 @@ class DiskSpaceTest {
       assertNotNull(view.get(key(1, 7)));
     }
     assertReclaimsAlmostAll();
+  }
+
+  @Test
+  void anInputFileThatOutlivesItsCompactionIsDeletedByTheNextCheck() throws IOException {
+    loadIntoFiles();
+    Path input =
+        dataFiles().stream()
+            .filter(file -> file.getName().endsWith(".sst"))
+            .findFirst()
+            .orElseThrow()
+            .toPath();
+    byte[] content = Files.readAllBytes(input);
+    change(ROWS, Batch::delete);
+    assertReclaimsAlmostAll();
+    // RocksDB keeps the file if a point read uses it when the compaction ends. Simulate that race.
+    Files.write(input, content, StandardOpenOption.CREATE_NEW);
+    assertTrue(store.space().reclaim(false, () -> Long.MAX_VALUE));
+    assertFalse(Files.exists(input));
   }
 
   @Test

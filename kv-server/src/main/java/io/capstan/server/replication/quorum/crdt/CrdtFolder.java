@@ -28,6 +28,7 @@ import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 import java.util.concurrent.Executor;
+import java.util.concurrent.atomic.AtomicLong;
 import java.util.function.Function;
 import java.util.function.IntFunction;
 import java.util.function.LongSupplier;
@@ -47,6 +48,7 @@ public final class CrdtFolder {
   private final long skewMillis;
   private final Stamper stamper;
   private final Executor workers;
+  private final AtomicLong failures = new AtomicLong();
 
   /**
    * Creates a node's folder.
@@ -80,7 +82,14 @@ public final class CrdtFolder {
     List<Replica> all = replicas.apply(key.slice());
     return all.isEmpty()
         ? CompletableFuture.completedFuture(null)
-        : new Fold(crdt, key, all, horizonMillis).run();
+        : new Fold(crdt, key, all, horizonMillis)
+            .run()
+            .whenComplete((done, failure) -> failures.addAndGet(failure == null ? 0 : 1));
+  }
+
+  /** Returns the number of folds that have failed since this node started. */
+  public long failedFolds() {
+    return failures.get();
   }
 
   /** One fold of one CRDT, whose steps run one at a time. */

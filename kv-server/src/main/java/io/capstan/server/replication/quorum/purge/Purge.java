@@ -214,6 +214,11 @@ public final class Purge {
     return removed.get();
   }
 
+  /** Returns the number of CRDT folds that have failed since this node started. */
+  public long failedFolds() {
+    return folder.failedFolds();
+  }
+
   /**
    * Removes purgeable rows, discards expired values, and scans slices that have not been scanned
    * since startup. Blocks while it works, and does nothing during the rest period that follows. The
