@@ -174,7 +174,7 @@ class NodeTest {
   }
 
   @Test
-  void aNodeWhoseBackgroundHangsIsNotHealthyUntilItGoesOn() throws IOException {
+  void aNodeIsUnhealthyWhileItsBackgroundTasksHang() throws IOException {
     FullDisk disk = new FullDisk();
     AtomicLong later = new AtomicLong();
     Seams seams = TestNode.with(disk);
@@ -184,15 +184,17 @@ class NodeTest {
             ticker, seams.clock(), seams.random(), seams.files(), seams.pid(), seams.substitutes()),
         "--interval-disk-check=100ms");
     disk.hang();
+    Await.until("the disk check blocks the timer", disk::hasBlockedCaller);
+    // A heartbeat that was already queued may still run, so one response must show both facts.
     Await.until(
-        "the node has not gone on for long",
+        "the health check fails and names the cause",
         () -> {
           later.addAndGet(LivenessCheck.SILENCE_MAX.toNanos());
-          return test.page("/health").statusCode() == 503;
+          var health = test.page("/health");
+          return health.statusCode() == 503 && health.body().contains("no background task");
         });
-    assertTrue(test.page("/health").body().contains("no background task"));
     disk.release();
-    Await.until("it goes on", () -> test.page("/health").statusCode() == 200);
+    Await.until("the node is healthy again", () -> test.page("/health").statusCode() == 200);
   }
 
   @Test

@@ -13,6 +13,7 @@ public final class FullDisk implements FileOps {
   private final FileOps files = FileOps.system();
   private volatile long usableBytes = TOTAL_BYTES;
   private volatile CountDownLatch answering = new CountDownLatch(0);
+  private volatile boolean blockedCaller;
 
   /** Nothing is free any more. */
   public void fill() {
@@ -24,18 +25,26 @@ public final class FullDisk implements FileOps {
     usableBytes = TOTAL_BYTES;
   }
 
-  /** Whoever asks how full it is gets no answer until the disk is {@link #release released}. */
+  /** Makes {@link #usableBytes} block until the disk is {@link #release released}. */
   public void hang() {
     answering = new CountDownLatch(1);
   }
 
-  /** Answers everybody. */
+  /** Returns true once a call of {@link #usableBytes} has blocked on a hanging disk. */
+  public boolean hasBlockedCaller() {
+    return blockedCaller;
+  }
+
+  /** Unblocks all callers. */
   public void release() {
     answering.countDown();
   }
 
   @Override
   public long usableBytes(Path path) {
+    if (answering.getCount() > 0) {
+      blockedCaller = true;
+    }
     try {
       answering.await();
     } catch (InterruptedException e) {
