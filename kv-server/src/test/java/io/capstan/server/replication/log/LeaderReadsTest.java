@@ -355,7 +355,7 @@ class LeaderReadsTest {
   }
 
   private static ShardSettings barrierMode() {
-    return settings(ReadMode.BARRIER, ShardSettings.defaults().termCheckTimeout());
+    return settings(ReadMode.BARRIER, Await.LONGEST);
   }
 
   private static ShardSettings settings(ReadMode mode, Duration termCheckTimeout) {

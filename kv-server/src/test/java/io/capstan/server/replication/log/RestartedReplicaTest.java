@@ -27,7 +27,11 @@ class RestartedReplicaTest {
 
   @BeforeEach
   void start() {
-    cluster = new RaftCluster(directory).startAll();
+    cluster = new RaftCluster(directory).withStableLeader().startAll();
+    // Restarted nodes must elect a leader quickly.
+    for (String id : ALL) {
+      cluster.node(id).settings = cluster.settings();
+    }
   }
 
   @AfterEach

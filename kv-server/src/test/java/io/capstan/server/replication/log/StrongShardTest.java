@@ -18,6 +18,7 @@ import io.capstan.server.replication.ratis.SharedRaftCluster;
 import io.capstan.server.replication.rows.ShardEntries;
 import io.capstan.v1.Level;
 import java.nio.file.Path;
+import java.time.Duration;
 import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.List;
@@ -62,12 +63,12 @@ class StrongShardTest {
   /** Replaces the shared cluster for a test that stops or breaks nodes. */
   private void useOwnCluster() {
     shards.values().forEach(StrongShard::close);
-    cluster = new RaftCluster(directory).startAll(Disk.commands());
+    cluster = new RaftCluster(directory).withStableLeader().startAll(Disk.commands());
     startShards();
   }
 
   private void startShards() {
-    cluster.running().forEach(node -> shards.put(node.spec.nodeId(), shard(node)));
+    cluster.running().forEach(node -> shards.put(node.spec.nodeId(), shard(node, Await.LONGEST)));
     leader = shardOf(cluster.awaitLeader());
     follower = shardOf(cluster.awaitFollower());
   }
@@ -121,8 +122,12 @@ class StrongShardTest {
 
   @Test
   void aSessionReadThatCannotCatchUpIsRefusedAfterAShortWait() {
-    CompletionStage<ReadPoint> read = read(follower, Level.LEVEL_SESSION, 1_000_000, 0);
-    assertEquals(Failure.NOT_CAUGHT_UP, Await.code(read));
+    Duration wait = ShardSettings.defaults().sessionWaitMax();
+    try (StrongShard shard = shard(cluster.awaitFollower(), wait)) {
+      CompletionStage<ReadPoint> read = read(shard, Level.LEVEL_SESSION, 1_000_000, 0);
+
+      assertEquals(Failure.NOT_CAUGHT_UP, Await.code(read));
+    }
   }
 
   @Test
@@ -279,12 +284,20 @@ class StrongShardTest {
     return Optional.ofNullable(shards.get(node.spec.nodeId())).orElseThrow();
   }
 
-  private StrongShard shard(RaftCluster.Node node) {
+  private StrongShard shard(RaftCluster.Node node, Duration sessionWaitMax) {
+    ShardSettings d = ShardSettings.defaults();
+    ShardSettings settings =
+        new ShardSettings(
+            d.readMode(),
+            d.entryCommandsMax(),
+            d.entryBytesTarget(),
+            d.queueMax(),
+            d.queueBytesMax(),
+            d.readsMax(),
+            d.retryAfterMillis(),
+            Await.LONGEST,
+            sessionWaitMax);
     return StrongShard.start(
-        node.group(),
-        cluster.peers(),
-        RaftCluster.CLUSTER_ID,
-        ShardSettings.defaults(),
-        cluster.runtime());
+        node.group(), cluster.peers(), RaftCluster.CLUSTER_ID, settings, cluster.runtime());
   }
 }

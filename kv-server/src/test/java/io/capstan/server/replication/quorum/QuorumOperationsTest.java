@@ -27,6 +27,7 @@ import java.util.Optional;
 import java.util.Set;
 import java.util.concurrent.CompletionStage;
 import java.util.concurrent.ScheduledExecutorService;
+import java.util.concurrent.atomic.AtomicLong;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
@@ -34,6 +35,8 @@ import org.junit.jupiter.api.Timeout;
 /** A coordinator over three replicas, some of which are away. */
 @Timeout(60)
 class QuorumOperationsTest {
+  private static final Duration HEDGE_AFTER = Duration.ofMillis(5);
+  private static final Duration DEADLINE = Duration.ofSeconds(5);
   private static final List<String> NODES = List.of("a", "b", "c");
   private static final ReplicaKey KEY = new ReplicaKey(2, 7, ByteString.copyFromUtf8("k"));
 
@@ -41,18 +44,17 @@ class QuorumOperationsTest {
   private final FakeReplica b = new FakeReplica();
   private final FakeReplica c = new FakeReplica();
   private final Map<String, FakeReplica> replicas = Map.of("a", a, "b", b, "c", c);
-  private final Ticker ticker = Ticker.system();
+  private final AtomicLong nanos = new AtomicLong();
+  private final Ticker ticker = nanos::get;
   private final ScheduledExecutorService timers = Threads.scheduler("test-timer");
   private final HintStore hints = new HintStore(a.store, a.writer(), 2, 1 << 20, () -> true);
   private final QuorumOperations quorum =
-      new QuorumOperations(
-          this::replica, hints, ticker, timers, Duration.ofMillis(5), incarnation -> false);
+      new QuorumOperations(this::replica, hints, ticker, timers, HEDGE_AFTER, incarnation -> false);
 
-  private Duration deadline = Await.LONGEST;
-
-  /** Shortens the deadline of the next requests, which are expected to run into it. */
-  private void expectTimeouts() {
-    deadline = Duration.ofMillis(250);
+  /** Advances the clock while a request is in flight. No hedge or deadline fires otherwise. */
+  private <T> CompletionStage<T> after(Duration time, CompletionStage<T> request) {
+    nanos.addAndGet(time.toNanos());
+    return request;
   }
 
   private Optional<Replica> replica(String node) {
@@ -71,11 +73,11 @@ class QuorumOperationsTest {
   }
 
   private CompletionStage<WriteResult> write(ReplicaKey key, Row row, int needed) {
-    return quorum.write(key, row, NODES, needed, ticker.nanos() + deadline.toNanos());
+    return quorum.write(key, row, NODES, needed, ticker.nanos() + DEADLINE.toNanos());
   }
 
   private CompletionStage<ReadResult> read(int needed, SessionFloor floor) {
-    return quorum.read(KEY, NODES, needed, floor, ticker.nanos() + deadline.toNanos());
+    return quorum.read(KEY, NODES, needed, floor, ticker.nanos() + DEADLINE.toNanos());
   }
 
   private static Failure failure(CompletionStage<?> stage) {
@@ -144,9 +146,10 @@ class QuorumOperationsTest {
   @Test
   void tooFewAnswersInTimeMakeTheWriteUnknownAndLeaveHints() {
     b.mute(true);
-    expectTimeouts();
     c.failing(true);
-    assertEquals(Failure.OUTCOME_UNKNOWN, failure(write(KEY, row(1, "v"), 2)));
+    CompletionStage<WriteResult> write = write(KEY, row(1, "v"), 2);
+    a.with(KEY, row(1, "v")); // Replica a acknowledges in order, so it has answered the write.
+    assertEquals(Failure.OUTCOME_UNKNOWN, failure(after(DEADLINE, write)));
     Await.until("hints", () -> hints.pending().equals(Map.of("b", 1L, "c", 1L)));
   }
 
@@ -163,7 +166,7 @@ class QuorumOperationsTest {
   void aReadGoesRoundAReplicaThatSaysNothing() {
     a.mute(true);
     c.with(KEY, row(1, "v"));
-    ReadResult read = Await.result(read(2, SessionFloor.NONE).toCompletableFuture());
+    ReadResult read = Await.result(after(HEDGE_AFTER, read(2, SessionFloor.NONE)));
     assertEquals(Set.of("b", "c"), read.answered());
     assertEquals(Optional.of(row(1, "v")), read.row());
   }
@@ -172,8 +175,7 @@ class QuorumOperationsTest {
   void aReadThatTooFewAnswerIsUnavailable() {
     b.outOfReach(true);
     c.mute(true);
-    expectTimeouts();
-    assertEquals(Failure.UNAVAILABLE, failure(read(2, SessionFloor.NONE)));
+    assertEquals(Failure.UNAVAILABLE, failure(after(DEADLINE, read(2, SessionFloor.NONE))));
   }
 
   private CompletionStage<Map<String, RowPage>> page(int needed) {
@@ -189,14 +191,14 @@ class QuorumOperationsTest {
             1 << 20,
             false);
     List<Need> needs = List.of(new Need(NODES, needed));
-    return quorum.pages(request, needs, ticker.nanos() + deadline.toNanos());
+    return quorum.pages(request, needs, ticker.nanos() + DEADLINE.toNanos());
   }
 
   @Test
   void aPageGoesRoundReplicasThatSayNothingOrFail() {
     a.mute(true);
     c.with(KEY, row(1, "v"));
-    Map<String, RowPage> pages = Await.result(page(2).toCompletableFuture());
+    Map<String, RowPage> pages = Await.result(after(HEDGE_AFTER, page(2)));
     assertEquals(Set.of("b", "c"), pages.keySet());
     assertEquals(1, pages.values().stream().mapToInt(page -> page.rows().size()).sum());
     a.mute(false).failing(true);
@@ -210,8 +212,7 @@ class QuorumOperationsTest {
     a.failing(true);
     assertEquals(Failure.UNAVAILABLE, failure(page(3)));
     b.mute(true);
-    expectTimeouts();
-    assertEquals(Failure.UNAVAILABLE, failure(page(2)));
+    assertEquals(Failure.UNAVAILABLE, failure(after(DEADLINE, page(2))));
   }
 
   @Test

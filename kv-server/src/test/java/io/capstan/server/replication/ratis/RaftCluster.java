@@ -26,13 +26,16 @@ import java.nio.file.Path;
 import java.time.Duration;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.ExecutorService;
 import java.util.concurrent.ScheduledExecutorService;
+import java.util.concurrent.atomic.AtomicReference;
 import java.util.function.Consumer;
 import java.util.function.Function;
+import java.util.function.Supplier;
 import java.util.stream.Collectors;
 import java.util.stream.IntStream;
 import java.util.stream.Stream;
@@ -51,6 +54,13 @@ public final class RaftCluster implements AutoCloseable {
                   Duration.ofMillis(600),
                   Duration.ofMillis(150),
                   Duration.ofMillis(300)));
+
+  private static final RaftSettings.Elections STABLE =
+      new RaftSettings.Elections(
+          Duration.ofSeconds(10),
+          Duration.ofSeconds(20),
+          Duration.ofMillis(300),
+          Duration.ofSeconds(1));
 
   private final Path directory;
   private final Map<String, Node> nodes;
@@ -112,6 +122,17 @@ public final class RaftCluster implements AutoCloseable {
 
   public ReplicaRuntime runtime() {
     return runtime;
+  }
+
+  /**
+   * Configures a quick first election, after which a stall of the machine does not change the
+   * leader. Must be called before the nodes start. Unsuitable for tests that need a failover.
+   */
+  public RaftCluster withStableLeader() {
+    for (Node node : nodes.values()) {
+      node.settings = node.settings.withElections(STABLE);
+    }
+    return this;
   }
 
   public RaftCluster startAll(Function<Disk, LogApplier> appliers) {
@@ -212,8 +233,20 @@ public final class RaftCluster implements AutoCloseable {
   }
 
   public Node awaitLeader() {
-    Await.until("a running node leads", () -> leader().isPresent());
-    return leader().orElseThrow();
+    return awaitNode("a running node leads", this::leader);
+  }
+
+  /** Returns the first node that a search finds. A second search could fall into an election. */
+  private static Node awaitNode(String what, Supplier<Optional<Node>> search) {
+    AtomicReference<Optional<Node>> found = new AtomicReference<>(Optional.empty());
+    Await.until(
+        what,
+        () -> {
+          Optional<Node> node = search.get();
+          found.set(node);
+          return node.isPresent();
+        });
+    return Objects.requireNonNull(found.get()).orElseThrow();
   }
 
   private Optional<Node> leader() {
@@ -221,12 +254,14 @@ public final class RaftCluster implements AutoCloseable {
   }
 
   public Node awaitFollower() {
-    Node leader = awaitLeader();
-    Node follower = running().filter(node -> node != leader).findFirst().orElseThrow();
-    Await.until(
-        "the follower knows its leader",
-        () -> follower.group().leaderNodeId().equals(leader.spec.nodeId()));
-    return follower;
+    return awaitNode("the follower knows its leader", () -> leader().flatMap(this::followerOf));
+  }
+
+  private Optional<Node> followerOf(Node leader) {
+    return running()
+        .filter(node -> node != leader)
+        .findFirst()
+        .filter(node -> node.group().leaderNodeId().equals(leader.spec.nodeId()));
   }
 
   /** Submits at whoever leads, again while it certainly did not happen. */

@@ -58,7 +58,7 @@ class RaftHostTest {
 
   @Test
   void everyReplicaAppliesTheEntriesInTheOrderOfTheirSubmission() {
-    cluster.startAll();
+    cluster.withStableLeader().startAll();
     for (int i = 1; i <= 20; i++) {
       assertEquals(i, cluster.submit("e" + i));
     }
@@ -94,7 +94,7 @@ class RaftHostTest {
 
   @Test
   void theLeadersStatusSaysThatItLeadsAndHowFarItIs() {
-    cluster.startAll();
+    cluster.withStableLeader().startAll();
     cluster.submit("e");
     GroupStatus status = cluster.awaitLeader().group().status();
     assertTrue(status.leader());
@@ -107,7 +107,7 @@ class RaftHostTest {
 
   @Test
   void aFollowerRefusesAnEntryAndNamesTheLeader() {
-    cluster.startAll();
+    cluster.withStableLeader().startAll();
     RaftCluster.Node follower = cluster.awaitFollower();
     CapstanException refusal = Await.failure(follower.group().submit(new byte[] {1}));
     assertEquals(Failure.NOT_LEADER, refusal.failure());
@@ -128,7 +128,7 @@ class RaftHostTest {
 
   @Test
   void aRestartedReplicaReplaysFromThePositionThatItsRowsStandAt() {
-    cluster.startAll();
+    cluster.withStableLeader().startAll();
     for (int i = 1; i <= 6; i++) {
       cluster.submit("e" + i);
     }
@@ -155,7 +155,7 @@ class RaftHostTest {
 
   @Test
   void aFailingApplierStopsOnlyItsReplicaAndTheStatusSaysWhy() {
-    cluster.startAll();
+    cluster.withStableLeader().startAll();
     cluster.submit("good");
     RaftCluster.Node broken = cluster.awaitFollower();
     broken.disk.poison("bad");
@@ -312,7 +312,7 @@ class RaftHostTest {
 
   @Test
   void anEntryOverTheLimitIsRefused() {
-    cluster.startAll();
+    cluster.withStableLeader().startAll();
     byte[] large = new byte[cluster.settings().log().entryBytesMax()];
     assertEquals(Failure.LIMIT_EXCEEDED, Await.code(cluster.awaitLeader().group().submit(large)));
   }
