@@ -31,7 +31,7 @@ final class DeadlinesTest {
   @BeforeEach
   void start() throws Exception {
     cluster = new FakeCluster(1);
-    client = cluster.client().ticker(ticker).deadline(Duration.ofSeconds(6)).prefer("n2").build();
+    client = ticker.open(cluster.client().deadline(Duration.ofSeconds(6)).prefer("n2"));
     keyspace = client.keyspaceAsync("k");
   }
 

@@ -8,6 +8,7 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.capstan.client.fake.Behaviour;
 import io.capstan.client.fake.FakeCluster;
+import io.capstan.client.fake.FakeTicker;
 import io.capstan.error.CapstanException;
 import io.capstan.error.Failure;
 import io.capstan.limits.Limits;
@@ -27,7 +28,7 @@ final class FramesTest {
   @BeforeEach
   void start() throws Exception {
     cluster = new FakeCluster(1);
-    client = cluster.client().prefer("n1").build();
+    client = new FakeTicker().open(cluster.client().prefer("n1"));
     keyspace = client.keyspaceAsync("k");
   }
 

@@ -10,6 +10,7 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.capstan.client.fake.Behaviour;
 import io.capstan.client.fake.FakeCluster;
+import io.capstan.client.fake.FakeTicker;
 import io.capstan.error.CapstanException;
 import io.capstan.error.Failure;
 import io.capstan.runtime.Poll;
@@ -32,7 +33,7 @@ final class OverloadTest {
   @BeforeEach
   void start() throws Exception {
     cluster = new FakeCluster(1);
-    client = cluster.client().callsUnderWayMax(2).prefer("n1").build();
+    client = new FakeTicker().open(cluster.client().callsUnderWayMax(2).prefer("n1"));
     keyspace = client.keyspaceAsync("k");
   }
 

@@ -12,6 +12,7 @@ import static org.junit.jupiter.api.Assertions.assertThrows;
 import com.google.protobuf.ByteString;
 import io.capstan.client.fake.Behaviour;
 import io.capstan.client.fake.FakeCluster;
+import io.capstan.client.fake.FakeTicker;
 import io.capstan.error.CapstanException;
 import io.capstan.error.Failure;
 import io.capstan.session.SessionToken;
@@ -33,7 +34,7 @@ final class ReadsTest {
   @BeforeEach
   void start() throws Exception {
     cluster = new FakeCluster(1);
-    client = cluster.client().prefer("n2").build();
+    client = new FakeTicker().open(cluster.client().prefer("n2"));
   }
 
   @AfterEach

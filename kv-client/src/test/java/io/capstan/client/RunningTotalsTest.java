@@ -11,6 +11,7 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 import io.capstan.client.fake.Behaviour;
 import io.capstan.client.fake.FakeCluster;
 import io.capstan.client.fake.FakeNode;
+import io.capstan.client.fake.FakeTicker;
 import io.capstan.client.merge.AsyncCounters;
 import io.capstan.error.Failure;
 import io.capstan.v1.CrdtUpdate.Contribute;
@@ -57,12 +58,8 @@ class RunningTotalsTest {
     cluster = new FakeCluster(1);
     cluster.formatIs(9);
     client =
-        cluster
-            .client()
-            .prefer("n1")
-            .clock(() -> Instant.ofEpochMilli(nowMillis.get()))
-            .deadline(Duration.ofMinutes(1))
-            .build();
+        new FakeTicker()
+            .open(cluster.client().prefer("n1").clock(() -> Instant.ofEpochMilli(nowMillis.get())));
     var unused =
         done(client.admin().createSiblingsKeyspace("s", KeyspaceOptions.getDefaultInstance()));
     for (int node = 1; node <= 3; node++) {
