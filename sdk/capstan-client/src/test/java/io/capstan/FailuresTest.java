@@ -81,14 +81,19 @@ class FailuresTest {
   }
 
   @Test
-  void anInterruptedWriteCanBeFollowedUp() {
-    Keyspace<String, String> rows = client.keyspace("strong");
-    Thread.currentThread().interrupt();
-    InterruptedRequestException failure =
-        assertThrows(InterruptedRequestException.class, () -> rows.increment("interrupted", 1));
-    assertTrue(Thread.interrupted());
-    assertTrue(failure.pendingWrite().orElseThrow().settle(Duration.ofSeconds(10)));
-    assertEquals(Optional.of("1"), rows.get("interrupted"));
+  void anInterruptedWriteCanBeFollowedUp() throws IOException {
+    try (Proxy proxy = new Proxy(node.address);
+        Capstan cut = through(proxy)) {
+      Keyspace<String, String> rows = cut.keyspace("strong");
+      proxy.mute(); // A call that already has its response returns it despite the interrupt.
+      Thread.currentThread().interrupt();
+      InterruptedRequestException failure =
+          assertThrows(InterruptedRequestException.class, () -> rows.increment("interrupted", 1));
+      assertTrue(Thread.interrupted());
+      proxy.heal();
+      assertTrue(failure.pendingWrite().orElseThrow().settle(Duration.ofSeconds(10)));
+      assertEquals(Optional.of("1"), rows.get("interrupted"));
+    }
   }
 
   @Test
@@ -151,27 +156,45 @@ class FailuresTest {
   }
 
   @Test
-  void toBlockOnTheClientsOwnThreadIsRefusedBeforeAnythingIsSent() {
+  void toBlockOnTheClientsOwnThreadIsRefusedBeforeAnythingIsSent() throws IOException {
     Keyspace<String, String> rows = client.keyspace("strong");
     List<Throwable> refused = new ArrayList<>();
-    rows.receipts(
-            receipt ->
-                refused.add(
-                    assertThrows(IllegalStateException.class, () -> rows.increment("nested", 1))))
-        .get("a");
+    onAClientThread(
+        () ->
+            refused.add(
+                assertThrows(IllegalStateException.class, () -> rows.increment("nested", 1))));
     assertTrue(refused.toString().contains("would deadlock"), refused::toString);
     assertFalse(rows.exists("nested"));
   }
 
   @Test
-  void aBlockingScanOnAClientThreadIsRejected() {
+  void aBlockingScanOnAClientThreadIsRejected() throws IOException {
     Keyspace<String, String> rows = client.keyspace("strong");
     List<Throwable> refused = new ArrayList<>();
-    rows.receipts(
-            receipt ->
-                refused.add(assertThrows(IllegalStateException.class, () -> rows.scan().toList())))
-        .get("a");
+    onAClientThread(
+        () -> refused.add(assertThrows(IllegalStateException.class, () -> rows.scan().toList())));
     assertTrue(refused.toString().contains("would deadlock"), refused::toString);
+  }
+
+  /**
+   * Runs an action in the callback of a get. The response is withheld until the callback is
+   * attached, because it would otherwise run on the calling thread.
+   */
+  private static void onAClientThread(Runnable action) throws IOException {
+    try (Proxy proxy = new Proxy(node.address);
+        Capstan cut = through(proxy)) {
+      proxy.mute();
+      var read = cut.keyspace("strong").receipts(receipt -> action.run()).async().get("a");
+      proxy.heal();
+      var unused = read.join();
+    }
+  }
+
+  private static Capstan through(Proxy proxy) {
+    Duration limit = Duration.ofSeconds(20);
+    Capstan cut = Capstan.builder().seeds(node.address).channels(proxy).deadline(limit).build();
+    cut.connect(limit);
+    return cut;
   }
 
   @Test
