@@ -313,7 +313,8 @@ class CrdtStorageTest {
         .thenApply(
             read -> {
               try {
-                return CounterState.parseFrom(read.value().getContext());
+                // The context starts with a fingerprint of the counter's key.
+                return CounterState.parseFrom(read.value().getContext().substring(Long.BYTES));
               } catch (InvalidProtocolBufferException e) {
                 throw new AssertionError(e);
               }
@@ -349,8 +350,8 @@ class CrdtStorageTest {
   }
 
   private static boolean holdsSoon(BooleanSupplier condition) {
-    return new Poll(Ticker.system(), Duration.ofMillis(250))
-        .until(Duration.ofMinutes(8), condition);
+    // Digests are expensive, and frequent ones slow the garbage collection that is awaited.
+    return new Poll(Ticker.system(), Duration.ofSeconds(1)).until(Duration.ofMinutes(8), condition);
   }
 
   private CapstanClient newClient() {
