@@ -1,5 +1,6 @@
 package io.capstan.server.files;
 
+import io.capstan.runtime.Threads;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.ScheduledFuture;
@@ -14,7 +15,8 @@ public final class ManualScheduler extends ScheduledThreadPoolExecutor {
   private final List<Task> once = new ArrayList<>();
 
   public ManualScheduler() {
-    super(0);
+    // Without a core thread, the pool would poll every 10 ms for the rest of the test run.
+    super(1, Threads.daemon("manual-scheduler"));
   }
 
   @Override
