@@ -42,8 +42,6 @@ public final class ShardRestore {
   private static final long BYTES_PER_SECOND = 64 << 20;
 
   private static final int ATTEMPTS = 20;
-  private static final int DOUBLINGS_MAX = 3;
-  private static final Duration PAUSE_AFTER_FAILURE = Duration.ofSeconds(30);
   private static final Duration PAUSE = Duration.ofMillis(500);
 
   /** Maximum time that one snapshot chunk yields to client requests. */
@@ -68,19 +66,7 @@ public final class ShardRestore {
   private final Map<Integer, Long> receivedBytes = new ConcurrentHashMap<>();
 
   private final LongAdder copiedBytes = new LongAdder();
-
-  /**
-   * The source, reason and time of a shard's last failed transfer, and the number of consecutive
-   * failures before it.
-   */
-  private record Failed(String source, String reason, long nanos, int before) {
-    /** Returns the backoff, which doubles with each failure up to four minutes. */
-    long pauseNanos() {
-      return PAUSE_AFTER_FAILURE.toNanos() << Math.min(before, DOUBLINGS_MAX);
-    }
-  }
-
-  private final Map<Integer, Failed> failures = new ConcurrentHashMap<>();
+  private final TransferFailures failures = new TransferFailures();
 
   /**
    * Creates an idle instance.
@@ -130,18 +116,10 @@ public final class ShardRestore {
       }
       if (shard.isEmpty()) {
         metadata.begin(group, from.get());
-      } else if (!hasJustFailed(shard.get(), from.get())) {
+      } else if (!failures.isBackingOff(shard.get(), from.get(), ticker.nanos())) {
         begin(group, shard.get(), from.get());
       }
     }
-  }
-
-  /** Returns true during the backoff for a failed source. A new leader is tried immediately. */
-  private boolean hasJustFailed(int shard, String source) {
-    Failed last = failures.get(shard);
-    return last != null
-        && last.source().equals(source)
-        && ticker.nanos() - last.nanos() < last.pauseNanos();
   }
 
   /** Returns true while a snapshot is being fetched, when the shard's log must not be truncated. */
@@ -214,8 +192,7 @@ public final class ShardRestore {
 
   /** Returns why the shard's last transfer failed, or an empty string if it did not fail. */
   public String failure(int shard) {
-    Failed last = failures.get(shard);
-    return last == null ? "" : last.reason();
+    return failures.reason(shard);
   }
 
   /** Returns a reason if a shard placed on this node is being restored, and empty otherwise. */
@@ -239,14 +216,12 @@ public final class ShardRestore {
               ? ready.get()
               : fetchSnapshot(shard, from, group.snapshotSource().isPresent());
       host.install(group.lineage());
-      failures.remove(shard);
+      failures.clear(shard);
       LOG.info(
           "Installed a snapshot of shard {} at log index {} from {}", shard, last.index(), from);
     } catch (IOException | RuntimeException e) {
       LOG.warn("Cannot restore shard {} from a snapshot of node {}", shard, from, e);
-      Failed earlier = failures.get(shard);
-      int before = earlier == null || !earlier.source().equals(from) ? 0 : earlier.before() + 1;
-      failures.put(shard, new Failed(from, String.valueOf(e.getMessage()), ticker.nanos(), before));
+      failures.add(shard, from, String.valueOf(e.getMessage()), ticker.nanos());
       group.snapshotFailed();
     } finally {
       receivedBytes.remove(shard);

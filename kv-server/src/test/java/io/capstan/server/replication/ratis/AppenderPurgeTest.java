@@ -1,0 +1,89 @@
+package io.capstan.server.replication.ratis;
+
+import static java.util.Objects.requireNonNull;
+import static org.junit.jupiter.api.Assertions.assertEquals;
+
+import io.capstan.server.replication.Await;
+import java.io.IOException;
+import java.lang.reflect.InvocationHandler;
+import java.lang.reflect.Proxy;
+import java.nio.file.Path;
+import java.util.Arrays;
+import java.util.Set;
+import org.apache.ratis.server.RaftServer;
+import org.apache.ratis.server.leader.FollowerInfo;
+import org.apache.ratis.server.leader.LeaderState;
+import org.apache.ratis.server.raftlog.RaftLog;
+import org.apache.ratis.util.Timestamp;
+import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.Timeout;
+import org.junit.jupiter.api.io.TempDir;
+
+@Tag("slow")
+@Timeout(120)
+class AppenderPurgeTest {
+  @TempDir Path directory;
+
+  @Test
+  void anAppenderWhoseEntriesWereJustPurgedSendsAHeartbeat() throws IOException {
+    try (RaftCluster cluster = new RaftCluster(directory).withStableLeader()) {
+      RaftServer.Division leader = leaderWithPurgedLog(cluster);
+      Set<CommitAppender> running = ((RatisStateMachine) leader.getStateMachine()).appenders();
+      Await.until("an appender runs", () -> !running.isEmpty());
+      CommitAppender other = running.iterator().next();
+      // A new appender has not checked for a purge yet, like one that a purge has just overtaken.
+      CommitAppender appender =
+          new CommitAppender(leader, leaderStateOf(other), atLogStart(other.getFollower()));
+
+      var request = appender.newAppendEntriesRequest(1, false);
+
+      assertEquals(0, requireNonNull(request).getEntriesCount());
+    }
+  }
+
+  private static RaftServer.Division leaderWithPurgedLog(RaftCluster cluster) {
+    cluster.startAll().submit("first");
+    // A new term closes the first segment, and only closed segments are purged.
+    cluster.running().toList().forEach(node -> cluster.stop(node.spec.nodeId()));
+    cluster.startAll().submit("second");
+    cluster.submit("third");
+    RaftServer.Division leader = BrokenLog.division(cluster.awaitLeader().group());
+    RaftLog log = leader.getRaftLog();
+    Await.result(log.purge(log.getLastCommittedIndex()));
+    Await.until("the first entry is purged", () -> log.getStartIndex() > 0);
+    return leader;
+  }
+
+  /** Returns a view of a follower that needs the first entry and is never due for a heartbeat. */
+  private static FollowerInfo atLogStart(FollowerInfo follower) {
+    InvocationHandler view =
+        (proxy, method, arguments) -> {
+          if (method.getName().equals("getNextIndex")) {
+            return RaftLog.LEAST_VALID_LOG_INDEX;
+          }
+          return method.getReturnType() == Timestamp.class
+              ? Timestamp.currentTime()
+              : method.invoke(follower, arguments);
+        };
+    return proxy(FollowerInfo.class, view);
+  }
+
+  /** Returns a view that substitutes the real follower, which Ratis casts to its own class. */
+  private static LeaderState leaderStateOf(CommitAppender appender) {
+    InvocationHandler view =
+        (proxy, method, arguments) ->
+            method.invoke(
+                appender.getLeaderState(),
+                arguments == null
+                    ? new Object[0]
+                    : Arrays.stream(arguments)
+                        .map(each -> each instanceof FollowerInfo ? appender.getFollower() : each)
+                        .toArray());
+    return proxy(LeaderState.class, view);
+  }
+
+  private static <T> T proxy(Class<T> type, InvocationHandler handler) {
+    return type.cast(Proxy.newProxyInstance(type.getClassLoader(), new Class<?>[] {type}, handler));
+  }
+}
