@@ -233,11 +233,7 @@ public final class AdminService extends AdminGrpc.AdminImplBase {
         new Need(Role.ROLE_ADMIN, request.getName(), "drop keyspace " + request.getName()),
         () ->
             users
-                .revokeBeforeDrop(request.getName())
-                .thenCompose(
-                    revoked ->
-                        metadata.propose(
-                            MetadataCommand.newBuilder().setDropKeyspace(request).build()))
+                .dropKeyspace(request)
                 .thenApply(done -> DropKeyspaceResponse.getDefaultInstance()),
         answer);
   }

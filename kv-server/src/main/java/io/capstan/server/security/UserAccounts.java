@@ -14,6 +14,7 @@ import io.capstan.server.membership.MetadataApplier;
 import io.capstan.server.membership.MetadataGroup;
 import io.capstan.server.transport.PeerClient;
 import io.capstan.transport.Certificates;
+import io.capstan.v1.DropKeyspaceRequest;
 import io.capstan.v1.ExportUsersResponse;
 import io.capstan.v1.ExportedUser;
 import io.capstan.v1.Grant;
@@ -31,10 +32,14 @@ import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 import java.util.function.Predicate;
+import java.util.function.Supplier;
 import java.util.regex.Pattern;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
 
 /** The operations that create, update, list and remove users. Thread-safe. */
 public final class UserAccounts {
+  private static final Logger LOG = LoggerFactory.getLogger(UserAccounts.class);
   private static final Pattern NAME = Pattern.compile("[A-Za-z0-9][A-Za-z0-9._@-]{0,63}");
 
   /** Certificate names with fixed permissions, which users cannot have. */
@@ -44,6 +49,7 @@ public final class UserAccounts {
   private final MetadataGroup metadata;
   private final PeerClient peers;
   private final InstantSource clock;
+  private final ChangeQueue changes = new ChangeQueue();
 
   public UserAccounts(
       MembershipView view, MetadataGroup metadata, PeerClient peers, InstantSource clock) {
@@ -56,7 +62,7 @@ public final class UserAccounts {
   public CompletionStage<SetUserResponse> set(SetUserRequest request) {
     checkName(request.getName());
     request.getGrants().getGrantsList().forEach(UserAccounts::checkGrant);
-    return metadata.latest().thenCompose(state -> change(state, request));
+    return serialized(() -> metadata.latest().thenCompose(state -> change(state, request)));
   }
 
   private CompletionStage<SetUserResponse> change(ClusterState state, SetUserRequest request) {
@@ -96,7 +102,8 @@ public final class UserAccounts {
 
   /** Removes a user, whose later requests are then rejected. */
   public CompletionStage<RemoveUserResponse> remove(RemoveUserRequest request) {
-    return propose(view.get(), MetadataCommand.newBuilder().setRemoveUser(request).build())
+    MetadataCommand remove = MetadataCommand.newBuilder().setRemoveUser(request).build();
+    return serialized(() -> propose(view.get(), remove))
         .thenApply(done -> RemoveUserResponse.getDefaultInstance());
   }
 
@@ -141,36 +148,81 @@ public final class UserAccounts {
   }
 
   /**
-   * Revokes the grants on a keyspace that is about to be dropped, one user at a time, if the
-   * cluster can still be downgraded to release 2. Otherwise the drop itself revokes them
+   * Drops a keyspace and revokes the grants on it. While the cluster can be downgraded to release
+   * 2, the grants are revoked first, one user at a time. Otherwise the drop revokes them
    * atomically.
    */
-  public CompletionStage<Void> revokeBeforeDrop(String keyspace) {
+  public CompletionStage<Void> dropKeyspace(DropKeyspaceRequest request) {
+    MetadataCommand drop = MetadataCommand.newBuilder().setDropKeyspace(request).build();
     if (view.get().hasFormat9()) {
+      return metadata.propose(drop).thenAccept(done -> {});
+    }
+    String keyspace = request.getName();
+    return changes.submit(
+        () ->
+            revoke(keyspace, state -> state.hasKeyspace(keyspace))
+                .thenCompose(revoked -> metadata.propose(drop))
+                .thenCompose(
+                    done -> revokeAfterDrop(keyspace, new ClusterState(done.getMetadata()))));
+  }
+
+  /** Revokes grants that another node wrote during a drop. Never fails: the drop has committed. */
+  private CompletionStage<Void> revokeAfterDrop(String keyspace, ClusterState dropped) {
+    if (holder(dropped, keyspace).isEmpty()) {
       return CompletableFuture.completedFuture(null);
     }
+    return revoke(keyspace, state -> !state.hasKeyspace(keyspace))
+        .exceptionally(
+            failure -> {
+              LOG.warn(
+                  "Grants on dropped keyspace {} may remain; see kv user list", keyspace, failure);
+              return null;
+            });
+  }
+
+  /** Revokes the grants on a keyspace, one user at a time, as long as the condition holds. */
+  private CompletionStage<Void> revoke(String keyspace, Predicate<ClusterState> condition) {
     return metadata
         .latest()
         .thenCompose(
             state -> {
-              Predicate<Grant> revoked = grant -> grant.getKeyspace().equals(keyspace);
-              Optional<User> holder =
-                  state.metadata().getUsersList().stream()
-                      .map(UserRecord::getUser)
-                      .filter(user -> user.getGrantsList().stream().anyMatch(revoked))
-                      .findFirst();
-              if (holder.isEmpty() || !state.hasKeyspace(keyspace)) {
+              Optional<User> holder = holder(state, keyspace);
+              if (holder.isEmpty() || !condition.test(state)) {
                 return CompletableFuture.completedFuture(null);
               }
-              UserChange.Builder change = UserChange.newBuilder().setName(holder.get().getName());
-              change
-                  .getGrantsBuilder()
-                  .addAllGrants(
-                      holder.get().getGrantsList().stream().filter(revoked.negate()).toList());
               return metadata
-                  .propose(MetadataCommand.newBuilder().setChangeUser(change).build())
-                  .thenCompose(done -> revokeBeforeDrop(keyspace));
+                  .propose(revocation(holder.get(), keyspace))
+                  .thenCompose(done -> revoke(keyspace, condition));
             });
+  }
+
+  private static Optional<User> holder(ClusterState state, String keyspace) {
+    return state.metadata().getUsersList().stream()
+        .map(UserRecord::getUser)
+        .filter(
+            user ->
+                user.getGrantsList().stream()
+                    .anyMatch(grant -> grant.getKeyspace().equals(keyspace)))
+        .findFirst();
+  }
+
+  private static MetadataCommand revocation(User user, String keyspace) {
+    UserChange.Builder change = UserChange.newBuilder().setName(user.getName());
+    change
+        .getGrantsBuilder()
+        .addAllGrants(
+            user.getGrantsList().stream()
+                .filter(grant -> !grant.getKeyspace().equals(keyspace))
+                .toList());
+    return MetadataCommand.newBuilder().setChangeUser(change).build();
+  }
+
+  /**
+   * Serializes a change with this node's drops. Before format 9, a drop overwrites a user's whole
+   * grant list unconditionally, which would undo a concurrent change to that user.
+   */
+  private <T> CompletionStage<T> serialized(Supplier<CompletionStage<T>> change) {
+    return view.get().hasFormat9() ? change.get() : changes.submit(change);
   }
 
   private CompletionStage<MetadataResult> propose(ClusterState state, MetadataCommand command) {
