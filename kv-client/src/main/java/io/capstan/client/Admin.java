@@ -205,7 +205,8 @@ public final class Admin {
    * cluster. Fails with VERSION_UNSUPPORTED until an upgrade from release 2 is finished.
    *
    * @param above the highest version index or revision that the other cluster is known to have
-   *     issued
+   *     issued. If it exceeds the current time in microseconds, the caller needs the admin role in
+   *     all keyspaces
    */
   public CompletionStage<Void> raiseVersions(String keyspace, long above) {
     RaiseVersionsRequest request =

@@ -96,6 +96,9 @@ public final class AdminService extends AdminGrpc.AdminImplBase {
     /** Writes a digest mark to every shard that this node leads, and returns their ids. */
     CompletionStage<List<Integer>> mark(long nonce);
 
+    /** Returns true if raising versions above this one would put them ahead of the clock. */
+    boolean isAheadOfClock(long version);
+
     /** Raises versions in those given shards that this node leads, and returns their ids. */
     CompletionStage<List<Integer>> raiseVersions(
         Collection<Integer> shards, Keyspace keyspace, long above);
@@ -258,11 +261,12 @@ public final class AdminService extends AdminGrpc.AdminImplBase {
 
   @Override
   public void raiseVersions(RaiseVersionsRequest request, StreamObserver<AdjustedShards> answer) {
+    String action = "raise the versions of keyspace " + request.getKeyspace();
     onWorker(
-        new Need(
-            Role.ROLE_ADMIN,
-            request.getKeyspace(),
-            "raise the versions of keyspace " + request.getKeyspace()),
+        // All keyspaces of a shard share its versions, which can never be lowered again.
+        local.isAheadOfClock(request.getAbove())
+            ? Need.admin(action + " ahead of the clock")
+            : new Need(Role.ROLE_ADMIN, request.getKeyspace(), action),
         () ->
             latestWith("raising versions")
                 .thenCompose(

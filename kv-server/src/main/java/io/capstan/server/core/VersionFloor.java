@@ -17,7 +17,8 @@ public final class VersionFloor {
   /** The latest plausible clock reading in microseconds, which falls in the year 2112. */
   private static final long CLOCK_MAX = 1L << 52;
 
-  private static final long KNOWN_MAX = CLOCK_MAX + (1L << 50);
+  /** The highest number that a client can ask a shard to continue above. */
+  public static final long KNOWN_MAX = CLOCK_MAX + (1L << 50);
 
   /** The margin above the known numbers if these are ahead of the clock. */
   private static final long GAP = 1L << 32;
@@ -26,16 +27,25 @@ public final class VersionFloor {
 
   /** Returns the floor, given the highest number that the old cluster is known to have issued. */
   public static long above(long known, long wallMillis) {
-    long micros = Math.min(wallMillis, CLOCK_MAX / 1000) * 1000;
-    return known < micros ? micros : known + GAP;
+    return isAheadOfClock(known, wallMillis) ? known + GAP : micros(wallMillis);
   }
 
-  /** Throws INVALID_ARGUMENT if no cluster can have issued a number that a client sent. */
+  /** Returns true if the floor for {@code known} would be ahead of the clock. */
+  public static boolean isAheadOfClock(long known, long wallMillis) {
+    return known >= micros(wallMillis);
+  }
+
+  private static long micros(long wallMillis) {
+    return Math.min(wallMillis, CLOCK_MAX / 1000) * 1000;
+  }
+
+  /** Throws INVALID_ARGUMENT if a number that a client sent exceeds {@link #KNOWN_MAX}. */
   public static void check(long known) {
     if (known < 0 || known > KNOWN_MAX) {
       throw CapstanException.of(
           Failure.INVALID_ARGUMENT,
-          "no cluster has issued version or revision " + Long.toUnsignedString(known));
+          "cannot raise versions above %s; the limit is %d"
+              .formatted(Long.toUnsignedString(known), KNOWN_MAX));
     }
   }
 }

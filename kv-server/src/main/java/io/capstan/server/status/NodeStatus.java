@@ -283,6 +283,11 @@ public final class NodeStatus implements AdminService.LocalNode {
   }
 
   @Override
+  public boolean isAheadOfClock(long version) {
+    return VersionFloor.isAheadOfClock(version, shards.clockMillis());
+  }
+
+  @Override
   public CompletionStage<List<Integer>> raiseVersions(
       Collection<Integer> wanted, Keyspace keyspace, long above) {
     VersionFloor.check(above);

@@ -8,13 +8,16 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 import io.capstan.error.CapstanException;
 import io.capstan.error.Failure;
 import io.capstan.error.GrpcErrors;
+import io.capstan.log.v1.ClusterMetadata;
 import io.capstan.server.membership.FakePeers;
 import io.capstan.server.membership.MemberChanges;
 import io.capstan.server.membership.MembershipView;
 import io.capstan.server.membership.MetadataGroup;
 import io.capstan.server.replication.Await;
 import io.capstan.server.security.Access;
+import io.capstan.server.security.KnownUser;
 import io.capstan.server.security.UserAccounts;
+import io.capstan.v1.AdjustedShards;
 import io.capstan.v1.AdminGrpc;
 import io.capstan.v1.AlterKeyspaceRequest;
 import io.capstan.v1.Compaction;
@@ -26,8 +29,10 @@ import io.capstan.v1.Keyspace;
 import io.capstan.v1.ListConflictsRequest;
 import io.capstan.v1.ListConflictsResponse;
 import io.capstan.v1.Node;
+import io.capstan.v1.RaiseVersionsRequest;
 import io.capstan.v1.ReadMergesRequest;
 import io.capstan.v1.ReadMergesResponse;
+import io.capstan.v1.Role;
 import io.capstan.v1.ShardDigest;
 import io.capstan.v1.SliceDigest;
 import io.grpc.Context;
@@ -57,6 +62,8 @@ import org.junit.jupiter.api.Timeout;
 class AdminServiceTest {
   private static final SliceDigest SLICE = SliceDigest.newBuilder().setSlice(7).setRows(3).build();
 
+  private static final long CLOCK_MICROS = 1_000;
+
   private final CompletableFuture<ShardDigest> first = new CompletableFuture<>();
   private final CompletableFuture<ShardDigest> second = new CompletableFuture<>();
   private final MembershipView view = new MembershipView();
@@ -83,6 +90,11 @@ class AdminServiceTest {
   }
 
   private final class TwoShards implements AdminService.LocalNode {
+    @Override
+    public boolean isAheadOfClock(long version) {
+      return version >= CLOCK_MICROS;
+    }
+
     @Override
     public CompletionStage<List<Integer>> resetTime(Collection<Integer> shards) {
       throw new AssertionError("no shard is adjusted here");
@@ -150,13 +162,13 @@ class AdminServiceTest {
     }
   }
 
-  /** What a caller of one digest is told. */
-  private static final class Told implements StreamObserver<DigestResponse> {
-    final Queue<DigestResponse> answers = new ConcurrentLinkedQueue<>();
+  /** The responses to one call. */
+  private static final class Told<T> implements StreamObserver<T> {
+    final Queue<T> answers = new ConcurrentLinkedQueue<>();
     final CompletableFuture<Void> end = new CompletableFuture<>();
 
     @Override
-    public void onNext(DigestResponse answer) {
+    public void onNext(T answer) {
       answers.add(answer);
     }
 
@@ -184,7 +196,7 @@ class AdminServiceTest {
 
   @Test
   void everyShardsDigestIsSentInOrder() {
-    Told told = call();
+    Told<DigestResponse> told = call();
     runWork();
     second.complete(digest(1));
     first.complete(digest(0));
@@ -220,7 +232,7 @@ class AdminServiceTest {
 
   @Test
   void whenOneShardFailsTheDigestsOfTheOthersAreGivenUp() {
-    Told told = call();
+    Told<DigestResponse> told = call();
     runWork();
     first.completeExceptionally(CapstanException.of(Failure.OVERLOADED, "too many"));
     assertEquals(Failure.OVERLOADED, Await.code(told.end));
@@ -239,12 +251,37 @@ class AdminServiceTest {
         GrpcErrors.fromStatus(Objects.requireNonNull(failure.getCause())).failure());
   }
 
+  @Test
+  void onlyAClusterAdministratorRaisesVersionsAheadOfTheClock() {
+    KnownUser owner = KnownUser.of("owner", Role.ROLE_ADMIN, "orders");
+    KnownUser root = KnownUser.of("root", Role.ROLE_ADMIN, "");
+    view.advance(
+        ClusterMetadata.newBuilder()
+            .setEpoch(1)
+            .addUsers(owner.record())
+            .addUsers(root.record())
+            .build());
+
+    assertEquals(Failure.PERMISSION_DENIED, raise(owner, CLOCK_MICROS));
+    // An authorized call gets as far as the metadata group, which has no leader here.
+    assertEquals(Failure.UNAVAILABLE, raise(owner, CLOCK_MICROS - 1));
+    assertEquals(Failure.UNAVAILABLE, raise(root, CLOCK_MICROS));
+  }
+
+  private Failure raise(KnownUser user, long above) {
+    var request = RaiseVersionsRequest.newBuilder().setKeyspace("orders").setAbove(above).build();
+    Told<AdjustedShards> told = new Told<>();
+    user.context().run(() -> service().raiseVersions(request, told));
+    work.remove().run();
+    return Await.code(told.end);
+  }
+
   private void assertGivenUp() {
     Await.until("the digests are given up", () -> first.isCancelled() && second.isCancelled());
   }
 
-  private Told call() {
-    Told told = new Told();
+  private Told<DigestResponse> call() {
+    Told<DigestResponse> told = new Told<>();
     AdminGrpc.newStub(channel).digest(DigestRequest.newBuilder().setNonce(7).build(), told);
     return told;
   }

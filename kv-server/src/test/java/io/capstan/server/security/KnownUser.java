@@ -5,6 +5,7 @@ import io.capstan.log.v1.UserRecord;
 import io.capstan.v1.Grant;
 import io.capstan.v1.Role;
 import io.capstan.v1.User;
+import io.grpc.Context;
 
 /** A user with a token, as the metadata has one and as the user does. */
 public record KnownUser(String token, UserRecord record) {
@@ -23,5 +24,12 @@ public record KnownUser(String token, UserRecord record) {
             .setTokenHash(Tokens.hash(salt, token))
             .build();
     return new KnownUser(token, record);
+  }
+
+  /** Returns a gRPC context in which this user is the caller. */
+  public Context context() {
+    Caller caller =
+        new Caller(record.getUser().getName(), Caller.Proof.TOKEN, record.getTokenHash(), "");
+    return Context.ROOT.withValue(Caller.KEY, caller);
   }
 }
