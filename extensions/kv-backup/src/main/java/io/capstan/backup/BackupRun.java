@@ -25,8 +25,6 @@ import java.io.IOException;
 import java.time.Duration;
 import java.time.Instant;
 import java.time.InstantSource;
-import java.time.ZoneOffset;
-import java.time.format.DateTimeFormatter;
 import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.HashSet;
@@ -47,8 +45,6 @@ import java.util.function.IntPredicate;
  * can reuse the files of an interrupted one. Not thread-safe.
  */
 final class BackupRun {
-  private static final DateTimeFormatter ID =
-      DateTimeFormatter.ofPattern("yyyyMMdd'T'HHmmss'Z'").withZone(ZoneOffset.UTC);
   private static final int ATTEMPTS = 10;
   private static final Duration PAUSE = Duration.ofSeconds(3);
   private static final int PASSES = 10;
@@ -110,7 +106,7 @@ final class BackupRun {
     Set<String> unfinished = indexEarlierBackups(directory.readable(), cluster);
     manifest
         .setFormat(Manifests.FORMAT)
-        .setId(ID.format(start))
+        .setId(BackupIds.of(start))
         .setBegun(start.toString())
         .setCluster(cluster.toProto())
         .addAllWithout(new TreeSet<>(without));

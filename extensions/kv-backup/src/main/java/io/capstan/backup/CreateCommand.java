@@ -97,7 +97,7 @@ final class CreateCommand implements Callable<Integer> {
       }
       progress.close();
       print(done, (ticker.nanos() - start) / 1e9);
-      removeOldest(backups, Manifests.cluster(done));
+      removeOldest(backups, done);
     } catch (IOException e) {
       throw BackupDirectory.failure(e);
     }
@@ -127,7 +127,8 @@ final class CreateCommand implements Callable<Integer> {
    * Backups of an earlier cluster with the same name are kept, because they may be the only copy of
    * its data.
    */
-  private void removeOldest(BackupDirectory backups, String cluster) throws IOException {
+  private void removeOldest(BackupDirectory backups, BackupManifest created) throws IOException {
+    String cluster = Manifests.cluster(created);
     List<BackupManifest> all = backups.readable();
     List<String> complete =
         all.stream()
@@ -141,8 +142,19 @@ final class CreateCommand implements Callable<Integer> {
           "backups of another cluster with the same name stay until you remove them (%d); see: kv backup list %s"
               .formatted(others, directory));
     }
-    if (keep != null && complete.size() > keep) {
-      RemoveCommand.remove(terminal, backups, complete.subList(0, complete.size() - keep));
+    warnOfFutureDates(BackupIds.after(complete, created.getId()));
+    List<String> expired =
+        keep == null ? List.of() : BackupIds.expired(complete, created.getId(), keep);
+    if (!expired.isEmpty()) {
+      RemoveCommand.remove(terminal, backups, expired);
+    }
+  }
+
+  private void warnOfFutureDates(List<String> ids) {
+    if (!ids.isEmpty()) {
+      terminal.warn(
+          "some backups are dated in the future: %s. --keep neither counts nor removes them. Check this machine's clock; if it is correct, remove them: kv backup remove %s BACKUP"
+              .formatted(String.join(", ", ids), directory));
     }
   }
 }
