@@ -17,11 +17,13 @@ import java.nio.file.NoSuchFileException;
 import java.nio.file.Path;
 import java.nio.file.StandardCopyOption;
 import java.nio.file.StandardOpenOption;
+import java.time.Instant;
 import java.util.ArrayList;
 import java.util.HashSet;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
 import java.util.Set;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
@@ -179,9 +181,9 @@ final class BackupDirectory {
 
   /**
    * Returns the backup with the given id. If the id is empty, returns the latest complete backup,
-   * provided that all backups are of one cluster.
+   * provided that all backups are of one cluster and that their dates identify the latest.
    */
-  BackupManifest choose(String id) {
+  BackupManifest choose(String id, Instant now) {
     if (!id.isEmpty()) {
       return require(id);
     }
@@ -190,6 +192,7 @@ final class BackupDirectory {
       BackupManifest latest = require(ids.get(i)); // never fall back silently
       if (!latest.getEnded().isEmpty()) {
         requireOneCluster();
+        requirePlausibleDate(latest.getId(), now);
         return latest;
       }
     }
@@ -214,6 +217,25 @@ final class BackupDirectory {
                   latest.entrySet().stream()
                       .map(each -> each.getValue() + " of " + each.getKey())
                       .collect(Collectors.joining(", "))),
+          "name the one to restore: kv backup restore %s BACKUP".formatted(root));
+    }
+  }
+
+  /** Rejects a future-dated backup as the default if a backup dated in the past may be newer. */
+  private void requirePlausibleDate(String latest, Instant now) {
+    if (!BackupIds.isInFuture(latest, now)) {
+      return;
+    }
+    Optional<String> past =
+        readable().stream()
+            .filter(backup -> !backup.getEnded().isEmpty())
+            .map(BackupManifest::getId)
+            .filter(id -> !BackupIds.isInFuture(id, now))
+            .max(String::compareTo);
+    if (past.isPresent()) {
+      throw CommandFailed.usage(
+          "backup %s is dated in the future, so %s may be the latest; this machine's clock reads %s"
+              .formatted(latest, past.get(), now),
           "name the one to restore: kv backup restore %s BACKUP".formatted(root));
     }
   }

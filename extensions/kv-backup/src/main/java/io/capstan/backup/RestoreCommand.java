@@ -15,17 +15,16 @@ import io.capstan.client.shell.data.ConnectionFlags;
 import io.capstan.client.shell.output.Durations;
 import io.capstan.client.shell.output.Json;
 import io.capstan.error.CapstanException;
-import io.capstan.error.Failure;
 import io.capstan.runtime.Clocks;
 import io.capstan.server.membership.MetadataApplier;
 import io.capstan.server.storage.StoreException;
 import io.capstan.util.Sha256;
 import io.capstan.v1.ExportedUser;
 import io.capstan.v1.Keyspace;
-import io.capstan.v1.Mode;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.time.Duration;
+import java.time.Instant;
 import java.util.LinkedHashMap;
 import java.util.LinkedHashSet;
 import java.util.List;
@@ -108,7 +107,8 @@ final class RestoreCommand implements Callable<Integer> {
       names = "--users",
       negatable = true,
       description =
-          "Creates the backup's users that the cluster lacks, with their grants and tokens."
+          "Creates the backup's users that the cluster lacks, with their grants and tokens,"
+              + " and gives existing users their missing grants on the restored keyspaces."
               + " Default: only when a whole backup is restored, without --replace, to another"
               + " cluster that has none of them.")
   private @Nullable Boolean users;
@@ -137,10 +137,7 @@ final class RestoreCommand implements Callable<Integer> {
     try (AutoCloseable lock = backups.lockToRead();
         CapstanClient client = connection.open(terminal);
         StopSignal stop = new StopSignal()) {
-      BackupManifest backup = backups.choose(id == null ? "" : id);
-      terminal.say(
-          "backup %s of %s, cluster %s"
-              .formatted(backup.getId(), backup.getBegun(), Manifests.cluster(backup)));
+      BackupManifest backup = choose(backups);
       Map<Keyspace, String> names = names(backup);
       requireComplete(backup);
       ClusterView cluster = client.cluster().toCompletableFuture().join();
@@ -157,6 +154,7 @@ final class RestoreCommand implements Callable<Integer> {
         }
       }
       restoreUsers(client, backup, sameCluster);
+      restoreGrants(client, backup, names);
       return Exit.OK.code();
     } catch (IOException e) {
       throw BackupDirectory.failure(e);
@@ -178,6 +176,18 @@ final class RestoreCommand implements Callable<Integer> {
           "the name of the %s is empty".formatted("".equals(id) ? "backup" : "keyspace for --as"),
           "check for an unset variable");
     }
+  }
+
+  private BackupManifest choose(BackupDirectory backups) {
+    Instant now = Clocks.system().instant();
+    BackupManifest backup = backups.choose(id == null ? "" : id, now);
+    terminal.say(
+        "backup %s of %s, cluster %s"
+            .formatted(backup.getId(), backup.getBegun(), Manifests.cluster(backup)));
+    if (BackupIds.isInFuture(backup.getId(), now)) {
+      terminal.warn("this backup is dated in the future; this machine's clock reads " + now);
+    }
+    return backup;
   }
 
   private static void requireReplaceSupport(ClusterView cluster) {
@@ -289,7 +299,7 @@ final class RestoreCommand implements Callable<Integer> {
       // In the same keyspace that was backed up, versions and watches continue without being
       // raised.
       if (!sameCluster || incarnation != each.getKey().getIncarnation()) {
-        raiseVersions(client, open, each.getKey(), name);
+        new VersionRestore(client, open, terminal).raise(each.getKey(), name);
       }
       terminal.say("restoring " + name);
       Optional<Restored> restored = load(client, open, each.getKey(), name, retry);
@@ -310,6 +320,7 @@ final class RestoreCommand implements Callable<Integer> {
       throws IOException, InterruptedException {
     List<String> temporary = names.values().stream().map(RestoreCommand::temporaryName).toList();
     drop(client, temporary); // left by a restore that was killed
+    VersionRestore versions = new VersionRestore(client, open, terminal);
     try {
       Map<String, Restored> loaded = new LinkedHashMap<>();
       Map<String, Keyspace> replacements = new LinkedHashMap<>();
@@ -317,7 +328,7 @@ final class RestoreCommand implements Callable<Integer> {
         String staging = temporaryName(each.getValue());
         terminal.say("restoring %s as %s".formatted(each.getValue(), staging));
         TargetKeyspaces.make(client, each.getKey(), staging);
-        raiseVersions(client, open, each.getKey(), staging);
+        versions.raiseReplacement(each.getKey(), staging, each.getValue());
         replacements.put(
             each.getValue(),
             client
@@ -338,7 +349,7 @@ final class RestoreCommand implements Callable<Integer> {
       names.forEach(
           (keyspace, name) -> {
             // Raise the versions again, above any that the live keyspace issued during the load.
-            raiseVersions(client, open, keyspace, temporaryName(name));
+            versions.raiseReplacement(keyspace, temporaryName(name), name);
             var unused =
                 client
                     .admin()
@@ -385,30 +396,6 @@ final class RestoreCommand implements Callable<Integer> {
     return Optional.of(new Restored(loaded.rows(), rows.expired()));
   }
 
-  /** Raises a STRONG keyspace's versions above the backup's. EVENTUAL versions are timestamps. */
-  private void raiseVersions(
-      CapstanClient client, OpenBackup open, Keyspace keyspace, String name) {
-    if (keyspace.getMode() != Mode.MODE_STRONG) {
-      return;
-    }
-    try {
-      client
-          .admin()
-          .raiseVersions(name, open.highestVersion(keyspace))
-          .toCompletableFuture()
-          .join();
-    } catch (CompletionException e) {
-      CapstanException refusal = CapstanException.from(e);
-      if (refusal.failure() != Failure.VERSION_UNSUPPORTED
-          && refusal.failure() != Failure.PERMISSION_DENIED) {
-        throw e;
-      }
-      terminal.warn(
-          "versions and fencing tokens of keyspace \"%s\" may be lower than before: %s"
-              .formatted(name, refusal.error().getMessage()));
-    }
-  }
-
   /**
    * Creates the missing users. By default this happens only in a new cluster, because elsewhere a
    * user may have been removed on purpose.
@@ -431,6 +418,25 @@ final class RestoreCommand implements Callable<Integer> {
     }
     missing.forEach(user -> UserRestore.create(client, user));
     terminal.say("restored users: " + names);
+  }
+
+  /**
+   * Reports the grants that existing users have lost since the backup, for example because a drop
+   * revoked them. Only {@code --users} adds them, because they may have been revoked on purpose.
+   */
+  private void restoreGrants(
+      CapstanClient client, BackupManifest backup, Map<Keyspace, String> names) {
+    Set<String> restored =
+        names.keySet().stream()
+            .filter(keyspace -> keyspace.getName().equals(names.get(keyspace)))
+            .map(Keyspace::getName)
+            .collect(Collectors.toSet());
+    GrantRestore grants = new GrantRestore(backup.getUsersList(), restored);
+    if (users == null) {
+      grants.report(client, terminal);
+    } else if (users) {
+      grants.add(client, terminal);
+    }
   }
 
   private void print(String name, long rows, long expired) {

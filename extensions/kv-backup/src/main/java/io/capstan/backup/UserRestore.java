@@ -36,7 +36,7 @@ final class UserRestore {
    * Returns false for a grant on an invalid keyspace name. Release 2 accepted such grants, but they
    * never allowed anything.
    */
-  private static boolean canApply(Grant grant) {
+  static boolean canApply(Grant grant) {
     try {
       if (!grant.getKeyspace().isEmpty()) {
         Limits.checkKeyspaceName(grant.getKeyspace());

@@ -14,6 +14,7 @@ import io.capstan.util.Sha256;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.time.Instant;
 import java.util.List;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
@@ -67,6 +68,22 @@ class BackupDirectoryTest {
         assertThrows(CommandFailed.class, () -> BackupDirectory.openOrMake(temporary));
 
     assertEquals(temporary + " is not empty and is not a backup directory", failure.getMessage());
+  }
+
+  @Test
+  void aFutureDatedBackupIsTheDefaultOnlyIfAllAreFutureDated() throws IOException {
+    BackupDirectory directory = BackupDirectory.openOrMake(temporary.resolve("backups"));
+    Instant now = Instant.parse("2026-12-24T00:59:00Z");
+    String future = "20271201T010000Z";
+    String slightlyAhead = "20261224T010000Z";
+    directory.write(backup(future).toBuilder().setEnded("ended").build());
+    assertEquals(future, directory.choose("", now).getId());
+    directory.write(backup(slightlyAhead).toBuilder().setEnded("ended").build());
+
+    CommandFailed failure = assertThrows(CommandFailed.class, () -> directory.choose("", now));
+
+    assertTrue(String.valueOf(failure.getMessage()).contains(slightlyAhead + " may be the latest"));
+    assertEquals(future, directory.choose(future, now).getId());
   }
 
   private static String keep(BackupDirectory directory, String content) throws IOException {
