@@ -125,6 +125,24 @@ class CrdtFoldingTest {
   }
 
   @Test
+  void aChangedAmountDoesNotCountAgainAfterADeletion() {
+    nodes.addOnce(HITS, "vote", 1);
+    nodes.fold(HITS);
+    nodes.addOnce(HITS, "vote", 5);
+    nodes.run(nodes.deletion(HITS));
+    for (int fold = 0; fold < 4; fold++) {
+      nodes.fold(HITS);
+    }
+    Row state = nodes.stateRow(nodes.n1, HITS);
+    if (state.isDeleted()) {
+      purge(HITS); // as tombstone GC would
+    }
+    nodes.addOnce(HITS, "vote", 5);
+    assertEquals(0, nodes.count(HITS));
+    assertEquals(Long.MAX_VALUE, CrdtRows.foldableFromMillis(state), "no further fold");
+  }
+
+  @Test
   void theTotalOfARelease2ClientIsNeverFolded() {
     ByteString total = PartKey.near(HITS.key(), HITS.kind(), ByteString.EMPTY, 1L << 55).row();
     nodes.run(put(total, text("100")));

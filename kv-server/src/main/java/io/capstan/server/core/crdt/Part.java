@@ -50,6 +50,11 @@ public record Part(PartKey key, Row row) {
     return isRequest(key) && row.expiryMillis() == 0 && !row.isDeleted();
   }
 
+  /** Returns true for a key made by {@link #correction}. */
+  public static boolean isCorrection(PartKey key) {
+    return key.kind() == PartKey.Kind.COUNT && !key.name().isEmpty() && key.id() > CORRECTION_IDS;
+  }
+
   public long millis() {
     return CrdtRows.millis(row);
   }

@@ -161,15 +161,14 @@ public final class CrdtFolder {
     private CompletionStage<Void> foldCounter(PartView view) {
       CrdtState folded = Counters.folded(view.state(), parts, horizonMillis);
       List<Part> absorbed = select(part -> Counters.isFolded(folded, part));
-      List<Part> deleted =
-          select(
-              part ->
-                  !part.isRequest() && part.millis() < horizonMillis && view.shown(part).isEmpty());
+      // A correction stays, because a repetition of its request id would write it again.
+      Predicate<Part> obsolete =
+          part -> !part.isRequest() && !Part.isCorrection(part.key()) && view.shown(part).isEmpty();
+      List<Part> deleted = select(obsolete.and(part -> part.millis() < horizonMillis));
       // A deletion is remembered while a row that it has observed remains. It needs another fold
       // only if one can remove such a row.
       List<Part> observed = select(view::hasOffset);
-      boolean again =
-          observed.stream().anyMatch(part -> part.isRequest() || view.shown(part).isEmpty());
+      boolean again = observed.stream().anyMatch(part -> part.isRequest() || obsolete.test(part));
       CounterState.Builder renewed =
           CounterState.newBuilder()
               .setDeletedMillis(again ? startMillis : 0)
