@@ -1,20 +1,29 @@
 package io.capstan.server.coordinator;
 
+import io.capstan.error.CapstanException;
+import io.capstan.error.Failure;
 import io.capstan.log.v1.CounterState;
 import io.capstan.log.v1.CrdtState;
 import io.capstan.ring.CrdtKey;
 import io.capstan.ring.PartKey;
 import io.capstan.ring.Token;
+import io.capstan.server.coordinator.EventualWrites.Written;
 import io.capstan.server.core.Row;
 import io.capstan.server.core.crdt.Counters;
 import io.capstan.server.core.crdt.Entries;
 import io.capstan.server.core.crdt.Part;
 import io.capstan.server.core.crdt.PartView;
+import io.capstan.server.core.quorum.LastWriteWins;
 import io.capstan.server.replication.quorum.ReplicaKey;
+import io.capstan.server.replication.quorum.WriteResult;
 import io.capstan.v1.Operation;
+import io.capstan.v1.Outcome;
 import io.capstan.version.Stamp;
 import java.math.BigInteger;
 import java.util.List;
+import java.util.Optional;
+import java.util.Set;
+import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 import java.util.concurrent.Executor;
 import java.util.function.Function;
@@ -29,6 +38,7 @@ final class PartWrites {
   private final CrdtWrites updates;
   private final RequestAdditions requests;
   private final CrdtSnapshots rows;
+  private final RemovedEntries removed;
   private final Executor workers;
 
   PartWrites(
@@ -41,13 +51,13 @@ final class PartWrites {
     this.updates = updates;
     this.requests = requests;
     this.rows = rows;
+    this.removed = new RemovedEntries(rows, workers);
     this.workers = workers;
   }
 
   CompletionStage<Response> write(EventualContext context, PartKey part) {
     ReplicaKey key = context.key(part.row());
     if (!context.state().hasFormat9() || key.slice() != Token.sliceOf(part.key().toByteArray())) {
-
       return writes.write(context);
     }
     Operation operation = context.request().operation();
@@ -56,14 +66,16 @@ final class PartWrites {
     }
     CrdtKey crdt = new CrdtKey(part.key(), part.kind());
     if (!crdt.isCounter()) {
-      return operation.hasPut() ? writes.write(context) : deleteEntry(context, crdt, part);
+      return operation.hasPut() ? putEntry(context, crdt, part) : deleteEntry(context, crdt, part);
     }
     boolean isShare = part.equals(Part.share(part.key()));
     if (operation.hasDelete()) {
       if (isShare) {
         return deleteCounter(context, crdt, key);
       }
-      return Part.isRequest(part) ? deleteRequest(context, crdt, part) : writes.write(context);
+      return Part.isRequest(part) || Part.isCorrection(part)
+          ? deleteRequest(context, crdt, part)
+          : writes.write(context);
     }
     BigInteger amount = Part.number(operation.getPut().getValue()).orElse(null);
     if (amount == null
@@ -73,16 +85,47 @@ final class PartWrites {
     }
     Stamp stamp = writes.stamp(context, key);
     return isShare
-        ? view(context, crdt)
-            .thenCompose(
-                view ->
-                    writes.write(
-                        context, key, Row.of(stamp, Part.payload(view.storedShare(amount)))))
+        ? putShare(context, crdt, key, amount, stamp)
         : requests
             .add(context, part, amount, stamp)
             .thenApply(
                 written ->
                     CrdtWrites.response(context, context.key(crdt.row()), stamp, written, false));
+  }
+
+  /**
+   * Stores a part, and reports it as superseded if the state has removed its id. The removal has to
+   * win, because the put may be a delayed retry from a client of release 2.
+   */
+  private CompletionStage<Response> putEntry(EventualContext context, CrdtKey crdt, PartKey part) {
+    return writes
+        .write(context)
+        .thenCombine(
+            removed.contains(context, crdt, part.id(), needed(context, crdt)),
+            (response, isRemoved) -> isRemoved ? asSuperseded(response) : response);
+  }
+
+  private static Response asSuperseded(Response put) {
+    Outcome.Builder outcome = put.outcome().toBuilder();
+    outcome.getPutBuilder().setSuperseded(true);
+    return new Response(put.header(), outcome.build());
+  }
+
+  /**
+   * Sets the amount that a counter's share shows. A repeated attempt keeps the row of the first
+   * one, because the state may include later additions by then.
+   */
+  private CompletionStage<Response> putShare(
+      EventualContext context, CrdtKey crdt, ReplicaKey share, BigInteger amount, Stamp stamp) {
+    return view(context, crdt)
+        .thenApply(view -> Row.of(stamp, Part.payload(view.storedShare(amount))))
+        .thenCompose(
+            computed ->
+                rows.row(context, share.key(), needed(context, crdt))
+                    .thenApply(
+                        stored ->
+                            stored.filter(row -> row.version().equals(stamp)).orElse(computed)))
+        .thenCompose(row -> writes.write(context, share, row));
   }
 
   /** Deletes the stored part if there is one, and otherwise removes the entry from the state. */
@@ -104,28 +147,56 @@ final class PartWrites {
         .thenCompose(Function.identity());
   }
 
+  /**
+   * Subtracts a counter's value, unless another attempt or a later deletion has left a tombstone in
+   * the share. The share is read last, so that an attempt that observes an addition from after the
+   * acknowledgment also finds the tombstone.
+   */
   private CompletionStage<Response> deleteCounter(
       EventualContext context, CrdtKey crdt, ReplicaKey share) {
     Stamp stamp = writes.stamp(context, share);
-    return rows.read(context, crdt, crdt.prefix(), needed(context, crdt))
+    int needed = needed(context, crdt);
+    return rows.read(context, crdt, crdt.prefix(), needed)
         .thenCompose(
-            found -> {
-              CrdtState state = found.view().state();
-              return state.hasCounter()
-                  ? merge(
-                      context,
-                      crdt,
-                      Counters.deletion(
-                          found.view().observed(found.stored(), stamp.time().millis())),
-                      stamp,
-                      true)
-                  : writes.write(context);
-            });
+            found ->
+                rows.row(context, share.key(), needed)
+                    .thenCompose(
+                        stored ->
+                            found.view().state().hasCounter() && compare(stored, stamp) < 0
+                                ? subtractAll(context, crdt, found, stamp)
+                                : writes.write(context)));
+  }
+
+  /** Subtracts what a read of a counter found, and then writes the request's tombstone. */
+  private CompletionStage<Response> subtractAll(
+      EventualContext context, CrdtKey crdt, CrdtSnapshots.Snapshot found, Stamp stamp) {
+    CounterState observed = found.view().observed(found.stored(), stamp.time().millis());
+    return merge(context, crdt, Counters.deletion(observed), stamp, true)
+        .thenCompose(
+            merged ->
+                CompletableFuture.completedFuture(context)
+                    .thenCompose(writes::write)
+                    .handle(
+                        (written, failure) -> {
+                          if (failure != null) {
+                            throw CapstanException.of(
+                                Failure.OUTCOME_UNKNOWN,
+                                "the counter was deleted, but its tombstone was not acknowledged: "
+                                    + CapstanException.from(failure).error().getMessage());
+                          }
+                          return merged;
+                        }));
+  }
+
+  /** Compares the stamp of a stored row with another. A missing row is earlier. */
+  private static int compare(Optional<Row> stored, Stamp stamp) {
+    return stored.map(row -> LastWriteWins.stamp(row).compareTo(stamp)).orElse(-1);
   }
 
   /**
-   * Subtracts an addition with a request id. A tombstone would race with the fold of the row, and
-   * with a deletion of the counter that has observed it.
+   * Subtracts an addition with a request id, or its correction. A tombstone would race with the
+   * fold of the row and with a deletion of the counter that has observed it, and would let a
+   * repetition write the correction again.
    */
   private CompletionStage<Response> deleteRequest(
       EventualContext context, CrdtKey crdt, PartKey key) {
@@ -133,18 +204,27 @@ final class PartWrites {
     return rows.row(context, key.row(), needed(context, crdt))
         .thenCompose(
             stored -> {
-              if (stored
-                  .filter(
-                      row ->
-                          row.expiryMillis() != 0
-                              || (!row.isDeleted() && Part.number(row.payload()).isEmpty()))
-                  .isPresent()) {
-                return writes.write(context); // never folded
+              if (stored.filter(PartWrites::isNeverFolded).isPresent()) {
+                return writes.write(context);
               }
-              List<Part> found =
-                  stored.map(row -> new Part(key, row)).filter(Part::isRequest).stream().toList();
-              return subtract(context, crdt, found, stamp);
+              Optional<Row> live = stored.filter(row -> !row.isDeleted());
+              return compare(live, stamp) > 0
+                  ? CompletableFuture.completedFuture(supersededDelete(context, crdt, stamp))
+                  : subtract(
+                      context, crdt, live.map(row -> new Part(key, row)).stream().toList(), stamp);
             });
+  }
+
+  private static boolean isNeverFolded(Row row) {
+    return row.expiryMillis() != 0 || (!row.isDeleted() && Part.number(row.payload()).isEmpty());
+  }
+
+  /** Returns the response to a delete that wrote nothing, because its row has a later stamp. */
+  private static Response supersededDelete(EventualContext context, CrdtKey crdt, Stamp stamp) {
+    ReplicaKey key = context.key(crdt.row());
+    WriteResult lost = new WriteResult(Set.of(), Set.of(), true, true);
+    Written nothing = new Written(key.slice(), needed(context, crdt), lost, true);
+    return CrdtWrites.response(context, key, stamp, nothing, true);
   }
 
   /**

@@ -3,16 +3,21 @@ package io.capstan.server.coordinator;
 import static io.capstan.server.coordinator.Operations.text;
 import static io.capstan.server.coordinator.ThreeCrdtNodes.delete;
 import static io.capstan.server.coordinator.ThreeCrdtNodes.get;
+import static io.capstan.server.coordinator.ThreeCrdtNodes.header;
 import static io.capstan.server.coordinator.ThreeCrdtNodes.put;
 import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import com.google.protobuf.ByteString;
 import io.capstan.ring.CrdtKey;
 import io.capstan.ring.PartKey;
 import io.capstan.server.core.crdt.Part;
+import io.capstan.v1.Level;
 import io.capstan.v1.Operation;
+import io.capstan.v1.OperationHeader;
 import io.capstan.v1.Outcome;
+import io.capstan.v1.Quorum;
 import io.capstan.v1.Scan;
 import io.capstan.v1.ScanResult;
 import java.util.ArrayList;
@@ -177,6 +182,99 @@ class PartRowsTest {
     for (int fold = 0; fold < 3; fold++) {
       nodes.addOnce(HITS, "order", 10);
       assertEquals(10, nodes.count(HITS));
+      nodes.fold(HITS);
+    }
+  }
+
+  @Test
+  void loadingARemovedEntryIsReportedAsSuperseded() {
+    long a = nodes.add(TAGS, "a", "a");
+    nodes.add(TAGS, "b", "b");
+    List<ScanResult.Row> exported = scan(TAGS.prefix());
+    nodes.remove(TAGS, a);
+    assertTrue(isSuperseded(exported.get(0)));
+    assertFalse(isSuperseded(exported.get(1)));
+    assertEquals(List.of("b"), nodes.values(TAGS));
+
+    nodes.fold(TAGS);
+    nodes.fold(TAGS);
+    assertFalse(isSuperseded(exported.get(0)), "the state has forgotten the removal");
+    nodes.fold(TAGS);
+    assertEquals(List.of("a", "b"), nodes.values(TAGS));
+  }
+
+  private boolean isSuperseded(ScanResult.Row row) {
+    return nodes.run(put(row.getKey(), row.getValue())).getPut().getSuperseded();
+  }
+
+  @Test
+  void aChangedAmountDoesNotCountAgainAfterItsRowIsDeleted() {
+    nodes.addOnce(HITS, "vote", 1);
+    nodes.fold(HITS);
+    nodes.addOnce(HITS, "vote", 5);
+    scan(HITS.prefix()).forEach(row -> nodes.run(delete(row.getKey())));
+    for (int fold = 0; fold < 4; fold++) {
+      nodes.addOnce(HITS, "vote", 5);
+      assertEquals(0, nodes.count(HITS));
+      nodes.fold(HITS);
+    }
+  }
+
+  /** Returns the header that all attempts of one write share. */
+  private OperationHeader.Builder stamped() {
+    return header(Level.LEVEL_EVENTUAL, Quorum.QUORUM_MAJORITY)
+        .setStamp(EventualContext.bytes(nodes.stamper.next(nodes.nowMillis)));
+  }
+
+  @Test
+  void aDelayedAttemptToDeleteACounterLeavesLaterAdditions() {
+    nodes.contribute(HITS, 1, 1, 100);
+    OperationHeader.Builder attempt = stamped();
+    Operation.Builder deletion = delete(Part.share(HITS.key()).row());
+    nodes.run(attempt, deletion);
+    nodes.contribute(HITS, 1, 2, 101);
+    nodes.run(attempt, deletion);
+    assertEquals(1, nodes.count(HITS));
+
+    nodes.run(deletion);
+    assertEquals(0, nodes.count(HITS));
+    nodes.contribute(HITS, 1, 3, 103);
+    assertTrue(nodes.run(attempt, deletion).outcome().getDelete().getSuperseded());
+    assertEquals(List.of("2"), texts(scan(HITS.prefix())));
+  }
+
+  @Test
+  void aDelayedAttemptToDeleteARequestIdLeavesALaterAmount() {
+    nodes.addOnce(HITS, "vote", 1);
+    OperationHeader.Builder attempt = stamped();
+    Operation.Builder deletion = delete(Part.request(HITS.key(), text("vote")).row());
+    nodes.run(attempt, deletion);
+    nodes.nowMillis++;
+    nodes.addOnce(HITS, "vote", 5);
+    Outcome delayed = nodes.run(attempt, deletion).outcome();
+    assertEquals(4, nodes.count(HITS));
+    assertTrue(delayed.getDelete().getSuperseded());
+  }
+
+  @Test
+  void aDelayedAttemptToRestoreACounterLeavesLaterAdditions() {
+    OperationHeader.Builder attempt = stamped();
+    Operation.Builder restore = put(Part.share(HITS.key()).row(), text("10"));
+    nodes.run(attempt, restore);
+    nodes.contribute(HITS, 1, 1, 1);
+    nodes.run(attempt, restore);
+    assertEquals(11, nodes.count(HITS));
+  }
+
+  @Test
+  void aRestoredCounterCanBeDeletedAndRestoredAgain() {
+    ByteString share = Part.share(HITS.key()).row();
+    for (int round = 1; round <= 3; round++) {
+      nodes.contribute(HITS, round, 1, 1);
+      nodes.run(put(share, text("10")));
+      assertEquals(10, nodes.count(HITS));
+      nodes.run(delete(share));
+      assertEquals(0, nodes.count(HITS));
       nodes.fold(HITS);
     }
   }
