@@ -12,6 +12,7 @@ import io.capstan.client.shell.output.Bytes;
 import io.capstan.runtime.Ticker;
 import java.io.IOException;
 import java.time.Duration;
+import java.util.Locale;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -33,7 +34,7 @@ public record RowLoad(Terminal terminal, Duration retryTimeout, String retry) {
   public record Loaded(long rows, boolean complete) {}
 
   /**
-   * Writes all rows.
+   * Writes all rows, and warns if any were superseded.
    *
    * @throws io.capstan.error.CapstanException if a put fails with a non-retryable error
    * @throws io.capstan.client.shell.CommandFailed if a row is rejected, or keeps failing for longer
@@ -41,6 +42,8 @@ public record RowLoad(Terminal terminal, Duration retryTimeout, String retry) {
    */
   public Loaded run(AsyncKeyspace keyspace, Rows rows) throws IOException, InterruptedException {
     Ticker ticker = Ticker.system();
+    End end;
+    LoadProgress done;
     try (var meter = new ProgressMeter(terminal, ticker, Amount.NOTHING, 0);
         var stop = new StopSignal()) {
       var loader =
@@ -52,8 +55,21 @@ public record RowLoad(Terminal terminal, Duration retryTimeout, String retry) {
               new ProgressListener(meter, retry),
               stop::asked,
               ticker);
-      End end = loader.run();
-      return new Loaded(loader.progress().loaded(), end == End.COMPLETE);
+      end = loader.run();
+      done = loader.progress();
+    }
+    warnOfSuperseded(done);
+    return new Loaded(done.loaded(), end == End.COMPLETE);
+  }
+
+  private void warnOfSuperseded(LoadProgress done) {
+    if (done.superseded() > 0) {
+      terminal.warn(
+          String.format(
+              Locale.ROOT,
+              "%,d of %,d rows were not kept, because later writes or removals supersede them; to get them back, restore with --replace or --as",
+              done.superseded(),
+              done.loaded()));
     }
   }
 

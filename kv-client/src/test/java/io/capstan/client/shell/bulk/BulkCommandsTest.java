@@ -18,6 +18,8 @@ import java.io.OutputStream;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.nio.file.StandardOpenOption;
+import java.time.Duration;
+import java.util.ArrayDeque;
 import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.Collections;
@@ -97,6 +99,19 @@ final class BulkCommandsTest {
     assertTrue(
         terminal.out().startsWith("4 rows loaded, 1 of them superseded by later writes, 0 lines"),
         terminal.out());
+  }
+
+  @Test
+  void aRestoreWarnsOfSupersededRows() throws Exception {
+    var rows = new ArrayDeque<>(List.of(new Row(new byte[] {'a'}, new byte[0], new byte[0])));
+    Duration generous = Duration.ofMinutes(1);
+    try (var inProcess = new FakeCluster(1);
+        var client = inProcess.client().deadline(generous).build()) {
+      inProcess.node(1).next(Behaviour.supersede());
+      new RowLoad(terminal.terminal(), generous, "try again")
+          .run(client.keyspaceAsync("strong"), rows::poll);
+    }
+    assertTrue(terminal.err().contains("1 of 1 rows were not kept"), terminal.err());
   }
 
   @Test
