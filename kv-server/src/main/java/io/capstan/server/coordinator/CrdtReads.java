@@ -78,7 +78,9 @@ final class CrdtReads {
         .exceptionallyCompose(
             failure ->
                 CompletableFuture.failedFuture(
-                    level == Level.LEVEL_SESSION ? explained(failure, unsettled) : failure))
+                    level == Level.LEVEL_SESSION
+                        ? explained(context, failure, unsettled)
+                        : failure))
         .thenApply(
             snapshot -> {
               List<Part> parts = live(snapshot, read);
@@ -122,14 +124,19 @@ final class CrdtReads {
         : Optional.of(new Stamp(HybridTime.ofMillis(millis), 0, 0, 0));
   }
 
-  private static Throwable explained(Throwable failure, boolean unsettled) {
+  private static Throwable explained(
+      EventualContext context, Throwable failure, boolean unsettled) {
     CapstanException cause = CapstanException.from(failure);
     if (cause.failure() != Failure.UNAVAILABLE) {
       return failure;
     }
+    String unsettledBecause =
+        CrdtTokens.canSettle(context)
+            ? "the session has seen an update that fewer than a majority had"
+            : "the session has seen an update that may be unsynced, because the keyspace has a sync interval";
     String why =
         unsettled
-            ? "the session has seen an update that fewer than a majority had, so the read needs all replicas"
+            ? unsettledBecause + ", so the read needs all replicas"
             : "a read of a CRDT at level session needs a majority of the replicas";
     return CapstanException.of(
         Failure.UNAVAILABLE,

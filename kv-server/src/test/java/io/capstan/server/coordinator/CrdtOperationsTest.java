@@ -28,10 +28,12 @@ import io.capstan.server.replication.quorum.antientropy.SliceComparison;
 import io.capstan.server.replication.quorum.purge.PurgeCheck;
 import io.capstan.v1.CrdtValue;
 import io.capstan.v1.Keyspace;
+import io.capstan.v1.KeyspaceOptions;
 import io.capstan.v1.Level;
 import io.capstan.v1.Operation;
 import io.capstan.v1.OperationHeader;
 import io.capstan.v1.Quorum;
+import java.time.Duration;
 import java.util.Arrays;
 import java.util.List;
 import org.junit.jupiter.api.AfterEach;
@@ -132,6 +134,26 @@ class CrdtOperationsTest {
     Response read = nodes.run(session, get(CART.row()));
     assertEquals(List.of("later", "mine"), values(read.outcome()));
     assertTrue(read.header().getUnsettled().isEmpty());
+  }
+
+  @Test
+  void withASyncIntervalASessionKeepsNeedingAllReplicasAndIsToldWhy() {
+    try (ThreeCrdtNodes unsynced =
+        new ThreeCrdtNodes(KeyspaceOptions.newBuilder().setSyncIntervalMillis(100).build())) {
+      Response added =
+          unsynced.run(
+              header(Level.LEVEL_UNSPECIFIED, Quorum.QUORUM_ALL),
+              unsynced.add(CART, "", text("mine"), List.of()));
+      unsynced.nowMillis += Duration.ofDays(1).toMillis();
+      unsynced.only(unsynced.n1, unsynced.n2);
+      OperationHeader.Builder session =
+          header(Level.LEVEL_SESSION, Quorum.QUORUM_ONE).setSession(added.header().getSession());
+      CapstanException refusal =
+          assertThrows(CapstanException.class, () -> unsynced.run(session, get(CART.row())));
+      assertTrue(refusal.error().getMessage().contains("sync interval"), refusal::toString);
+      session.setLevel(Level.LEVEL_EVENTUAL);
+      assertEquals(List.of("mine"), values(unsynced.run(session, get(CART.row())).outcome()));
+    }
   }
 
   @Test

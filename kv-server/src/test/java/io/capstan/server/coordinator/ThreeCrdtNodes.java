@@ -28,6 +28,7 @@ import io.capstan.server.replication.quorum.crdt.PartPages;
 import io.capstan.v1.CreateKeyspaceRequest;
 import io.capstan.v1.Delete;
 import io.capstan.v1.Get;
+import io.capstan.v1.KeyspaceOptions;
 import io.capstan.v1.Level;
 import io.capstan.v1.Mode;
 import io.capstan.v1.Operation;
@@ -56,7 +57,7 @@ final class ThreeCrdtNodes implements AutoCloseable {
   long nowMillis = 1_000_000_000_000L;
 
   private final ManualScheduler timers = new ManualScheduler();
-  private final ClusterState state = new ClusterState(formed());
+  private final ClusterState state;
   private final EventualOperations operations;
   private long lastId = 1L << 50;
 
@@ -69,6 +70,11 @@ final class ThreeCrdtNodes implements AutoCloseable {
           Runnable::run);
 
   ThreeCrdtNodes() {
+    this(KeyspaceOptions.getDefaultInstance());
+  }
+
+  ThreeCrdtNodes(KeyspaceOptions options) {
+    state = new ClusterState(formed(options));
     QuorumOperations quorum =
         new QuorumOperations(
             node -> Optional.of(replicas.get(NODES.indexOf(node))),
@@ -100,7 +106,7 @@ final class ThreeCrdtNodes implements AutoCloseable {
             Runnable::run);
   }
 
-  private static ClusterMetadata formed() {
+  private static ClusterMetadata formed(KeyspaceOptions options) {
     Bootstrap.Builder bootstrap =
         Bootstrap.newBuilder().setClusterId("demo").setStrongShards(1).setReplication(3);
     NODES.forEach(
@@ -115,7 +121,8 @@ final class ThreeCrdtNodes implements AutoCloseable {
         CreateKeyspaceRequest.newBuilder()
             .setName(KEYSPACE)
             .setMode(Mode.MODE_EVENTUAL)
-            .setSiblings(true);
+            .setSiblings(true)
+            .setOptions(options);
     ClusterMetadata state = ClusterMetadata.getDefaultInstance();
     for (MetadataCommand.Builder command :
         List.of(
