@@ -1,12 +1,9 @@
 package io.capstan.backup;
 
-import io.capstan.client.shell.Exit;
+import io.capstan.client.shell.CommandGroup;
 import io.capstan.client.shell.Terminal;
-import java.util.concurrent.Callable;
 import picocli.CommandLine;
 import picocli.CommandLine.Command;
-import picocli.CommandLine.Model.CommandSpec;
-import picocli.CommandLine.Spec;
 
 /** The {@code kv backup} command group. */
 @Command(
@@ -27,12 +24,8 @@ import picocli.CommandLine.Spec;
       "  kv backup restore /mnt/backups            the latest one, to an empty cluster",
       "  kv backup restore /mnt/backups --replace  roll back a live cluster's keyspaces"
     })
-final class BackupCommand implements Callable<Integer> {
-  @Spec private CommandSpec spec;
-
-  private BackupCommand() {
-    this.spec = CommandSpec.create();
-  }
+final class BackupCommand extends CommandGroup {
+  private BackupCommand() {}
 
   static CommandLine create(Terminal terminal) {
     return new CommandLine(new BackupCommand())
@@ -41,11 +34,5 @@ final class BackupCommand implements Callable<Integer> {
         .addSubcommand(new VerifyCommand(terminal))
         .addSubcommand(new RestoreCommand(terminal))
         .addSubcommand(new RemoveCommand(terminal));
-  }
-
-  @Override
-  public Integer call() {
-    spec.commandLine().usage(spec.commandLine().getOut());
-    return Exit.USAGE.code();
   }
 }

@@ -1,12 +1,9 @@
 package io.capstan.jepsen.analyze;
 
-import io.capstan.client.shell.Exit;
+import io.capstan.client.shell.CommandGroup;
 import io.capstan.client.shell.Terminal;
-import java.util.concurrent.Callable;
 import picocli.CommandLine;
 import picocli.CommandLine.Command;
-import picocli.CommandLine.Model.CommandSpec;
-import picocli.CommandLine.Spec;
 
 /** The {@code kv jepsen} command group, which tests stores by checking client histories. */
 @Command(
@@ -20,12 +17,8 @@ import picocli.CommandLine.Spec;
       "  kv jepsen analyze history.edn --model cas-register",
       "  kv jepsen shrink jepsen-runs/latest"
     })
-final class JepsenCommand implements Callable<Integer> {
-  @Spec private CommandSpec spec;
-
-  private JepsenCommand() {
-    this.spec = CommandSpec.create();
-  }
+final class JepsenCommand extends CommandGroup {
+  private JepsenCommand() {}
 
   static CommandLine create(Terminal terminal) {
     return new CommandLine(new JepsenCommand())
@@ -34,11 +27,5 @@ final class JepsenCommand implements Callable<Integer> {
         .addSubcommand(new FaultsCommand(terminal))
         .addSubcommand(new AnalyzeCommand(terminal))
         .addSubcommand(new ShrinkCommand(terminal));
-  }
-
-  @Override
-  public Integer call() {
-    spec.commandLine().usage(spec.commandLine().getOut());
-    return Exit.USAGE.code();
   }
 }

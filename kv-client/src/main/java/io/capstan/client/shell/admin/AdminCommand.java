@@ -1,14 +1,11 @@
 package io.capstan.client.shell.admin;
 
-import io.capstan.client.shell.Exit;
+import io.capstan.client.shell.CommandGroup;
 import io.capstan.client.shell.KvCommand;
 import io.capstan.client.shell.Terminal;
 import java.util.ServiceLoader;
-import java.util.concurrent.Callable;
 import picocli.CommandLine;
 import picocli.CommandLine.Command;
-import picocli.CommandLine.Model.CommandSpec;
-import picocli.CommandLine.Spec;
 
 /** The {@code kv admin} command group for inspecting and operating a cluster. */
 @Command(
@@ -23,12 +20,8 @@ import picocli.CommandLine.Spec;
       "  kv admin node drain n1 moves all replicas off n1",
       "  kv admin rebuild n2    copies n2's replicas of STRONG shards from other nodes"
     })
-public final class AdminCommand implements Callable<Integer> {
-  @Spec private CommandSpec spec;
-
-  private AdminCommand() {
-    this.spec = CommandSpec.create();
-  }
+public final class AdminCommand extends CommandGroup {
+  private AdminCommand() {}
 
   /** Creates the command group, including the subcommands from service providers. */
   public static CommandLine create(Terminal terminal) {
@@ -46,11 +39,5 @@ public final class AdminCommand implements Callable<Integer> {
         .filter(command -> command.group().equals("admin"))
         .forEach(command -> admin.addSubcommand(command.name(), command.command(terminal)));
     return admin;
-  }
-
-  @Override
-  public Integer call() {
-    spec.commandLine().usage(spec.commandLine().getOut());
-    return Exit.USAGE.code();
   }
 }

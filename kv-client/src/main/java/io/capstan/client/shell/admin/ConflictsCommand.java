@@ -5,6 +5,7 @@ import io.capstan.client.CapstanClient;
 import io.capstan.client.Conflicts;
 import io.capstan.client.WriteResult;
 import io.capstan.client.shell.CommandFailed;
+import io.capstan.client.shell.CommandGroup;
 import io.capstan.client.shell.Confirmation;
 import io.capstan.client.shell.Exit;
 import io.capstan.client.shell.Terminal;
@@ -20,10 +21,8 @@ import java.util.function.Function;
 import picocli.CommandLine;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
-import picocli.CommandLine.Model.CommandSpec;
 import picocli.CommandLine.Option;
 import picocli.CommandLine.Parameters;
-import picocli.CommandLine.Spec;
 
 /** The {@code kv conflicts} commands, which list and restore writes lost to last-write-wins. */
 @Command(
@@ -38,9 +37,7 @@ import picocli.CommandLine.Spec;
       "  kv conflicts restore carts cart:7 0201983be0a4d10000",
       "%nA write is lost when it is overwritten by a later write whose writer had not seen it."
     })
-public final class ConflictsCommand implements Callable<Integer> {
-  @Spec private CommandSpec spec = CommandSpec.create();
-
+public final class ConflictsCommand extends CommandGroup {
   private ConflictsCommand() {}
 
   public static CommandLine create(Terminal terminal) {
@@ -48,12 +45,6 @@ public final class ConflictsCommand implements Callable<Integer> {
         .addSubcommand(new ListAll(terminal))
         .addSubcommand(new Show(terminal))
         .addSubcommand(new Restore(terminal));
-  }
-
-  @Override
-  public Integer call() {
-    spec.commandLine().usage(spec.commandLine().getOut());
-    return Exit.USAGE.code();
   }
 
   private abstract static class Subcommand implements Callable<Integer> {

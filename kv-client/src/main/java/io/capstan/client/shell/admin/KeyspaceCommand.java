@@ -1,12 +1,9 @@
 package io.capstan.client.shell.admin;
 
-import io.capstan.client.shell.Exit;
+import io.capstan.client.shell.CommandGroup;
 import io.capstan.client.shell.Terminal;
-import java.util.concurrent.Callable;
 import picocli.CommandLine;
 import picocli.CommandLine.Command;
-import picocli.CommandLine.Model.CommandSpec;
-import picocli.CommandLine.Spec;
 
 /** The {@code kv keyspace} command group. */
 @Command(
@@ -19,12 +16,8 @@ import picocli.CommandLine.Spec;
       "  kv keyspace create orders --default-level strong",
       "  kv keyspace drop orders --yes"
     })
-public final class KeyspaceCommand implements Callable<Integer> {
-  @Spec private CommandSpec spec;
-
-  private KeyspaceCommand() {
-    this.spec = CommandSpec.create();
-  }
+public final class KeyspaceCommand extends CommandGroup {
+  private KeyspaceCommand() {}
 
   public static CommandLine create(Terminal terminal) {
     return new CommandLine(new KeyspaceCommand())
@@ -33,11 +26,5 @@ public final class KeyspaceCommand implements Callable<Integer> {
         .addSubcommand(new KeyspaceCreateCommand(terminal))
         .addSubcommand(new KeyspaceAlterCommand(terminal))
         .addSubcommand(new KeyspaceDropCommand(terminal));
-  }
-
-  @Override
-  public Integer call() {
-    spec.commandLine().usage(spec.commandLine().getOut());
-    return Exit.USAGE.code();
   }
 }

@@ -1,12 +1,9 @@
 package io.capstan.client.shell.admin;
 
-import io.capstan.client.shell.Exit;
+import io.capstan.client.shell.CommandGroup;
 import io.capstan.client.shell.Terminal;
-import java.util.concurrent.Callable;
 import picocli.CommandLine;
 import picocli.CommandLine.Command;
-import picocli.CommandLine.Model.CommandSpec;
-import picocli.CommandLine.Spec;
 
 /** The {@code kv admin node} command group for cluster membership. */
 @Command(
@@ -27,12 +24,8 @@ import picocli.CommandLine.Spec;
       "  kv admin node rejoin n3               lets n3 rejoin with an empty disk",
       "  kv admin node replace n3 --with n4    replaces the lost node n3 with n4"
     })
-final class NodeCommand implements Callable<Integer> {
-  @Spec private CommandSpec spec;
-
-  private NodeCommand() {
-    this.spec = CommandSpec.create();
-  }
+final class NodeCommand extends CommandGroup {
+  private NodeCommand() {}
 
   static CommandLine create(Terminal terminal) {
     return new CommandLine(new NodeCommand())
@@ -44,11 +37,5 @@ final class NodeCommand implements Callable<Integer> {
         .addSubcommand(new NodeReplaceCommand(terminal))
         .addSubcommand(new NodeWeightCommand(terminal))
         .addSubcommand(new NodeZoneCommand(terminal));
-  }
-
-  @Override
-  public Integer call() {
-    spec.commandLine().usage(spec.commandLine().getOut());
-    return Exit.USAGE.code();
   }
 }

@@ -1,6 +1,7 @@
 package io.capstan.client.shell.admin;
 
 import io.capstan.client.shell.CommandFailed;
+import io.capstan.client.shell.CommandGroup;
 import io.capstan.client.shell.Exit;
 import io.capstan.client.shell.Terminal;
 import io.capstan.client.shell.data.TtlFlag;
@@ -22,10 +23,8 @@ import org.jspecify.annotations.Nullable;
 import picocli.CommandLine;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
-import picocli.CommandLine.Model.CommandSpec;
 import picocli.CommandLine.Option;
 import picocli.CommandLine.Parameters;
-import picocli.CommandLine.Spec;
 
 /** The {@code kv user} command group, which manages users, grants and tokens. */
 @Command(
@@ -38,10 +37,8 @@ import picocli.CommandLine.Spec;
       "  kv user token shop --expires 90d",
       "  kv user remove shop"
     })
-public final class UserCommand implements Callable<Integer> {
+public final class UserCommand extends CommandGroup {
   private static final String ALL = "*";
-
-  @Spec private CommandSpec spec = CommandSpec.create();
 
   private UserCommand() {}
 
@@ -51,12 +48,6 @@ public final class UserCommand implements Callable<Integer> {
         .addSubcommand(new Set(terminal))
         .addSubcommand(new Token(terminal))
         .addSubcommand(new Remove(terminal));
-  }
-
-  @Override
-  public Integer call() {
-    spec.commandLine().usage(spec.commandLine().getOut());
-    return Exit.USAGE.code();
   }
 
   private abstract static class Subcommand implements Callable<Integer> {

@@ -4,6 +4,7 @@ import com.google.protobuf.ByteString;
 import io.capstan.client.Answer;
 import io.capstan.client.Value;
 import io.capstan.client.merge.AsyncMaps;
+import io.capstan.client.shell.CommandGroup;
 import io.capstan.client.shell.Exit;
 import io.capstan.client.shell.Terminal;
 import io.capstan.client.shell.WritingCommand;
@@ -11,14 +12,11 @@ import io.capstan.client.shell.output.Json;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
-import java.util.concurrent.Callable;
 import org.jspecify.annotations.Nullable;
 import picocli.CommandLine;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
-import picocli.CommandLine.Model.CommandSpec;
 import picocli.CommandLine.Parameters;
-import picocli.CommandLine.Spec;
 
 /** The {@code kv map} commands, which read and change CRDT maps. */
 @Command(
@@ -32,9 +30,7 @@ import picocli.CommandLine.Spec;
       "  kv map get cart:ann -k carts",
       "%nA put wins over a concurrent removal. Of concurrent puts of a field, the latest wins."
     })
-public final class MapCommand implements Callable<Integer> {
-  @Spec private CommandSpec spec = CommandSpec.create();
-
+public final class MapCommand extends CommandGroup {
   private MapCommand() {}
 
   public static CommandLine create(Terminal terminal) {
@@ -42,12 +38,6 @@ public final class MapCommand implements Callable<Integer> {
         .addSubcommand(new Put(terminal))
         .addSubcommand(new Remove(terminal))
         .addSubcommand(new Get(terminal));
-  }
-
-  @Override
-  public Integer call() {
-    spec.commandLine().usage(spec.commandLine().getOut());
-    return Exit.USAGE.code();
   }
 
   @Command(

@@ -1,5 +1,6 @@
 package io.capstan.client.shell.data;
 
+import io.capstan.client.shell.CommandGroup;
 import com.google.protobuf.ByteString;
 import io.capstan.client.Answer;
 import io.capstan.client.merge.AsyncSets;
@@ -28,9 +29,7 @@ import picocli.CommandLine.Spec;
       "  kv set get tags:ann -k carts",
       "%nAn addition wins over a concurrent removal. To write the value of a row, use kv put."
     })
-public final class SetCommand implements Callable<Integer> {
-  @Spec private CommandSpec spec = CommandSpec.create();
-
+public final class SetCommand extends CommandGroup {
   private SetCommand() {}
 
   public static CommandLine create(Terminal terminal) {
@@ -39,12 +38,6 @@ public final class SetCommand implements Callable<Integer> {
         .addSubcommand(new Remove(terminal))
         .addSubcommand(new Contains(terminal))
         .addSubcommand(new Get(terminal));
-  }
-
-  @Override
-  public Integer call() {
-    spec.commandLine().usage(spec.commandLine().getOut());
-    return Exit.USAGE.code();
   }
 
   @Command(

@@ -1,12 +1,9 @@
 package io.capstan.client.shell.plan;
 
-import io.capstan.client.shell.Exit;
+import io.capstan.client.shell.CommandGroup;
 import io.capstan.client.shell.Terminal;
-import java.util.concurrent.Callable;
 import picocli.CommandLine;
 import picocli.CommandLine.Command;
-import picocli.CommandLine.Model.CommandSpec;
-import picocli.CommandLine.Spec;
 
 /** The {@code kv plan} command group: offline calculations that do not contact a cluster. */
 @Command(
@@ -18,22 +15,12 @@ import picocli.CommandLine.Spec;
       "  kv plan ring --nodes 3 --add 1",
       "  kv plan capacity --rate 10000 --p95 200ms --measured bench.json"
     })
-public final class PlanCommand implements Callable<Integer> {
-  @Spec private CommandSpec spec;
-
-  private PlanCommand() {
-    this.spec = CommandSpec.create();
-  }
+public final class PlanCommand extends CommandGroup {
+  private PlanCommand() {}
 
   public static CommandLine create(Terminal terminal) {
     return new CommandLine(new PlanCommand())
         .addSubcommand(new RingCommand(terminal))
         .addSubcommand(new CapacityCommand(terminal));
-  }
-
-  @Override
-  public Integer call() {
-    spec.commandLine().usage(spec.commandLine().getOut());
-    return Exit.USAGE.code();
   }
 }

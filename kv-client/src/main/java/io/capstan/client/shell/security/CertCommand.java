@@ -1,5 +1,6 @@
 package io.capstan.client.shell.security;
 
+import io.capstan.client.shell.CommandGroup;
 import io.capstan.client.shell.Exit;
 import io.capstan.client.shell.Terminal;
 import java.nio.file.Path;
@@ -8,10 +9,8 @@ import java.util.List;
 import java.util.concurrent.Callable;
 import picocli.CommandLine;
 import picocli.CommandLine.Command;
-import picocli.CommandLine.Model.CommandSpec;
 import picocli.CommandLine.Option;
 import picocli.CommandLine.Parameters;
-import picocli.CommandLine.Spec;
 
 /** The {@code kv cert} command group, which creates development certificates. */
 @Command(
@@ -19,19 +18,11 @@ import picocli.CommandLine.Spec;
     description = "Creates certificates for development.",
     synopsisSubcommandLabel = "COMMAND",
     footer = {"%nExamples:", "  kv cert dev certs", "  kv cert dev certs --user alice"})
-public final class CertCommand implements Callable<Integer> {
-  @Spec private CommandSpec spec = CommandSpec.create();
-
+public final class CertCommand extends CommandGroup {
   private CertCommand() {}
 
   public static CommandLine create(Terminal terminal) {
     return new CommandLine(new CertCommand()).addSubcommand(new Dev(terminal));
-  }
-
-  @Override
-  public Integer call() {
-    spec.commandLine().usage(spec.commandLine().getOut());
-    return Exit.USAGE.code();
   }
 
   @Command(
