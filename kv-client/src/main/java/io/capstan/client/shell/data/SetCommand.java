@@ -1,21 +1,18 @@
 package io.capstan.client.shell.data;
 
-import io.capstan.client.shell.CommandGroup;
 import com.google.protobuf.ByteString;
 import io.capstan.client.Answer;
 import io.capstan.client.merge.AsyncSets;
+import io.capstan.client.shell.CommandGroup;
 import io.capstan.client.shell.Exit;
 import io.capstan.client.shell.Terminal;
 import io.capstan.client.shell.WritingCommand;
 import io.capstan.client.shell.output.Json;
 import java.util.List;
 import java.util.Set;
-import java.util.concurrent.Callable;
 import picocli.CommandLine;
 import picocli.CommandLine.Command;
-import picocli.CommandLine.Model.CommandSpec;
 import picocli.CommandLine.Parameters;
-import picocli.CommandLine.Spec;
 
 /** The {@code kv set} commands, which read and change CRDT sets. */
 @Command(
@@ -40,17 +37,23 @@ public final class SetCommand extends CommandGroup {
         .addSubcommand(new Get(terminal));
   }
 
-  @Command(
-      name = "add",
-      description = "Adds an element to a set.",
-      footer = {"%nExamples:", "  kv set add tags:ann vip -k carts"})
-  private static final class Add extends CollectionCommand implements WritingCommand {
+  private abstract static class ElementCommand extends CollectionCommand {
     @Parameters(
         index = "1",
         paramLabel = "ELEMENT",
         description = "The element, encoded like the key.")
-    private String element = "";
+    String element = "";
 
+    ElementCommand(Terminal terminal) {
+      super(terminal);
+    }
+  }
+
+  @Command(
+      name = "add",
+      description = "Adds an element to a set.",
+      footer = {"%nExamples:", "  kv set add tags:ann vip -k carts"})
+  private static final class Add extends ElementCommand implements WritingCommand {
     private Add(Terminal terminal) {
       super(terminal);
     }
@@ -75,13 +78,7 @@ public final class SetCommand extends CommandGroup {
       name = "remove",
       description = "Removes an element from a set; exits with 1 when it was not there.",
       footer = {"%nExamples:", "  kv set remove tags:ann vip -k carts"})
-  private static final class Remove extends CollectionCommand implements WritingCommand {
-    @Parameters(
-        index = "1",
-        paramLabel = "ELEMENT",
-        description = "The element, encoded like the key.")
-    private String element = "";
-
+  private static final class Remove extends ElementCommand implements WritingCommand {
     private Remove(Terminal terminal) {
       super(terminal);
     }
@@ -99,13 +96,7 @@ public final class SetCommand extends CommandGroup {
       name = "contains",
       description = "Prints whether a set contains an element; exits with 1 when it does not.",
       footer = {"%nExamples:", "  kv set contains tags:ann vip -k carts"})
-  private static final class Contains extends CollectionCommand {
-    @Parameters(
-        index = "1",
-        paramLabel = "ELEMENT",
-        description = "The element, encoded like the key.")
-    private String element = "";
-
+  private static final class Contains extends ElementCommand {
     private Contains(Terminal terminal) {
       super(terminal);
     }

@@ -1,5 +1,7 @@
 package io.capstan.client.shell.data;
 
+import static io.capstan.client.shell.data.CollectionCommand.await;
+
 import com.google.protobuf.ByteString;
 import io.capstan.client.Answer;
 import io.capstan.client.Keyspace;
@@ -25,7 +27,6 @@ import java.util.List;
 import java.util.Map;
 import java.util.Set;
 import java.util.concurrent.CompletionException;
-import java.util.concurrent.CompletionStage;
 import org.jspecify.annotations.Nullable;
 
 /** The implementation of the single-key commands for keyspaces with siblings. */
@@ -245,9 +246,5 @@ record SiblingValues(Terminal terminal, boolean json, Keyspace rows) {
 
   private AsyncSiblings siblings() {
     return new AsyncSiblings(rows.async());
-  }
-
-  private static <T> T await(CompletionStage<T> stage) {
-    return stage.toCompletableFuture().join();
   }
 }
