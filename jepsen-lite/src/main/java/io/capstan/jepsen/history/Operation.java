@@ -1,5 +1,6 @@
 package io.capstan.jepsen.history;
 
+import java.time.Duration;
 import java.util.List;
 import java.util.Objects;
 
@@ -36,6 +37,10 @@ public record Operation(Event invoke, Event end, int start, int finish) {
   /** Returns true if the outcome is indeterminate. */
   public boolean unknown() {
     return end.type() == Event.Type.INFO;
+  }
+
+  public Duration latency() {
+    return Duration.ofNanos(end.nanos() - invoke.nanos());
   }
 
   /** Pairs in-memory events; see {@link History#recorded} and {@link History#operations}. */

@@ -60,7 +60,7 @@ final class LaneJson {
 
   private static void service(ObjectNode json, ServiceStats service) {
     counts(json, service.ok(), service.fail(), service.info());
-    if (service.ok() + service.fail() + service.info() > 0) {
+    if (service.all() > 0) {
       json.put("availability", service.availability());
     }
     if (service.ok() > 0) {
@@ -90,11 +90,11 @@ final class LaneJson {
   private void rates(ObjectNode json) {
     Slots slots = Slots.of(facts.result().operations(), clock);
     ArrayNode entries = json.put("slot_ms", slots.seconds() * 1000).putArray("slots");
-    for (Slots.Slot slot : slots.slots()) {
+    for (ServiceStats slot : slots.slots()) {
       ObjectNode entry = entries.addObject();
       counts(entry, slot.ok(), slot.fail(), slot.info());
       if (slot.ok() > 0) {
-        entry.put("p50_ms", Numbers.millis(slot.median()));
+        entry.put("p50_ms", Numbers.millis(slot.latency(0.5)));
       }
     }
   }

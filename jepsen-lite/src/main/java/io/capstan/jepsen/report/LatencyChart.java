@@ -1,6 +1,7 @@
 package io.capstan.jepsen.report;
 
 import io.capstan.client.html.Markup;
+import io.capstan.jepsen.checker.run.ServiceStats;
 import io.capstan.jepsen.history.Event;
 import io.capstan.jepsen.history.Operation;
 import java.time.Duration;
@@ -29,7 +30,7 @@ final class LatencyChart {
     this.lane = lane;
     double[] powers =
         lane.result().operations().stream()
-            .mapToDouble(one -> power(Slots.latency(one)))
+            .mapToDouble(one -> power(one.latency()))
             .sorted()
             .toArray();
     this.lowest = powers.length == 0 ? -1 : (int) Math.floor(powers[0]);
@@ -81,7 +82,7 @@ final class LatencyChart {
     for (Operation operation : operations) {
       if (drawn.test(operation)) {
         double x = plot.x(operation.invoke().nanos());
-        double y = y(power(Slots.latency(operation)));
+        double y = y(power(operation.latency()));
         if (cell == 0 || taken.add(Math.round(x / cell) * 10_000 + Math.round(y / cell))) {
           data.append('M').append(Markup.at(x)).append(' ').append(Markup.at(y)).append(shape);
         }
@@ -94,12 +95,12 @@ final class LatencyChart {
     StringBuilder data = new StringBuilder();
     boolean drawing = false;
     for (int i = 0; i < slots.slots().size(); i++) {
-      Slots.Slot slot = slots.slots().get(i);
+      ServiceStats slot = slots.slots().get(i);
       boolean enough = slot.ok() >= MEDIAN_MIN;
       if (enough) {
         data.append(drawing ? 'L' : 'M');
         data.append(Markup.at(plot.x((i + 0.5) * slots.seconds()))).append(' ');
-        data.append(Markup.at(y(power(slot.median()))));
+        data.append(Markup.at(y(power(slot.latency(0.5)))));
       }
       drawing = enough;
     }

@@ -1,6 +1,7 @@
 package io.capstan.jepsen.report;
 
 import io.capstan.client.html.Markup;
+import io.capstan.jepsen.checker.run.ServiceStats;
 
 /** A chart of a lane's completed operations per second, stacked by outcome. */
 final class RateChart {
@@ -16,13 +17,13 @@ final class RateChart {
     this.plot = plot;
     this.lane = lane;
     this.slots = slots;
-    int all = slots.slots().stream().mapToInt(Slots.Slot::all).max().orElse(0);
+    int all = slots.slots().stream().mapToInt(ServiceStats::all).max().orElse(0);
     this.rateMax = roundUp(Math.max(1, all) / slots.seconds());
   }
 
   /** Returns the tooltip text with the outcome counts of a slot. */
   static String title(Slots slots, int at) {
-    Slots.Slot slot = slots.slots().get(at);
+    ServiceStats slot = slots.slots().get(at);
     String from = Numbers.plain(at * slots.seconds());
     String until = Numbers.plain((at + 1) * slots.seconds());
     return from
@@ -53,7 +54,7 @@ final class RateChart {
   }
 
   private void bars(int at) {
-    Slots.Slot slot = slots.slots().get(at);
+    ServiceStats slot = slots.slots().get(at);
     plot.html().open("g").element("title", title(slots, at));
     bar("bar-ok", at, 0, slot.ok());
     bar("bar-fail", at, slot.ok(), slot.fail());

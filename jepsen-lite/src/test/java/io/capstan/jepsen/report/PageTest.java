@@ -4,6 +4,7 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
+import io.capstan.jepsen.checker.run.ServiceStats;
 import io.capstan.client.html.Markup;
 import io.capstan.jepsen.run.RunResult;
 import io.capstan.jepsen.workload.Judgement;
@@ -188,9 +189,9 @@ class PageTest {
     RunResult run = SampleRun.partition();
     LaneFacts strong = LaneFacts.of(run).get(0);
     Slots slots = Slots.of(strong.result().operations(), RunClock.of(run));
-    assertEquals(strong.ok(), slots.slots().stream().mapToInt(Slots.Slot::ok).sum());
-    assertEquals(strong.fail(), slots.slots().stream().mapToInt(Slots.Slot::fail).sum());
-    assertEquals(strong.info(), slots.slots().stream().mapToInt(Slots.Slot::info).sum());
+    assertEquals(strong.ok(), slots.slots().stream().mapToInt(ServiceStats::ok).sum());
+    assertEquals(strong.fail(), slots.slots().stream().mapToInt(ServiceStats::fail).sum());
+    assertEquals(strong.info(), slots.slots().stream().mapToInt(ServiceStats::info).sum());
     assertTrue(page(run).contains(RateChart.title(slots, 9)));
   }
 

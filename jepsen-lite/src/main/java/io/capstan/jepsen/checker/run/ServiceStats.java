@@ -44,11 +44,11 @@ public record ServiceStats(int ok, int fail, int info, List<Duration> latencies)
     return services;
   }
 
-  private static ServiceStats of(List<Operation> operations) {
+  public static ServiceStats of(List<Operation> operations) {
     List<Duration> latencies =
         operations.stream()
             .filter(Operation::acknowledged)
-            .map(ServiceStats::latency)
+            .map(Operation::latency)
             .sorted()
             .toList();
     int info = (int) operations.stream().filter(Operation::unknown).count();
@@ -56,13 +56,14 @@ public record ServiceStats(int ok, int fail, int info, List<Duration> latencies)
     return new ServiceStats(ok, operations.size() - ok - info, info, latencies);
   }
 
-  private static Duration latency(Operation operation) {
-    return Duration.ofNanos(operation.end().nanos() - operation.invoke().nanos());
+  /** Returns the number of requests, whatever their outcome. */
+  public int all() {
+    return ok + fail + info;
   }
 
   /** Returns the fraction of requests that were acknowledged, or NaN if there were no requests. */
   public double availability() {
-    return (double) ok / (ok + fail + info);
+    return (double) ok / all();
   }
 
   /** Returns a latency quantile (0 to 1) of the acknowledged requests, or zero if none. */
