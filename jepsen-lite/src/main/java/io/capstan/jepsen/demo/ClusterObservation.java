@@ -36,7 +36,7 @@ record ClusterObservation(
    * @param open the links on which canaries still arrive
    * @param took the time until the last canary arrived; meaningless if any link is open
    */
-  static ClusterObservation bite(Collection<Link> links, Collection<Link> open, Duration took) {
+  static ClusterObservation linksCut(Collection<Link> links, Collection<Link> open, Duration took) {
     return of(
         2,
         "bite",

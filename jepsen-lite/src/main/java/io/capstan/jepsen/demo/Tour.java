@@ -25,7 +25,7 @@ final class Tour implements AutoCloseable {
   private static final Duration NOT_SERVED = Duration.ofSeconds(1);
 
   private static final Duration SERVICE_MAX = Duration.ofSeconds(20);
-  private static final Duration BITE_MAX = Duration.ofSeconds(3);
+  private static final Duration EFFECT_MAX = Duration.ofSeconds(3);
   private static final Duration HEALING_MAX = Duration.ofSeconds(30);
   private static final Duration EQUALITY_MAX = Duration.ofSeconds(60);
 
@@ -93,7 +93,7 @@ final class Tour implements AutoCloseable {
         majority.ask(Stage.OTHERS, DemoRequest.STRONG_PUT, SERVICE_MAX);
     RequestObservation minorityPut =
         get(minority.ask(Stage.CUT_OFF, DemoRequest.STRONG_PUT, NOT_SERVED));
-    narrator.saw(bite());
+    narrator.saw(linksCut());
     narrator.saw(minorityPut);
     ask(minority, Stage.CUT_OFF, Tour::isForBothSides);
     narrator.saw(get(successor));
@@ -148,10 +148,10 @@ final class Tour implements AutoCloseable {
             summary.last(Stage.OTHERS, majorityRequest).orElseThrow()));
   }
 
-  private ClusterObservation bite() {
-    boolean unused = becomes(BITE_MAX, () -> cut.bitesSince().isPresent());
-    long last = cut.bitesSince().orElse(cutNanos);
-    return ClusterObservation.bite(
+  private ClusterObservation linksCut() {
+    boolean unused = becomes(EFFECT_MAX, () -> cut.activeSince().isPresent());
+    long last = cut.activeSince().orElse(cutNanos);
+    return ClusterObservation.linksCut(
         links, missing(cut.takesEffect()), Duration.ofNanos(Math.max(0, last - cutNanos)));
   }
 

@@ -28,7 +28,7 @@ interface Action {
   default void advance() {}
 
   /** Returns when the fault took effect on the run's clock (ns), or empty if not in effect now. */
-  OptionalLong bitesSince();
+  OptionalLong activeSince();
 
   void end();
 

@@ -44,7 +44,7 @@ final class ChangeAction implements Action {
    * the beginning.
    */
   @Override
-  public OptionalLong bitesSince() {
+  public OptionalLong activeSince() {
     seen = seen || change.isSeen();
     return seen ? begun : OptionalLong.empty();
   }

@@ -57,7 +57,7 @@ final class ClockAction implements Action {
 
   /** Returns when the node first reported a skew of at least half the intended offset. */
   @Override
-  public OptionalLong bitesSince() {
+  public OptionalLong activeSince() {
     if (!observed().filter(this::isSkewed).isPresent()) {
       return OptionalLong.empty();
     } else if (effectiveSince.isEmpty()) {

@@ -53,7 +53,7 @@ final class DiskAction implements Action {
   }
 
   @Override
-  public OptionalLong bitesSince() {
+  public OptionalLong activeSince() {
     if (!disk.wasEncountered(condition)) {
       return OptionalLong.empty();
     } else if (effectiveSince.isEmpty()) {

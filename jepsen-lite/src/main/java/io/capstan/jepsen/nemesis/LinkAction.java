@@ -67,13 +67,13 @@ public final class LinkAction implements Action {
   }
 
   @Override
-  public OptionalLong bitesSince() {
-    Map<Link, OptionalLong> bites = takesEffect();
+  public OptionalLong activeSince() {
+    Map<Link, OptionalLong> effects = takesEffect();
     if (isMessageFault()) {
-      return allEndsAreHit(bites) ? OptionalLong.of(ticker.nanos()) : OptionalLong.empty();
+      return allEndsAreHit(effects) ? OptionalLong.of(ticker.nanos()) : OptionalLong.empty();
     }
-    return bites.values().stream().allMatch(OptionalLong::isPresent)
-        ? bites.values().stream().mapToLong(OptionalLong::orElseThrow).max()
+    return effects.values().stream().allMatch(OptionalLong::isPresent)
+        ? effects.values().stream().mapToLong(OptionalLong::orElseThrow).max()
         : OptionalLong.empty();
   }
 
@@ -81,10 +81,10 @@ public final class LinkAction implements Action {
    * Returns true if every sender and every receiver has at least one affected link. Not every link
    * is required, because two followers may exchange few messages.
    */
-  private boolean allEndsAreHit(Map<Link, OptionalLong> bites) {
+  private boolean allEndsAreHit(Map<Link, OptionalLong> effects) {
     Set<Link> hit =
         links.stream()
-            .filter(link -> bites.getOrDefault(link, OptionalLong.empty()).isPresent())
+            .filter(link -> effects.getOrDefault(link, OptionalLong.empty()).isPresent())
             .collect(Collectors.toSet());
     return links.stream()
         .allMatch(
@@ -97,17 +97,17 @@ public final class LinkAction implements Action {
   public Map<Link, OptionalLong> takesEffect() {
     Map<Link, FaultyNetwork.Canary> canaries = network.canaries();
     Map<Link, Long> hit = network.messagesHit();
-    Map<Link, OptionalLong> bites = new TreeMap<>();
+    Map<Link, OptionalLong> effects = new TreeMap<>();
     for (Link link : links) {
       FaultyNetwork.Canary canary = canaries.get(link);
       if (isMessageFault()) {
         long more = hit.getOrDefault(link, 0L) - hitBefore.getOrDefault(link, 0L);
-        bites.put(link, more > 0 ? OptionalLong.of(ticker.nanos()) : OptionalLong.empty());
+        effects.put(link, more > 0 ? OptionalLong.of(ticker.nanos()) : OptionalLong.empty());
       } else {
-        bites.put(link, canary == null ? OptionalLong.empty() : takesEffect(canary));
+        effects.put(link, canary == null ? OptionalLong.empty() : takesEffect(canary));
       }
     }
-    return bites;
+    return effects;
   }
 
   private boolean isMessageFault() {
@@ -116,12 +116,12 @@ public final class LinkAction implements Action {
 
   private OptionalLong takesEffect(FaultyNetwork.Canary canary) {
     long since = Math.max(canary.arrivedNanos(), injectedNanos);
-    boolean bites =
+    boolean active =
         how instanceof Disturbance.Delay delay
             ? canary.arrivedNanos() > injectedNanos
                 && canary.travelledNanos() >= delay.delay().toNanos()
             : ticker.nanos() - since >= SILENCE_NANOS;
-    return bites ? OptionalLong.of(since) : OptionalLong.empty();
+    return active ? OptionalLong.of(since) : OptionalLong.empty();
   }
 
   @Override

@@ -75,7 +75,7 @@ final class LogAction implements Action {
   }
 
   @Override
-  public OptionalLong bitesSince() {
+  public OptionalLong activeSince() {
     return corruption.isPresent() ? OptionalLong.of(corruptedNanos) : OptionalLong.empty();
   }
 

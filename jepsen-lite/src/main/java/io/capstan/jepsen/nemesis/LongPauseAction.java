@@ -57,7 +57,7 @@ final class LongPauseAction implements Action {
   }
 
   @Override
-  public OptionalLong bitesSince() {
+  public OptionalLong activeSince() {
     if (effectiveSince.isEmpty() && time.wasMeasured()) {
       effectiveSince = OptionalLong.of(ticker.nanos());
     }

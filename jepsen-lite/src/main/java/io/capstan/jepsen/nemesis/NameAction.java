@@ -64,7 +64,7 @@ final class NameAction implements Action {
   }
 
   @Override
-  public OptionalLong bitesSince() {
+  public OptionalLong activeSince() {
     if (!rest.stream().allMatch(this::isPeerConnectedTo) || isPeerConnectedTo(victim)) {
       return OptionalLong.empty();
     } else if (effectiveSince.isEmpty()) {

@@ -16,8 +16,8 @@ import java.util.function.Consumer;
 import java.util.function.Supplier;
 
 /**
- * The fault injector. It injects faults one at a time and verifies that each takes effect ("bites")
- * and heals. Not thread-safe.
+ * The fault injector. It injects faults one at a time and verifies that each takes effect and
+ * heals. Not thread-safe.
  */
 public final class Nemesis {
   /** Timeout for healing. After a long outage, backoff can delay reconnection by seconds. */
@@ -182,7 +182,7 @@ public final class Nemesis {
         long left = (demonstrated ? untilNanos : latestNanos) - ticker.nanos();
         Await.sleep(PAUSE.toNanos() < left ? PAUSE : Duration.ofNanos(Math.max(1, left)));
       } while (ticker.nanos() < (demonstrated ? untilNanos : latestNanos));
-      effectiveToTheEnd = done && probe(action::bitesSince).isPresent();
+      effectiveToTheEnd = done && probe(action::activeSince).isPresent();
     }
 
     /** Returns the result of a probe, or empty if the probe throws. */
@@ -196,7 +196,7 @@ public final class Nemesis {
     }
 
     private void checkEffect() {
-      effectiveSince = probe(action::bitesSince);
+      effectiveSince = probe(action::activeSince);
       if (effectiveSince.isPresent()) {
         tookEffect = action instanceof LinkAction links ? links.takesEffect() : Map.of();
         progress.accept(

@@ -57,9 +57,9 @@ final class NodeAction implements Action {
   }
 
   @Override
-  public OptionalLong bitesSince() {
-    boolean bites = !ended && hit.stream().allMatch(kind.takesEffect);
-    return bites ? OptionalLong.of(injectedNanos) : OptionalLong.empty();
+  public OptionalLong activeSince() {
+    boolean active = !ended && hit.stream().allMatch(kind.takesEffect);
+    return active ? OptionalLong.of(injectedNanos) : OptionalLong.empty();
   }
 
   @Override

@@ -12,12 +12,13 @@ import java.util.Set;
  * The time span of a fault, in seconds on the run's clock.
  *
  * @param label the fault's number, starting at 1, and name
- * @param bit when the fault was observed to take effect; later than {@code until} if it never was
+ * @param activeFrom when the fault was observed to take effect; later than {@code until} if it
+ *     never was
  * @param until when recovery was observed; failing that, the end of the run, or the end of the
  *     fault if it never took effect
  * @param hit the nodes that the fault targeted or cut off from a majority
  */
-record FaultSpan(String label, double injected, double bit, double until, Set<String> hit) {
+record FaultSpan(String label, double injected, double activeFrom, double until, Set<String> hit) {
   FaultSpan {
     hit = Set.copyOf(hit);
   }
@@ -38,8 +39,8 @@ record FaultSpan(String label, double injected, double bit, double until, Set<St
   }
 
   private static double until(Injection injection, RunClock clock) {
-    boolean bit = injection.bitNanos().isPresent();
-    double unhealed = bit ? clock.seconds() : clock.seconds(injection.endedNanos());
+    boolean tookEffect = injection.bitNanos().isPresent();
+    double unhealed = tookEffect ? clock.seconds() : clock.seconds(injection.endedNanos());
     return seconds(injection.healedNanos(), clock, unhealed);
   }
 
@@ -53,20 +54,24 @@ record FaultSpan(String label, double injected, double bit, double until, Set<St
     return hit;
   }
 
-  boolean didBite() {
-    return bit <= until;
+  boolean tookEffect() {
+    return activeFrom <= until;
   }
 
   /** Returns when the fault took effect, or the end of the span if it never did. */
   double waitedUntil() {
-    return Math.min(bit, until);
+    return Math.min(activeFrom, until);
   }
 
   /** Returns the tooltip text. */
   String title() {
     String prefix = "fault " + label + ": injected at " + Numbers.seconds(injected);
-    return didBite()
-        ? prefix + ", took effect at " + Numbers.seconds(bit) + ", until " + Numbers.seconds(until)
+    return tookEffect()
+        ? prefix
+            + ", took effect at "
+            + Numbers.seconds(activeFrom)
+            + ", until "
+            + Numbers.seconds(until)
         : prefix + ", no effect observed";
   }
 }

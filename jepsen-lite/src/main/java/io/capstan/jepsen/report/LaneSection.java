@@ -109,7 +109,7 @@ final class LaneSection {
     sample("bar-info", "info: outcome unknown (diamond)");
     sample("conflict", "conflicting (framed)");
     sample("wait", "fault injected (hatched)");
-    sample("bite", "fault in effect (shaded)");
+    sample("active", "fault in effect (shaded)");
     html.close().line();
   }
 

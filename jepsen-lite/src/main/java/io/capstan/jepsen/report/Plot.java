@@ -53,8 +53,8 @@ final class Plot {
     for (FaultSpan fault : faults) {
       html.open("g").element("title", fault.title());
       box("wait", fault.injected(), fault.waitedUntil(), top, bottom);
-      if (fault.didBite()) {
-        box("bite", fault.bit(), fault.until(), top, bottom);
+      if (fault.tookEffect()) {
+        box("active", fault.activeFrom(), fault.until(), top, bottom);
       }
       html.close();
     }
@@ -63,8 +63,8 @@ final class Plot {
   /** Shades a node's band darker for the periods in which a fault affected that node. */
   void hit(String node, double top, double bottom) {
     for (FaultSpan fault : faults) {
-      if (fault.didBite() && fault.hit().contains(node)) {
-        box("hit", fault.bit(), fault.until(), top, bottom);
+      if (fault.tookEffect() && fault.hit().contains(node)) {
+        box("hit", fault.activeFrom(), fault.until(), top, bottom);
       }
     }
   }

@@ -22,9 +22,9 @@ record ConclusivenessCheck(Plan plan, Sufficiency enough) {
   /** Checks all operations of a lane. Returns VALID, or UNKNOWN with the unmet conditions. */
   Verdict judge(Lane lane, List<Operation> operations, Run.Recorded recorded) {
     List<String> missing = new ArrayList<>();
-    List<Sufficiency.Bite> bites = new ArrayList<>();
+    List<Sufficiency.ActiveInterval> intervals = new ArrayList<>();
     for (Nemesis.Outcome outcome : recorded.outcomes()) {
-      checkFault(outcome.injection(), missing, bites);
+      checkFault(outcome.injection(), missing, intervals);
     }
     if (!recorded.settled()) {
       missing.add("the replicas were not observed to converge");
@@ -34,7 +34,7 @@ record ConclusivenessCheck(Plan plan, Sufficiency enough) {
       missing.add(unanswered + " final reads failed or were served by a different node");
     }
     List<String> scheduled = plan.steps().stream().map(Plan.Step::fault).distinct().toList();
-    Verdict served = enough.judge(operations, scheduled, bites);
+    Verdict served = enough.judge(operations, scheduled, intervals);
     if (!served.isValid()) {
       missing.add(0, served.reason());
     }
@@ -44,12 +44,12 @@ record ConclusivenessCheck(Plan plan, Sufficiency enough) {
   }
 
   private static void checkFault(
-      Injection injection, List<String> missing, List<Sufficiency.Bite> bites) {
+      Injection injection, List<String> missing, List<Sufficiency.ActiveInterval> intervals) {
     String fault = injection.fault() + " (" + injection.what() + ")";
     if (injection.bitNanos().isPresent()) {
       long from = injection.bitNanos().getAsLong();
       long until = Math.max(from, injection.healedNanos().orElse(injection.endedNanos()));
-      bites.add(new Sufficiency.Bite(injection.fault(), from, until));
+      intervals.add(new Sufficiency.ActiveInterval(injection.fault(), from, until));
     } else {
       missing.add(fault + " was not observed to be in effect until its end");
     }

@@ -83,10 +83,10 @@ class ContradictionTest {
 
   @Test
   void linksOnWhichCanariesArriveWereNotCut() {
-    none(ClusterObservation.bite(List.of(LINK), List.of(), TIME));
+    none(ClusterObservation.linksCut(List.of(LINK), List.of(), TIME));
     one(
         "the links n1->n2 should have been cut, but canaries still arrive on n1->n2",
-        ClusterObservation.bite(List.of(LINK), List.of(LINK), TIME));
+        ClusterObservation.linksCut(List.of(LINK), List.of(LINK), TIME));
     one(
         "the links n1->n2 should have healed within 3 ms",
         ClusterObservation.healing(List.of(LINK), List.of(LINK), TIME));

@@ -48,42 +48,42 @@ class ClockActionTest {
   void aJumpBitesForAsLongAsTheNodeSaysThatItIsOff() {
     ClockAction action = injected(JUMP, false);
     said.add(Optional.of(Duration.ZERO));
-    assertEquals(OptionalLong.empty(), action.bitesSince());
+    assertEquals(OptionalLong.empty(), action.activeSince());
     nanos = 5;
-    assertEquals(OptionalLong.of(5), action.bitesSince());
+    assertEquals(OptionalLong.of(5), action.activeSince());
     nanos = 9;
-    assertEquals(OptionalLong.of(5), action.bitesSince());
+    assertEquals(OptionalLong.of(5), action.activeSince());
     said.add(Optional.of(JUMP.negated()));
-    assertEquals(OptionalLong.empty(), action.bitesSince());
+    assertEquals(OptionalLong.empty(), action.activeSince());
     said.add(Optional.of(JUMP.dividedBy(3)));
-    assertEquals(OptionalLong.empty(), action.bitesSince());
+    assertEquals(OptionalLong.empty(), action.activeSince());
   }
 
   @Test
   void aNodeThatWasOffAndDoesNotAnswerIsAskedAgain() {
     ClockAction action = injected(JUMP, false);
     said.add(Optional.empty());
-    assertEquals(OptionalLong.empty(), action.bitesSince());
-    assertTrue(action.bitesSince().isPresent());
+    assertEquals(OptionalLong.empty(), action.activeSince());
+    assertTrue(action.activeSince().isPresent());
     said.add(Optional.empty());
     said.add(Optional.empty());
-    assertTrue(action.bitesSince().isPresent());
+    assertTrue(action.activeSince().isPresent());
     said.add(Optional.empty());
     said.add(Optional.empty());
     said.add(Optional.empty());
-    assertEquals(OptionalLong.empty(), action.bitesSince());
+    assertEquals(OptionalLong.empty(), action.activeSince());
   }
 
   @Test
   void aDriftGoesOnAfterItHasBitten() {
     ClockAction action = injected(DRIFT, true);
     pass(Duration.ofSeconds(1), action);
-    assertTrue(action.bitesSince().isPresent());
+    assertTrue(action.activeSince().isPresent());
     pass(Duration.ofSeconds(7), action);
     assertEquals(DRIFT.multipliedBy(8), offset);
-    assertTrue(action.bitesSince().isPresent());
+    assertTrue(action.activeSince().isPresent());
     said.add(Optional.of(DRIFT)); // it has stood still since
-    assertEquals(OptionalLong.empty(), action.bitesSince());
+    assertEquals(OptionalLong.empty(), action.activeSince());
   }
 
   @Test

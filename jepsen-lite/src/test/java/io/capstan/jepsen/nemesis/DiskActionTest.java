@@ -87,12 +87,12 @@ class DiskActionTest {
     DiskAction action = action(Condition.FULL);
     action.inject();
     met.add(Condition.WELL);
-    assertEquals(OptionalLong.empty(), action.bitesSince());
+    assertEquals(OptionalLong.empty(), action.activeSince());
     nanos = 5;
     met.add(Condition.FULL);
-    assertEquals(OptionalLong.of(5), action.bitesSince());
+    assertEquals(OptionalLong.of(5), action.activeSince());
     nanos = 6;
-    assertEquals(OptionalLong.of(5), action.bitesSince());
+    assertEquals(OptionalLong.of(5), action.activeSince());
   }
 
   @Test
@@ -100,9 +100,9 @@ class DiskActionTest {
     DiskAction action = action(Condition.SLOW);
     action.inject();
     met.add(Condition.SLOW);
-    assertEquals(OptionalLong.of(0), action.bitesSince());
+    assertEquals(OptionalLong.of(0), action.activeSince());
     met.remove(Condition.SLOW);
-    assertEquals(OptionalLong.empty(), action.bitesSince());
+    assertEquals(OptionalLong.empty(), action.activeSince());
   }
 
   @Test

@@ -11,9 +11,9 @@ class LinkActionTest {
 
   private final FakeNetwork network = new FakeNetwork(NODES);
 
-  private OptionalLong bites() {
+  private OptionalLong activeSince() {
     return new LinkAction(network, () -> 7, NODES, network.links(), new Disturbance.Loss(0.1))
-        .bitesSince();
+        .activeSince();
   }
 
   /** Followers have little to say to each other. */
@@ -22,8 +22,8 @@ class LinkActionTest {
     network.hit("n1", "n2");
     network.hit("n1", "n3");
     network.hit("n2", "n1");
-    assertEquals(OptionalLong.empty(), bites(), "nothing that n3 sends");
+    assertEquals(OptionalLong.empty(), activeSince(), "nothing that n3 sends");
     network.hit("n3", "n1");
-    assertEquals(OptionalLong.of(7), bites());
+    assertEquals(OptionalLong.of(7), activeSince());
   }
 }

@@ -45,7 +45,7 @@ class LogActionTest {
     assertEquals(
         List.of("kill n2", "look", "kill n1", "damage behind {log=7}", "start n1", "start n2"),
         done);
-    assertEquals(OptionalLong.of(5), action.bitesSince());
+    assertEquals(OptionalLong.of(5), action.activeSince());
     assertEquals("log from byte 7 of 9 on", action.evidence());
     assertEquals(OptionalLong.empty(), action.healedSince());
     action.end();
@@ -57,6 +57,6 @@ class LogActionTest {
   void whereThereWasNothingToDamageItDoesNotBite() {
     Action action = action(Optional.empty());
     action.inject();
-    assertEquals(OptionalLong.empty(), action.bitesSince());
+    assertEquals(OptionalLong.empty(), action.activeSince());
   }
 }

@@ -45,15 +45,15 @@ class LongPauseActionTest {
   @Test
   void itBitesSinceTheNodeHasMeasuredItAndHasHealedWhenTheNodeServes() {
     action.inject();
-    assertEquals(OptionalLong.empty(), action.bitesSince());
+    assertEquals(OptionalLong.empty(), action.activeSince());
     measured = true;
     nanos = 5;
-    assertEquals(OptionalLong.of(5), action.bitesSince());
+    assertEquals(OptionalLong.of(5), action.activeSince());
     assertEquals(OptionalLong.empty(), action.healedSince());
     nanos = 9;
     action.end();
     assertEquals("await n1", done.get(3));
     assertEquals(OptionalLong.of(9), action.healedSince());
-    assertEquals(OptionalLong.of(5), action.bitesSince());
+    assertEquals(OptionalLong.of(5), action.activeSince());
   }
 }

@@ -36,12 +36,12 @@ class NameActionTest {
   @Test
   void itBitesWhileThatNodeIsConnectedToAllOthersAndNotToTheLostOne() {
     action.inject();
-    assertEquals(OptionalLong.empty(), action.bitesSince());
+    assertEquals(OptionalLong.empty(), action.activeSince());
     connections.add("n2 to n3");
     nanos = 5;
-    assertEquals(OptionalLong.of(5), action.bitesSince());
+    assertEquals(OptionalLong.of(5), action.activeSince());
     connections.add("n2 to n1");
-    assertEquals(OptionalLong.empty(), action.bitesSince());
+    assertEquals(OptionalLong.empty(), action.activeSince());
   }
 
   @Test

@@ -34,18 +34,18 @@ class NemesisTest {
         .injection();
   }
 
-  /** Bites from one time to another, and heals at a third; never: it does not. */
+  /** A fault that is active between two given times and heals at a third. */
   private class Timed implements Action {
     private static final long NEVER = Long.MAX_VALUE;
-    private final long bites;
-    private final long bitesNoMore;
+    private final long activeFrom;
+    private final long activeUntil;
     private final long heals;
     private boolean injected;
     private boolean ended;
 
-    Timed(long bites, long bitesNoMore, long heals) {
-      this.bites = bites;
-      this.bitesNoMore = bitesNoMore;
+    Timed(long activeFrom, long activeUntil, long heals) {
+      this.activeFrom = activeFrom;
+      this.activeUntil = activeUntil;
       this.heals = heals;
     }
 
@@ -66,8 +66,10 @@ class NemesisTest {
     }
 
     @Override
-    public OptionalLong bitesSince() {
-      return nanos >= bites && nanos < bitesNoMore ? OptionalLong.of(bites) : OptionalLong.empty();
+    public OptionalLong activeSince() {
+      return nanos >= activeFrom && nanos < activeUntil
+          ? OptionalLong.of(activeFrom)
+          : OptionalLong.empty();
     }
 
     @Override
@@ -219,12 +221,12 @@ class NemesisTest {
             new Disturbance.Cut());
     network.beat(nanos);
     cut.inject();
-    assertEquals(OptionalLong.empty(), cut.bitesSince());
+    assertEquals(OptionalLong.empty(), cut.activeSince());
     nanos += SECOND;
-    assertEquals(OptionalLong.of(0), cut.bitesSince());
+    assertEquals(OptionalLong.of(0), cut.activeSince());
     network.heal();
     network.beat(nanos);
-    assertEquals(OptionalLong.empty(), cut.bitesSince(), "canaries arrive");
+    assertEquals(OptionalLong.empty(), cut.activeSince(), "canaries arrive");
 
     cut.end();
     assertFalse(cut.healedSince().isPresent());

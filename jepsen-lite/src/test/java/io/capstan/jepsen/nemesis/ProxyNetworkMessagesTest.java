@@ -240,9 +240,9 @@ class ProxyNetworkMessagesTest {
     long before = canariesOf(THERE);
     awaitCanaries(BACK, 10);
     assertEquals(before, canariesOf(THERE));
-    assertEquals(OptionalLong.empty(), loss.bitesSince());
+    assertEquals(OptionalLong.empty(), loss.activeSince());
     assertEquals(Status.Code.DEADLINE_EXCEEDED, failureOfPut().getCode());
-    assertTrue(loss.bitesSince().isPresent());
+    assertTrue(loss.activeSince().isPresent());
   }
 
   @Test

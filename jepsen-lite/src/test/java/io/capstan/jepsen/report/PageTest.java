@@ -4,8 +4,8 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
-import io.capstan.jepsen.checker.run.ServiceStats;
 import io.capstan.client.html.Markup;
+import io.capstan.jepsen.checker.run.ServiceStats;
 import io.capstan.jepsen.run.RunResult;
 import io.capstan.jepsen.workload.Judgement;
 import java.nio.charset.StandardCharsets;
@@ -212,7 +212,7 @@ class PageTest {
     ParsedPage page = parsed(SampleRun.tooLittle());
     assertEquals("no effect observed", page.table("faults").get(1).get(3));
     assertEquals("recovery not observed", page.table("faults").get(1).get(5));
-    assertEquals(1, page.elements("rect", "bite").size(), "the legend's alone");
+    assertEquals(1, page.elements("rect", "active").size(), "the legend's alone");
     assertTrue(page.text().contains(", no effect observed"));
   }
 

@@ -20,8 +20,8 @@ public record Sufficiency(int acknowledgedMin, int underFaultMin, int finalReads
    * @param fromNanos the start, on the history's clock
    * @param untilNanos the time at which the fault was observed to have healed
    */
-  public record Bite(String fault, long fromNanos, long untilNanos) {
-    public Bite {
+  public record ActiveInterval(String fault, long fromNanos, long untilNanos) {
+    public ActiveInterval {
       if (fromNanos > untilNanos) {
         throw new IllegalArgumentException(
             fault + " healed at " + untilNanos + " before it took effect at " + fromNanos);
@@ -38,24 +38,28 @@ public record Sufficiency(int acknowledgedMin, int underFaultMin, int finalReads
    *
    * @param operations all operations of the run
    * @param scheduled the names of the scheduled faults
-   * @param bites the intervals during which faults were in effect
+   * @param intervals the intervals during which faults were in effect
    * @return VALID, or UNKNOWN with a list of the unmet requirements
    */
-  public Verdict judge(List<Operation> operations, List<String> scheduled, List<Bite> bites) {
+  public Verdict judge(
+      List<Operation> operations, List<String> scheduled, List<ActiveInterval> intervals) {
     List<Operation> ok = operations.stream().filter(Operation::acknowledged).toList();
     List<String> missing = new ArrayList<>();
     require(missing, ok.size(), acknowledgedMin, "acknowledged operations");
     for (String fault : scheduled) {
-      if (bites.stream().noneMatch(bite -> bite.fault().equals(fault))) {
+      if (intervals.stream().noneMatch(interval -> interval.fault().equals(fault))) {
         missing.add("the fault " + fault + " had no observed effect");
       }
     }
     if (!scheduled.isEmpty()) {
       long during =
-          ok.stream().filter(one -> bites.stream().anyMatch(bite -> bite.overlaps(one))).count();
+          ok.stream()
+              .filter(one -> intervals.stream().anyMatch(interval -> interval.overlaps(one)))
+              .count();
       require(missing, during, underFaultMin, "acknowledged operations during a fault");
     }
-    long healed = bites.stream().mapToLong(Bite::untilNanos).max().orElse(Long.MIN_VALUE);
+    long healed =
+        intervals.stream().mapToLong(ActiveInterval::untilNanos).max().orElse(Long.MIN_VALUE);
     long last = ok.stream().filter(one -> isRead(one) && one.invoke().nanos() >= healed).count();
     require(missing, last, finalReadsMin, "reads after the last fault had healed");
     return missing.isEmpty()

@@ -5,7 +5,7 @@ import static org.junit.jupiter.api.Assertions.assertThrows;
 
 import io.capstan.jepsen.checker.HistoryText;
 import io.capstan.jepsen.checker.Verdict;
-import io.capstan.jepsen.checker.run.Sufficiency.Bite;
+import io.capstan.jepsen.checker.run.Sufficiency.ActiveInterval;
 import io.capstan.jepsen.history.Operation;
 import java.util.List;
 import org.junit.jupiter.api.Test;
@@ -18,11 +18,13 @@ class SufficiencyTest {
                   + "1 i put x 3 n2 60; 1 info put x 3 n2 70; 0 i get x nil n1 90; 0 ok get x 2 n1 95")
           .operations();
   private static final List<String> PARTITION = List.of("partition");
-  private static final List<Bite> BITES = List.of(new Bite("partition", 15 * MILLI, 80 * MILLI));
+  private static final List<ActiveInterval> INTERVALS =
+      List.of(new ActiveInterval("partition", 15 * MILLI, 80 * MILLI));
 
   @Test
   void aRunWithEnoughOfEverythingTellsSomething() {
-    assertVerdict("VALID: 3 acknowledged operations", new Sufficiency(3, 2, 1), PARTITION, BITES);
+    assertVerdict(
+        "VALID: 3 acknowledged operations", new Sufficiency(3, 2, 1), PARTITION, INTERVALS);
     assertVerdict(
         "VALID: 3 acknowledged operations", new Sufficiency(3, 9, 1), List.of(), List.of());
   }
@@ -33,32 +35,35 @@ class SufficiencyTest {
         "UNKNOWN: 3 acknowledged operations, fewer than 4",
         new Sufficiency(4, 2, 1),
         PARTITION,
-        BITES);
+        INTERVALS);
     assertVerdict(
         "UNKNOWN: 2 acknowledged operations during a fault, fewer than 3",
         new Sufficiency(3, 3, 1),
         PARTITION,
-        BITES);
+        INTERVALS);
     assertVerdict(
         "UNKNOWN: 0 reads after the last fault had healed, fewer than 1",
         new Sufficiency(3, 2, 1),
         PARTITION,
-        List.of(new Bite("partition", 15 * MILLI, 91 * MILLI)));
+        List.of(new ActiveInterval("partition", 15 * MILLI, 91 * MILLI)));
     assertVerdict(
         "UNKNOWN: the fault kill had no observed effect",
         new Sufficiency(3, 2, 1),
         List.of("partition", "kill"),
-        BITES);
+        INTERVALS);
   }
 
   @Test
   void aFaultThatHealsBeforeItBitesIsRefused() {
-    assertThrows(IllegalArgumentException.class, () -> new Bite("kill", 2, 1));
+    assertThrows(IllegalArgumentException.class, () -> new ActiveInterval("kill", 2, 1));
   }
 
   private static void assertVerdict(
-      String expected, Sufficiency sufficiency, List<String> scheduled, List<Bite> bites) {
-    Verdict verdict = sufficiency.judge(OPERATIONS, scheduled, bites);
+      String expected,
+      Sufficiency sufficiency,
+      List<String> scheduled,
+      List<ActiveInterval> intervals) {
+    Verdict verdict = sufficiency.judge(OPERATIONS, scheduled, intervals);
     assertEquals(expected, verdict.kind() + ": " + verdict.reason());
   }
 }
