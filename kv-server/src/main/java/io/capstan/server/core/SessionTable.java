@@ -33,10 +33,10 @@ public final class SessionTable {
   /** The maximum number of commands per entry, so that each can get a unique session id. */
   public static final int ENTRY_COMMANDS_MAX = 1 << POSITION_BITS;
 
-  private final Map<Long, SessionMemory> sessions = new HashMap<>();
+  private final Map<Long, SessionState> sessions = new HashMap<>();
   private final NavigableSet<LastUse> byLastUse = new TreeSet<>();
   // Pending changes: a present value is to be written, an empty one deleted.
-  private final TreeMap<Long, Optional<SessionMemory>> changes = new TreeMap<>();
+  private final TreeMap<Long, Optional<SessionState>> changes = new TreeMap<>();
 
   private record LastUse(long millis, long session) implements Comparable<LastUse> {
     @Override
@@ -63,42 +63,42 @@ public final class SessionTable {
     if (sessions.size() == SESSIONS_MAX) {
       forget(byLastUse.first().session());
     }
-    SessionMemory memory = SessionMemory.opened(user, shardTimeMillis);
-    register(session, memory);
-    changes.put(session, Optional.of(memory));
+    SessionState state = SessionState.opened(user, shardTimeMillis);
+    register(session, state);
+    changes.put(session, Optional.of(state));
   }
 
   /** Restores a persisted session when the replica starts. */
   public void restore(long session, SessionRecord row) {
-    register(session, SessionMemory.fromRecord(row));
+    register(session, SessionState.fromRecord(row));
   }
 
   /** Looks up a user's request and updates its session's time of last use. */
   public Admission admit(
       long session, String user, long sequence, long firstIncomplete, long shardTimeMillis) {
-    SessionMemory memory = sessions.get(session);
-    if (memory != null && !memory.isFor(user)) {
+    SessionState state = sessions.get(session);
+    if (state != null && !state.isFor(user)) {
       return new Admission.Refused(
           Failure.PERMISSION_DENIED,
           "session " + Long.toUnsignedString(session) + " belongs to another user");
     }
-    if (memory == null) {
+    if (state == null) {
       return new Admission.Refused(
           Failure.SESSION_EXPIRED,
           "the shard has no session " + Long.toUnsignedString(session) + "; open a new one");
     }
-    touch(session, memory, shardTimeMillis);
-    return memory.admit(sequence, firstIncomplete);
+    touch(session, state, shardTimeMillis);
+    return state.admit(sequence, firstIncomplete);
   }
 
   /** Records the outcome of a request that was just admitted as {@link Admission.Fresh}. */
   public void remember(long session, long sequence, WriteOutcome outcome) {
-    SessionMemory memory = find(session);
-    if (memory == null) {
+    SessionState state = find(session);
+    if (state == null) {
       throw new IllegalStateException(
           "session " + session + " disappeared between two of its steps");
     }
-    memory.remember(sequence, outcome);
+    state.remember(sequence, outcome);
   }
 
   /** Removes the sessions that have been idle too long. */
@@ -109,7 +109,7 @@ public final class SessionTable {
   }
 
   /** Returns the session, or null if it was never opened or has been removed. */
-  public @Nullable SessionMemory find(long session) {
+  public @Nullable SessionState find(long session) {
     return sessions.get(session);
   }
 
@@ -120,30 +120,30 @@ public final class SessionTable {
   /** Returns the sessions changed since the last call, by id. A removed one maps to empty. */
   public SortedMap<Long, Optional<SessionRecord>> takeChanges() {
     TreeMap<Long, Optional<SessionRecord>> taken = new TreeMap<>();
-    changes.forEach((session, memory) -> taken.put(session, memory.map(SessionMemory::toRecord)));
+    changes.forEach((session, state) -> taken.put(session, state.map(SessionState::toRecord)));
     changes.clear();
     return taken;
   }
 
-  private void register(long session, SessionMemory memory) {
-    if (sessions.putIfAbsent(session, memory) != null) {
+  private void register(long session, SessionState state) {
+    if (sessions.putIfAbsent(session, state) != null) {
       throw new IllegalStateException("session " + session + " is already registered");
     }
-    byLastUse.add(new LastUse(memory.lastUsedMillis(), session));
+    byLastUse.add(new LastUse(state.lastUsedMillis(), session));
   }
 
-  private void touch(long session, SessionMemory memory, long shardTimeMillis) {
-    changes.put(session, Optional.of(memory));
-    if (memory.lastUsedMillis() < shardTimeMillis) {
-      byLastUse.remove(new LastUse(memory.lastUsedMillis(), session));
-      memory.touch(shardTimeMillis);
+  private void touch(long session, SessionState state, long shardTimeMillis) {
+    changes.put(session, Optional.of(state));
+    if (state.lastUsedMillis() < shardTimeMillis) {
+      byLastUse.remove(new LastUse(state.lastUsedMillis(), session));
+      state.touch(shardTimeMillis);
       byLastUse.add(new LastUse(shardTimeMillis, session));
     }
   }
 
   private void forget(long session) {
-    SessionMemory memory = sessions.remove(session);
-    if (memory == null || !byLastUse.remove(new LastUse(memory.lastUsedMillis(), session))) {
+    SessionState state = sessions.remove(session);
+    if (state == null || !byLastUse.remove(new LastUse(state.lastUsedMillis(), session))) {
       throw new IllegalStateException("session " + session + " and its last use do not agree");
     }
     changes.put(session, Optional.empty());

@@ -88,7 +88,7 @@ class SessionTableTest {
 
     assertEquals(List.of(7L, 8L), List.copyOf(changes.keySet()));
     assertEquals(Optional.empty(), changes.get(7L));
-    assertEquals(Optional.of(memory(8).toRecord()), changes.get(8L));
+    assertEquals(Optional.of(state(8).toRecord()), changes.get(8L));
     assertEquals(Map.of(), table.takeChanges());
   }
 
@@ -115,9 +115,9 @@ class SessionTableTest {
     assertThrows(IllegalArgumentException.class, () -> SessionTable.idOf(1L << 53, 0));
   }
 
-  private SessionMemory memory(long session) {
-    SessionMemory memory = table.find(session);
-    assertNotNull(memory);
-    return memory;
+  private SessionState state(long session) {
+    SessionState state = table.find(session);
+    assertNotNull(state);
+    return state;
   }
 }

@@ -17,7 +17,7 @@ import java.util.TreeMap;
  * beyond it are rejected, which bounds the number of stored outcomes (protocols.md R6; compare Lee
  * et al., "Implementing Linearizability at Large Scale and Low Latency", SOSP 2015, section 4).
  */
-public final class SessionMemory {
+public final class SessionState {
   private static final String ADMINISTRATOR = "admin";
 
   private final String user;
@@ -25,15 +25,15 @@ public final class SessionMemory {
   private long lastUsedMillis;
   private final TreeMap<Long, Remembered> remembered = new TreeMap<>();
 
-  private SessionMemory(String user, long firstIncomplete, long lastUsedMillis) {
+  private SessionState(String user, long firstIncomplete, long lastUsedMillis) {
     this.user = user;
     this.firstIncomplete = firstIncomplete;
     this.lastUsedMillis = lastUsedMillis;
   }
 
   /** Returns a new session, which starts at sequence number 1. An empty user allows any user. */
-  public static SessionMemory opened(String user, long shardTimeMillis) {
-    return new SessionMemory(user, 1, shardTimeMillis);
+  public static SessionState opened(String user, long shardTimeMillis) {
+    return new SessionState(user, 1, shardTimeMillis);
   }
 
   /** Returns true for the owner, and for the administrator, who may look up a write's outcome. */
@@ -41,13 +41,13 @@ public final class SessionMemory {
     return user.isEmpty() || user.equals(caller) || caller.equals(ADMINISTRATOR);
   }
 
-  public static SessionMemory fromRecord(SessionRecord row) {
-    SessionMemory memory =
-        new SessionMemory(row.getUser(), row.getFirstIncomplete(), row.getLastUsedMillis());
+  public static SessionState fromRecord(SessionRecord row) {
+    SessionState state =
+        new SessionState(row.getUser(), row.getFirstIncomplete(), row.getLastUsedMillis());
     for (Remembered outcome : row.getRememberedList()) {
-      memory.remembered.put(outcome.getSequence(), outcome);
+      state.remembered.put(outcome.getSequence(), outcome);
     }
-    return memory;
+    return state;
   }
 
   /** Returns the persistent form, sorted by sequence so that equal states serialize identically. */
