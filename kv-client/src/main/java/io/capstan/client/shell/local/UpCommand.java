@@ -185,10 +185,10 @@ public final class UpCommand implements Callable<Integer> {
           .out()
           .println(
               chosen.isEmpty()
-                  ? "All " + running(directory, cluster).size() + " nodes run already."
+                  ? "All " + running(directory, cluster).size() + " nodes are already running."
                   : String.join(", ", chosen)
-                      + (chosen.size() == 1 ? " runs" : " run")
-                      + " already.");
+                      + (chosen.size() == 1 ? " is" : " are")
+                      + " already running.");
     }
     if (!settings.isEmpty() && started.size() < cluster.nodes().size()) {
       terminal.say("running nodes will pick up the new settings when they restart");
