@@ -8,10 +8,13 @@ import java.util.SortedMap;
 import java.util.TreeMap;
 
 /**
- * The keyspaces to which a token's evicted stamp applies. Without a scope, it applies to all.
+ * The keyspaces whose per-key stamps a full session token has evicted. The token keeps only the
+ * highest evicted stamp, as an upper bound for all keys that it does not list. A scope limits that
+ * bound to these keyspaces; an empty scope leaves it in force for every keyspace.
  *
- * <p>Each keyspace is encoded as a group with a reserved lineage and an unreachable log index,
- * which releases 1 and 2 treat as a group that is never read.
+ * <p>The scope is encoded in the token's map from Raft group (lineage) to log index. Each keyspace
+ * is one entry, with a reserved lineage and an index that no log reaches. Releases 1 and 2 treat
+ * such an entry as an ordinary Raft group that no request reads from.
  *
  * @param times the time of the latest evicted stamp, by keyspace incarnation. Zero means that only
  *     settled rows were evicted. The entry for {@link SessionToken#ALL_KEYSPACES} applies to every
@@ -69,7 +72,10 @@ record EvictionScope(Map<Integer, HybridTime> times) {
                     isEntry(each.getKey(), each.getValue()) && groups.get(each.getKey()) == null);
   }
 
-  /** Returns an upper bound on the stamps in one entry, given the token's evicted stamp. */
+  /**
+   * Returns an upper bound on the stamps evicted from one keyspace, or empty if this scope records
+   * none. The bound never exceeds {@code evicted}, the highest stamp that the token has evicted.
+   */
   Optional<Stamp> bound(int keyspaceIncarnation, Stamp evicted) {
     HybridTime time = times.getOrDefault(keyspaceIncarnation, HybridTime.ZERO);
     if (time.equals(HybridTime.ZERO)) {

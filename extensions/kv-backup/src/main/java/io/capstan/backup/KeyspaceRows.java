@@ -145,7 +145,10 @@ final class KeyspaceRows implements RowLoad.Rows {
     private Iterator<Entry> rows = Collections.emptyIterator();
     private @Nullable Entry at;
 
-    /** The time of the current shard. EVENTUAL rows expire by the wall clock alone. */
+    /**
+     * The clock of the STRONG shard being read, against which its rows expire. Stays zero for
+     * EVENTUAL keyspaces, whose rows expire by the wall clock.
+     */
     private ShardTime time = ShardTime.ZERO;
 
     Cursor(Source source) {

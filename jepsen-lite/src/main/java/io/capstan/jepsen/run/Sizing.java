@@ -28,7 +28,9 @@ public record Sizing(int cpus) {
   /** Clients are added in whole groups, because the clients of a group share their keys. */
   private static final int GROUP = 5;
 
-  /** Returns the number of nodes, which is at least what each of the faults needs. */
+  /**
+   * Returns the cluster size that suits the CPUs, or more if one of the faults needs more nodes.
+   */
   public int nodes(List<String> faults) {
     int fitting = cpus >= CPUS_FOR_ALL_NODES ? NODES_MAX : NODES_MIN;
     return faults.stream().mapToInt(Faults::leastNodes).reduce(fitting, Math::max);

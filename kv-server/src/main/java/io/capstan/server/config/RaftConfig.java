@@ -29,7 +29,7 @@ public record RaftConfig(
     long logBytesMax,
     Duration checkInterval) {
 
-  /** How a STRONG read confirms that no newer write has been acknowledged. */
+  /** The method by which a STRONG read confirms that no newer write has been acknowledged. */
   public enum ReadMode {
     /**
      * A majority confirms the leader's term (protocols.md R1). Needs no log entry, flush or clock.

@@ -19,7 +19,7 @@ import org.slf4j.LoggerFactory;
  * java.util.logging (gRPC) write WARNING and above directly to standard error.
  */
 public final class Logging {
-  /** How often the size of the active file is checked. */
+  /** The interval between checks of the active log file's size. */
   private static final Duration SIZE_CHECK_INTERVAL = Duration.ofSeconds(1);
 
   private static final String OWN_LOGGERS = "io.capstan";

@@ -14,7 +14,7 @@ public final class WorkerLagProbe {
   /** The queuing delay above which load is high. An undelayed request takes 1 to 2 ms. */
   private static final long HIGH_NANOS = Duration.ofMillis(10).toNanos();
 
-  /** How long the delay must stay low before background work stops pausing. */
+  /** The time for which the delay must stay low before background work stops pausing. */
   private static final long CALM_NANOS = Duration.ofSeconds(5).toNanos();
 
   /** Ratio of a pause to the work before it. */

@@ -5,7 +5,7 @@ import io.grpc.Context;
 
 /** The sender of a request. {@code tokenHash} is empty unless the proof is a token. */
 public record Caller(String name, Proof proof, ByteString tokenHash, String address) {
-  /** How a caller was authenticated. */
+  /** The method by which a caller was authenticated. */
   public enum Proof {
     /** Authentication is disabled, and every caller has full access. */
     NOT_NEEDED,

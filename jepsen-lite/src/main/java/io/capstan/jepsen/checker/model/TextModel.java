@@ -91,7 +91,8 @@ final class TextModel implements Model<TextModel.State, TextStep> {
     }
     String before = holds.value() == null ? "" : holds.value();
     State after = holding(before + value);
-    // An append-only value that has diverged from every read can never match the longest one.
+    // Prunes the search. If the key is only appended to, the longest value read is still to come
+    // while the current value is shorter. It is unreachable once no read starts with the new value.
     boolean lost = watched != null && watched.onlyGrows() && before.length() < watched.longest();
     return lost && after == Unwatched.UNWATCHED ? null : after;
   }

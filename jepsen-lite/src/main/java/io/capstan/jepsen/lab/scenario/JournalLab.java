@@ -39,7 +39,9 @@ public final class JournalLab implements Lab {
   private static final int SMALL_JOURNAL = 40;
   private static final Duration LONGEST = Duration.ofMinutes(2);
 
-  /** How long clients write before the partition, and before and after the fault during it. */
+  /**
+   * The length of each write phase: one before the partition, and one on each side of the fault.
+   */
   private static final Duration PHASE = Duration.ofSeconds(2);
 
   /** The fault injected into one node during the partition. */

@@ -14,9 +14,10 @@ import java.util.Optional;
 import java.util.function.Supplier;
 
 /**
- * A drain during which one node is killed just as the shard's voters change. The moment is detected
- * from the nodes' log output. The moment and the victim vary with the drained node and from one
- * such fault to the next. Not thread-safe.
+ * A fault that drains a node and kills another one just as the shard's Raft voters change. The kill
+ * is triggered by one of two log messages, and hits the leader, a follower or the spare node. The
+ * drained node's id and the number of earlier such faults select the message and the victim, so
+ * that repeated faults cover different combinations. Not thread-safe.
  */
 final class KillAtSwitch implements NodeChange {
   private static final Duration MOMENT_MAX = Duration.ofSeconds(60);

@@ -13,8 +13,8 @@ import java.util.stream.Stream;
 
 /**
  * The sum of a counter's additions: a running total per writer (a PN-counter; Shapiro et al., 2011)
- * and the sums of what has been folded. Each sum is determined by its cutoff time, so the merge
- * takes the one with the later cutoff.
+ * and the sums into which older additions have been folded. Each sum is determined by its cutoff
+ * time, so a merge takes the sum with the later cutoff.
  */
 final class Tallies {
   private Tallies() {}

@@ -7,7 +7,7 @@ import com.google.protobuf.Message;
 final class Ties {
   private Ties() {}
 
-  /** Returns the same one of the two messages on every replica. */
+  /** Returns the message whose serialized bytes sort last, so that all replicas choose alike. */
   static <M extends Message> M greater(M a, M b) {
     return a.equals(b) || compare(a.toByteString(), b.toByteString()) > 0 ? a : b;
   }
