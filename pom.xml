@@ -40,6 +40,7 @@
 
     <!-- The only place where a version of a library or plugin is written. -->
     <archunit.version>1.4.1</archunit.version>
+    <caffeine.version>3.2.2</caffeine.version>
     <errorprone.version>2.42.0</errorprone.version>
     <googlejavaformat.version>1.28.0</googlejavaformat.version>
     <grpc.version>1.85.1</grpc.version>
@@ -206,6 +207,11 @@
         <groupId>ch.qos.logback</groupId>
         <artifactId>logback-classic</artifactId>
         <version>${logback.version}</version>
+      </dependency>
+      <dependency>
+        <groupId>com.github.ben-manes.caffeine</groupId>
+        <artifactId>caffeine</artifactId>
+        <version>${caffeine.version}</version>
       </dependency>
       <dependency>
         <groupId>com.netflix.concurrency-limits</groupId>

@@ -39,6 +39,7 @@ import io.capstan.server.status.NodeSpace;
 import io.capstan.server.status.NodeStatus;
 import io.capstan.server.status.Readiness;
 import io.capstan.server.status.RequestedCompactions;
+import io.capstan.server.storage.BoundedRowCache;
 import io.capstan.server.storage.RowStore;
 import io.capstan.server.storage.ShardKeys;
 import io.capstan.server.storage.SpaceReclaimer;
@@ -84,6 +85,7 @@ final class NodeComponents {
   final StrongReads reads;
   final StrongRows rows;
   final RowStore eventualRows;
+  private final BoundedRowCache rowCache;
   final SpaceReclaimer reclaimer;
   final Completeness completeness;
   final EventualShards eventual;
@@ -121,6 +123,7 @@ final class NodeComponents {
     directory = storage.directory();
     rows = storage.strong();
     eventualRows = storage.eventual();
+    rowCache = storage.rowCache();
     completeness = storage.completeness();
     disk = storage.disk();
     reclaimer =
@@ -273,6 +276,9 @@ final class NodeComponents {
     metrics.watch(Metric.REQUEST_IN_FLIGHT, inFlight::bytes);
     metrics.watch(Metric.REQUEST_LIMIT, inFlight::operationsMax);
     metrics.count(Metric.REQUEST_COALESCED, reads::coalesced);
+    metrics.count(Metric.ROW_CACHE_LOOKUPS, rowCache::lookups);
+    metrics.count(Metric.ROW_CACHE_MISSES, rowCache::misses);
+    metrics.watch(Metric.ROW_CACHE_BYTES, rowCache::bytes);
     metrics.watch(Metric.REQUEST_HOTTEST_KEY, rates::highestKeyRate);
     metrics.count(Metric.REQUEST_OVER_RATE, rates::refused);
     metrics.watch(Metric.DISK_FREE, disk::usableBytes);

@@ -11,18 +11,23 @@ import io.capstan.server.files.NodeDirectory;
 import io.capstan.server.replication.quorum.hints.HintStore;
 import io.capstan.server.replication.quorum.replica.ClosedStamps;
 import io.capstan.server.replication.quorum.replica.Completeness;
+import io.capstan.server.storage.BoundedRowCache;
+import io.capstan.server.storage.CachedRowStore;
 import io.capstan.server.storage.RocksLibrary;
 import io.capstan.server.storage.RocksOptions;
 import io.capstan.server.storage.RocksRowStore;
+import io.capstan.server.storage.RowCache;
 import io.capstan.server.storage.RowStore;
 import io.capstan.server.strong.StrongRows;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.util.concurrent.ScheduledExecutorService;
+import java.util.function.BiFunction;
 
 /**
  * A node's on-disk state: its data directory and row stores.
  *
+ * @param rowCache the cache that both stores share
  * @param completeness tracks whether {@code eventual} has lost rows
  * @param closed the stamps up to which {@code eventual} rejects old rows
  * @param disk monitors free disk space
@@ -32,6 +37,7 @@ record NodeStorage(
     NodeDirectory directory,
     StrongRows strong,
     RowStore eventual,
+    BoundedRowCache rowCache,
     Completeness completeness,
     ClosedStamps closed,
     DiskGuard disk,
@@ -76,14 +82,22 @@ record NodeStorage(
     RocksOptions strongOptions = strongMemory.compactingWithin(compactionBytes);
     RocksOptions eventualOptions = eventualMemory.compactingWithin(compactionBytes);
     DowngradeGuard downgradeGuard = DowngradeGuard.of(seams.files(), directory);
-    StrongRows strong = new StrongRows(() -> RocksRowStore.open(directory.strong(), strongOptions));
+    long cacheBytes = Tuning.rowCacheBytes(config.storage(), Runtime.getRuntime().maxMemory());
+    BoundedRowCache rowCache = new BoundedRowCache(cacheBytes);
+    RowCache cache = seams.substitutes().rowCache(rowCache);
+    BiFunction<Path, RocksOptions, RowStore> opener =
+        (path, options) -> {
+          RowStore store = RocksRowStore.open(path, options);
+          return cacheBytes == 0 ? store : new CachedRowStore(store, cache);
+        };
+    StrongRows strong = new StrongRows(() -> opener.apply(directory.strong(), strongOptions));
     try {
       Completeness completeness = Completeness.of(seams.files(), directory.root());
       ClosedStamps closed = ClosedStamps.of(seams.files(), directory.root(), seams.ticker());
       RowStore eventual =
           new EventualRows(seams.files(), directory, completeness, closed, seams.random())
               .open(
-                  seams.substitutes().eventualRows(RocksRowStore::open),
+                  seams.substitutes().eventualRows(opener),
                   eventualOptions,
                   config.eventual().acceptedLosses());
       if (downgradeGuard.isOpen()) {
@@ -97,7 +111,7 @@ record NodeStorage(
               config.timeouts().diskCheckInterval(),
               scheduler);
       return new NodeStorage(
-          directory, strong, eventual, completeness, closed, disk, downgradeGuard);
+          directory, strong, eventual, rowCache, completeness, closed, disk, downgradeGuard);
     } catch (IOException | RuntimeException e) {
       strong.close();
       throw e;

@@ -9,6 +9,7 @@ import io.capstan.server.replication.quorum.antientropy.Rebuild;
 import io.capstan.server.replication.quorum.merkle.KeyspaceSlice;
 import io.capstan.server.replication.quorum.remote.ReplicaRequests;
 import io.capstan.server.storage.RocksOptions;
+import io.capstan.server.storage.RowCache;
 import io.capstan.server.storage.RowKey;
 import io.capstan.server.storage.RowStore;
 import java.nio.file.Path;
@@ -50,6 +51,11 @@ public interface Substitutes {
   /** Overrides the function that opens the row store of EVENTUAL keyspaces. */
   default BiFunction<Path, RocksOptions, RowStore> eventualRows(
       BiFunction<Path, RocksOptions, RowStore> own) {
+    return own;
+  }
+
+  /** Overrides the cache in front of both row stores. */
+  default RowCache rowCache(RowCache own) {
     return own;
   }
 
@@ -126,6 +132,11 @@ public interface Substitutes {
       public BiFunction<Path, RocksOptions, RowStore> eventualRows(
           BiFunction<Path, RocksOptions, RowStore> own) {
         return others.eventualRows(first.eventualRows(own));
+      }
+
+      @Override
+      public RowCache rowCache(RowCache own) {
+        return others.rowCache(first.rowCache(own));
       }
 
       @Override

@@ -23,7 +23,14 @@ final class Tuning {
   private static final int MEMTABLE_DISK_PART = 32;
   private static final long MEMTABLE_BYTES_MIN = 1 << 20;
 
+  private static final int ROW_CACHE_HEAP_PART = 8;
+
   private Tuning() {}
+
+  /** Returns the size of the row cache, which must leave most of the heap to requests. */
+  static long rowCacheBytes(StorageConfig config, long heapBytes) {
+    return Math.min(config.rowCacheBytes(), heapBytes / ROW_CACHE_HEAP_PART);
+  }
 
   static RocksOptions strongRows(StorageConfig config, long diskBytes) {
     return rows(RocksOptions.STRONG, config, diskBytes);

@@ -7,10 +7,12 @@ import java.util.List;
  *
  * @param memtableBytes the size of a memtable
  * @param blockCacheBytes the size of the block cache
+ * @param rowCacheBytes the size of the row cache, or 0 to disable it
  * @param diskReservePercent the percentage of free disk space below which writes are rejected; the
  *     reserve is larger if memtables and requests in flight need more
  */
-public record StorageConfig(long memtableBytes, long blockCacheBytes, int diskReservePercent) {
+public record StorageConfig(
+    long memtableBytes, long blockCacheBytes, long rowCacheBytes, int diskReservePercent) {
   static final Setting<Long> MEMTABLE =
       Setting.of(
           "storage-memtable",
@@ -30,6 +32,14 @@ public record StorageConfig(long memtableBytes, long blockCacheBytes, int diskRe
               + " stores has its own cache",
           "fits a small machine; on a larger one, give both caches together a third of the memory");
 
+  static final Setting<Long> ROW_CACHE =
+      Setting.of(
+          "storage-row-cache",
+          ValueTypes.bytes("0B", "1TiB"),
+          "128MiB",
+          "heap memory for recently used rows of both modes; at most an eighth of the maximum heap."
+              + " 0B disables the cache",
+          "holds about 350,000 rows of 100 bytes; a hit costs a fraction of a RocksDB lookup");
   static final Setting<Integer> DISK_RESERVE =
       Setting.of(
           "storage-disk-reserve",
@@ -41,10 +51,13 @@ public record StorageConfig(long memtableBytes, long blockCacheBytes, int diskRe
           "compaction and the Raft logs need free space to recover from a full disk");
 
   static final Section SECTION =
-      new Section("Storage", List.of(MEMTABLE, BLOCK_CACHE, DISK_RESERVE), List.of());
+      new Section("Storage", List.of(MEMTABLE, BLOCK_CACHE, ROW_CACHE, DISK_RESERVE), List.of());
 
   static StorageConfig of(Values values) {
     return new StorageConfig(
-        values.get(MEMTABLE), values.get(BLOCK_CACHE), values.get(DISK_RESERVE));
+        values.get(MEMTABLE),
+        values.get(BLOCK_CACHE),
+        values.get(ROW_CACHE),
+        values.get(DISK_RESERVE));
   }
 }

@@ -31,7 +31,7 @@ public enum Metric {
       "capstan_request_coalesced_total",
       Kind.COUNTER,
       Labels.NONE,
-      "STRONG gets that were answered by the lookup of another get of the same key"),
+      "unpacked STRONG gets that were answered by the lookup of another get of the same key"),
   REQUEST_HOTTEST_KEY(
       "capstan_request_hottest_key_rate",
       Kind.GAUGE,
@@ -275,6 +275,22 @@ public enum Metric {
       Kind.COUNTER,
       Labels.NONE,
       "requests refused because their timestamp or this node's clock was too far off"),
+
+  ROW_CACHE_LOOKUPS(
+      "capstan_row_cache_lookups_total",
+      Kind.COUNTER,
+      Labels.NONE,
+      "lookups in the row cache, by reads and by writes that need the previous row"),
+  ROW_CACHE_MISSES(
+      "capstan_row_cache_misses_total",
+      Kind.COUNTER,
+      Labels.NONE,
+      "lookups in the row cache that had to read RocksDB"),
+  ROW_CACHE_BYTES(
+      "capstan_row_cache_used_bytes",
+      Kind.GAUGE,
+      Labels.NONE,
+      "approximate heap usage of the row cache; see storage-row-cache"),
 
   DISK_FREE("capstan_disk_free_bytes", Kind.GAUGE, Labels.NONE, "free space on the node's disk"),
   DISK_TOTAL("capstan_disk_size_bytes", Kind.GAUGE, Labels.NONE, "size of the node's disk"),

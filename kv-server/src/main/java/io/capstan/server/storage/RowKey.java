@@ -76,6 +76,11 @@ public record RowKey(Kind kind, int keyspaceIncarnation, int shard, ByteString r
       return key.length > 0 && key[0] == number;
     }
 
+    /** Returns true if every key of this kind sorts before the given key. */
+    boolean sortsBefore(byte[] key) {
+      return key.length > 0 && Byte.toUnsignedInt(key[0]) > number;
+    }
+
     private boolean belongsToKeyspace() {
       return this == ROW || this == EXPIRY || this == HISTORY || this == VERSION;
     }

@@ -62,7 +62,7 @@ class DefaultsTest {
 
   @Test
   void ofTheStorage() {
-    assertEquals(new StorageConfig(64L * MIB, 128L * MIB, 5), config.storage());
+    assertEquals(new StorageConfig(64L * MIB, 128L * MIB, 128L * MIB, 5), config.storage());
   }
 
   @Test

@@ -201,6 +201,9 @@ class MetricsTest {
     metrics.count(Metric.COPIED, () -> 1);
     metrics.count(Metric.REQUEST_OVER_RATE, () -> 1);
     metrics.count(Metric.REQUEST_COALESCED, () -> 1);
+    metrics.count(Metric.ROW_CACHE_LOOKUPS, () -> 1);
+    metrics.count(Metric.ROW_CACHE_MISSES, () -> 1);
+    metrics.watch(Metric.ROW_CACHE_BYTES, () -> 1);
     metrics.count(Metric.EVENTUAL_HINTS_DROPPED, () -> 1);
     metrics.count(Metric.EVENTUAL_CONFLICTS, () -> 1);
     metrics.count(Metric.EVENTUAL_CONFLICTS_EVICTED, () -> 1);

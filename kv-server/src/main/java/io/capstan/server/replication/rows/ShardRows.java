@@ -67,15 +67,23 @@ public final class ShardRows implements RowReader, HistoryReader {
     byte[] value = store.get(diskKey);
     requireReadable(keyspaceIncarnation);
     Row row = value == null ? null : RowCodec.decode(diskKey, value);
-    return row == null || row.expiryMillis() == 0
-        ? row
-        : getAll(keyspaceIncarnation, List.of(key)).rows().get(0).orElse(null);
+    if (row == null || row.expiryMillis() == 0) {
+      return row;
+    }
+    // Every write gives a row a new version. A row that is unchanged afterward was therefore
+    // current at this shard time, and no snapshot is needed.
+    ShardTime time = ShardTime.of(applied(store::get));
+    if (!Arrays.equals(value, store.get(diskKey))) {
+      return getAll(keyspaceIncarnation, List.of(key)).rows().get(0).orElse(null);
+    }
+    requireReadable(keyspaceIncarnation);
+    return row.isLiveAt(time.millis()) ? time.withWallExpiry(row) : null;
   }
 
   @Override
   public At<List<Optional<Row>>> getAll(int keyspaceIncarnation, List<ByteString> userKeys) {
     try (RowStore.View view = store.snapshot()) {
-      AppliedRecord applied = applied(view);
+      AppliedRecord applied = applied(view::get);
       ShardTime time = ShardTime.of(applied);
       List<Optional<Row>> rows = new ArrayList<>(userKeys.size());
       long bytes = 0;
@@ -98,7 +106,7 @@ public final class ShardRows implements RowReader, HistoryReader {
   @Override
   public At<Page> scan(ScanRange range, ScanLimit limit) {
     try (RowStore.View view = store.snapshot()) {
-      AppliedRecord applied = applied(view);
+      AppliedRecord applied = applied(view::get);
       Page page = scan(view, range, limit, ShardTime.of(applied));
       requireReadable(range.keyspaceIncarnation());
       return new At<>(page, position(applied));
@@ -121,7 +129,7 @@ public final class ShardRows implements RowReader, HistoryReader {
   @Override
   public long leaseTime(long wallMillis) {
     try (RowStore.View view = store.snapshot()) {
-      return ShardTime.of(applied(view)).wallToLease(wallMillis);
+      return ShardTime.of(applied(view::get)).wallToLease(wallMillis);
     }
   }
 
@@ -205,8 +213,8 @@ public final class ShardRows implements RowReader, HistoryReader {
   }
 
   /** Returns the applied record, or the default instance if nothing has been applied. */
-  private AppliedRecord applied(RowStore.View view) {
-    return AppliedRecords.read(view, keys).orElseGet(AppliedRecord::getDefaultInstance);
+  private AppliedRecord applied(Function<byte[], byte @Nullable []> lookup) {
+    return AppliedRecords.read(lookup, keys).orElseGet(AppliedRecord::getDefaultInstance);
   }
 
   private static LogPosition position(AppliedRecord applied) {
