@@ -115,7 +115,7 @@ public final class StrongShard implements ShardLog, AutoCloseable {
     if (bound.isPresent() && bound.getAsLong() <= boundMillis) {
       return local();
     }
-    if (group.refusal() == null) {
+    if (group.leads()) {
       return reads.confirm(deadlineNanos);
     }
     String description = bound.isPresent() ? bound.getAsLong() + " ms" : "not known";
@@ -134,7 +134,7 @@ public final class StrongShard implements ShardLog, AutoCloseable {
         new ReadPoint(
             group.applied().index(),
             group.term(),
-            group.refusal() == null,
+            group.leads(),
             List.of(group.nodeId()),
             ReadPoint.Path.LOCAL,
             stalenessBoundMillis(),

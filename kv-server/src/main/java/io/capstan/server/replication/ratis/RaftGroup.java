@@ -429,7 +429,7 @@ public final class RaftGroup implements EntryLog {
 
   /** Returns true if this replica is the leader and is ready to serve. */
   public boolean leads() {
-    return refusal() == null;
+    return running() && division.getInfo().isLeader() && division.getInfo().isLeaderReady();
   }
 
   /** Returns the node id of the known leader, or an empty string. */
