@@ -93,7 +93,7 @@ final class RestoreCommand implements Callable<Integer> {
       names = "--overwrite",
       description =
           "Merges the backup into keyspaces that have rows: rows that it does not have stay, and so"
-              + " may newer siblings and counts. Recent deletions of siblings, set elements, map fields and counters may stay too. Use it to continue after an interruption.")
+              + " may newer siblings and counts. Deletions of siblings, set elements, map fields and counters may stay too. Use it to continue after an interruption.")
   private boolean overwrite;
 
   @Option(
