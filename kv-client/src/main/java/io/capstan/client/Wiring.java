@@ -105,9 +105,7 @@ final class Wiring implements AutoCloseable {
     this.healths = new NodeHealths(ticker, settings.nodes());
     this.nodes = new Nodes(channels, Events::new);
     this.adminCalls = new AdminCalls(nodes, random);
-    Router router =
-        new Router(
-            leaders, healths, address -> nodes.stream(address).inFlight(), settings.preference());
+    Router router = new Router(leaders, healths, new StreamLoad(nodes), settings.preference());
     this.views =
         new ClusterViews(
             settings.preference().node().isPresent()
@@ -221,6 +219,18 @@ final class Wiring implements AutoCloseable {
     }
     token.bindTo(view.newSession());
     leaders.viewChanged();
+  }
+
+  private record StreamLoad(Nodes nodes) implements Router.Load {
+    @Override
+    public int inFlight(String address) {
+      return nodes.stream(address).inFlight();
+    }
+
+    @Override
+    public boolean hasOpenFrame(String address) {
+      return nodes.stream(address).hasOpenFrame();
+    }
   }
 
   /** The callbacks of the stream to one address. */

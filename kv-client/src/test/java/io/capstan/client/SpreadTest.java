@@ -8,6 +8,7 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 import io.capstan.client.fake.FakeCluster;
 import io.capstan.client.fake.FakeTicker;
 import io.capstan.runtime.Randoms;
+import java.time.Duration;
 import java.util.List;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
@@ -38,6 +39,23 @@ final class SpreadTest {
     assertEquals(0, cluster.node(1).receivedCount(), "n1 leads");
     assertTrue(cluster.node(2).receivedCount() > 20, () -> "n2 " + cluster.node(2).receivedCount());
     assertTrue(cluster.node(3).receivedCount() > 20, () -> "n3 " + cluster.node(3).receivedCount());
+  }
+
+  @Test
+  void sessionReadsGoToTheLeaderOnlyJustAfterTheirOwnWrite() throws Exception {
+    FakeTicker ticker = new FakeTicker();
+    try (CapstanClient client = ticker.open(cluster.client())) {
+      AsyncKeyspace writer = client.keyspaceAsync("k");
+      done(writer.put(bytes("a"), bytes("1")));
+
+      done(writer.get(bytes("a")));
+      assertEquals(2, cluster.node(1).receivedCount(), "followers may not have the write yet");
+
+      done(writer.in(client.newSession()).get(bytes("a")));
+      ticker.advance(Duration.ofMillis(20));
+      done(writer.get(bytes("a")));
+      assertEquals(2, cluster.node(1).receivedCount());
+    }
   }
 
   @Test

@@ -1,7 +1,6 @@
 package io.capstan.version;
 
 import java.nio.ByteBuffer;
-import java.util.Comparator;
 
 /**
  * The version of a row in an EVENTUAL keyspace, based on a hybrid logical clock. The writer assigns
@@ -22,12 +21,6 @@ public record Stamp(HybridTime time, long writerHigh, long writerLow, long seque
   public static final int BYTES = 4 * Long.BYTES;
 
   static final byte KIND = 2;
-
-  private static final Comparator<Stamp> ORDER =
-      Comparator.comparing(Stamp::time)
-          .thenComparing(Stamp::writerHigh, Long::compareUnsigned)
-          .thenComparing(Stamp::writerLow, Long::compareUnsigned)
-          .thenComparingLong(Stamp::sequence);
 
   public Stamp {
     if (sequence < 0) {
@@ -59,6 +52,14 @@ public record Stamp(HybridTime time, long writerHigh, long writerLow, long seque
 
   @Override
   public int compareTo(Stamp other) {
-    return ORDER.compare(this, other);
+    // Not a chain of comparators, whose shared lambdas the JIT compiler cannot inline.
+    int order = time.compareTo(other.time);
+    if (order == 0) {
+      order = Long.compareUnsigned(writerHigh, other.writerHigh);
+    }
+    if (order == 0) {
+      order = Long.compareUnsigned(writerLow, other.writerLow);
+    }
+    return order == 0 ? Long.compare(sequence, other.sequence) : order;
   }
 }

@@ -6,6 +6,7 @@ import io.capstan.peer.v1.ReplicaAnswer;
 import io.capstan.peer.v1.ReplicaRequest;
 import io.capstan.runtime.Ticker;
 import io.capstan.server.config.ServerConfig;
+import io.capstan.server.coordinator.PackedResponse;
 import io.capstan.server.coordinator.Request;
 import io.capstan.server.coordinator.Response;
 import io.capstan.server.eventual.Decisions;
@@ -27,6 +28,7 @@ import io.capstan.server.tracing.Tracing;
 import io.capstan.server.transport.ReplicaPeers;
 import io.capstan.v1.Keyspace;
 import io.capstan.v1.OperationHeader;
+import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
@@ -152,6 +154,21 @@ public final class EventualNode {
     }
     return response.exceptionally(
         failure -> Response.refused(CapstanException.from(failure).error()));
+  }
+
+  /** Executes a plain get as a pack of one. Any error defers the get to {@link #execute}. */
+  public CompletionStage<PackedResponse> getPacked(Request get) {
+    return CompletableFuture.completedFuture(view.get())
+        .thenCompose(
+            state -> {
+              OperationHeader header = get.header();
+              Keyspace keyspace =
+                  state.keyspace(header.getKeyspace(), header.getKeyspaceIncarnation());
+              return shards
+                  .operations()
+                  .getAll(state, keyspace, get, List.of(get.operation().getGet().getKey()));
+            })
+        .exceptionally(failure -> PackedResponse.ALL_DEFERRED);
   }
 
   public CompletionStage<ReplicaAnswer> answer(ReplicaRequest request) {

@@ -337,6 +337,7 @@ final class Call implements Exchange.Listener, IdWaiter {
         new Exchange(
             context.envelope.header(view, target, request, write.identity(), limit),
             request.operation(),
+            view.replicaSetOf(target),
             this);
     sentNanos = context.ticker.nanos();
     pendingHedge =
@@ -458,7 +459,7 @@ final class Call implements Exchange.Listener, IdWaiter {
             attempts,
             callRoute.address(),
             elapsed,
-            answer.getHeader().getUnsettled().isEmpty());
+            SeenRows.areSettled(answer));
     if (!isWatch()) {
       context.limit.succeeded(elapsed, deadline.endNanos() - deadline.startNanos());
     }

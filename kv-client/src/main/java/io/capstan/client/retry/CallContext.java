@@ -54,7 +54,7 @@ final class CallContext {
     this.token = token;
     this.ids = ids;
     this.stamps = stamps;
-    this.envelope = new Envelope(token);
+    this.envelope = new Envelope(token, ticker);
     this.backoff = backoff;
     this.limit = limit;
     this.ticker = ticker;
@@ -66,7 +66,7 @@ final class CallContext {
   void answered(Request request, ResponseFrame.Item answer) {
     ClusterView view = views.current();
     envelope.answered(view, request, answer);
-    if (view != null && !answer.getHeader().getUnsettled().isEmpty()) {
+    if (view != null && !SeenRows.areSettled(answer)) {
       settler.sawUnsettled(envelope.token(request), view, request);
     }
   }

@@ -140,7 +140,12 @@ final class CallRoute {
   void served() {
     Node servedBy = node;
     if (request.isWrite() && servedBy != null) {
-      strongShard().ifPresent(shard -> context.leaders.answered(shard, servedBy.getId()));
+      strongShard()
+          .ifPresent(
+              shard -> {
+                context.leaders.answered(shard, servedBy.getId());
+                context.envelope.wrote(request, shard);
+              });
     }
   }
 

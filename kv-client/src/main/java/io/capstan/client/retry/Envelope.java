@@ -6,6 +6,7 @@ import io.capstan.client.routing.ClusterView;
 import io.capstan.client.routing.Target;
 import io.capstan.client.session.HeldToken;
 import io.capstan.client.session.Stamps;
+import io.capstan.runtime.Ticker;
 import io.capstan.v1.Keyspace;
 import io.capstan.v1.Level;
 import io.capstan.v1.Operation;
@@ -18,9 +19,14 @@ import org.jspecify.annotations.Nullable;
 
 /** Builds attempt headers and resolves a request's session and replica affinity. Thread-safe. */
 final class Envelope {
-  private final HeldToken defaultToken;
+  /** How long followers may take to learn that a write has committed, and to apply it. */
+  static final long FOLLOWER_LAG_NANOS = TimeUnit.MILLISECONDS.toNanos(20);
 
-  Envelope(HeldToken defaultToken) {
+  private final HeldToken defaultToken;
+  private final Ticker ticker;
+
+  Envelope(HeldToken defaultToken, Ticker ticker) {
+    this.ticker = ticker;
     this.defaultToken = defaultToken;
   }
 
@@ -44,19 +50,32 @@ final class Envelope {
   void answered(@Nullable ClusterView view, Request request, ResponseFrame.Item answer) {
     HeldToken token = token(request);
     token.merge(answer.getHeader());
+    ByteString version = answer.getOutcome().getGet().getVersion();
+    if (answer.getHeader().hasRowFloors() && !version.isEmpty()) {
+      ByteString key = request.operation().getGet().getKey();
+      token.mergeRow(answer.getHeader().getRowFloors(), key, version);
+    }
     if (view != null) {
       SeenRows.note(token, view, request, answer);
     }
+  }
+
+  /** Records that a shard has just acknowledged a write of the request's session. */
+  void wrote(Request request, int shard) {
+    token(request).recentWrites().add(shard, ticker.nanos());
   }
 
   Affinity affinity(ClusterView view, Target target, Request request) {
     if (target.eventual()) {
       return Affinity.ANY;
     }
-    Shard shard = view.shards().get(target.number());
     return switch (request.operation().getKindCase()) {
       case GET, BATCH_GET, SCAN, REVERSE_SCAN, HISTORY_READ, READ_CHANGES ->
-          readAffinity(level(view, request), token(request).wantsStrong(shard.getLineage()));
+          switch (level(view, request)) {
+            case LEVEL_STRONG -> Affinity.LEADER;
+            case LEVEL_BOUNDED, LEVEL_EVENTUAL -> Affinity.ANY;
+            default -> sessionAffinity(view.shards().get(target.number()), request);
+          };
       default -> Affinity.LEADER;
     };
   }
@@ -66,12 +85,16 @@ final class Envelope {
     return affinity(view, target, request) != Affinity.LEADER;
   }
 
-  private static Affinity readAffinity(Level level, boolean sessionWantsStrong) {
-    return switch (level) {
-      case LEVEL_STRONG -> Affinity.LEADER;
-      case LEVEL_BOUNDED, LEVEL_EVENTUAL -> Affinity.ANY;
-      default -> sessionWantsStrong ? Affinity.LEADER : Affinity.ANY_LEADER_LAST;
-    };
+  /** Sends a SESSION read to the leader while a follower would wait for the session's own write. */
+  private Affinity sessionAffinity(Shard shard, Request request) {
+    HeldToken token = token(request);
+    if (token.wantsStrong(shard.getLineage())) {
+      return Affinity.LEADER;
+    }
+    return !request.isWatch()
+            && token.recentWrites().hasAnyAfter(shard.getId(), ticker.nanos() - FOLLOWER_LAG_NANOS)
+        ? Affinity.ANY_LEADER_FIRST
+        : Affinity.ANY_LEADER_LAST;
   }
 
   /**

@@ -8,6 +8,7 @@ import io.capstan.session.SessionToken;
 import io.capstan.v1.Keyspace;
 import io.capstan.v1.Operation;
 import io.capstan.v1.Outcome;
+import io.capstan.v1.OutcomeHeader;
 import io.capstan.v1.ResponseFrame;
 import io.capstan.v1.ScanResult;
 import io.capstan.version.Stamp;
@@ -55,6 +56,14 @@ final class SeenRows {
         session.saw(incarnation, row.getKey(), version);
       }
     }
+  }
+
+  /** Returns false if fewer than a majority of the replicas may have a row in the response. */
+  static boolean areSettled(ResponseFrame.Item answer) {
+    OutcomeHeader header = answer.getHeader();
+    return header.hasRowFloors()
+        ? header.getRowFloors().getSettled() || answer.getOutcome().getGet().getVersion().isEmpty()
+        : header.getUnsettled().isEmpty();
   }
 
   private static Optional<Keyspace> journalled(ClusterView view, Request request) {

@@ -6,6 +6,8 @@ public enum Affinity {
   LEADER,
   /** The preferred node, then nearby replicas. The leader is the busiest, so it comes last. */
   ANY_LEADER_LAST,
+  /** The preferred node, then nearby replicas. Followers would wait, so the leader comes first. */
+  ANY_LEADER_FIRST,
   /** The preferred node, then any other replica. */
   ANY
 }

@@ -12,6 +12,7 @@ import io.capstan.v1.Mode;
 import io.capstan.v1.Node;
 import io.capstan.v1.Shard;
 import java.util.ArrayList;
+import java.util.HashMap;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
@@ -30,6 +31,9 @@ public final class ClusterView {
   private final Map<String, Keyspace> keyspaces;
   private final SessionToken newSession;
 
+  /** For each slice, the lowest slice that has the same replicas. */
+  private final int[] replicaSets;
+
   public ClusterView(GetClusterResponse response) {
     this.response = response;
     this.nodes = byName(response.getNodesList(), Node::getId);
@@ -37,6 +41,13 @@ public final class ClusterView {
     this.newSession =
         SessionToken.empty(
             SessionToken.fingerprint(response.getClusterId()), incarnation(response));
+    this.replicaSets = new int[response.getSliceReplicasCount()];
+    Map<Set<String>, Integer> lowest = new HashMap<>();
+    for (int slice = 0; slice < replicaSets.length; slice++) {
+      Set<String> replicas = Set.copyOf(response.getSliceReplicas(slice).getReplicasList());
+      lowest.putIfAbsent(replicas, slice);
+      replicaSets[slice] = lowest.getOrDefault(replicas, slice);
+    }
   }
 
   private static <T> Map<String, T> byName(List<T> items, Function<T, String> name) {
@@ -125,10 +136,9 @@ public final class ClusterView {
     if (!isEventual(keyspace)) {
       return shards().stream().map(shard -> Target.shard(shard.getId())).toList();
     }
-    Map<Set<String>, List<Integer>> byNodes = new LinkedHashMap<>();
-    for (int slice = 0; slice < response.getSliceReplicasCount(); slice++) {
-      Set<String> nodes = Set.copyOf(response.getSliceReplicas(slice).getReplicasList());
-      byNodes.computeIfAbsent(nodes, unused -> new ArrayList<>()).add(slice);
+    Map<Integer, List<Integer>> byNodes = new LinkedHashMap<>();
+    for (int slice = 0; slice < replicaSets.length; slice++) {
+      byNodes.computeIfAbsent(replicaSets[slice], unused -> new ArrayList<>()).add(slice);
     }
     return byNodes.values().stream().map(Target::slices).toList();
   }
@@ -138,6 +148,11 @@ public final class ClusterView {
     return target.eventual()
         ? response.getSliceReplicas(target.number()).getReplicasList()
         : shards().get(target.number()).getReplicasList();
+  }
+
+  /** Returns a number that targets of one mode share only if they have the same replicas. */
+  public int replicaSetOf(Target target) {
+    return target.eventual() ? replicaSets[target.number()] : target.number();
   }
 
   /** Returns whether this view has an EVENTUAL keyspace with the given name. */

@@ -7,20 +7,21 @@ import java.util.List;
 import java.util.Optional;
 import java.util.concurrent.atomic.AtomicLong;
 import java.util.function.Predicate;
-import java.util.function.ToIntFunction;
 import org.jspecify.annotations.Nullable;
 
 /**
  * Chooses the node for an attempt among the replicas not yet tried in the current round. Avoided
  * nodes come last. Thread-safe.
  *
- * <p>Without a preference, a read goes to the less busy of two random replicas (Mitzenmacher,
- * <em>The Power of Two Choices in Randomized Load Balancing</em>, 2001).
+ * <p>Without a preference, a request joins a frame that is about to be sent to one of its replicas,
+ * because a frame costs much more than an operation. The first request of a frame goes to the less
+ * busy of two random replicas (Mitzenmacher, <em>The Power of Two Choices in Randomized Load
+ * Balancing</em>, 2001).
  */
 public final class Router {
   private final Leaders leaders;
   private final NodeHealths healths;
-  private final ToIntFunction<String> inFlight;
+  private final Load load;
   private final Preference preference;
   private final AtomicLong draws = new AtomicLong();
 
@@ -36,12 +37,18 @@ public final class Router {
     }
   }
 
-  /** Creates a router. {@code inFlight} counts the operations in flight to an address. */
-  public Router(
-      Leaders leaders, NodeHealths healths, ToIntFunction<String> inFlight, Preference preference) {
+  /** This client's load on each node, by address. */
+  public interface Load {
+    int inFlight(String address);
+
+    /** Returns true if a request sent now would share a frame with earlier ones. */
+    boolean hasOpenFrame(String address);
+  }
+
+  public Router(Leaders leaders, NodeHealths healths, Load load, Preference preference) {
     this.leaders = leaders;
     this.healths = healths;
-    this.inFlight = inFlight;
+    this.load = load;
     this.preference = preference;
   }
 
@@ -58,18 +65,27 @@ public final class Router {
     return Optional.of(
         affinity == Affinity.LEADER
             ? named(candidates, leader).orElse(candidates.get(0))
-            : reader(candidates, affinity == Affinity.ANY ? null : leader));
+            : reader(candidates, affinity, leader));
   }
 
-  private Node reader(List<Node> candidates, @Nullable String last) {
+  private Node reader(List<Node> candidates, Affinity affinity, @Nullable String leader) {
     Optional<Node> wanted = named(candidates, preference.node().orElse(null));
     if (wanted.isPresent()) {
       return wanted.get();
     }
     List<Node> near = preference.nodesOfZone(candidates);
     List<Node> nodes = near.isEmpty() ? candidates : near;
-    List<Node> others = filter(nodes, node -> !node.getId().equals(last));
-    return lessBusyOfTwo(others.isEmpty() ? nodes : others);
+    if (affinity != Affinity.ANY) {
+      boolean wantsLeader = affinity == Affinity.ANY_LEADER_FIRST;
+      List<Node> best = filter(nodes, node -> node.getId().equals(leader) == wantsLeader);
+      nodes = best.isEmpty() ? nodes : best;
+    }
+    for (Node node : nodes) {
+      if (load.hasOpenFrame(node.getAddress())) {
+        return node;
+      }
+    }
+    return lessBusyOfTwo(nodes);
   }
 
   private Node lessBusyOfTwo(List<Node> nodes) {
@@ -78,7 +94,7 @@ public final class Router {
     int step = nodes.size() == 1 ? 0 : 1 + Math.floorMod(draw >>> 16, nodes.size() - 1);
     Node a = nodes.get(first);
     Node b = nodes.get((first + step) % nodes.size());
-    return inFlight.applyAsInt(a.getAddress()) <= inFlight.applyAsInt(b.getAddress()) ? a : b;
+    return load.inFlight(a.getAddress()) <= load.inFlight(b.getAddress()) ? a : b;
   }
 
   private static List<Node> untried(

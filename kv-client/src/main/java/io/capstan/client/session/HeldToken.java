@@ -1,12 +1,16 @@
 package io.capstan.client.session;
 
 import com.google.protobuf.ByteString;
+import io.capstan.error.CapstanException;
+import io.capstan.error.Failure;
 import io.capstan.ring.Token;
 import io.capstan.session.KeyId;
 import io.capstan.session.SessionToken;
 import io.capstan.session.UnsettledFloors;
 import io.capstan.v1.OutcomeHeader;
+import io.capstan.v1.RowFloors;
 import io.capstan.version.Stamp;
+import io.capstan.version.Version;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
@@ -31,18 +35,23 @@ public final class HeldToken {
 
   private final AtomicReference<@Nullable SessionToken> token;
   private final UnsettledRows unsettled;
+  private final RecentWrites recentWrites;
   private final SettleQueue settleQueue;
   private final SeenVersions versions = new SeenVersions();
   private final Map<Long, Projection> projections = new ConcurrentHashMap<>();
   private volatile OutcomeHeader lastMerged = OutcomeHeader.getDefaultInstance();
 
   public HeldToken(Optional<SessionToken> initial) {
-    this(new AtomicReference<>(), new UnsettledRows(), CLAIMS_MAX);
+    this(new AtomicReference<>(), new UnsettledRows(), new RecentWrites(), CLAIMS_MAX);
     initial.ifPresent(this::merge);
   }
 
   private HeldToken(
-      AtomicReference<@Nullable SessionToken> token, UnsettledRows unsettled, int claimsMax) {
+      AtomicReference<@Nullable SessionToken> token,
+      UnsettledRows unsettled,
+      RecentWrites recentWrites,
+      int claimsMax) {
+    this.recentWrites = recentWrites;
     this.settleQueue = new SettleQueue(claimsMax);
     this.token = token;
     this.unsettled = unsettled;
@@ -50,14 +59,18 @@ public final class HeldToken {
 
   /** Returns a session that shares this one's floors but has its own {@link #lastSeen}. */
   public HeldToken sharingFloors() {
-    return new HeldToken(token, unsettled, CLAIMS_MAX);
+    return new HeldToken(token, unsettled, recentWrites, CLAIMS_MAX);
   }
 
   /**
    * Returns a session like {@link #sharingFloors} whose reads start no further background reads.
    */
   public HeldToken forBackgroundRead() {
-    return new HeldToken(token, unsettled, 0);
+    return new HeldToken(token, unsettled, recentWrites, 0);
+  }
+
+  public RecentWrites recentWrites() {
+    return recentWrites;
   }
 
   public SettleQueue settleQueue() {
@@ -134,6 +147,21 @@ public final class HeldToken {
       merge(session); // the node does not report unsettled rows
     }
     lastMerged = answer;
+  }
+
+  /** Records the row of a packed get. The response's header must be merged first. */
+  public void mergeRow(RowFloors floors, ByteString key, ByteString version) {
+    if (!(Version.parse(version.toByteArray()) instanceof Stamp stamp)) {
+      throw CapstanException.of(Failure.MALFORMED_FRAME, "a row's version is not a stamp");
+    }
+    KeyId id = id(floors.getKeyspaceIncarnation(), key);
+    synchronized (unsettled) {
+      if (floors.getSettled()) {
+        unsettled.removeThrough(id, stamp);
+      } else {
+        unsettled.add(id, stamp);
+      }
+    }
   }
 
   /** Merges the rows of a response, of which the unsettled ones may not be on a majority. */

@@ -3,7 +3,6 @@ package io.capstan.client.session;
 import io.capstan.session.UnsettledFloors;
 import io.capstan.version.HybridTime;
 import io.capstan.version.Stamp;
-import java.util.Comparator;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
@@ -14,17 +13,21 @@ import org.jspecify.annotations.Nullable;
 
 /** The part of {@link UnsettledRows} for one keyspace, by key hash. Not thread-safe. */
 final class KeyspaceFloors {
-  private static final Comparator<Seen> OLDEST_FIRST =
-      Comparator.comparing(Seen::stamp).thenComparingLong(Seen::key);
-
   private final Map<Long, Seen> byKey = new HashMap<>();
-  private final NavigableSet<Seen> byAge = new TreeSet<>(OLDEST_FIRST);
+  private final NavigableSet<Seen> byAge = new TreeSet<>();
   private @Nullable Stamp evicted;
 
   /** The highest floor ever held, even if it was removed since. */
   private @Nullable Stamp highest;
 
-  private record Seen(long key, Stamp stamp) {}
+  /** A key's floor, ordered by age. */
+  private record Seen(long key, Stamp stamp) implements Comparable<Seen> {
+    @Override
+    public int compareTo(Seen other) {
+      int order = stamp.compareTo(other.stamp);
+      return order != 0 ? order : Long.compare(key, other.key);
+    }
+  }
 
   int size() {
     return byKey.size();
@@ -32,12 +35,24 @@ final class KeyspaceFloors {
 
   /** Raises the floor of a key. */
   void add(long key, Stamp stamp) {
-    removeThrough(key, stamp);
-    Seen seen = new Seen(key, stamp);
-    if (byKey.putIfAbsent(key, seen) == null) {
-      byAge.add(seen);
+    Seen held = byKey.get(key);
+    if (held != null && held.stamp().compareTo(stamp) >= 0) {
+      return;
     }
+    if (held != null) {
+      byAge.remove(held);
+    }
+    Seen seen = new Seen(key, stamp);
+    byKey.put(key, seen);
+    byAge.add(seen);
     highest = later(highest, stamp);
+  }
+
+  /**
+   * Returns true if the key is not listed, and the floor of unlisted keys is at least the stamp.
+   */
+  boolean coversUnlisted(long key, Stamp stamp) {
+    return evicted != null && evicted.compareTo(stamp) >= 0 && !byKey.containsKey(key);
   }
 
   /** Returns {@code stamp} if it is above every floor ever held, or else the next stamp that is. */

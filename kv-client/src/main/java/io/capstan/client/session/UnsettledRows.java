@@ -26,6 +26,9 @@ final class UnsettledRows {
 
   private static final UnsettledFloors NONE = new UnsettledFloors(Map.of(), Optional.empty());
 
+  private static final Comparator<KeyspaceFloors> BY_SIZE =
+      Comparator.comparingInt(KeyspaceFloors::size);
+
   private final Map<Integer, KeyspaceFloors> keyspaces = new HashMap<>();
   private volatile @Nullable Stamp latestStamp;
 
@@ -41,16 +44,35 @@ final class UnsettledRows {
    *     sent with an earlier floor cannot clear it
    */
   void add(int keyspaceIncarnation, UnsettledFloors floors, boolean crdt) {
-    KeyspaceFloors rows =
-        keyspaces.computeIfAbsent(keyspaceIncarnation, unused -> new KeyspaceFloors());
+    KeyspaceFloors rows = rowsOf(keyspaceIncarnation);
     floors.evicted().ifPresent(stamp -> rows.raiseEvicted(noted(stamp)));
     floors
         .exact()
         .forEach((key, stamp) -> rows.add(key, noted(crdt ? rows.aboveAll(stamp) : stamp)));
-    int size = keyspaces.values().stream().mapToInt(KeyspaceFloors::size).sum();
+    evictExcess();
+  }
+
+  /** Raises the floor of one key. */
+  void add(KeyId key, Stamp stamp) {
+    KeyspaceFloors rows = rowsOf(key.incarnation());
+    // A full table would evict an old row at once, and the evicted stamp already covers it.
+    if (rows.size() < ROWS_MAX || !rows.coversUnlisted(key.keyHash(), stamp)) {
+      rows.add(key.keyHash(), noted(stamp));
+      evictExcess();
+    }
+  }
+
+  private KeyspaceFloors rowsOf(int keyspaceIncarnation) {
+    return keyspaces.computeIfAbsent(keyspaceIncarnation, unused -> new KeyspaceFloors());
+  }
+
+  private void evictExcess() {
+    int size = 0;
+    for (KeyspaceFloors rows : keyspaces.values()) {
+      size += rows.size();
+    }
     for (; size > ROWS_MAX; size--) {
-      Collections.max(keyspaces.values(), Comparator.comparingInt(KeyspaceFloors::size))
-          .evictOldest();
+      Collections.max(keyspaces.values(), BY_SIZE).evictOldest();
     }
   }
 

@@ -1,9 +1,9 @@
 package io.capstan.client.transport;
 
 import io.capstan.error.CapstanException;
+import io.capstan.v1.Get;
 import io.capstan.v1.Operation;
 import io.capstan.v1.OperationHeader;
-import io.capstan.v1.RequestFrame;
 import io.capstan.v1.ResponseFrame;
 import java.util.concurrent.atomic.AtomicReference;
 import org.jspecify.annotations.Nullable;
@@ -16,13 +16,19 @@ import org.jspecify.annotations.Nullable;
  * package held.
  */
 public final class Exchange {
+  /** The maximum size of an item's id, tags and lengths. */
+  private static final int ITEM_OVERHEAD_BYTES = 21;
+
   private final OperationHeader header;
   private final Operation operation;
+  private final int replicaSet;
   private final Listener listener;
   private final AtomicReference<State> state = new AtomicReference<>(State.QUEUED);
   private volatile @Nullable Runnable onCancel;
 
-  public Exchange(OperationHeader header, Operation operation, Listener listener) {
+  /** Creates an exchange. Gets are packed together only if {@code replicaSet} is equal. */
+  public Exchange(OperationHeader header, Operation operation, int replicaSet, Listener listener) {
+    this.replicaSet = replicaSet;
     this.header = header;
     this.operation = operation;
     this.listener = listener;
@@ -94,11 +100,29 @@ public final class Exchange {
     }
   }
 
-  RequestFrame.Item toItem(long id) {
-    return RequestFrame.Item.newBuilder()
-        .setId(id)
-        .setHeader(header)
-        .setOperation(operation)
-        .build();
+  OperationHeader header() {
+    return header;
+  }
+
+  Operation operation() {
+    return operation;
+  }
+
+  int replicaSet() {
+    return replicaSet;
+  }
+
+  /** Returns true for an untraced get that has nothing but a key. */
+  boolean isPackable() {
+    Get get = operation.getGet();
+    return operation.hasGet()
+        && !get.getStampOnly()
+        && !get.hasCrdt()
+        && header.getTraceparent().isEmpty();
+  }
+
+  /** Returns an upper bound on the operation's size in a frame. */
+  int bytes() {
+    return ITEM_OVERHEAD_BYTES + header.getSerializedSize() + operation.getSerializedSize();
   }
 }

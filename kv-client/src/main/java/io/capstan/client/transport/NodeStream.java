@@ -77,6 +77,11 @@ public final class NodeStream {
     return inFlight.get();
   }
 
+  /** Returns true if an operation sent now would probably share a frame with earlier ones. */
+  public boolean hasOpenFrame() {
+    return writeScheduled.get();
+  }
+
   /** Fails all current and future operations. */
   void close() {
     closed = true;

@@ -31,6 +31,7 @@ final class Pipeline implements ClientResponseObserver<RequestFrame, ResponseFra
   private final Map<Long, Exchange> unanswered = new ConcurrentHashMap<>();
   private volatile @Nullable ClientCallStreamObserver<RequestFrame> requests;
   private volatile @Nullable CapstanException broken;
+  private volatile boolean acceptsPackedGets;
   private long lastId;
   private long lastFrame;
 
@@ -48,6 +49,7 @@ final class Pipeline implements ClientResponseObserver<RequestFrame, ResponseFra
 
   @Override
   public void onNext(ResponseFrame frame) {
+    acceptsPackedGets = frame.getAcceptsPackedGets();
     owner.deliver(frame, this);
   }
 
@@ -77,29 +79,24 @@ final class Pipeline implements ClientResponseObserver<RequestFrame, ResponseFra
 
   /** Writes one frame from the queue, skipping canceled exchanges and leaving what does not fit. */
   void write(Queue<Exchange> queue) {
-    RequestFrame.Builder frame =
-        RequestFrame.newBuilder().setFormat(1).setContext(events.context());
+    FramePacker frame = new FramePacker(acceptsPackedGets);
     int bytes = 0;
-    while (frame.getItemsCount() < FRAME_ITEMS_MAX && bytes < FRAME_BYTES_WANTED) {
+    while (frame.operations() < FRAME_ITEMS_MAX && bytes < FRAME_BYTES_WANTED) {
       Exchange exchange = queue.peek();
-      RequestFrame.Item item = exchange == null ? null : exchange.toItem(lastId + 1);
-      if (exchange == null || item == null || !fits(item, bytes)) {
+      if (exchange == null || (bytes > 0 && bytes + exchange.bytes() > Limits.FRAME_BYTES_MAX)) {
         break;
       }
       queue.remove();
       if (claim(exchange, ++lastId)) {
-        frame.addItems(item);
-        bytes += item.getSerializedSize();
+        frame.add(lastId, exchange);
+        bytes += exchange.bytes();
       }
     }
     ClientCallStreamObserver<RequestFrame> stream = requests;
-    if (frame.getItemsCount() > 0 && stream != null) {
-      stream.onNext(frame.setNumber(++lastFrame).build());
+    if (frame.operations() > 0 && stream != null) {
+      stream.onNext(
+          frame.finish().setFormat(1).setContext(events.context()).setNumber(++lastFrame).build());
     }
-  }
-
-  private static boolean fits(RequestFrame.Item item, int bytesBefore) {
-    return bytesBefore == 0 || bytesBefore + item.getSerializedSize() <= Limits.FRAME_BYTES_MAX;
   }
 
   private boolean claim(Exchange exchange, long id) {
@@ -115,9 +112,18 @@ final class Pipeline implements ClientResponseObserver<RequestFrame, ResponseFra
 
   /** Delivers a response to its exchange. Duplicate and late responses are ignored. */
   void answer(ResponseFrame.Item item) {
-    Exchange exchange = take(item.getId());
-    if (exchange != null) {
-      exchange.answer(item);
+    if (!item.hasGets()) {
+      Exchange exchange = take(item.getId());
+      if (exchange != null) {
+        exchange.answer(item);
+      }
+      return;
+    }
+    for (int i = 0; i < item.getGets().getIdsCount(); i++) {
+      Exchange exchange = take(item.getGets().getIds(i));
+      if (exchange != null) {
+        exchange.answer(FramePacker.unpack(item, i, exchange));
+      }
     }
   }
 

@@ -59,7 +59,8 @@ class EnvelopeTest {
             OperationHeader.newBuilder().setKeyspace("later").build(),
             known -> chosenBefore,
             1);
-    ByteString sent = new Envelope(session).header(view, chosenBefore, read, null, 1).getSession();
+    ByteString sent =
+        new Envelope(session, () -> 0).header(view, chosenBefore, read, null, 1).getSession();
     assertEquals(Optional.of(seen), SessionToken.parse(sent.toByteArray()).exact(9, token));
   }
 
@@ -106,7 +107,7 @@ class EnvelopeTest {
 
   @Test
   void whereConflictsAreKeptAWriteSaysWhichVersionItsSessionHasSeenLast() {
-    Envelope envelope = new Envelope(new HeldToken(Optional.empty()));
+    Envelope envelope = new Envelope(new HeldToken(Optional.empty()), () -> 0);
     ClusterView view = journalled(7);
     assertEquals(ByteString.EMPTY, seenByAWrite(envelope, view));
     Stamp read = new Stamp(HybridTime.ofMillis(2), 1, 2, 3);
@@ -122,7 +123,7 @@ class EnvelopeTest {
 
   @Test
   void theRowsOfAScanAreSeenToo() {
-    Envelope envelope = new Envelope(new HeldToken(Optional.empty()));
+    Envelope envelope = new Envelope(new HeldToken(Optional.empty()), () -> 0);
     Stamp version = new Stamp(HybridTime.ofMillis(2), 1, 2, 3);
     var row =
         ScanResult.Row.newBuilder().setKey(KEY).setVersion(ByteString.copyFrom(version.toBytes()));

@@ -6,11 +6,14 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import com.google.protobuf.ByteString;
 import io.capstan.ring.Token;
+import io.capstan.runtime.Randoms;
 import io.capstan.session.SessionToken;
 import io.capstan.v1.OutcomeHeader;
+import io.capstan.v1.RowFloors;
 import io.capstan.version.HybridTime;
 import io.capstan.version.Stamp;
 import java.util.Optional;
+import java.util.random.RandomGenerator;
 import org.junit.jupiter.api.Test;
 
 class HeldTokenTest {
@@ -61,6 +64,29 @@ class HeldTokenTest {
     assertTrue(scan.hasSettled(QUIET));
     assertEquals(scan, sent(held.floorOfKey(QUIET, key(1))));
     assertTrue(sent(held.floorOfKeyspace(BUSY)).evicted().isPresent());
+  }
+
+  @Test
+  void packedRowsLeaveTheSameFloorsAsSingleResponses() {
+    HeldToken packed = new HeldToken(Optional.empty());
+    RandomGenerator random = Randoms.seeded(1);
+    for (int step = 0; step < 30_000; step++) { // enough to fill the table and evict from it
+      int key = 1 + random.nextInt(20_000);
+      boolean settled = random.nextInt(20) == 0;
+      see(BUSY, key, settled);
+
+      SessionToken none = SessionToken.empty(5);
+      SessionToken latest = none.mergeSettled(none.withStamp(BUSY, 0, stamp(key)));
+      packed.merge(ByteString.copyFrom(latest.toBytes()));
+      packed.mergeRow(
+          RowFloors.newBuilder().setKeyspaceIncarnation(BUSY).setSettled(settled).build(),
+          key(key),
+          ByteString.copyFrom(stamp(key).toBytes()));
+
+      assertEquals(session.floorOfKey(BUSY, key(key)), packed.floorOfKey(BUSY, key(key)));
+    }
+    assertTrue(packed.current().evicted().isPresent());
+    assertEquals(session.current(), packed.current());
   }
 
   @Test

@@ -1,12 +1,15 @@
 package io.capstan.server.api;
 
+import com.google.protobuf.ByteString;
 import io.capstan.error.CapstanException;
 import io.capstan.error.Failure;
 import io.capstan.error.GrpcErrors;
 import io.capstan.limits.Limits;
+import io.capstan.runtime.Flushes;
 import io.capstan.runtime.Ticker;
 import io.capstan.server.config.Timeouts;
 import io.capstan.server.coordinator.Coordinator;
+import io.capstan.server.coordinator.PackedResponse;
 import io.capstan.server.coordinator.Request;
 import io.capstan.server.coordinator.Response;
 import io.capstan.server.coordinator.Scans;
@@ -48,6 +51,7 @@ final class PipelineStream implements StreamObserver<RequestFrame> {
   private final String user;
   private final BiConsumer<RequestContext, RequestFrame.Item> authorizer;
   private final LongPredicate isNew;
+  private final Executor workers;
   private final InboundFrameQueue inbound;
   private final Ticker ticker;
   private final long deadlineMaxNanos;
@@ -87,6 +91,7 @@ final class PipelineStream implements StreamObserver<RequestFrame> {
     this.user = user;
     this.authorizer = authorizer;
     this.isNew = isNew;
+    this.workers = workers;
     this.inbound = new InboundFrameQueue(workers);
     this.ticker = ticker;
     this.deadlineMaxNanos = timeouts.requestDeadlineMax().toNanos();
@@ -122,6 +127,13 @@ final class PipelineStream implements StreamObserver<RequestFrame> {
       frames.drain();
       return;
     }
+    if (!frame.getItemsList().stream().allMatch(PackedItems::isWellFormed)) {
+      refusal =
+          CapstanException.of(
+              Failure.MALFORMED_FRAME, "packed gets need at least one key, and one id per key");
+      frames.drain();
+      return;
+    }
     if (isNew.test(frame.getNumber())) {
       serve(frame);
     }
@@ -130,10 +142,13 @@ final class PipelineStream implements StreamObserver<RequestFrame> {
   }
 
   private void serve(RequestFrame frame) {
-    inFlight.addAndGet(frame.getItemsCount());
+    int operations = 0;
+    for (RequestFrame.Item item : frame.getItemsList()) {
+      operations += PackedItems.operations(item);
+    }
+    inFlight.addAndGet(operations);
     long now = ticker.nanos();
-    inbound.add(
-        frame.getItemsCount(), () -> frame.getItemsList().forEach(item -> start(frame, item, now)));
+    inbound.add(operations, () -> start(frame, frame.getItemsList(), now));
   }
 
   @Override
@@ -152,11 +167,59 @@ final class PipelineStream implements StreamObserver<RequestFrame> {
     onClose.accept(this);
   }
 
-  private void start(RequestFrame frame, RequestFrame.Item item, long arrivedNanos) {
+  private void start(RequestFrame frame, List<RequestFrame.Item> items, long arrivedNanos) {
+    for (RequestFrame.Item item : items) {
+      if (item.hasGets()) {
+        startPacked(frame, item, arrivedNanos);
+      } else {
+        startSingle(frame, item, arrivedNanos);
+      }
+    }
+  }
+
+  private void check(RequestFrame frame, RequestFrame.Item item) {
+    Validation.check(item.getHeader(), item.getOperation());
+    authorizer.accept(frame.getContext(), item);
+    checkBacklog(item.getOperation());
+  }
+
+  /** Starts packed gets. Permissions are per keyspace, so the first get stands for all. */
+  private void startPacked(RequestFrame frame, RequestFrame.Item packed, long arrivedNanos) {
+    List<ByteString> keys = packed.getGets().getKeysList();
+    RequestFrame.Item first = PackedItems.single(packed, 0);
     try {
-      Validation.check(item.getHeader(), item.getOperation());
-      authorizer.accept(frame.getContext(), item);
-      checkBacklog(item.getOperation());
+      Limits.checkBatch(keys.size());
+      keys.forEach(key -> Limits.checkKey(key.size()));
+      check(frame, first);
+    } catch (CapstanException refusal) { // each get needs its own error and audit record
+      for (int i = 0; i < keys.size(); i++) {
+        startSingle(frame, PackedItems.single(packed, i), arrivedNanos);
+      }
+      return;
+    }
+    var unused =
+        coordinator
+            .getAll(request(frame.getContext(), first, arrivedNanos), keys, arrivedNanos)
+            .thenAccept(done -> finishPacked(frame, packed, done, arrivedNanos));
+  }
+
+  private void finishPacked(
+      RequestFrame frame, RequestFrame.Item packed, PackedResponse done, long arrivedNanos) {
+    ResponseFrame.Item item = PackedItems.answered(packed, done);
+    int answered = PackedItems.operations(item);
+    if (answered > 0) {
+      answer(item);
+    }
+    if (answered < PackedItems.operations(packed)) {
+      // This thread may be an event loop, which must not read rows.
+      Flushes.hereOr(workers)
+          .execute(() -> start(frame, PackedItems.deferred(packed, done), arrivedNanos));
+    }
+  }
+
+  private void startSingle(RequestFrame frame, RequestFrame.Item item, long arrivedNanos) {
+    try {
+      check(frame, item);
     } catch (CapstanException refusal) {
       answer(refused(item.getId(), refusal.error()));
       return;
@@ -234,11 +297,12 @@ final class PipelineStream implements StreamObserver<RequestFrame> {
 
     @Override
     public ResponseFrame frame(List<ResponseFrame.Item> items, int bytes) {
-      inFlight.addAndGet(-items.size());
+      items.forEach(item -> inFlight.addAndGet(-PackedItems.operations(item)));
       answerBytes.addAndGet(-bytes);
       return ResponseFrame.newBuilder()
           .setFormat(FORMAT)
           .setEpoch(coordinator.epoch())
+          .setAcceptsPackedGets(true)
           .addAllItems(items)
           .build();
     }

@@ -1,5 +1,6 @@
 package io.capstan.server.coordinator;
 
+import com.google.protobuf.ByteString;
 import io.capstan.error.CapstanException;
 import io.capstan.error.Failure;
 import io.capstan.log.v1.Command;
@@ -12,13 +13,16 @@ import io.capstan.server.storage.StoreClosedException;
 import io.capstan.server.storage.StoreUnreadableException;
 import io.capstan.server.tracing.Span;
 import io.capstan.server.tracing.Tracing;
+import io.capstan.v1.Error;
 import io.capstan.v1.Keyspace;
 import io.capstan.v1.Level;
 import io.capstan.v1.Mode;
 import io.capstan.v1.Operation;
 import io.capstan.v1.OperationHeader;
+import io.capstan.v1.Outcome;
 import io.capstan.v1.RequestContext;
 import io.capstan.v1.Shard;
+import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionException;
 import java.util.concurrent.CompletionStage;
@@ -122,6 +126,62 @@ public final class Coordinator {
               inFlight.leave(request.operation(), !response.outcome().hasError(), began, now);
               return measured(request, response, began, now);
             });
+  }
+
+  /**
+   * Executes validated gets that share a header, with one admission check, one read point or quorum
+   * request, and one session token. Gets that need anything else are deferred, and the caller must
+   * {@link #execute} them. The stage never fails.
+   *
+   * @param first the get of the first key
+   * @param began the arrival time, from which latency is measured
+   */
+  public CompletionStage<PackedResponse> getAll(Request first, List<ByteString> keys, long began) {
+    long size = sizeOf(keys);
+    try {
+      inFlight.enter(keys.size(), size, ticker.nanos());
+    } catch (CapstanException overloaded) {
+      PackedResponse refusal = PackedResponse.refused(overloaded.error());
+      measured(first, keys, refusal, began, ticker.nanos());
+      return CompletableFuture.completedFuture(refusal);
+    }
+    return CompletableFuture.completedFuture(first)
+        .thenCompose(request -> routeAll(cluster.get(), request, keys))
+        .exceptionally(failure -> PackedResponse.refused(refused(failure).outcome().getError()))
+        .thenApply(
+            response -> {
+              long now = ticker.nanos();
+              int served = measured(first, keys, response, began, now);
+              inFlight.leave(keys.size(), size, served, began, now);
+              return response;
+            });
+  }
+
+  private static long sizeOf(List<ByteString> keys) {
+    long size = 0;
+    for (ByteString key : keys) {
+      size += key.size();
+    }
+    return size;
+  }
+
+  private CompletionStage<PackedResponse> routeAll(
+      ClusterState state, Request first, List<ByteString> keys) {
+    OperationHeader header = first.header();
+    Routing.checkCluster(state, first.context());
+    if (!Routing.isBehind(state, first)
+        && !rates.limits(header.getKeyspace())
+        && header.getTraceparent().isEmpty()) {
+      Keyspace keyspace = state.keyspace(header.getKeyspace(), header.getKeyspaceIncarnation());
+      if (keyspace.getMode() == Mode.MODE_EVENTUAL) {
+        return eventual.getAll(state, keyspace, first, keys);
+      }
+      Routing.checkStrong(header, first.operation());
+      if (Routing.areInNamedShard(state, keyspace, header, keys)) {
+        return reads.getAll(state, replica(state.shard(header.getShard())), keyspace, first, keys);
+      }
+    }
+    return CompletableFuture.completedFuture(PackedResponse.ALL_DEFERRED);
   }
 
   private CompletionStage<Response> routed(Request request) {
@@ -265,20 +325,50 @@ public final class Coordinator {
       RequestSpans.end(request.span(), response);
       return response;
     }
+    RequestSpans.end(request.span(), response);
+    record(request, response, 1, began, now);
+    return response;
+  }
+
+  /** Records the gets that were not deferred, and returns how many of them succeeded. */
+  private int measured(
+      Request first, List<ByteString> keys, PackedResponse response, long began, long now) {
+    Error error = response.error();
+    if (error != null) {
+      record(first, Response.refused(error), keys.size(), began, now);
+      return 0;
+    }
+    int served = 0;
+    for (int i = 0; i < keys.size(); i++) {
+      if (response.result(i) != null) {
+        rates.count(first.header().getKeyspace(), keys.get(i));
+        served++;
+      }
+    }
+    if (served > 0) {
+      Response shared = new Response(response.header(), Outcome.getDefaultInstance());
+      record(first, shared, served, began, now);
+    }
+    return served;
+  }
+
+  /**
+   * Records {@code count} requests of the same kind and outcome in the metrics and the slow log.
+   */
+  private void record(Request request, Response response, int count, long began, long now) {
     var operation = request.operation().getKindCase();
     Level level = request.header().getLevel();
-    long elapsed = now - began;
     slow.note(request, response, began, now);
-    RequestSpans.end(request.span(), response);
     // Unknown keyspace names would exhaust the metric labels.
     String named = request.header().getKeyspace();
     String keyspace = cluster.get().hasKeyspace(named) ? named : "";
     if (response.outcome().hasError()) {
       Failure failure = Failure.of(response.outcome().getError().getCode());
-      metrics.requestFailed(operation, level, keyspace, elapsed, failure);
+      for (int i = 0; i < count; i++) {
+        metrics.requestFailed(operation, level, keyspace, now - began, failure);
+      }
     } else {
-      metrics.requestDone(operation, level, keyspace, elapsed);
+      metrics.requestsDone(operation, level, keyspace, now - began, count);
     }
-    return response;
   }
 }

@@ -1,5 +1,6 @@
 package io.capstan.server.coordinator;
 
+import com.google.protobuf.ByteString;
 import io.capstan.error.CapstanException;
 import io.capstan.error.Failure;
 import io.capstan.runtime.Ticker;
@@ -7,6 +8,7 @@ import io.capstan.server.membership.ClusterState;
 import io.capstan.server.replication.quorum.SliceQuorums;
 import io.capstan.v1.Keyspace;
 import io.capstan.v1.Operation;
+import java.util.List;
 import java.util.concurrent.CompletionStage;
 import java.util.concurrent.Executor;
 
@@ -15,6 +17,7 @@ public final class EventualOperations {
   private final String self;
   private final PlacementRetries retries;
   private final EventualReads reads;
+  private final PackedEventualGets packed;
   private final EventualWrites writes;
   private final EventualScans scans;
   private final SiblingsOperations siblings;
@@ -32,6 +35,7 @@ public final class EventualOperations {
     this.self = self;
     this.retries = new PlacementRetries(placements, ticker, workers);
     this.reads = new EventualReads(quorum, skew, checks, workers);
+    this.packed = new PackedEventualGets(quorum, placements, skew, checks);
     this.writes = new EventualWrites(quorum, stamps);
     this.siblings = new SiblingsOperations(quorum, skew, reads, writes, workers);
     this.scans = new EventualScans(quorum, skew, ticker, workers);
@@ -43,6 +47,12 @@ public final class EventualOperations {
         ? run(state, keyspace, Registers.firstPhase(request))
             .thenCompose(latest -> run(state, keyspace, writes.stampedAfter(latest, request)))
         : run(state, keyspace, writes.stamped(request));
+  }
+
+  /** Executes packed gets. See {@link Coordinator#getAll}. */
+  public CompletionStage<PackedResponse> getAll(
+      ClusterState state, Keyspace keyspace, Request first, List<ByteString> keys) {
+    return packed.getAll(new EventualContext(state, self, keyspace, first), keys);
   }
 
   private CompletionStage<Response> run(ClusterState state, Keyspace keyspace, Request stamped) {

@@ -19,6 +19,7 @@ import io.capstan.v1.KeyspaceOptions;
 import io.capstan.v1.Level;
 import io.capstan.v1.Outcome;
 import io.capstan.v1.OutcomeHeader;
+import io.capstan.v1.Receipt;
 import io.capstan.version.Stamp;
 import java.util.ArrayList;
 import java.util.List;
@@ -264,18 +265,24 @@ final class EventualReads {
     return new Response(header.build(), outcome);
   }
 
-  private static io.capstan.v1.Receipt receipt(
+  private static Receipt receipt(
       EventualContext context, Level given, List<Seen> rows, Set<String> replicas) {
     Seen first = rows.get(0);
-    var receipt =
-        context.receipt(first.key().slice(), replicas, first.needed()).setLevelGiven(given);
+    var receipt = receipt(context, given, first.key().slice(), replicas, first.needed());
     if (rows.size() == 1) {
       first.stamp().ifPresent(stamp -> receipt.setVersion(EventualContext.bytes(stamp)));
     }
+    return receipt.build();
+  }
+
+  /** Returns the receipt of a read, without a version. */
+  static Receipt.Builder receipt(
+      EventualContext context, Level given, int slice, Set<String> replicas, int needed) {
+    var receipt = context.receipt(slice, replicas, needed).setLevelGiven(given);
     if (given == Level.LEVEL_BOUNDED || given == Level.LEVEL_STRONG) {
       receipt.setStalenessBoundMillis(0);
     }
-    return receipt.build();
+    return receipt;
   }
 
   /** Returns the oldest version of a key that a read at this level may return. */

@@ -32,7 +32,11 @@ public final class InFlight {
 
   /** Admits an operation, which must later {@link #leave}, or throws OVERLOADED. */
   void enter(Operation operation, long nowNanos) {
-    long size = operation.getSerializedSize();
+    enter(isExempt(operation) ? 0 : 1, operation.getSerializedSize(), nowNanos);
+  }
+
+  /** Admits {@code count} operations of {@code size} bytes in total, or throws OVERLOADED. */
+  void enter(int count, long size, long nowNanos) {
     long total = bytes.addAndGet(size);
     if (total > bytesMax) {
       bytes.addAndGet(-size);
@@ -40,12 +44,12 @@ public final class InFlight {
           "request bytes in flight on this node: %d, limit-in-flight-bytes = %d"
               .formatted(total, bytesMax));
     }
-    if (isExempt(operation)) {
+    if (count == 0) {
       return;
     }
     int operationsMax = limit.get(nowNanos);
-    if (operations.incrementAndGet() > operationsMax) {
-      operations.decrementAndGet();
+    if (operations.getAndAdd(count) >= operationsMax) {
+      operations.addAndGet(-count);
       bytes.addAndGet(-size);
       limit.refused(nowNanos);
       throw overloaded(
@@ -57,12 +61,15 @@ public final class InFlight {
   }
 
   void leave(Operation operation, boolean succeeded, long beganNanos, long nowNanos) {
-    bytes.addAndGet(-operation.getSerializedSize());
-    if (!isExempt(operation)) {
-      int inFlight = operations.getAndDecrement();
-      if (succeeded) {
-        limit.served(beganNanos, nowNanos, inFlight);
-      }
+    int count = isExempt(operation) ? 0 : 1;
+    leave(count, operation.getSerializedSize(), succeeded ? count : 0, beganNanos, nowNanos);
+  }
+
+  void leave(int count, long size, int succeeded, long beganNanos, long nowNanos) {
+    bytes.addAndGet(-size);
+    int inFlight = operations.getAndAdd(-count);
+    for (int i = 0; i < succeeded; i++) {
+      limit.served(beganNanos, nowNanos, inFlight);
     }
   }
 

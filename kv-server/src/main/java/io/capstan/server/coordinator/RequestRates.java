@@ -42,11 +42,8 @@ public final class RequestRates {
   /** Counts a request, and throws OVERLOADED if its key or keyspace is over the limit. */
   void admit(String keyspace, Operation operation) {
     ByteString key = Routing.onlyKey(operation);
-    if (key != null && hotKeys.samplesNext()) {
-      hotKeys.count(new HotKeys.Key(keyspace, key), ticker.nanos());
-      if (keyRate > 0) {
-        limitHotKeys();
-      }
+    if (key != null) {
+      count(keyspace, key);
     }
     // Check the key first, so that its rejected requests do not consume the keyspace's quota.
     if (key != null && keyRate > 0) {
@@ -58,6 +55,21 @@ public final class RequestRates {
     require(
         keyspaceLimits.get(keyspace),
         "this keyspace is limited to %d requests per second per node (limit-keyspace-rates)");
+  }
+
+  /** Returns true if {@link #admit} may reject a request to the keyspace. */
+  boolean limits(String keyspace) {
+    return keyRate > 0 || keyspaceLimits.containsKey(keyspace);
+  }
+
+  /** Counts a request toward hot key detection. */
+  void count(String keyspace, ByteString key) {
+    if (hotKeys.samplesNext()) {
+      hotKeys.count(new HotKeys.Key(keyspace, key), ticker.nanos());
+      if (keyRate > 0) {
+        limitHotKeys();
+      }
+    }
   }
 
   private void require(@Nullable RateLimit limit, String refusal) {

@@ -135,6 +135,16 @@ final class Routing {
     return state.shardOf(keyspace, key.toByteArray());
   }
 
+  /** Returns true if the header names a shard, and all keys belong to it. */
+  static boolean areInNamedShard(
+      ClusterState state, Keyspace keyspace, OperationHeader header, List<ByteString> keys) {
+    if (!header.hasShard() || state.shards().size() == 1) {
+      return header.hasShard() && header.getShard() == 0;
+    }
+    return keys.stream()
+        .allMatch(key -> shardOf(state, keyspace, key).getId() == header.getShard());
+  }
+
   /** Returns the shard that the request names, after checking that its keys belong there. */
   private static Shard named(ClusterState state, Keyspace keyspace, Operation operation, int id) {
     Shard shard = state.shard(id);

@@ -11,7 +11,9 @@ import io.capstan.server.core.Row;
 import io.capstan.server.membership.ClusterState;
 import io.capstan.server.replication.log.ReadPoint;
 import io.capstan.server.replication.rows.RowReader;
+import io.capstan.server.storage.CorruptRowException;
 import io.capstan.server.storage.ScanOrder;
+import io.capstan.server.storage.StoreException;
 import io.capstan.session.SessionToken;
 import io.capstan.v1.BatchGetResult;
 import io.capstan.v1.CompareAndSet;
@@ -25,6 +27,7 @@ import io.capstan.v1.Outcome;
 import io.capstan.v1.Scan;
 import io.capstan.v1.ScanResult;
 import java.time.InstantSource;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
@@ -59,33 +62,20 @@ public final class StrongReads {
 
   CompletionStage<Response> read(
       ClusterState state, ShardReplica replica, Keyspace keyspace, Request request, Ticker ticker) {
-    OperationHeader header = request.header();
-    Level level = level(header, keyspace);
-    boolean floorMatchesShard =
-        header.hasShard() || Scans.isScan(request.operation()) || !keyspace.getHashTags();
-    if (level == Level.LEVEL_SESSION && !floorMatchesShard) {
-      level = Level.LEVEL_STRONG; // the client does not support hash tags
-    }
-    long floor = 0;
-    if (level == Level.LEVEL_SESSION) {
-      floor = floor(state, replica, header.getSession());
-      if (floor == SessionToken.READ_STRONG) {
-        level = Level.LEVEL_STRONG;
-      }
-    }
-    Level given = level;
-    RequestSpans.noteLevel(request.span(), given);
-    CompletionStage<ReadPoint> point =
-        replica
-            .log()
-            .readPoint(level, floor, header.getMaxStalenessMillis(), request.deadlineNanos());
-    Answer answer = new Answer(state, replica, keyspace.getIncarnation(), request, given);
-    Function<ReadPoint, CompletionStage<Response>> read =
-        request.operation().hasReadChanges() ? at -> answer.changes(at, ticker) : answer::at;
-    return point.toCompletableFuture().isDone()
-        ? point.thenCompose(read)
-        : point.thenComposeAsync(
-            read, isSingleRow(request.operation()) ? Flushes.hereOr(readers) : readers);
+    Answer answer = new Answer(state, replica, keyspace, request);
+    return answer.afterReadPoint(
+        request.operation().hasReadChanges() ? at -> answer.changes(at, ticker) : answer::at);
+  }
+
+  /** Reads keys of one shard at one read point. {@code first} is the get of the first key. */
+  CompletionStage<PackedResponse> getAll(
+      ClusterState state,
+      ShardReplica replica,
+      Keyspace keyspace,
+      Request first,
+      List<ByteString> keys) {
+    Answer answer = new Answer(state, replica, keyspace, first);
+    return answer.afterReadPoint(at -> CompletableFuture.completedFuture(answer.packed(at, keys)));
   }
 
   /** Returns the number of gets that reused another get's lookup. */
@@ -149,8 +139,15 @@ public final class StrongReads {
     return defaultLevel == Level.LEVEL_UNSPECIFIED ? Level.LEVEL_SESSION : defaultLevel;
   }
 
-  private static long floor(ClusterState state, ShardReplica replica, ByteString token) {
-    return state.session(token).strongFloor(replica.shard().getLineage());
+  /** Returns the log index that a SESSION read must reflect, or {@code READ_STRONG}. */
+  private static long floor(
+      ClusterState state, ShardReplica replica, Keyspace keyspace, Request request) {
+    OperationHeader header = request.header();
+    boolean floorMatchesShard =
+        header.hasShard() || Scans.isScan(request.operation()) || !keyspace.getHashTags();
+    return floorMatchesShard
+        ? state.session(header.getSession()).strongFloor(replica.shard().getLineage())
+        : SessionToken.READ_STRONG; // the client does not support hash tags
   }
 
   /** The row lookup of one request, which runs once the read point is known. */
@@ -158,17 +155,49 @@ public final class StrongReads {
     private final ShardReplica replica;
     private final int incarnation;
     private final Request request;
+    private final long floor;
     private final Level given;
     private final Receipts receipts;
     private boolean sawExpiredRow;
 
-    Answer(
-        ClusterState state, ShardReplica replica, int incarnation, Request request, Level given) {
+    Answer(ClusterState state, ShardReplica replica, Keyspace keyspace, Request request) {
       this.replica = replica;
-      this.incarnation = incarnation;
+      this.incarnation = keyspace.getIncarnation();
       this.request = request;
-      this.given = given;
+      Level level = level(request.header(), keyspace);
+      this.floor = level == Level.LEVEL_SESSION ? floor(state, replica, keyspace, request) : 0;
+      this.given = floor == SessionToken.READ_STRONG ? Level.LEVEL_STRONG : level;
       this.receipts = new Receipts(state, self, request, replica);
+    }
+
+    /** Obtains the read point and then reads, on the calling thread if there was no wait. */
+    <T> CompletionStage<T> afterReadPoint(Function<ReadPoint, CompletionStage<T>> read) {
+      RequestSpans.noteLevel(request.span(), given);
+      long boundMillis = request.header().getMaxStalenessMillis();
+      CompletionStage<ReadPoint> point =
+          replica.log().readPoint(given, floor, boundMillis, request.deadlineNanos());
+      return point.toCompletableFuture().isDone()
+          ? point.thenCompose(read)
+          : point.thenComposeAsync(
+              read, isSingleRow(request.operation()) ? Flushes.hereOr(readers) : readers);
+    }
+
+    /** Reads packed keys, deferring those that are unreadable or that need a tick. */
+    PackedResponse packed(ReadPoint point, List<ByteString> keys) {
+      List<@Nullable GetResult> results = new ArrayList<>(keys.size());
+      long bytes = 0;
+      for (int i = 0; i < keys.size() && bytes < PackedResponse.BYTES_MAX; i++) {
+        try {
+          sawExpiredRow = false;
+          GetResult result = result(replica.rows().get(incarnation, keys.get(i)));
+          results.add(sawExpiredRow ? null : result);
+          bytes += result.getValue().size();
+        } catch (CorruptRowException | StoreException e) {
+          results.add(null);
+        }
+      }
+      return PackedResponse.of(
+          answer(point, ByteString.EMPTY, Outcome.newBuilder()).header(), results);
     }
 
     CompletionStage<Response> at(ReadPoint point) {

@@ -54,16 +54,20 @@ public final class Metrics implements AutoCloseable {
   }
 
   /**
-   * Records a successful operation.
+   * Records {@code count} successful operations that completed together.
    *
    * @param level the consistency level of a read, or LEVEL_UNSPECIFIED for a write
    * @param keyspace an existing keyspace, or empty if the operation has none
    */
-  public void requestDone(KindCase operation, Level level, String keyspace, long elapsedNanos) {
-    requests.of(operation, level, keyspace).done(elapsedNanos);
+  public void requestsDone(
+      KindCase operation, Level level, String keyspace, long elapsedNanos, int count) {
+    RequestMeters.OfRequest meters = requests.of(operation, level, keyspace);
+    for (int i = 0; i < count; i++) {
+      meters.done(elapsedNanos);
+    }
   }
 
-  /** Records a failure; see {@link #requestDone}. An unknown keyspace is passed as empty. */
+  /** Records a failure; see {@link #requestsDone}. An unknown keyspace is passed as empty. */
   public void requestFailed(
       KindCase operation, Level level, String keyspace, long elapsedNanos, Failure failure) {
     requests.of(operation, level, keyspace).failed(elapsedNanos, failure);

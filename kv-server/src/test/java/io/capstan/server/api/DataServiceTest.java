@@ -53,6 +53,7 @@ import java.util.concurrent.ExecutorService;
 import java.util.concurrent.Phaser;
 import java.util.concurrent.TimeUnit;
 import java.util.stream.LongStream;
+import java.util.stream.Stream;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
@@ -128,7 +129,9 @@ class DataServiceTest {
       return frames.stream()
           .map(ResponseFrame::getItemsList)
           .flatMap(Collection::stream)
-          .map(ResponseFrame.Item::getId)
+          .flatMap(
+              item ->
+                  item.hasGets() ? item.getGets().getIdsList().stream() : Stream.of(item.getId()))
           .sorted()
           .toList();
     }
@@ -176,6 +179,65 @@ class DataServiceTest {
     assertEquals(ids(2 * FRAME_ITEMS), client.answered());
     assertTrue(client.frames.stream().allMatch(frame -> frame.getFormat() == 1));
     assertTrue(client.frames.stream().allMatch(frame -> frame.getEpoch() == 1));
+  }
+
+  /** Returns a frame of packed gets with consecutive ids. */
+  private static RequestFrame packed(int firstId, String... keys) {
+    var frame = RequestFrame.newBuilder().setFormat(1);
+    var gets =
+        frame.addItemsBuilder().setHeader(HEADER.toBuilder().setShard(shardOfK())).getGetsBuilder();
+    for (int i = 0; i < keys.length; i++) {
+      gets.addIds(firstId + i).addKeys(ByteString.copyFromUtf8(keys[i]));
+    }
+    return frame.build();
+  }
+
+  private Client served(RequestFrame... frames) {
+    Client client = new Client();
+    ClientCall<RequestFrame, ResponseFrame> call = open(client);
+    call.request(1_000);
+    List.of(frames).forEach(call::sendMessage);
+    call.halfClose();
+    Await.result(client.closed);
+    return client;
+  }
+
+  @Test
+  void packedGetsShareOneItemAndOneReadPoint() {
+    ResponseFrame frame = served(packed(0, "k", "k", "k")).frames.remove();
+
+    assertTrue(frame.getAcceptsPackedGets());
+    assertEquals(ids(3), frame.getItems(0).getGets().getIdsList());
+    assertEquals("v", frame.getItems(0).getGets().getResults(2).getValue().toStringUtf8());
+    assertEquals(1, asked());
+  }
+
+  @Test
+  void everyPackedGetIsAnsweredOnceEvenIfItIsDeferredOrInvalid() {
+    node.row("k", new byte[200 << 10]);
+
+    Client client = served(packed(0, "k", "k", "k", "k"), packed(4, "k", ""));
+
+    assertEquals(Status.Code.OK, Await.result(client.closed).getCode());
+    assertEquals(ids(6), client.answered());
+    assertEquals(
+        List.of(5L),
+        client.frames.stream()
+            .flatMap(frame -> frame.getItemsList().stream())
+            .filter(item -> item.getOutcome().hasError())
+            .map(ResponseFrame.Item::getId)
+            .toList());
+  }
+
+  @Test
+  void packedGetsWithoutAnIdForEachKeyEndThePipeline() {
+    RequestFrame.Builder frame = packed(0, "k").toBuilder();
+    frame.getItemsBuilder(0).getGetsBuilder().addIds(1);
+
+    Status status = Await.result(served(frame.build()).closed);
+
+    assertTrue(
+        String.valueOf(status.getDescription()).contains("one id per key"), status::toString);
   }
 
   @Test

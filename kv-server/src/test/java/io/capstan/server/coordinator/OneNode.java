@@ -98,7 +98,10 @@ public final class OneNode {
   /** How often this node looked at its wall clock. */
   final AtomicInteger clockLooks = new AtomicInteger();
 
-  private final Placements placements = new Placements(new MembershipView(), Runnable::run);
+  /** The metadata against which completed operations check their placement. */
+  final MembershipView view = new MembershipView();
+
+  private final Placements placements = new Placements(view, Runnable::run);
   private final ManualScheduler clockRounds = new ManualScheduler();
   private final InstantSource clock = this::now;
 

@@ -64,8 +64,8 @@ class MetricsTest {
 
   @Test
   void requestsAreCountedAndTimedByTheirLabels() {
-    metrics.requestDone(KindCase.GET, Level.LEVEL_SESSION, "orders", 3_000_000);
-    metrics.requestDone(KindCase.GET, Level.LEVEL_SESSION, "orders", 3_000_000);
+    metrics.requestsDone(KindCase.GET, Level.LEVEL_SESSION, "orders", 3_000_000, 1);
+    metrics.requestsDone(KindCase.GET, Level.LEVEL_SESSION, "orders", 3_000_000, 1);
     String labels = "{keyspace=\"orders\",level=\"session\",operation=\"get\"}";
     assertScraped("capstan_request_duration_seconds_count" + labels + " 2");
     assertScraped("capstan_request_duration_seconds_sum" + labels + " 0.006");
@@ -75,9 +75,9 @@ class MetricsTest {
 
   @Test
   void requestsOfAKeyspaceAreSummedUpAsTheyAreScraped() {
-    metrics.requestDone(KindCase.GET, Level.LEVEL_SESSION, "orders", 3_000_000);
-    metrics.requestDone(KindCase.PUT, Level.LEVEL_UNSPECIFIED, "orders", 700_000_000);
-    metrics.requestDone(KindCase.PUT, Level.LEVEL_UNSPECIFIED, "", 60_000_000_000L);
+    metrics.requestsDone(KindCase.GET, Level.LEVEL_SESSION, "orders", 3_000_000, 1);
+    metrics.requestsDone(KindCase.PUT, Level.LEVEL_UNSPECIFIED, "orders", 700_000_000, 1);
+    metrics.requestsDone(KindCase.PUT, Level.LEVEL_UNSPECIFIED, "", 60_000_000_000L, 1);
     List<RequestTotals> requests = metrics.requests();
     assertEquals(
         List.of("none", "orders"), requests.stream().map(RequestTotals::getKeyspace).toList());
@@ -138,9 +138,9 @@ class MetricsTest {
   @Test
   void keyspacesBeyondTheBoundShareOneLabel() {
     for (int i = 0; i < KeyspaceLabels.KEYSPACES_MAX + 10; i++) {
-      metrics.requestDone(KindCase.GET, Level.LEVEL_STRONG, "k" + i, 1);
+      metrics.requestsDone(KindCase.GET, Level.LEVEL_STRONG, "k" + i, 1, 1);
     }
-    metrics.requestDone(KindCase.GET, Level.LEVEL_STRONG, "k0", 1);
+    metrics.requestsDone(KindCase.GET, Level.LEVEL_STRONG, "k0", 1, 1);
     String rest = "\",level=\"strong\",operation=\"get\"} ";
     assertScraped("_count{keyspace=\"k0" + rest + "2");
     assertScraped("_count{keyspace=\"k63" + rest + "1");
@@ -150,7 +150,7 @@ class MetricsTest {
 
   @Test
   void anOperationWithoutAKeyspaceIsLabelledNone() {
-    metrics.requestDone(KindCase.OPEN_SESSION, Level.LEVEL_UNSPECIFIED, "", 1);
+    metrics.requestsDone(KindCase.OPEN_SESSION, Level.LEVEL_UNSPECIFIED, "", 1, 1);
     assertScraped("{keyspace=\"none\",level=\"none\",operation=\"open_session\"} 1");
   }
 
@@ -189,7 +189,7 @@ class MetricsTest {
   }
 
   private void touchEverything() {
-    metrics.requestDone(KindCase.GET, Level.LEVEL_STRONG, "orders", 1_000);
+    metrics.requestsDone(KindCase.GET, Level.LEVEL_STRONG, "orders", 1_000, 1);
     metrics.requestFailed(
         KindCase.PUT, Level.LEVEL_UNSPECIFIED, "orders", 1_000, Failure.OVERLOADED);
     metrics.batchSubmitted(3, 1_000);

@@ -47,6 +47,7 @@ final class SimulatedNode {
   private final SimulatedClock clock;
   private @Nullable SimulatedProcess process;
   private @Nullable EventualNode server;
+  private int plainGets;
 
   SimulatedNode(
       String id,
@@ -212,12 +213,13 @@ final class SimulatedNode {
     disk.crash();
   }
 
-  /** Executes a client request. Does nothing while the node is down. */
+  /** Executes a client request, and packs every other get. Does nothing while the node is down. */
   void execute(Request request, Consumer<Response> answer) {
     inProcess(
         (on, target) -> {
-          var unused =
-              target.execute(request).thenAccept(response -> on.run(() -> answer.accept(response)));
+          boolean packs = PackedGet.isPossible(request) && plainGets++ % 2 == 0;
+          var done = packs ? PackedGet.execute(target, request, on) : target.execute(request);
+          var unused = done.thenAccept(response -> on.run(() -> answer.accept(response)));
         });
   }
 

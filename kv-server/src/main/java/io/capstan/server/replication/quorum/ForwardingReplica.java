@@ -4,6 +4,7 @@ import io.capstan.server.core.Row;
 import io.capstan.server.replication.quorum.merkle.MerkleRequest;
 import io.capstan.server.replication.quorum.merkle.MerkleResponse;
 import io.capstan.server.replication.quorum.merkle.SliceSum;
+import java.util.List;
 import java.util.Optional;
 import java.util.concurrent.CompletionStage;
 
@@ -33,6 +34,11 @@ public abstract class ForwardingReplica implements Replica {
   @Override
   public CompletionStage<Optional<Row>> read(ReplicaKey key) {
     return delegate.read(key);
+  }
+
+  @Override
+  public CompletionStage<KeyRows> readAll(List<ReplicaKey> keys) {
+    return delegate.readAll(keys);
   }
 
   @Override

@@ -15,6 +15,7 @@ import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 import java.util.concurrent.ScheduledExecutorService;
@@ -127,10 +128,32 @@ public final class QuorumOperations implements SliceQuorums, AutoCloseable {
   @Override
   public CompletionStage<Map<String, RowPage>> pages(
       PageRequest request, Collection<PageQuorum.Need> needs, long deadlineNanos) {
-    long now = ticker.nanos();
-    long millis = Math.max(1, Duration.ofNanos(deadlineNanos - now).toMillis());
-    PageQuorum pages = new PageQuorum(needs);
-    PageRun run = new PageRun(this, request.within(millis), pages, now, hedgeNanos, deadlineNanos);
+    long millis = Math.max(1, Duration.ofNanos(deadlineNanos - ticker.nanos()).toMillis());
+    PageRequest limited = request.within(millis);
+    return readInBulk(replica -> replica.page(limited), needs, deadlineNanos);
+  }
+
+  @Override
+  public CompletionStage<AgreedRows> readAgreed(
+      List<ReplicaKey> keys, List<String> nodes, int needed, long deadlineNanos) {
+    Function<Replica, CompletionStage<KeyRows>> request = replica -> replica.readAll(keys);
+    String nearest = nodes.get(0);
+    // The nearest replica is the coordinator's own, which responds at once and needs no hedging.
+    CompletionStage<AgreedRows> agreed =
+        needed == 1
+            ? ask(nearest, request).thenApply(rows -> new AgreedRows(rows, Set.of(nearest)))
+            : readInBulk(request, List.of(new PageQuorum.Need(nodes, needed)), deadlineNanos)
+                .thenApply(AgreedRows::of);
+    return agreed.exceptionally(noQuorum -> AgreedRows.none());
+  }
+
+  private <T> CompletionStage<Map<String, T>> readInBulk(
+      Function<Replica, CompletionStage<T>> request,
+      Collection<PageQuorum.Need> needs,
+      long deadlineNanos) {
+    BulkReadRun<T> run =
+        new BulkReadRun<>(
+            this, request, new PageQuorum(needs), ticker.nanos(), hedgeNanos, deadlineNanos);
     runs.add(run);
     run.begin();
     return run.result();

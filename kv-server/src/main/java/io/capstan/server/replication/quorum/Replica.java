@@ -7,6 +7,7 @@ import io.capstan.server.replication.quorum.merkle.MerkleRequest;
 import io.capstan.server.replication.quorum.merkle.MerkleResponse;
 import io.capstan.server.replication.quorum.merkle.SliceSum;
 import io.capstan.server.tracing.Span;
+import java.util.List;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
@@ -31,6 +32,14 @@ public interface Replica {
 
   /** Returns the row of a key, even if it is a tombstone or has expired. */
   CompletionStage<Optional<Row>> read(ReplicaKey key);
+
+  /**
+   * Returns the rows of keys of one keyspace, skipping those that cannot be returned at once and
+   * those beyond {@link KeyRows#BYTES_MAX}.
+   */
+  default CompletionStage<KeyRows> readAll(List<ReplicaKey> keys) {
+    return CompletableFuture.completedFuture(new KeyRows());
+  }
 
   /** Returns a page of rows in scan order, including tombstones and expired rows. */
   CompletionStage<RowPage> page(PageRequest request);

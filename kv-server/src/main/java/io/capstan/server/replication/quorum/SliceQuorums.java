@@ -7,6 +7,7 @@ import io.capstan.server.tracing.Span;
 import java.util.Collection;
 import java.util.List;
 import java.util.Map;
+import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 
 /** Quorum reads and writes on the replicas of EVENTUAL slices. Thread-safe; never blocks. */
@@ -34,6 +35,21 @@ public interface SliceQuorums {
    */
   CompletionStage<ReadResult> read(
       ReplicaKey key, List<String> nodes, int needed, SessionFloor floor, long deadlineNanos);
+
+  /**
+   * Reads keys that have the same replicas, with one request per replica and without read repair.
+   * Keys on which the read quorum does not agree are skipped, and so are all keys if there is no
+   * quorum. The caller must {@link #read} those.
+   *
+   * @param nodes the N replicas, in order of preference
+   * @param needed the read quorum R
+   * @param deadlineNanos the deadline on the ticker
+   * @return the rows; the stage never fails
+   */
+  default CompletionStage<AgreedRows> readAgreed(
+      List<ReplicaKey> keys, List<String> nodes, int needed, long deadlineNanos) {
+    return CompletableFuture.completedFuture(AgreedRows.none());
+  }
 
   /**
    * Reads a page from enough replicas to satisfy the quorum of each slice.

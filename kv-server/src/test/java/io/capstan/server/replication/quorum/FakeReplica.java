@@ -168,6 +168,11 @@ public final class FakeReplica implements Replica, AutoCloseable {
   }
 
   @Override
+  public CompletionStage<KeyRows> readAll(List<ReplicaKey> keys) {
+    return answer(() -> real.readAll(keys));
+  }
+
+  @Override
   public CompletionStage<RowPage> page(PageRequest request) {
     return answer(() -> real.page(request));
   }

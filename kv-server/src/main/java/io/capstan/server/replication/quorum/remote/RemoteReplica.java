@@ -3,6 +3,7 @@ package io.capstan.server.replication.quorum.remote;
 import io.capstan.error.CapstanException;
 import io.capstan.error.Failure;
 import io.capstan.peer.v1.Mutation;
+import io.capstan.peer.v1.ReadKeys;
 import io.capstan.peer.v1.ReplicaAnswer;
 import io.capstan.peer.v1.ReplicaRequest;
 import io.capstan.peer.v1.SliceSumAnswer;
@@ -11,6 +12,7 @@ import io.capstan.peer.v1.TreeSums;
 import io.capstan.runtime.Ticker;
 import io.capstan.server.core.Row;
 import io.capstan.server.core.quorum.LastWriteWins.Fate;
+import io.capstan.server.replication.quorum.KeyRows;
 import io.capstan.server.replication.quorum.KnownRows;
 import io.capstan.server.replication.quorum.PageRequest;
 import io.capstan.server.replication.quorum.Replica;
@@ -95,6 +97,14 @@ public final class RemoteReplica implements Replica {
   public CompletionStage<Optional<Row>> read(ReplicaKey key) {
     return send(key.keyspaceIncarnation(), ReplicaRequest.newBuilder().setRead(key.key()))
         .thenApply(answer -> ReplicaCodec.decode(answer.getRow()));
+  }
+
+  @Override
+  public CompletionStage<KeyRows> readAll(List<ReplicaKey> keys) {
+    var message = ReadKeys.newBuilder();
+    keys.forEach(key -> message.addKeys(key.key()));
+    return send(keys.get(0).keyspaceIncarnation(), ReplicaRequest.newBuilder().setReadKeys(message))
+        .thenApply(answer -> ReplicaCodec.decode(answer.getKeyRows()));
   }
 
   @Override

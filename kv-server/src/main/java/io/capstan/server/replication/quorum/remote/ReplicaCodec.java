@@ -4,11 +4,13 @@ import com.google.protobuf.ByteString;
 import com.google.protobuf.UnsafeByteOperations;
 import io.capstan.error.CapstanException;
 import io.capstan.error.Failure;
+import io.capstan.peer.v1.KeyRowsAnswer;
 import io.capstan.peer.v1.OtherRows;
 import io.capstan.peer.v1.ReplicaRow;
 import io.capstan.peer.v1.RowPageAnswer;
 import io.capstan.server.core.Row;
 import io.capstan.server.core.quorum.LastWriteWins;
+import io.capstan.server.replication.quorum.KeyRows;
 import io.capstan.server.replication.quorum.KnownRows;
 import io.capstan.server.replication.quorum.RowPage;
 import io.capstan.version.HybridTime;
@@ -66,6 +68,31 @@ public final class ReplicaCodec {
       throw malformed(String.valueOf(e.getMessage()));
     }
     throw malformed("its version is not a stamp");
+  }
+
+  static KeyRowsAnswer encode(KeyRows rows) {
+    var answer = KeyRowsAnswer.newBuilder();
+    for (int i = 0; i < rows.size(); i++) {
+      answer.addRows(encode(Optional.ofNullable(rows.row(i))));
+      if (!rows.has(i)) {
+        answer.addSkipped(i);
+      }
+    }
+    return answer.build();
+  }
+
+  static KeyRows decode(KeyRowsAnswer answer) {
+    KeyRows rows = new KeyRows();
+    int skipped = 0;
+    for (int i = 0; i < answer.getRowsCount(); i++) {
+      if (skipped < answer.getSkippedCount() && answer.getSkipped(skipped) == i) {
+        skipped++;
+        rows.skip();
+      } else {
+        rows.add(decode(answer.getRows(i)).orElse(null));
+      }
+    }
+    return rows;
   }
 
   static RowPageAnswer encode(RowPage page) {

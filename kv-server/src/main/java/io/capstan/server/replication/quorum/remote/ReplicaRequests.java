@@ -29,6 +29,7 @@ import io.capstan.server.replication.quorum.purge.Purge;
 import io.capstan.server.storage.ScanOrder;
 import io.capstan.server.tracing.Tracing;
 import java.nio.ByteBuffer;
+import java.util.ArrayList;
 import java.util.Collections;
 import java.util.List;
 import java.util.Map;
@@ -90,6 +91,13 @@ public final class ReplicaRequests {
           local
               .read(key(request, request.getRead()))
               .thenApply(row -> ReplicaAnswer.newBuilder().setRow(ReplicaCodec.encode(row)));
+      case READ_KEYS -> {
+        List<ReplicaKey> keys = new ArrayList<>(request.getReadKeys().getKeysCount());
+        request.getReadKeys().getKeysList().forEach(key -> keys.add(key(request, key)));
+        yield local
+            .readAll(keys)
+            .thenApply(rows -> ReplicaAnswer.newBuilder().setKeyRows(ReplicaCodec.encode(rows)));
+      }
       case PAGE -> page(local, page(request, request.getPage(), ScanOrder.FORWARD));
       case REVERSE_PAGE -> page(local, page(request, request.getReversePage(), ScanOrder.REVERSE));
       case SUM -> {

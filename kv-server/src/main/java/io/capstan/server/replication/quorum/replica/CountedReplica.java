@@ -4,6 +4,7 @@ import io.capstan.error.CapstanException;
 import io.capstan.error.Failure;
 import io.capstan.server.core.Row;
 import io.capstan.server.replication.quorum.ForwardingReplica;
+import io.capstan.server.replication.quorum.KeyRows;
 import io.capstan.server.replication.quorum.KnownRows;
 import io.capstan.server.replication.quorum.PageRequest;
 import io.capstan.server.replication.quorum.Replica;
@@ -15,6 +16,7 @@ import io.capstan.server.replication.quorum.merkle.MerkleRequest;
 import io.capstan.server.replication.quorum.merkle.MerkleResponse;
 import io.capstan.server.replication.quorum.merkle.SliceSum;
 import io.capstan.server.tracing.Span;
+import java.util.List;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
@@ -52,6 +54,11 @@ public final class CountedReplica extends ForwardingReplica {
   @Override
   public CompletionStage<Optional<Row>> read(ReplicaKey key) {
     return readIfComplete(() -> super.read(key));
+  }
+
+  @Override
+  public CompletionStage<KeyRows> readAll(List<ReplicaKey> keys) {
+    return readIfComplete(() -> super.readAll(keys));
   }
 
   @Override

@@ -5,6 +5,7 @@ import io.capstan.error.Failure;
 import io.capstan.ring.Token;
 import io.capstan.runtime.Ticker;
 import io.capstan.server.core.Row;
+import io.capstan.server.replication.quorum.KeyRows;
 import io.capstan.server.replication.quorum.PageRequest;
 import io.capstan.server.replication.quorum.Replica;
 import io.capstan.server.replication.quorum.ReplicaKey;
@@ -157,6 +158,28 @@ public final class LocalReplica implements Replica {
     } catch (RuntimeException e) {
       return CompletableFuture.failedFuture(e);
     }
+  }
+
+  /** Reads on the calling thread, and leaves unsynced and unreadable rows to {@link #read}. */
+  @Override
+  public CompletionStage<KeyRows> readAll(List<ReplicaKey> keys) {
+    KeyRows found = new KeyRows();
+    long bytes = 0;
+    for (int i = 0; i < keys.size() && bytes < KeyRows.BYTES_MAX; i++) {
+      byte[] diskKey = keys.get(i).toBytes();
+      try {
+        Row row = rows.get(diskKey);
+        if (writer.unsynced().contains(diskKey)) {
+          found.skip();
+        } else {
+          found.add(row);
+          bytes += row == null ? 0 : row.payload().size();
+        }
+      } catch (CorruptRowException | StoreException e) {
+        found.skip();
+      }
+    }
+    return CompletableFuture.completedFuture(found);
   }
 
   /** Skips requests that time out while queued, so that no work is wasted under overload. */

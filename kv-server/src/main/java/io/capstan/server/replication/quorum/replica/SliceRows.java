@@ -48,8 +48,12 @@ public final class SliceRows {
   }
 
   public Optional<Row> get(ReplicaKey key) {
-    byte[] diskKey = key.toBytes();
-    return Optional.ofNullable(store.get(diskKey)).map(value -> RowCodec.decode(diskKey, value));
+    return Optional.ofNullable(get(key.toBytes()));
+  }
+
+  @Nullable Row get(byte[] diskKey) {
+    byte[] value = store.get(diskKey);
+    return value == null ? null : RowCodec.decode(diskKey, value);
   }
 
   /** Returns a page from one snapshot, merged in scan order across the requested slices. */

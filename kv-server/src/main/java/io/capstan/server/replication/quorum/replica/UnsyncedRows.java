@@ -84,6 +84,12 @@ final class UnsyncedRows {
         .thenApply(done -> response);
   }
 
+  /** Returns true if a row of the key that was read before this call may be unsynced. */
+  boolean contains(byte[] key) {
+    Set<ByteBuffer> keys = batch.keys();
+    return !keys.isEmpty() && keys.contains(ByteBuffer.wrap(key));
+  }
+
   /** Returns the response once the current batch, if any, is synced. */
   <T> CompletionStage<T> onceAll(T response) {
     return batch.synced().thenApply(done -> response);

@@ -8,14 +8,19 @@ import io.capstan.runtime.Ticker;
 import io.capstan.server.core.Row;
 import io.capstan.server.replication.Await;
 import io.capstan.server.replication.quorum.FakeReplica;
+import io.capstan.server.replication.quorum.KeyRows;
 import io.capstan.server.replication.quorum.PageRequest;
 import io.capstan.server.replication.quorum.ReplicaKey;
 import io.capstan.server.replication.quorum.RowPage;
+import io.capstan.server.storage.RowStore;
 import io.capstan.server.storage.ScanOrder;
 import io.capstan.server.tracing.Tracing;
 import io.capstan.version.HybridTime;
 import io.capstan.version.Stamp;
 import java.util.List;
+import java.util.Optional;
+import java.util.stream.IntStream;
+import java.util.stream.Stream;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -66,6 +71,23 @@ class RemoteReplicaTest {
       PageRequest request = request(order, rows);
       assertEquals(Await.result(there.page(request)), Await.result(remote.page(request)));
     }
+  }
+
+  @Test
+  void severalKeysAreReadInOrderAndACorruptOneIsSkipped() {
+    fill();
+    List<ReplicaKey> keys =
+        Stream.of("kc", "absent", "kb", "ka")
+            .map(key -> new ReplicaKey(KEYSPACE, slice(key), text(key)))
+            .toList();
+    there.store.write(new RowStore.Batch().put(keys.get(2).toBytes(), new byte[20]));
+
+    KeyRows rows = Await.result(remote.readAll(keys));
+
+    assertEquals(
+        List.of(true, true, false, true), IntStream.range(0, 4).mapToObj(rows::has).toList());
+    assertEquals(Optional.empty(), Optional.ofNullable(rows.row(1)));
+    assertEquals(there.held(keys.get(3)), Optional.ofNullable(rows.row(3)));
   }
 
   @Test

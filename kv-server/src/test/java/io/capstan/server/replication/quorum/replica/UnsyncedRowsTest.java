@@ -32,7 +32,10 @@ class UnsyncedRowsTest {
     CompletableFuture<String> waits = read("c", "a");
     assertFalse(waits.isDone());
     assertTrue(read("b", "c").isDone(), "nobody waits for the sync of b");
+    assertTrue(rows.contains("a".getBytes(UTF_8)));
+    assertFalse(rows.contains("b".getBytes(UTF_8)));
     rows.synced();
+    assertFalse(rows.contains("a".getBytes(UTF_8)));
     assertEquals("answer", waits.join());
     assertTrue(read("a").isDone());
   }

@@ -10,27 +10,31 @@ import java.util.TreeMap;
 import java.util.TreeSet;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
+import java.util.function.Function;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
-/** An in-flight quorum read of one scan page. Thread-safe; effects run outside the lock. */
-final class PageRun implements QuorumOperations.Run {
+/**
+ * An in-flight quorum read of several rows, such as a scan page. It collects one response per node
+ * and repairs nothing. Thread-safe; effects run outside the lock.
+ */
+final class BulkReadRun<T> implements QuorumOperations.Run {
   private final QuorumOperations owner;
-  private final PageRequest request;
+  private final Function<Replica, CompletionStage<T>> request;
   private final long hedgeNanos;
   private final long deadlineNanos;
-  private final CompletableFuture<Map<String, RowPage>> result = new CompletableFuture<>();
+  private final CompletableFuture<Map<String, T>> result = new CompletableFuture<>();
   private volatile boolean ended;
   // Confined to the sweep.
   private long hedgeAtNanos;
   // Guarded by this.
   private final PageQuorum quorum;
-  private final Map<String, RowPage> pages = new TreeMap<>();
+  private final Map<String, T> pages = new TreeMap<>();
   private @Nullable CapstanException permanentFailure;
 
-  PageRun(
+  BulkReadRun(
       QuorumOperations owner,
-      PageRequest request,
+      Function<Replica, CompletionStage<T>> request,
       PageQuorum quorum,
       long nowNanos,
       long hedgeNanos,
@@ -43,7 +47,7 @@ final class PageRun implements QuorumOperations.Run {
     this.deadlineNanos = deadlineNanos;
   }
 
-  CompletionStage<Map<String, RowPage>> result() {
+  CompletionStage<Map<String, T>> result() {
     return result;
   }
 
@@ -89,8 +93,8 @@ final class PageRun implements QuorumOperations.Run {
     }
   }
 
-  private synchronized Map<String, RowPage> pages(PageEffect.Answer answer) {
-    Map<String, RowPage> answered = new TreeMap<>(pages);
+  private synchronized Map<String, T> pages(PageEffect.Answer answer) {
+    Map<String, T> answered = new TreeMap<>(pages);
     answered.keySet().retainAll(answer.nodes());
     return answered;
   }
@@ -113,7 +117,7 @@ final class PageRun implements QuorumOperations.Run {
   private void ask(String node) {
     var unused =
         owner
-            .ask(node, replica -> replica.page(request))
+            .ask(node, request)
             .whenComplete(
                 (page, failure) -> {
                   if (failure != null) {
@@ -124,7 +128,7 @@ final class PageRun implements QuorumOperations.Run {
                 });
   }
 
-  private List<PageEffect> answered(String node, RowPage page) {
+  private List<PageEffect> answered(String node, T page) {
     pages.put(node, page);
     return quorum.answered(node);
   }

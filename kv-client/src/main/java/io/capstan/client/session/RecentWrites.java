@@ -1,0 +1,21 @@
+package io.capstan.client.session;
+
+import java.util.Map;
+import java.util.concurrent.ConcurrentHashMap;
+
+/**
+ * The ticker time of a session's latest acknowledged write in each STRONG shard. It guides routing
+ * only, and no guarantee depends on it. Thread-safe.
+ */
+public final class RecentWrites {
+  private final Map<Integer, Long> latestNanos = new ConcurrentHashMap<>();
+
+  public void add(int shard, long nowNanos) {
+    latestNanos.put(shard, nowNanos);
+  }
+
+  public boolean hasAnyAfter(int shard, long nanos) {
+    Long latest = latestNanos.get(shard);
+    return latest != null && latest - nanos > 0;
+  }
+}
