@@ -55,6 +55,9 @@ final class PackedEventualGets {
       return completedFuture(PackedResponse.ALL_DEFERRED);
     }
     Read read = new Read(context, level, keys);
+    if (read.floor(keys.get(0)).isMetByAllOnly()) { // a read quorum would rarely suffice
+      return completedFuture(PackedResponse.ALL_DEFERRED);
+    }
     return quorum
         .readAgreed(keys, read.nodes, read.needed, context.request().deadlineNanos())
         .thenApply(read::response);
@@ -116,7 +119,7 @@ final class PackedEventualGets {
       return PackedResponse.of(header(agreed), results);
     }
 
-    private SessionFloor floor(ReplicaKey key) {
+    SessionFloor floor(ReplicaKey key) {
       return hasFloors ? EventualReads.floor(context, level, session, key) : SessionFloor.NONE;
     }
 

@@ -180,13 +180,10 @@ class PackedGetsTest {
     GetResult visible = result.getFound() ? result : GetResult.getDefaultInstance();
     assertEquals(single.outcome().getGet(), visible);
     assertEquals(single.header().getReceipt().getVersion(), result.getVersion());
-    if (single.header().getReceipt().getReplicasCount()
-        == packed.header().getReceipt().getReplicasCount()) { // an evicted floor asks all at once
-      assertEquals(single.header().getReceipt(), receipt(packed, result, key(key).slice()));
-      assertEquals(
-          single.header().getUnsettled().isEmpty(),
-          packed.header().getRowFloors().getSettled() || result.getVersion().isEmpty());
-    }
+    assertEquals(single.header().getReceipt(), receipt(packed, result, key(key).slice()));
+    assertEquals(
+        single.header().getUnsettled().isEmpty(),
+        packed.header().getRowFloors().getSettled() || result.getVersion().isEmpty());
   }
 
   @Test

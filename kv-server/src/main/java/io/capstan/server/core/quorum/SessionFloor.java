@@ -41,7 +41,7 @@ public record SessionFloor(Optional<Stamp> exact, Optional<Stamp> evicted) {
   }
 
   /** Returns true if all replicas must respond, unless one has a row as new as {@code evicted}. */
-  boolean isMetByAllOnly() {
+  public boolean isMetByAllOnly() {
     return exact.isEmpty() && evicted.isPresent();
   }
 

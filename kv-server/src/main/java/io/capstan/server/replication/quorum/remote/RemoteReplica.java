@@ -27,6 +27,7 @@ import io.capstan.server.tracing.Span;
 import java.nio.ShortBuffer;
 import java.util.List;
 import java.util.Optional;
+import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 import java.util.function.BooleanSupplier;
 import java.util.function.Function;
@@ -104,7 +105,22 @@ public final class RemoteReplica implements Replica {
     var message = ReadKeys.newBuilder();
     keys.forEach(key -> message.addKeys(key.key()));
     return send(keys.get(0).keyspaceIncarnation(), ReplicaRequest.newBuilder().setReadKeys(message))
-        .thenApply(answer -> ReplicaCodec.decode(answer.getKeyRows()));
+        .thenApply(answer -> ReplicaCodec.decode(answer.getKeyRows()))
+        .exceptionallyCompose(
+            failure ->
+                mayServeSingleKeys(CapstanException.from(failure).failure())
+                    ? CompletableFuture.completedFuture(new KeyRows())
+                    : CompletableFuture.failedFuture(failure));
+  }
+
+  /**
+   * Returns true if the node runs an earlier release, or may have refused only one key's slice. It
+   * then counts as having skipped all keys, so that the coordinator does not wait for another node.
+   */
+  private static boolean mayServeSingleKeys(Failure refusal) {
+    return refusal == Failure.OPERATION_UNSUPPORTED
+        || refusal == Failure.EPOCH_STALE
+        || refusal == Failure.NOT_A_REPLICA;
   }
 
   @Override

@@ -3,6 +3,8 @@ package io.capstan.server.replication.quorum.remote;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 
 import com.google.protobuf.ByteString;
+import io.capstan.error.CapstanException;
+import io.capstan.error.Failure;
 import io.capstan.ring.Token;
 import io.capstan.runtime.Ticker;
 import io.capstan.server.core.Row;
@@ -19,6 +21,7 @@ import io.capstan.version.HybridTime;
 import io.capstan.version.Stamp;
 import java.util.List;
 import java.util.Optional;
+import java.util.concurrent.CompletableFuture;
 import java.util.stream.IntStream;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.AfterEach;
@@ -88,6 +91,21 @@ class RemoteReplicaTest {
         List.of(true, true, false, true), IntStream.range(0, 4).mapToObj(rows::has).toList());
     assertEquals(Optional.empty(), Optional.ofNullable(rows.row(1)));
     assertEquals(there.held(keys.get(3)), Optional.ofNullable(rows.row(3)));
+  }
+
+  @Test
+  void aNodeOfAnEarlierReleaseSkipsAllKeysInsteadOfFailing() {
+    RemoteReplica older =
+        new RemoteReplica(
+            () -> true,
+            request ->
+                CompletableFuture.failedFuture(
+                    CapstanException.of(Failure.OPERATION_UNSUPPORTED, "unknown request")),
+            Ticker.system());
+
+    KeyRows rows = Await.result(older.readAll(List.of(new ReplicaKey(KEYSPACE, 0, text("k")))));
+
+    assertEquals(0, rows.size());
   }
 
   @Test
