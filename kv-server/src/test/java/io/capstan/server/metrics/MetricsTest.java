@@ -203,7 +203,6 @@ class MetricsTest {
     metrics.count(Metric.REQUEST_COALESCED, () -> 1);
     metrics.count(Metric.ROW_CACHE_LOOKUPS, () -> 1);
     metrics.count(Metric.ROW_CACHE_MISSES, () -> 1);
-    metrics.watch(Metric.ROW_CACHE_BYTES, () -> 1);
     metrics.count(Metric.EVENTUAL_HINTS_DROPPED, () -> 1);
     metrics.count(Metric.EVENTUAL_CONFLICTS, () -> 1);
     metrics.count(Metric.EVENTUAL_CONFLICTS_EVICTED, () -> 1);
