@@ -6,6 +6,7 @@ import java.util.List;
 import java.util.Set;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.TimeoutException;
+import java.util.concurrent.atomic.AtomicInteger;
 import java.util.function.Predicate;
 import org.apache.ratis.grpc.server.GrpcLogAppender;
 import org.apache.ratis.grpc.server.GrpcServicesImpl;
@@ -52,6 +53,7 @@ public final class CommitAppender extends GrpcLogAppender {
   private static final long TIMEOUT_MILLIS_MAX = 10;
   private static final long PAUSE_MILLIS = 500;
   private static final int DOUBLINGS_MAX = 7;
+  private static final int BACKTRACK_MAX = 1024;
   private static final TimeDuration READ_TIMEOUT = TimeDuration.ONE_SECOND;
 
   private long notifiedCommit = -1;
@@ -77,6 +79,9 @@ public final class CommitAppender extends GrpcLogAppender {
 
   /** Whether the follower is a new replica that is no longer wanted. Set by any thread. */
   private volatile boolean abandoned;
+
+  /** The number of entries to skip at the next mismatch. Updated by the response handlers. */
+  private final AtomicInteger backtrack = new AtomicInteger();
 
   public CommitAppender(RaftServer.Division server, LeaderState leader, FollowerInfo follower) {
     super(server, leader, follower);
@@ -132,6 +137,23 @@ public final class CommitAppender extends GrpcLogAppender {
 
   private boolean isAbandoned() {
     return abandoned && isNewcomer();
+  }
+
+  /**
+   * Doubles the step with which the search for the last matching entry moves back. Ratis moves back
+   * one entry per rejection and backs off as after an error, so a long uncommitted suffix on the
+   * follower could outlast the term. A follower corrects an index that is below its commit index.
+   */
+  @Override
+  protected long getNextIndexForInconsistency(long requestFirstIndex, long replyNextIndex) {
+    long next = super.getNextIndexForInconsistency(requestFirstIndex, replyNextIndex);
+    if (replyNextIndex != requestFirstIndex - 1) {
+      return next; // the preceding entry was not the cause
+    }
+    long skipped = backtrack.getAndUpdate(step -> Math.min(2 * step + 1, BACKTRACK_MAX));
+    // Going further back would resend acknowledged entries, or cause a snapshot transfer.
+    long lowest = Math.max(getFollower().getMatchIndex(), getRaftLog().getStartIndex()) + 1;
+    return Math.min(next, Math.max(lowest, next - skipped));
   }
 
   @Override
