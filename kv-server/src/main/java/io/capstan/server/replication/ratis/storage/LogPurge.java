@@ -37,12 +37,12 @@ public final class LogPurge {
   public static void of(
       RaftServer.Division division, Path log, LogPosition durable, long held, LogSize kept)
       throws IOException {
-    List<Segment> segments = Segment.in(log);
+    List<Segment> segments = Segment.closedIn(log);
     // Keep the last entry that all voters have: the next append names it as the previous entry.
     long unneeded = Math.max(committedByAll(division) - 1, lastBeyond(segments, kept));
     // A replica that is being added is not yet a voter, so only the hold protects its entries.
     long last = Math.min(unneeded, Math.min(held, durable.index()) - 1);
-    if (!segments.isEmpty() && !segments.get(0).isOpen() && segments.get(0).end() <= last) {
+    if (!segments.isEmpty() && segments.get(0).end() <= last) {
       var unused = division.getRaftLog().purge(last);
     }
   }

@@ -7,6 +7,7 @@ import java.nio.file.Path;
 import java.util.Comparator;
 import java.util.List;
 import java.util.Objects;
+import java.util.function.Predicate;
 import java.util.stream.Stream;
 import org.apache.ratis.server.raftlog.segmented.LogSegmentPath;
 import org.jspecify.annotations.Nullable;
@@ -37,11 +38,26 @@ record Segment(LogSegmentPath file, long start, long end) {
 
   /** Returns a log directory's segments in index order, or none if it does not exist. */
   static List<Segment> in(Path directory) throws IOException {
+    return in(directory, file -> !isOpen(file) || file.toFile().length() > 0);
+  }
+
+  /** Returns the closed segments in index order. Safe while Ratis is writing the log. */
+  static List<Segment> closedIn(Path directory) throws IOException {
+    return in(directory, file -> !isOpen(file));
+  }
+
+  private static boolean isOpen(Path file) {
+    return String.valueOf(file.getFileName()).startsWith("log_inprogress_");
+  }
+
+  /** {@code wanted} must reject an empty open segment, which Ratis's name matcher would delete. */
+  private static List<Segment> in(Path directory, Predicate<Path> wanted) throws IOException {
     if (!Files.isDirectory(directory)) {
       return List.of();
     }
     try (Stream<Path> files = Files.list(directory)) {
       return files
+          .filter(wanted)
           .map(Segment::of)
           .filter(Objects::nonNull)
           .sorted(Comparator.comparingLong(Segment::start))
