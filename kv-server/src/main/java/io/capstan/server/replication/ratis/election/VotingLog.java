@@ -29,6 +29,9 @@ import org.apache.ratis.thirdparty.com.google.protobuf.ByteString;
  * the entries that it received while it was not a full voter. That is safe when only this replica
  * changes: such an entry commits on a majority of the other voters, and every quorum that can elect
  * a candidate includes one of those.
+ *
+ * <p>A replica that leaves an even number of voters also ignores the entries since their last
+ * configuration entry, because a majority of those voters includes a majority of the others.
  */
 final class VotingLog {
   private VotingLog() {}
@@ -78,14 +81,24 @@ final class VotingLog {
         return group.lastEntry();
       }
       if (previous.contains(self)) { // the entry that begins this replica's removal
-        return i == 0
+        int last = previous.size() % 2 == 0 ? configurationBefore(entries, i) : i - 1;
+        return last < 0
             ? group.applied()
-            : new LogPosition(entries[i - 1].getTerm(), entries[i - 1].getIndex());
+            : new LogPosition(entries[last].getTerm(), entries[last].getIndex());
       }
     }
     // The replica was never a full voter within this log. Every eligible candidate has the entries
     // applied here.
     return group.applied();
+  }
+
+  /** Returns the position of the last configuration entry before the given one, or -1. */
+  private static int configurationBefore(LogEntryHeader[] entries, int position) {
+    int i = position - 1;
+    while (i >= 0 && entries[i].getLogEntryBodyCase() != LogEntryBodyCase.CONFIGURATIONENTRY) {
+      i--;
+    }
+    return i;
   }
 
   private static boolean differOnlyIn(ByteString peer, Set<ByteString> a, Set<ByteString> b) {

@@ -92,6 +92,21 @@ class VoteRequestsTest {
   }
 
   @Test
+  void aReplicaThatLeavesFourVotersIgnoresTheEntriesSinceTheirConfiguration() throws IOException {
+    RaftPeerSpec n4 = new RaftPeerSpec("n4", "d1", "127.0.0.1:" + UnusedPorts.one());
+    stage(
+        configuration(0, List.of(n1, n2, n3), List.of()),
+        configuration(1, List.of(n1, n2, n3, n4), List.of(n1, n2, n3)),
+        configuration(2, List.of(n1, n2, n3, n4), List.of()),
+        entry(1, 3),
+        configuration(4, List.of(n2, n3, n4), List.of(n1, n2, n3, n4)),
+        entry(1, 5));
+
+    assertFalse(votesFor(n3, 2, 1));
+    assertTrue(votesFor(n3, 3, 2));
+  }
+
+  @Test
   void aReplicaThatRelease2SwapsOutIgnoresNoEntry() throws IOException {
     RaftPeerSpec added = new RaftPeerSpec("n4", "d1", "127.0.0.1:" + UnusedPorts.one());
     stage(
