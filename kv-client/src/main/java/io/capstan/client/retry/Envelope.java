@@ -19,7 +19,7 @@ import org.jspecify.annotations.Nullable;
 
 /** Builds attempt headers and resolves a request's session and replica affinity. Thread-safe. */
 final class Envelope {
-  /** How long followers may take to learn that a write has committed, and to apply it. */
+  /** Expected delay between the commit of a write and its application on followers. */
   static final long FOLLOWER_LAG_NANOS = TimeUnit.MILLISECONDS.toNanos(20);
 
   private final HeldToken defaultToken;
