@@ -5,7 +5,7 @@
 #
 #   HARNESS  a directory with an external load generator (bench.sh) to use instead
 #   LABEL    the name of the results
-#   CASES    GET_PERCENT:VALUE_BYTES:uniform|zipf:IN_FLIGHT,...
+#   CASES    GET_PERCENT:VALUE_BYTES:uniform|zipf:IN_FLIGHT[@RATE],...
 #   OPTION   for the load generator, such as --load 100 --warmup 60 --prop level=session
 #
 # Environment:

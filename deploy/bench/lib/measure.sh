@@ -30,13 +30,14 @@ generate_load() {
 
 # expand_cases LIST: converts put:1,95:256:zipf to the load generator's 0:100:uniform:1,...
 expand_cases() {
-  local items item expanded=() syntax='^(put|get|100|[1-9]?[0-9]):([1-9][0-9]{0,4})(:zipf)?$'
+  local items item expanded=()
+  local syntax='^(put|get|100|[1-9]?[0-9]):([1-9][0-9]{0,4})(:zipf)?(@[1-9][0-9]{0,6})?$'
   IFS=, read -ra items <<<"$1"
   for item in "${items[@]}"; do
     [[ $item =~ $syntax ]] ||
-      fail 2 "'$item' is not a case; examples are put:1, get:256 and 95:256:zipf"
+      fail 2 "'$item' is not a case; examples are put:1, get:256, 95:256:zipf and 95:4096@10000"
     local mix=${BASH_REMATCH[1]/put/0} distribution=${BASH_REMATCH[3]:-:uniform}
-    expanded+=("${mix/get/100}:$value_bytes$distribution:${BASH_REMATCH[2]}")
+    expanded+=("${mix/get/100}:$value_bytes$distribution:${BASH_REMATCH[2]}${BASH_REMATCH[4]}")
   done
   (IFS=, && echo "${expanded[*]}")
 }

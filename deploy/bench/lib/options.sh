@@ -13,9 +13,9 @@ Stores, measured in the given order (default: all that are installed):
   strong              Capstan, STRONG keyspace           beside rheakv, ignite, etcd
   etcd-api            Capstan through jetcd              beside etcd
   session             Capstan, SESSION gets
-  local               Capstan, gets from any replica     beside echo (a bare gRPC stream)
-  eventual-majority   Capstan, EVENTUAL keyspace         beside cassandra, valkey
-  eventual-one        the same at quorum ONE             beside cassandra
+  local               Capstan, gets from any replica     beside valkey, echo (a bare gRPC stream)
+  eventual-majority   Capstan, EVENTUAL keyspace         beside strong, cassandra, valkey
+  eventual-one        the same at quorum ONE             beside strong, cassandra, valkey
   eventual-interval   the same, synced once per second   beside valkey
   eventual            those three on one cluster
 etcd needs etcd on the PATH, valkey needs valkey-server and valkey-cli, and cassandra needs Java 17
@@ -24,9 +24,11 @@ etcd needs etcd on the PATH, valkey needs valkey-server and valkey-cli, and cass
 Options:
   --quick             a rough result in minutes: fewer stores, cases and keys
   --baseline COMMIT   compare Capstan with this commit, in alternating rounds (default stores:
-                      strong, session and eventual-majority; with --quick, strong)
+                      strong, session and eventual-majority; with --quick, strong). Other stores
+                      are measured once per round, and compared with the candidate
   --candidate COMMIT  with --baseline, measure this commit instead of the working tree
-  --cases LIST        cases for every store, as put|get|GET_PERCENT:IN_FLIGHT[:zipf],...
+  --cases LIST        cases for every store, as put|get|GET_PERCENT:IN_FLIGHT[:zipf][@RATE],...
+                      With @RATE, that many operations start per second, up to IN_FLIGHT at once
   --rounds N          repetitions of the list of stores (1; with --baseline, 3)
   --warm-up SECONDS   load before a store is measured (WARM_UP or 60; with --quick, 15)
   --seconds SECONDS   measured time of each case (SECONDS_EACH or 8; with --quick, 4)
@@ -129,7 +131,6 @@ apply_defaults() {
 }
 
 check_options() {
-  local store
   check_number --rounds "$rounds" 1 1000
   check_number --warm-up "$warm_up" 0 86400
   check_number --seconds "$seconds" 1 86400
@@ -139,8 +140,5 @@ check_options() {
   [ -z "$cases" ] || expand_cases "$cases" >/dev/null
   [ -z "$report" ] || [ -f "$report" ] || fail 2 "there is no results file $report"
   [ -z "$candidate" ] || [ -n "$baseline" ] || fail 2 "--candidate needs --baseline"
-  for store in "${stores[@]}"; do
-    [ -z "$baseline" ] || is_capstan "$store" ||
-      fail 2 "--baseline compares commits of Capstan, so it cannot measure $store"
-  done
+  [[ -z $harness || $cases != *@* ]] || fail 2 "an external harness cannot run cases with @RATE"
 }

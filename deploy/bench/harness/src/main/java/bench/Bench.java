@@ -23,7 +23,7 @@ import picocli.CommandLine.Option;
 @Command(name = "bench", description = "Measures a running store and appends JSON lines to a file.")
 public final class Bench implements Callable<Integer> {
   /** Exercises both puts and gets, so that the JIT compiles both paths before the first case. */
-  private static final Workload MIXED_WARM_UP = new Workload(30, 100, false, 128);
+  private static final Workload MIXED_WARM_UP = new Workload(30, 100, false, 128, 0);
 
   private static final Duration DRAIN_TIMEOUT = Duration.ofSeconds(40);
 
@@ -39,7 +39,10 @@ public final class Bench implements Callable<Integer> {
   @Option(names = "--out", required = true, description = "The results file.")
   private Path out;
 
-  @Option(names = "--cases", split = ",", description = "GET_PERCENT:BYTES:uniform|zipf:IN_FLIGHT")
+  @Option(
+      names = "--cases",
+      split = ",",
+      description = "GET_PERCENT:BYTES:uniform|zipf:IN_FLIGHT[@RATE]")
   private List<Workload> cases = new ArrayList<>();
 
   @Option(names = "--pids", split = ",", description = "The servers, for their CPU usage.")
@@ -114,7 +117,10 @@ public final class Bench implements Callable<Integer> {
   private Measurement measure(
       KvAdapter store, Dataset dataset, Workload workload, double warmUp, double measured)
       throws IOException, InterruptedException {
-    ClosedLoop loop = new ClosedLoop(store, dataset, workload);
+    Loop loop =
+        workload.rate() == 0
+            ? new ClosedLoop(store, dataset, workload)
+            : new OpenLoop(store, dataset, workload);
     loop.start(starter);
     Thread.sleep(Math.round(warmUp * 1000));
     loop.nextInterval();

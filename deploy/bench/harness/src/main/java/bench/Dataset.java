@@ -14,7 +14,6 @@ final class Dataset {
   /** The skew of the Zipfian distribution, as in YCSB. */
   private static final double THETA = 0.99;
 
-  private static final int LOAD_IN_FLIGHT = 64;
   private static final int LOAD_TIMEOUT_SECONDS = 120;
 
   private final byte[][] keys;
@@ -68,7 +67,9 @@ final class Dataset {
    */
   int load(KvAdapter store, int valueBytes) throws InterruptedException {
     byte[] value = randomValue(valueBytes);
-    Semaphore permits = new Semaphore(LOAD_IN_FLIGHT);
+    // Only fast stores are given many keys, and those load faster in larger batches.
+    int inFlight = Math.max(64, Math.min(1000, keys.length / 400));
+    Semaphore permits = new Semaphore(inFlight);
     Failures failures = new Failures();
     for (byte[] key : keys) {
       acquire(permits, 1);
@@ -83,7 +84,7 @@ final class Dataset {
                 permits.release();
               });
     }
-    acquire(permits, LOAD_IN_FLIGHT);
+    acquire(permits, inFlight);
     requireFew(failures);
     return failures.count();
   }

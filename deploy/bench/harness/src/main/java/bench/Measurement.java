@@ -19,6 +19,9 @@ record Measurement(
     fields.put("label", label);
     fields.put("mix", workload.mix());
     fields.put("c", workload.inFlight());
+    if (workload.rate() > 0) {
+      fields.put("rate", workload.rate());
+    }
     fields.put("value", workload.valueBytes());
     fields.put("dist", workload.distribution());
     fields.put("keys", keys);
@@ -31,11 +34,12 @@ record Measurement(
   String describe() {
     return String.format(
         Locale.ROOT,
-        "%s, %s, %d in flight: %,.0f ops/s, %,d failed",
+        "%s, %s, %d in flight: %,.0f ops/s, p99 %.1f ms, %,d failed",
         workload.mix(),
         workload.distribution(),
         workload.inFlight(),
         tally.all().getTotalCount() / usage.elapsed(),
+        tally.all().getValueAtPercentile(99) / 1e6,
         tally.failures().count());
   }
 
@@ -71,5 +75,6 @@ record Measurement(
     fields.put("other_cpu", (usage.machine() - usage.client() - usage.servers()) / seconds);
     fields.put("steal", usage.steal() / seconds);
     fields.put("flush_s", Math.round(usage.flushes() / seconds));
+    fields.put("server_peak_mib", usage.serverPeakKib() / 1024);
   }
 }

@@ -16,9 +16,16 @@ import java.util.List;
  * @param machine CPU time of all processes and the kernel
  * @param steal CPU time that the hypervisor gave to other guests
  * @param flushes the number of flush requests that the disks completed
+ * @param serverPeakKib the largest resident set that any server has had
  */
 record Usage(
-    double elapsed, double client, double servers, double machine, double steal, long flushes) {
+    double elapsed,
+    double client,
+    double servers,
+    double machine,
+    double steal,
+    long flushes,
+    long serverPeakKib) {
   private static final double TICKS_PER_SECOND = 100;
 
   /** The index of the flush count in a block device's statistics, since Linux 5.5. */
@@ -38,7 +45,8 @@ record Usage(
         serverPids.stream().mapToDouble(Usage::cpuSeconds).sum(),
         seconds(cpu, 1, 2, 3, 6, 7),
         seconds(cpu, 8),
-        diskFlushes());
+        diskFlushes(),
+        peakKib(serverPids));
   }
 
   Usage since(Usage earlier) {
@@ -48,7 +56,8 @@ record Usage(
         servers - earlier.servers,
         machine - earlier.machine,
         steal - earlier.steal,
-        flushes - earlier.flushes);
+        flushes - earlier.flushes,
+        serverPeakKib);
   }
 
   private static double cpuSeconds(long pid) {
@@ -57,6 +66,18 @@ record Usage(
             .flatMap(process -> process.info().totalCpuDuration())
             .orElseThrow(() -> new IllegalStateException("server process " + pid + " has exited"));
     return time.toNanos() / 1e9;
+  }
+
+  private static long peakKib(List<Long> pids) throws IOException {
+    long peak = 0;
+    for (long pid : pids) {
+      for (String line : Files.readAllLines(Path.of("/proc/" + pid + "/status"))) {
+        if (line.startsWith("VmHWM:")) {
+          peak = Math.max(peak, Long.parseLong(fields(line)[1]));
+        }
+      }
+    }
+    return peak;
   }
 
   private static double seconds(String[] ticks, int... columns) {

@@ -9,24 +9,27 @@ import java.util.regex.Pattern;
  * @param getPercent the percentage of operations that are gets; the others are puts
  * @param valueBytes the size of each value that is written
  * @param zipfian whether keys follow a Zipfian rather than a uniform distribution
- * @param inFlight the number of concurrent operations
+ * @param inFlight the number of concurrent operations, or its limit if there is a rate
+ * @param rate the operations to start per second, or 0 for a closed loop
  */
-record Workload(int getPercent, int valueBytes, boolean zipfian, int inFlight) {
+record Workload(int getPercent, int valueBytes, boolean zipfian, int inFlight, int rate) {
   private static final Pattern SYNTAX =
-      Pattern.compile("(100|\\d{1,2}):(\\d{1,7}):(uniform|zipf):([1-9]\\d{0,4})");
+      Pattern.compile(
+          "(100|\\d{1,2}):(\\d{1,7}):(uniform|zipf):([1-9]\\d{0,4})(?:@([1-9]\\d{0,6}))?");
 
-  /** Parses a case such as {@code 95:100:zipf:256}. */
+  /** Parses a case such as {@code 95:100:zipf:256} or {@code 95:100:zipf:4096@10000}. */
   static Workload parse(String text) {
     Matcher parts = SYNTAX.matcher(text);
     if (!parts.matches()) {
       throw new IllegalArgumentException(
-          "expected GET_PERCENT:VALUE_BYTES:uniform|zipf:IN_FLIGHT, such as 95:100:zipf:256");
+          "expected GET_PERCENT:VALUE_BYTES:uniform|zipf:IN_FLIGHT[@RATE], such as 95:100:zipf:256");
     }
     return new Workload(
         Integer.parseInt(parts.group(1)),
         Integer.parseInt(parts.group(2)),
         parts.group(3).equals("zipf"),
-        Integer.parseInt(parts.group(4)));
+        Integer.parseInt(parts.group(4)),
+        parts.group(5) == null ? 0 : Integer.parseInt(parts.group(5)));
   }
 
   /** Returns the name of the operation mix in results. */

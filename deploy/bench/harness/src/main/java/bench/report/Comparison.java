@@ -8,15 +8,17 @@ import java.util.stream.DoubleStream;
 
 /** One benchmark case measured on Capstan and a peer, or on a candidate commit and its baseline. */
 record Comparison(Summary subject, Summary reference) {
-  /** For each Capstan configuration, the labels of the stores that give the same guarantee. */
+  /**
+   * For each Capstan configuration, the labels of the stores that a user would weigh it against.
+   */
   private static final Map<String, List<String>> PEERS =
       Map.of(
           "strong", List.of("rheakv", "ignite", "etcd"),
           "etcd-api", List.of("etcd"),
-          "eventual-majority", List.of("cassandra-majority", "valkey"),
+          "eventual-majority", List.of("cassandra-majority", "valkey", "strong"),
           "eventual-interval", List.of("valkey-interval"),
-          "eventual-one", List.of("cassandra-one"),
-          "local", List.of("echo"));
+          "eventual-one", List.of("cassandra-one", "valkey", "strong"),
+          "local", List.of("echo", "valkey"));
 
   /** Returns every pair of summaries that can be compared. */
   static List<Comparison> among(List<Summary> summaries) {
@@ -33,12 +35,17 @@ record Comparison(Summary subject, Summary reference) {
   }
 
   private static boolean isComparable(Sample.Series subject, Sample.Series reference) {
-    if (subject.side().isEmpty()) {
-      return PEERS.getOrDefault(subject.label(), List.of()).contains(reference.label());
+    if (subject.side().equals("baseline")) {
+      return false;
     }
-    return subject.label().equals(reference.label())
-        && subject.side().equals("candidate")
-        && reference.side().equals("baseline");
+    return reference.side().equals("baseline")
+        ? subject.label().equals(reference.label()) && subject.side().equals("candidate")
+        : PEERS.getOrDefault(subject.label(), List.of()).contains(reference.label());
+  }
+
+  /** Returns true if the reference is the baseline commit rather than another store. */
+  boolean isOfCommits() {
+    return reference.series().side().equals("baseline");
   }
 
   /** Returns the ratio of the median throughputs, or empty if the reference served nothing. */

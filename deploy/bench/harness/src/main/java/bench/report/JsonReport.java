@@ -37,7 +37,7 @@ final class JsonReport {
   private static String comparison(Comparison comparison) {
     Map<String, Object> fields = identify("ratio", comparison.subject());
     Sample.Series reference = comparison.reference().series();
-    fields.put("reference", reference.side().isEmpty() ? reference.label() : reference.build());
+    fields.put("reference", comparison.isOfCommits() ? reference.build() : reference.label());
     comparison.ratio().ifPresent(ratio -> fields.put("ratio", ratio));
     comparison.ratiosByRound().ifPresent(ratios -> fields.put("ratio_min", ratios.min()));
     comparison.ratiosByRound().ifPresent(ratios -> fields.put("ratio_max", ratios.max()));
@@ -57,6 +57,9 @@ final class JsonReport {
     fields.put("c", summary.benchmarkCase().inFlight());
     fields.put("value", summary.benchmarkCase().valueBytes());
     fields.put("dist", summary.benchmarkCase().distribution());
+    if (summary.benchmarkCase().rate() > 0) {
+      fields.put("rate", summary.benchmarkCase().rate());
+    }
     return fields;
   }
 }

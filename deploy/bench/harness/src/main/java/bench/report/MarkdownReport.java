@@ -32,11 +32,12 @@ final class MarkdownReport {
   }
 
   private void addComparisons(List<Comparison> all) {
-    for (List<Comparison> table : group(all, comparison -> comparison.subject().series())) {
-      if (table.get(0).subject().series().side().isEmpty()) {
-        addPeers(table);
-      } else {
+    for (List<Comparison> table :
+        group(all, c -> List.<Object>of(c.subject().series(), c.isOfCommits()))) {
+      if (table.get(0).isOfCommits()) {
         addCommits(table);
+      } else {
+        addPeers(table);
       }
       lines.add("");
     }
@@ -91,7 +92,7 @@ final class MarkdownReport {
               row.series().describe(),
               Integer.toString(row.samples().size()),
               rateAndRange(row),
-              row.median("p50_us").map(micros -> fixed(micros / 1000, 1)).orElse(""),
+              row.median("p50_us").map(micros -> fixed(micros / 1000, 2)).orElse(""),
               row.median("p99_us").map(micros -> fixed(micros / 1000, 1)).orElse(""),
               row.microsPerOperation("server_cpu").map(micros -> fixed(micros, 1)).orElse(""),
               row.microsPerOperation("client_cpu").map(micros -> fixed(micros, 1)).orElse("")));

@@ -2,17 +2,19 @@ package bench.report;
 
 import bench.Json;
 import java.io.IOException;
+import java.util.Locale;
 import java.util.Map;
 import java.util.OptionalDouble;
 
 /** One line of a results file: one case, measured once. */
 record Sample(Map<String, String> fields) {
   /** The parameters of a case. Only samples with equal parameters are compared. */
-  record Case(String mix, String distribution, int inFlight, int valueBytes) {
+  record Case(String mix, String distribution, int inFlight, int valueBytes, int rate) {
     String describe() {
       return mix.replaceFirst("(\\d+)get/(\\d+)put", "$1 get, $2 put")
           + (distribution.equals("zipf") ? ", zipfian" : "")
-          + (valueBytes == 100 ? "" : ", " + valueBytes + " bytes");
+          + (valueBytes == 100 ? "" : ", " + valueBytes + " bytes")
+          + (rate == 0 ? "" : String.format(Locale.ROOT, ", at %,d/s", rate));
     }
   }
 
@@ -44,7 +46,11 @@ record Sample(Map<String, String> fields) {
 
   Case benchmarkCase() {
     return new Case(
-        text("mix"), text("dist"), (int) number("c").orElse(0), (int) number("value").orElse(100));
+        text("mix"),
+        text("dist"),
+        (int) number("c").orElse(0),
+        (int) number("value").orElse(100),
+        (int) number("rate").orElse(0));
   }
 
   double throughput() {

@@ -51,6 +51,30 @@ class ReportTest {
   }
 
   @Test
+  void onlyTheCandidateIsComparedWithPeers() throws IOException {
+    List<Summary> summaries =
+        Report.summarize(
+            List.of(
+                commit("baseline", 1, 1000),
+                commit("candidate", 1, 3000),
+                line("rheakv", 2000, "")));
+
+    assertEquals(2, Comparison.among(summaries).size());
+    assertHasLine("| put | 1 | 3,000 | 2,000 | **1.50** |", summaries);
+    assertHasLine("| put | 1 | 1,000 | 3,000 | **3.00** | 3.00-3.00 | 0.33 |", summaries);
+  }
+
+  @Test
+  void eachRateIsACaseOfItsOwn() throws IOException {
+    List<Summary> summaries =
+        Report.summarize(
+            List.of(
+                line("session", 999, ",\"rate\":1000"), line("session", 1500, ",\"rate\":2000")));
+
+    assertHasLine("| put, at 2,000/s | 1 | session | 1 | 1,500 |  |  |  |  |", summaries);
+  }
+
+  @Test
   void aFileOfSomethingElseIsRejected() {
     for (String line : List.of("text", "[]", "{\"label\":\"strong\"}", "{\"label\":")) {
       assertThrows(IOException.class, () -> Report.summarize(List.of(line)), line);

@@ -17,7 +17,7 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 import org.junit.jupiter.api.Test;
 
-class ClosedLoopTest {
+class LoopTest {
   private final ManualStore store = new ManualStore();
 
   @Test
@@ -43,7 +43,7 @@ class ClosedLoopTest {
     store.pending.remove().complete(null);
     store.pending.remove().completeExceptionally(new IOException("a \"quoted\"\nreason"));
 
-    Usage usage = new Usage(2, 1, 2, 3.5, 0, 10);
+    Usage usage = new Usage(2, 1, 2, 3.5, 0, 10, 2048);
     Workload workload = Workload.parse("100:10:zipf:1");
     Map<String, String> line =
         Json.read(new Measurement("x", workload, 9, loop.nextInterval(), usage, true).toJson());
@@ -62,6 +62,25 @@ class ClosedLoopTest {
   }
 
   @Test
+  void anOpenLoopFollowsItsScheduleUpToTheLimitAndCountsTheWait() {
+    OpenLoop loop = new OpenLoop(store, new Dataset(9), Workload.parse("0:10:uniform:4@2"));
+    long second = Duration.ofSeconds(1).toNanos();
+    long origin = System.nanoTime() - 10 * second;
+    loop.issueDue(origin, second);
+    assertEquals(3, store.pending.size());
+    loop.issueDue(origin, 10 * second);
+    assertEquals(4, store.pending.size());
+
+    store.pending.remove().complete("ok");
+    loop.issueDue(origin, 10 * second);
+    store.pending.forEach(operation -> operation.complete("ok"));
+
+    Tally tally = loop.nextInterval();
+    assertEquals(5, tally.puts().getTotalCount());
+    assertTrue(tally.puts().getMinValue() > 7 * second, "the fifth put was due 8 s ago");
+  }
+
+  @Test
   void loadingWritesDistinctKeys() throws Exception {
     store.immediate = 1000;
     assertEquals(0, new Dataset(1000).load(store, 10));
@@ -70,7 +89,8 @@ class ClosedLoopTest {
 
   @Test
   void aMalformedCaseIsRejected() {
-    for (String text : Set.of("put", "101:1:zipf:1", "0:1:normal:1", "0:1:zipf:0")) {
+    for (String text :
+        Set.of("put", "101:1:zipf:1", "0:1:normal:1", "0:1:zipf:0", "0:1:zipf:1@0")) {
       assertThrows(IllegalArgumentException.class, () -> Workload.parse(text), text);
     }
   }
