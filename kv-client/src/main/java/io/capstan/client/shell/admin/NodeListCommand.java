@@ -108,7 +108,7 @@ final class NodeListCommand implements Callable<Integer> {
               List<Member> members = new ArrayList<>();
               states.forEach((id, state) -> members.add(member(view, id, state.join())));
               String moves =
-                  view.movesLeft().none() ? "nothing moves" : view.movesLeft().toString();
+                  view.movesLeft().none() ? "no moves in progress" : view.movesLeft().toString();
               return new Members(members, moves, view.toProto().getRecoveriesList());
             });
   }

@@ -67,7 +67,7 @@ final class RebuildCommand implements Callable<Integer> {
 
   private void rebuild(int shardId) {
     String from = flags.ask(terminal, client -> client.admin().rebuild(node, shardId));
-    terminal.say("shard " + shardId + " is being copied from " + from);
+    terminal.say("fetching a snapshot of shard " + shardId + " from " + from);
     ShardStatus status = status(shardId);
     for (int polls = 1; status.hasCopiedBytes(); polls++) {
       if (polls % POLLS_PER_LINE == 0) {

@@ -63,7 +63,7 @@ final class UpgradeCommand implements Callable<Integer> {
       nodes.forEach(this::print);
       return Exit.OK.code();
     }
-    Table table = new Table("NODE", "CAN GO BACK");
+    Table table = new Table("NODE", "CAN DOWNGRADE");
     nodes.forEach(node -> table.row(node.getNodeId(), downgradeText(node)));
     table.print(terminal.out());
     return Exit.OK.code();

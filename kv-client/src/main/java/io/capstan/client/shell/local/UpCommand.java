@@ -211,6 +211,7 @@ public final class UpCommand implements Callable<Integer> {
     LocalNode first = running(directory, cluster).get(0);
     cluster
         .etcdPort(first)
+        .filter(port -> !settings.containsKey(LocalCluster.ETCD_PORT) || started.contains(first))
         .ifPresent(
             port ->
                 terminal

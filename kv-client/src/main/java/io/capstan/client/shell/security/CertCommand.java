@@ -75,7 +75,7 @@ public final class CertCommand extends CommandGroup {
         certificates.makeUser(user);
         issued.add(user);
       }
-      terminal.out().println("Authority:     " + directory.resolve("ca.crt"));
+      terminal.out().println("CA:            " + directory.resolve("ca.crt"));
       for (String name : issued) {
         terminal.out().println("Certificate:   " + directory.resolve(name + ".crt") + ", .key");
       }
