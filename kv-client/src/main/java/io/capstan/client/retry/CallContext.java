@@ -65,8 +65,8 @@ final class CallContext {
   /** Updates the request's session from a response. */
   void answered(Request request, ResponseFrame.Item answer) {
     ClusterView view = views.current();
-    envelope.answered(view, request, answer);
-    if (view != null && !SeenRows.areSettled(answer)) {
+    boolean hasUnsettled = envelope.answered(view, request, answer);
+    if (view != null && hasUnsettled) {
       settler.sawUnsettled(envelope.token(request), view, request);
     }
   }

@@ -46,20 +46,23 @@ final class Envelope {
     return new Identity.Stamped(stamps.next(token), isLater, seen);
   }
 
-  /** Updates the request's session from a response. */
-  void answered(@Nullable ClusterView view, Request request, ResponseFrame.Item answer) {
+  /**
+   * Updates the request's session from a response, and returns true if it may have keys to settle.
+   */
+  boolean answered(@Nullable ClusterView view, Request request, ResponseFrame.Item answer) {
     HeldToken token = token(request);
     token.merge(answer.getHeader());
+    if (view != null) {
+      SeenRows.note(token, view, request, answer);
+    }
     ByteString version = SeenRows.version(answer.getOutcome());
     if (answer.getHeader().hasRowFloors() && !version.isEmpty()) {
       Operation operation = request.operation();
       ByteString key =
           operation.hasPut() ? operation.getPut().getKey() : operation.getGet().getKey();
-      token.mergeRow(answer.getHeader().getRowFloors(), key, version);
+      return token.mergeRow(answer.getHeader().getRowFloors(), key, version);
     }
-    if (view != null) {
-      SeenRows.note(token, view, request, answer);
-    }
+    return !SeenRows.areSettled(answer);
   }
 
   /** Records that a shard has just acknowledged a write of the request's session. */

@@ -41,7 +41,7 @@ public final class Router {
   public interface Load {
     int inFlight(String address);
 
-    /** Returns true if a request sent now would share a frame with earlier ones. */
+    /** Returns true if a frame is about to be sent, and further requests should join it. */
     boolean hasOpenFrame(String address);
   }
 

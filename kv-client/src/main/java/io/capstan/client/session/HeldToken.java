@@ -149,18 +149,26 @@ public final class HeldToken {
     lastMerged = answer;
   }
 
-  /** Records the row of a packed get or put. The response's header must be merged first. */
-  public void mergeRow(RowFloors floors, ByteString key, ByteString version) {
+  /**
+   * Records the row of a packed get or put. The response's header must be merged first.
+   *
+   * @return false if the row gives no reason to settle any key
+   */
+  public boolean mergeRow(RowFloors floors, ByteString key, ByteString version) {
     if (!(Version.parse(version.toByteArray()) instanceof Stamp stamp)) {
       throw CapstanException.of(Failure.MALFORMED_FRAME, "a row's version is not a stamp");
     }
-    KeyId id = id(floors.getKeyspaceIncarnation(), key);
+    int keyspace = floors.getKeyspaceIncarnation();
     synchronized (unsettled) {
       if (floors.getSettled()) {
-        unsettled.removeThrough(id, stamp);
-      } else {
-        unsettled.add(id, stamp);
+        unsettled.removeThrough(id(keyspace, key), stamp);
+        return false;
       }
+      if (unsettled.isRedundant(keyspace, stamp)) {
+        return settleQueue.isEnabled(); // the full table needs room
+      }
+      unsettled.add(id(keyspace, key), stamp);
+      return true;
     }
   }
 

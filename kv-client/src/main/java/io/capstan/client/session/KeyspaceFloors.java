@@ -48,11 +48,11 @@ final class KeyspaceFloors {
     highest = later(highest, stamp);
   }
 
-  /**
-   * Returns true if the key is not listed, and the floor of unlisted keys is at least the stamp.
-   */
-  boolean coversUnlisted(long key, Stamp stamp) {
-    return evicted != null && evicted.compareTo(stamp) >= 0 && !byKey.containsKey(key);
+  /** Returns true if the floor of every key, listed or not, is at least the stamp. */
+  boolean covers(Stamp stamp) {
+    return evicted != null
+        && evicted.compareTo(stamp) >= 0
+        && (byAge.isEmpty() || byAge.first().stamp().compareTo(stamp) >= 0);
   }
 
   /** Returns {@code stamp} if it is above every floor ever held, or else the next stamp that is. */

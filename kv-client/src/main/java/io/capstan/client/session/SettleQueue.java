@@ -35,6 +35,10 @@ public final class SettleQueue {
     enabled = true;
   }
 
+  boolean isEnabled() {
+    return enabled;
+  }
+
   /** Records the epoch of a view that contains the keyspace of the keys added next. */
   public synchronized void sawEpoch(long epoch) {
     latestEpoch = Math.max(latestEpoch, epoch);

@@ -54,12 +54,17 @@ final class UnsettledRows {
 
   /** Raises the floor of one key. */
   void add(KeyId key, Stamp stamp) {
-    KeyspaceFloors rows = rowsOf(key.incarnation());
-    // A full table would evict an old row at once, and the evicted stamp already covers it.
-    if (rows.size() < ROWS_MAX || !rows.coversUnlisted(key.keyHash(), stamp)) {
-      rows.add(key.keyHash(), noted(stamp));
-      evictExcess();
-    }
+    rowsOf(key.incarnation()).add(key.keyHash(), noted(stamp));
+    evictExcess();
+  }
+
+  /**
+   * Returns true if adding a row with this stamp would change nothing, whatever its key: it raises
+   * no floor, and the full table would evict it at once.
+   */
+  boolean isRedundant(int keyspaceIncarnation, Stamp stamp) {
+    KeyspaceFloors rows = keyspaces.get(keyspaceIncarnation);
+    return rows != null && rows.size() >= ROWS_MAX && rows.covers(stamp);
   }
 
   private KeyspaceFloors rowsOf(int keyspaceIncarnation) {

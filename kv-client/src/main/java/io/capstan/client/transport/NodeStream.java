@@ -31,6 +31,13 @@ import org.jspecify.annotations.Nullable;
  * <p>Thread-safe. No lock is held while writing a frame or calling a listener.
  */
 public final class NodeStream {
+  /**
+   * The number of gets at which a frame stops attracting requests, so that other replicas serve the
+   * rest in parallel. Puts do not count: every replica stores them anyway, and smaller frames would
+   * only need more syncs.
+   */
+  static final int GETS_PER_FRAME = 128;
+
   private final ManagedChannel channel;
   private final Executor writer;
   private final StreamEvents events;
@@ -41,6 +48,9 @@ public final class NodeStream {
 
   private final AtomicInteger inFlight = new AtomicInteger();
   private final AtomicInteger work = new AtomicInteger();
+
+  /** The approximate number of gets that wait for the scheduled write. */
+  private final AtomicInteger queuedGets = new AtomicInteger();
 
   /** Confined to the drainer. */
   private @Nullable Pipeline pipeline;
@@ -56,6 +66,9 @@ public final class NodeStream {
   /** Queues an operation; its listener may be called before this returns. */
   public void send(Exchange exchange) {
     queue.add(exchange);
+    if (exchange.operation().hasGet()) {
+      queuedGets.incrementAndGet();
+    }
     if (closed) {
       drain();
     } else if (!writeScheduled.get() && writeScheduled.compareAndSet(false, true)) {
@@ -69,17 +82,18 @@ public final class NodeStream {
 
   private void write() {
     writeScheduled.set(false);
+    queuedGets.set(0);
     drain();
   }
 
   /** Returns the approximate number of operations awaiting a response. */
   public int inFlight() {
-    return inFlight.get();
+    return inFlight.get() + queuedGets.get();
   }
 
-  /** Returns true if an operation sent now would probably share a frame with earlier ones. */
+  /** Returns true if a frame is about to be sent, and further operations should join it. */
   public boolean hasOpenFrame() {
-    return writeScheduled.get();
+    return writeScheduled.get() && queuedGets.get() < GETS_PER_FRAME;
   }
 
   /** Fails all current and future operations. */

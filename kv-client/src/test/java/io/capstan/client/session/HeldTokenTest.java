@@ -90,6 +90,18 @@ class HeldTokenTest {
   }
 
   @Test
+  void aPackedRowBelowTheEvictedStampStillRaisesALowerListedFloor() {
+    RowFloors unsettled = RowFloors.newBuilder().setKeyspaceIncarnation(BUSY).build();
+    flood(9_000);
+    assertFalse(session.mergeRow(unsettled, key(1), ByteString.copyFrom(stamp(1).toBytes())));
+    see(BUSY, 9_000, true); // makes room for the old row
+    see(BUSY, 1, false);
+
+    assertTrue(session.mergeRow(unsettled, key(1), ByteString.copyFrom(stamp(2).toBytes())));
+    assertEquals(Optional.of(stamp(2)), session.unsettled(BUSY, key(1)));
+  }
+
+  @Test
   void unsettledRowsOfOneKeyspaceDoNotBindAnother() {
     see(QUIET, 1, true);
     flood(9_000);
