@@ -56,20 +56,9 @@ record EventualContext(ClusterState state, String self, Keyspace keyspace, Reque
 
   /** Returns true if all keys have the same replicas, including this node, and none is moving. */
   boolean shareStableReplicas(List<ReplicaKey> keys) {
-    List<String> first = state.holdersOfSlice(keys.get(0).slice()).read();
-    for (ReplicaKey key : keys) {
-      SliceHolders holders = state.holdersOfSlice(key.slice());
-      List<String> replicas = holders.read();
-      if (holders.areChanging() || replicas.size() != first.size()) {
-        return false;
-      }
-      for (int i = 0; i < replicas.size(); i++) {
-        if (first.indexOf(replicas.get(i)) < 0) {
-          return false;
-        }
-      }
-    }
-    return first.contains(self);
+    int first = keys.get(0).slice();
+    return state.holdersOfSlice(first).include(self)
+        && keys.stream().allMatch(key -> state.shareStableReplicas(first, key.slice()));
   }
 
   private SliceHolders holders(int slice) {

@@ -22,15 +22,20 @@ import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.Set;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /** The cluster metadata at one epoch: members, keyspaces and placement. Immutable. */
 public final class ClusterState {
+  private static final int MOVING = -1;
+
   private final ClusterMetadata metadata;
   private final long incarnation;
   private final SessionToken newSession;
   private final long slicesChanged;
+  // For each slice, the lowest slice with the same replicas, or MOVING.
+  private final int[] replicaSets;
   private final Map<String, Node> nodes = new HashMap<>();
   private final Map<String, Keyspace> keyspaces = new HashMap<>();
   private final Map<Integer, Keyspace> eventual = new HashMap<>();
@@ -48,6 +53,7 @@ public final class ClusterState {
         SessionToken.empty(SessionToken.fingerprint(metadata.getClusterId()), incarnation);
     this.slicesChanged =
         metadata.getSlicesList().stream().mapToLong(Slice::getChangedEpoch).max().orElse(0);
+    this.replicaSets = replicaSets(metadata.getSlicesList());
     metadata.getNodesList().forEach(node -> nodes.put(node.getId(), node));
     metadata.getUsersList().forEach(user -> users.put(user.getUser().getName(), user));
     metadata.getPurgesList().forEach(each -> purges.put(each.getKeyspaceIncarnation(), each));
@@ -58,6 +64,17 @@ public final class ClusterState {
         eventual.put(keyspace.getIncarnation(), keyspace);
       }
     }
+  }
+
+  private static int[] replicaSets(List<Slice> slices) {
+    Map<Set<String>, Integer> lowest = new HashMap<>();
+    int[] sets = new int[slices.size()];
+    for (int i = 0; i < sets.length; i++) {
+      SliceHolders holders = new SliceHolders(slices.get(i));
+      sets[i] =
+          holders.areChanging() ? MOVING : lowest.merge(Set.copyOf(holders.read()), i, Math::min);
+    }
+    return sets;
   }
 
   public boolean formed() {
@@ -272,6 +289,11 @@ public final class ClusterState {
               .formatted(slice, metadata.getSlicesCount() - 1));
     }
     return new SliceHolders(metadata.getSlices(slice));
+  }
+
+  /** Returns true if two slices have the same replicas, and neither is moving. */
+  public boolean shareStableReplicas(int slice, int other) {
+    return replicaSets[slice] != MOVING && replicaSets[slice] == replicaSets[other];
   }
 
   /** Returns the latest epoch in which any slice changed its holders, or 0 if none ever has. */

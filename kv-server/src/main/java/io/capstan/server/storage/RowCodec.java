@@ -1,6 +1,6 @@
 package io.capstan.server.storage;
 
-import com.google.protobuf.ByteString;
+import com.google.protobuf.UnsafeByteOperations;
 import io.capstan.server.core.Row;
 import io.capstan.version.Version;
 import java.nio.ByteBuffer;
@@ -37,7 +37,8 @@ public final class RowCodec {
   }
 
   /**
-   * Decodes a value produced by {@link #encode}.
+   * Decodes a value produced by {@link #encode}. The row shares the array, which must not be
+   * modified afterward.
    *
    * @throws CorruptRowException if the value is corrupt or was encoded for another key
    */
@@ -56,7 +57,8 @@ public final class RowCodec {
     }
     body.get(version);
     try {
-      return new Row(flags, expiryMillis, Version.parse(version), ByteString.copyFrom(body));
+      return new Row(
+          flags, expiryMillis, Version.parse(version), UnsafeByteOperations.unsafeWrap(body));
     } catch (IllegalArgumentException e) {
       throw new CorruptRowException(key, "a row", e);
     }

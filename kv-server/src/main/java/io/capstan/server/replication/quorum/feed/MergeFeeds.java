@@ -4,6 +4,7 @@ import io.capstan.runtime.Ticker;
 import io.capstan.server.core.Row;
 import io.capstan.server.core.quorum.ExpiryMark;
 import io.capstan.server.replication.quorum.merkle.MerkleTrees;
+import io.capstan.server.storage.EncodedRow;
 import io.capstan.server.storage.RowKey;
 import io.capstan.v1.ReadMergesRequest;
 import io.capstan.v1.ReadMergesResponse;
@@ -74,10 +75,10 @@ public final class MergeFeeds {
     evictIdle(ticker.nanos());
     Set<MergeFeed> changed = new HashSet<>();
     for (MerkleTrees.Change change : rows) {
-      RowKey key = RowKey.parse(change.diskKey());
+      RowKey key = change.key();
       InUse used = feeds.get(key.keyspaceIncarnation());
-      Row row = change.after();
-      if (used != null && row != null && !isOnlyExpiry(change.before(), row)) {
+      Row row = EncodedRow.rowOf(change.after());
+      if (used != null && row != null && !isOnlyExpiry(EncodedRow.rowOf(change.before()), row)) {
         used.feed().add(key.rest(), row);
         changed.add(used.feed());
       }

@@ -3,6 +3,7 @@ package io.capstan.server.replication.quorum.merkle;
 import io.capstan.ring.Token;
 import io.capstan.server.core.Row;
 import io.capstan.server.core.quorum.Garbage;
+import io.capstan.server.storage.EncodedRow;
 import io.capstan.server.storage.RowKey;
 import java.security.MessageDigest;
 
@@ -17,19 +18,18 @@ import java.security.MessageDigest;
  */
 record HashedRow(
     int part, SliceSum sum, boolean isDeleted, long removableFromMillis, long expiresMillis) {
-  /**
-   * Hashes a row in its on-disk form.
-   *
-   * @param row the decoded {@code value}
-   * @param sha256 a scratch digest that must not be used concurrently
-   */
-  static HashedRow of(byte[] diskKey, byte[] value, Row row, MessageDigest sha256) {
-    byte[] key = RowKey.parse(diskKey).rest().toByteArray();
+  /** Hashes a row, using a scratch digest that must not be used concurrently. */
+  static HashedRow of(byte[] diskKey, int part, EncodedRow stored, MessageDigest sha256) {
+    Row row = stored.row();
     return new HashedRow(
-        Token.partOf(key, MerkleTree.BITS_MAX),
-        SliceSum.EMPTY.plus(diskKey, value, sha256),
+        part,
+        SliceSum.EMPTY.plus(diskKey, stored.value(), sha256),
         row.isDeleted(),
         Garbage.collectableFromMillis(row),
         Garbage.expiresMillis(row));
+  }
+
+  static int partOf(RowKey key) {
+    return Token.partOf(key.rest().toByteArray(), MerkleTree.BITS_MAX);
   }
 }

@@ -2,9 +2,8 @@ package io.capstan.server.replication.quorum.merkle;
 
 import com.google.protobuf.ByteString;
 import io.capstan.runtime.Ticker;
-import io.capstan.server.core.Row;
 import io.capstan.server.storage.CorruptRowException;
-import io.capstan.server.storage.RowCodec;
+import io.capstan.server.storage.EncodedRow;
 import io.capstan.server.storage.RowKey;
 import io.capstan.server.storage.RowStore;
 import io.capstan.server.storage.RowStore.Entry;
@@ -56,8 +55,7 @@ public final class MerkleTrees {
   private record Growing(KeyspaceSlice slice, MerkleTree tree) {}
 
   /** A row change in a batch. Either side is null if the row is absent. */
-  @SuppressWarnings("ArrayRecordComponent") // never compared
-  public record Change(byte[] diskKey, @Nullable Row before, @Nullable Row after) {}
+  public record Change(RowKey key, @Nullable EncodedRow before, @Nullable EncodedRow after) {}
 
   public MerkleTrees(RowStore store, Ticker ticker) {
     this.store = store;
@@ -71,7 +69,7 @@ public final class MerkleTrees {
       store.write(batch);
       MessageDigest sha256 = Sha256.begin();
       for (Change change : changes) {
-        RowKey key = RowKey.parse(change.diskKey());
+        RowKey key = change.key();
         KeyspaceSlice slice = new KeyspaceSlice(key.keyspaceIncarnation(), key.shard());
         Kept kept = trees.get(slice);
         if (kept != null) {
@@ -87,16 +85,14 @@ public final class MerkleTrees {
   }
 
   private static void apply(Change change, MerkleTree tree, MessageDigest sha256) {
+    byte[] diskKey = change.key().toBytes();
+    int part = HashedRow.partOf(change.key());
     if (change.before() != null) {
-      tree.remove(hashed(change.diskKey(), change.before(), sha256));
+      tree.remove(HashedRow.of(diskKey, part, change.before(), sha256));
     }
     if (change.after() != null) {
-      tree.add(hashed(change.diskKey(), change.after(), sha256));
+      tree.add(HashedRow.of(diskKey, part, change.after(), sha256));
     }
-  }
-
-  private static HashedRow hashed(byte[] diskKey, Row row, MessageDigest sha256) {
-    return HashedRow.of(diskKey, RowCodec.encode(diskKey, row), row, sha256);
   }
 
   /** Runs the removal of whole slices and discards their trees. */
@@ -191,8 +187,9 @@ public final class MerkleTrees {
     List<CorruptRowException> unreadable = new ArrayList<>();
     for (Entry entry : view.entries(rows, STEP)) {
       try {
-        Row row = RowCodec.decode(entry.key(), entry.value());
-        tree.add(HashedRow.of(entry.key(), entry.value(), row, sha256));
+        EncodedRow row = EncodedRow.decode(entry.key(), entry.value());
+        int part = HashedRow.partOf(RowKey.parse(entry.key()));
+        tree.add(HashedRow.of(entry.key(), part, row, sha256));
       } catch (CorruptRowException e) {
         corruptKeys.add(ByteString.copyFrom(entry.key()));
         unreadable.add(e);

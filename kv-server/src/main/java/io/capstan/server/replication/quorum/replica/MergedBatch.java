@@ -13,7 +13,7 @@ import io.capstan.server.replication.quorum.feed.MergeFeeds;
 import io.capstan.server.replication.quorum.merkle.KeyspaceSlice;
 import io.capstan.server.replication.quorum.merkle.MerkleTrees;
 import io.capstan.server.storage.CorruptRowException;
-import io.capstan.server.storage.RowCodec;
+import io.capstan.server.storage.EncodedRow;
 import io.capstan.server.storage.RowKey;
 import io.capstan.server.storage.RowKey.Kind;
 import io.capstan.server.storage.RowStore;
@@ -50,7 +50,7 @@ final class MergedBatch {
   private final Set<KeyspaceSlice> unreadable = new HashSet<>();
   private final ConflictJournal conflicts;
   private final RowStore.Batch changes = new RowStore.Batch();
-  private final Map<ByteBuffer, Optional<Row>> changed = new HashMap<>();
+  private final Map<ByteBuffer, Optional<EncodedRow>> changed = new HashMap<>();
   private final List<Stored> done = new ArrayList<>();
 
   /** The merged updates of each CRDT, so that a batch rewrites a large state only once. */
@@ -146,8 +146,9 @@ final class MergedBatch {
 
   private void add(Task task) {
     try {
-      fence(task);
-      done.add(task.removesAll() ? removeHints(task) : change(task, before(task)));
+      RowKey key = RowKey.parse(task.key());
+      fence(key);
+      done.add(task.removesAll() ? removeHints(key) : change(task, key, before(task)));
     } catch (CapstanException e) {
       task.promise().completeExceptionally(e);
       done.add(FAILED);
@@ -155,8 +156,7 @@ final class MergedBatch {
   }
 
   /** Rejects a row of a dropped keyspace. The drop may have happened while the task was queued. */
-  private void fence(Task task) {
-    RowKey key = RowKey.parse(task.key());
+  private void fence(RowKey key) {
     if (key.kind() == Kind.ROW && isDropped.test(key.keyspaceIncarnation())) {
       throw CapstanException.of(
           Failure.KEYSPACE_GONE,
@@ -165,14 +165,14 @@ final class MergedBatch {
     }
   }
 
-  private @Nullable Row before(Task task) {
-    Optional<Row> present = changed.get(ByteBuffer.wrap(task.key()));
+  private @Nullable EncodedRow before(Task task) {
+    Optional<EncodedRow> present = changed.get(ByteBuffer.wrap(task.key()));
     if (present != null) {
       return present.orElse(null);
     }
     try {
       byte[] value = store.get(task.key());
-      return value == null ? null : RowCodec.decode(task.key(), value);
+      return value == null ? null : EncodedRow.decode(task.key(), value);
     } catch (CorruptRowException | StoreUnreadableException e) {
       if (task.source() == Source.ALL_REPLICAS) {
         RowKey key = RowKey.parse(task.key());
@@ -188,67 +188,59 @@ final class MergedBatch {
   }
 
   /** Deletes hints by range without reading them, so that corrupt ones are deleted too. */
-  private Stored removeHints(Task task) {
-    RowKey prefix = RowKey.parse(task.key());
-    changes.deleteRange(task.key(), prefix.toPrefixEndBytes());
+  private Stored removeHints(RowKey prefix) {
+    changes.deleteRange(prefix.toBytes(), prefix.toPrefixEndBytes());
     hints.removed(prefix);
     return new Stored(LastWriteWins.Fate.STORED, false);
   }
 
-  private Stored change(Task task, @Nullable Row before) {
+  private Stored change(Task task, RowKey key, @Nullable EncodedRow stored) {
     Row row = task.row();
     if (row == null || task.removes() != null) {
-      return replace(task, before);
+      return replace(task, key, stored);
     }
     // Use the write's own time, not the local clock, so that all replicas give the same answer.
     long writtenMillis = LastWriteWins.stamp(row).time().millis();
-    if (row.isCrdt() && task.source() != Source.ALL_REPLICAS && !isClosed(task, row)) {
-      changed.put(ByteBuffer.wrap(task.key()), Optional.ofNullable(before));
+    if (row.isCrdt() && task.source() != Source.ALL_REPLICAS && !isClosed(key, row)) {
+      changed.put(ByteBuffer.wrap(task.key()), Optional.ofNullable(stored));
       updates.merge(ByteBuffer.wrap(task.key()), task, Task::plus);
       return new Stored(LastWriteWins.Fate.STORED, false);
     }
+    Row before = EncodedRow.rowOf(stored);
     boolean hadValue = before != null && before.isLiveAt(writtenMillis);
     Merged merged = LastWriteWins.merge(before, row);
     boolean isChanged = !merged.row().equals(before);
-    if (isChanged && isAlreadyPurged(task, row, before)) {
+    if (isChanged && isAlreadyPurged(task, key, row, before)) {
       return new Stored(LastWriteWins.Fate.SUPERSEDED, false);
     }
     conflicts.merged(changes, task.key(), before, row);
     if (isChanged) {
-      changes.put(task.key(), RowCodec.encode(task.key(), merged.row()));
-      changed(task, before, merged.row());
+      set(task, key, stored, merged.row());
     }
     return new Stored(merged.fate(), hadValue);
   }
 
   private void applyUpdates(Task task) {
-    Row before = before(task);
+    EncodedRow stored = before(task);
+    Row before = EncodedRow.rowOf(stored);
     Row after = requireNonNull(LastWriteWins.later(before, task.row()));
     if (!after.equals(before)) {
-      changes.put(task.key(), RowCodec.encode(task.key(), after));
-      changed(task, before, after);
+      set(task, RowKey.parse(task.key()), stored, after);
     }
   }
 
-  private boolean isClosed(Task task, Row row) {
-    RowKey key = RowKey.parse(task.key());
+  private boolean isClosed(RowKey key, Row row) {
     return key.kind() == Kind.ROW
         && LastWriteWins.stamp(row).time().millis()
             < closed.closedMillis(key.keyspaceIncarnation(), key.shard());
   }
 
   /** Replaces or removes a row, unless it has changed since the caller read it. */
-  private Stored replace(Task task, @Nullable Row before) {
-    if (before == null || !before.version().equals(task.removes())) {
+  private Stored replace(Task task, RowKey key, @Nullable EncodedRow stored) {
+    if (stored == null || !stored.row().version().equals(task.removes())) {
       return new Stored(LastWriteWins.Fate.SUPERSEDED, false);
     }
-    Row row = task.row();
-    if (row == null) {
-      changes.delete(task.key());
-    } else {
-      changes.put(task.key(), RowCodec.encode(task.key(), row));
-    }
-    changed(task, before, row);
+    set(task, key, stored, task.row());
     return new Stored(LastWriteWins.Fate.STORED, false);
   }
 
@@ -258,10 +250,9 @@ final class MergedBatch {
    * @throws CapstanException STAMP_TOO_OLD if the row is older than the purge time, or UNAVAILABLE
    *     if a pending GC round has closed its time
    */
-  private boolean isAlreadyPurged(Task task, Row row, @Nullable Row before) {
-    RowKey key = RowKey.parse(task.key());
+  private boolean isAlreadyPurged(Task task, RowKey key, Row row, @Nullable Row before) {
     long written = LastWriteWins.stamp(row).time().millis();
-    if (!isClosed(task, row)
+    if (!isClosed(key, row)
         || task.source() == Source.ALL_REPLICAS
         || (before != null && LastWriteWins.isDeletionOf(row, before))) {
       return false;
@@ -295,16 +286,22 @@ final class MergedBatch {
     return LastWriteWins.removableFromMillis(row) < purgedMillis;
   }
 
-  private void changed(Task task, @Nullable Row before, @Nullable Row after) {
+  /** Adds a key's new row to the batch, or its removal if {@code row} is null. */
+  private void set(Task task, RowKey key, @Nullable EncodedRow before, @Nullable Row row) {
+    EncodedRow after = row == null ? null : EncodedRow.encode(task.key(), row);
     changed.put(ByteBuffer.wrap(task.key()), Optional.ofNullable(after));
-    if (before != null && after != null) {
-      changes.shrinks(task.key(), before.payload().size() - after.payload().size());
-    }
-    RowKey key = RowKey.parse(task.key());
-    if (key.kind() == Kind.HINT) {
-      hints.changed(key, before, after);
+    if (after == null) {
+      changes.delete(task.key());
     } else {
-      rows.add(new MerkleTrees.Change(task.key(), before, after));
+      changes.put(task.key(), after.value());
+    }
+    if (before != null && row != null) {
+      changes.shrinks(task.key(), before.row().payload().size() - row.payload().size());
+    }
+    if (key.kind() == Kind.HINT) {
+      hints.changed(key, EncodedRow.rowOf(before), row);
+    } else {
+      rows.add(new MerkleTrees.Change(key, before, after));
     }
   }
 }

@@ -9,6 +9,8 @@ import io.capstan.ring.KeyRanges;
 import io.capstan.server.core.Row;
 import io.capstan.server.core.quorum.ExpiryMark;
 import io.capstan.server.replication.quorum.merkle.MerkleTrees;
+import io.capstan.server.storage.EncodedRow;
+import io.capstan.server.storage.RowKey;
 import io.capstan.server.storage.ShardKeys;
 import io.capstan.v1.FeedPosition;
 import io.capstan.v1.ReadMergesRequest;
@@ -74,7 +76,7 @@ class MergeFeedsTest {
 
   private void merge(int keyspace, String key, @Nullable Row row) {
     byte[] diskKey = new ShardKeys(0).row(keyspace, ByteString.copyFromUtf8(key)).toBytes();
-    feeds.merged(List.of(new MerkleTrees.Change(diskKey, null, row)));
+    feeds.merged(List.of(change(diskKey, null, row)));
   }
 
   private static ReadMergesRequest.Builder from(FeedPosition position) {
@@ -91,12 +93,19 @@ class MergeFeedsTest {
     Row expired = new Row(0, 10, new Stamp(HybridTime.ofMillis(2), 0, 0, 0), ROW.payload());
     byte[] key = new ShardKeys(0).row(KEYSPACE, ByteString.copyFromUtf8("a")).toBytes();
     for (Row before : Arrays.asList(null, expired, Row.tombstone(older.version()))) {
-      feeds.merged(List.of(new MerkleTrees.Change(key, before, ExpiryMark.of(expired))));
+      feeds.merged(List.of(change(key, before, ExpiryMark.of(expired))));
     }
     assertEquals(0, read(from(start)).join().getChangesCount());
 
-    feeds.merged(List.of(new MerkleTrees.Change(key, older, ExpiryMark.of(expired))));
+    feeds.merged(List.of(change(key, older, ExpiryMark.of(expired))));
 
     assertFalse(read(from(start)).join().getChanges(0).hasAfter());
+  }
+
+  private static MerkleTrees.Change change(byte[] key, @Nullable Row before, @Nullable Row after) {
+    return new MerkleTrees.Change(
+        RowKey.parse(key),
+        before == null ? null : EncodedRow.encode(key, before),
+        after == null ? null : EncodedRow.encode(key, after));
   }
 }
