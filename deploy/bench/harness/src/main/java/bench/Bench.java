@@ -126,7 +126,8 @@ public final class Bench implements Callable<Integer> {
     loop.nextInterval();
     Usage before = Usage.now(pids);
     Thread.sleep(Math.round(measured * 1000));
-    Tally tally = loop.nextInterval();
+    // An open loop also counts the operations still in flight, or a final stall would go unnoticed.
+    Tally tally = workload.rate() == 0 ? loop.nextInterval() : loop.currentInterval();
     Usage usage = Usage.now(pids).since(before);
     boolean drained = loop.stop(DRAIN_TIMEOUT);
     if (!loop.hasServed()) {

@@ -40,6 +40,11 @@ abstract class Loop {
     return previous;
   }
 
+  /** Returns the outcomes of the current interval, to which later completions are added. */
+  Tally currentInterval() {
+    return tally;
+  }
+
   /** Returns true if any operation has succeeded, in any interval. */
   boolean hasServed() {
     return served;

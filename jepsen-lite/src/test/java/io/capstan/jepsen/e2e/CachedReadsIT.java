@@ -3,6 +3,7 @@ package io.capstan.jepsen.e2e;
 import static io.capstan.jepsen.e2e.Lab.get;
 import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertFalse;
 
 import io.capstan.client.Answer;
 import io.capstan.client.AsyncKeyspace;
@@ -35,6 +36,7 @@ import org.junit.jupiter.api.extension.RegisterExtension;
 /**
  * Packed gets from each node's row cache, compared with a model and with scans, which use neither
  * packing nor the cache. No node restarts, so each cache keeps the rows of the previous comparison.
+ * {@code CachedRowStoreTest} checks each kind of invalidation separately.
  */
 @Tag("slow")
 @Tag("membership")
@@ -163,6 +165,7 @@ class CachedReadsIT {
   }
 
   private static boolean isServedBy(String node, List<Receipt> receipts) {
+    assertFalse(receipts.isEmpty());
     return receipts.stream().allMatch(receipt -> receipt.served().getServedBy().equals(node));
   }
 }
