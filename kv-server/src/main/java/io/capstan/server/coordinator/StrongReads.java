@@ -11,9 +11,7 @@ import io.capstan.server.core.Row;
 import io.capstan.server.membership.ClusterState;
 import io.capstan.server.replication.log.ReadPoint;
 import io.capstan.server.replication.rows.RowReader;
-import io.capstan.server.storage.CorruptRowException;
 import io.capstan.server.storage.ScanOrder;
-import io.capstan.server.storage.StoreException;
 import io.capstan.session.SessionToken;
 import io.capstan.v1.BatchGetResult;
 import io.capstan.v1.CompareAndSet;
@@ -27,7 +25,6 @@ import io.capstan.v1.Outcome;
 import io.capstan.v1.Scan;
 import io.capstan.v1.ScanResult;
 import java.time.InstantSource;
-import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
@@ -75,7 +72,10 @@ public final class StrongReads {
       Request first,
       List<ByteString> keys) {
     Answer answer = new Answer(state, replica, keyspace, first);
-    return answer.afterReadPoint(at -> CompletableFuture.completedFuture(answer.packed(at, keys)));
+    PackedLookups lookups =
+        new PackedLookups(key -> replica.rows().get(keyspace.getIncarnation(), key), clock);
+    return answer.afterReadPoint(
+        at -> lookups.read(keys, readers).thenApply(results -> answer.packed(at, results)));
   }
 
   /** Returns the number of gets that reused another get's lookup. */
@@ -122,7 +122,7 @@ public final class StrongReads {
         readers);
   }
 
-  private static GetResult found(Row row) {
+  static GetResult found(Row row) {
     return GetResult.newBuilder()
         .setFound(true)
         .setValue(row.payload())
@@ -182,20 +182,8 @@ public final class StrongReads {
               read, isSingleRow(request.operation()) ? Flushes.hereOr(readers) : readers);
     }
 
-    /** Reads packed keys, deferring those that are unreadable or that need a tick. */
-    PackedResponse packed(ReadPoint point, List<ByteString> keys) {
-      List<@Nullable GetResult> results = new ArrayList<>(keys.size());
-      long bytes = 0;
-      for (int i = 0; i < keys.size() && bytes < PackedResponse.BYTES_MAX; i++) {
-        try {
-          sawExpiredRow = false;
-          GetResult result = result(replica.rows().get(incarnation, keys.get(i)));
-          results.add(sawExpiredRow ? null : result);
-          bytes += result.getValue().size();
-        } catch (CorruptRowException | StoreException e) {
-          results.add(null);
-        }
-      }
+    /** Returns the response to packed gets, all of whose rows must have been read. */
+    PackedResponse packed(ReadPoint point, List<@Nullable GetResult> results) {
       return PackedResponse.of(
           answer(point, ByteString.EMPTY, Outcome.newBuilder()).header(), results);
     }

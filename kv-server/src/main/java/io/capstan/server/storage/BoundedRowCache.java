@@ -3,6 +3,7 @@ package io.capstan.server.storage;
 import com.github.benmanes.caffeine.cache.Cache;
 import com.github.benmanes.caffeine.cache.Caffeine;
 import java.util.Arrays;
+import java.util.concurrent.atomic.AtomicLong;
 import java.util.concurrent.atomic.LongAdder;
 import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
@@ -12,13 +13,23 @@ public final class BoundedRowCache implements RowCache {
   /** The approximate heap usage of an entry, beyond the bytes of its key and value. */
   static final int ENTRY_OVERHEAD_BYTES = 160;
 
+  /**
+   * A full cache admits one miss in this many. An admission costs an eviction and work for the
+   * garbage collector, which is wasted on rows that are rarely read. A popular row is soon admitted
+   * anyway. The number is prime, so that few access patterns share its period.
+   */
+  static final int MISSES_PER_ADMISSION = 17;
+
   /** The marker of an absent key, which is distinguished from an empty value by identity. */
   private static final byte[] ABSENT = {};
 
   private final long bytesMax;
   private final LongAdder lookups = new LongAdder();
-  private final LongAdder misses = new LongAdder();
+  private final AtomicLong misses = new AtomicLong();
   private volatile Cache<Key, byte[]> entries;
+
+  // Whether an entry has been evicted since the cache was last empty.
+  private volatile boolean full;
 
   public BoundedRowCache(long bytesMax) {
     this.bytesMax = bytesMax;
@@ -31,6 +42,7 @@ public final class BoundedRowCache implements RowCache {
         .maximumWeight(bytesMax)
         .<Key, byte[]>weigher(
             (key, value) -> ENTRY_OVERHEAD_BYTES + key.bytes.length + value.length)
+        .evictionListener((key, value, cause) -> full = true)
         .build();
   }
 
@@ -38,13 +50,14 @@ public final class BoundedRowCache implements RowCache {
   @SuppressWarnings("ReferenceEquality") // ABSENT is a marker
   public byte @Nullable [] get(byte[] key, Function<byte[], byte @Nullable []> load) {
     lookups.increment();
-    byte[] value =
-        entries.get(
-            new Key(key),
-            missing -> {
-              misses.increment();
-              return orAbsent(load.apply(key));
-            });
+    Key cacheKey = new Key(key);
+    byte[] value = entries.getIfPresent(cacheKey);
+    if (value == null) {
+      if (misses.incrementAndGet() % MISSES_PER_ADMISSION != 0 && full) {
+        return load.apply(key);
+      }
+      value = entries.get(cacheKey, missing -> orAbsent(load.apply(key)));
+    }
     return value == ABSENT ? null : value;
   }
 
@@ -61,6 +74,7 @@ public final class BoundedRowCache implements RowCache {
   @Override
   public void clear() {
     entries = empty(); // invalidateAll would keep the results of loads that are in progress
+    full = false;
   }
 
   /** Returns the number of lookups since the cache was created. */
@@ -70,7 +84,7 @@ public final class BoundedRowCache implements RowCache {
 
   /** Returns the number of lookups that had to read the store. */
   public long misses() {
-    return misses.sum();
+    return misses.get();
   }
 
   /** Returns the approximate heap usage of the entries. */

@@ -10,8 +10,8 @@ import org.jspecify.annotations.Nullable;
  */
 public interface RowCache {
   /**
-   * Returns the key's value, or null if the key is absent. A miss calls {@code load}, and an {@link
-   * #update} of the key waits for that call.
+   * Returns the key's value, or null if the key is absent. A miss calls {@code load}. If the result
+   * will be cached, an {@link #update} of the key waits for that call.
    */
   byte @Nullable [] get(byte[] key, Function<byte[], byte @Nullable []> load);
 

@@ -223,6 +223,20 @@ class PackedGetsTest {
   }
 
   @Test
+  void theTasksOfALargePackKeepItsOrderAndShareItsSizeLimit() {
+    List<String> keys = keysOfShard(0, 2 * PackedLookups.KEYS_PER_TASK + 1);
+    keys.forEach(key -> node.row(key, key.getBytes(UTF_8)));
+    assertEquals(
+        keys,
+        getAll(strong(), keys).results().stream()
+            .map(result -> requireNonNull(result).getValue().toStringUtf8())
+            .toList());
+
+    keys.forEach(key -> node.row(key, new byte[PackedResponse.BYTES_MAX / 128]));
+    assertEquals(128, served(getAll(strong(), keys)));
+  }
+
+  @Test
   void aKeyThatNeedsReadRepairIsDeferredAlone() {
     node.n2.with(key(KEYS.get(1)), Row.of(stamp(1), ByteString.EMPTY));
 

@@ -113,6 +113,22 @@ class CachedRowStoreTest {
   }
 
   @Test
+  void aFullCacheAdmitsFewMissesButSoonHoldsAPopularKey() {
+    for (int i = 0; i < 1_000 * BoundedRowCache.MISSES_PER_ADMISSION; i++) {
+      assertNull(store.get(row(2, i)));
+    }
+    long before = cache.misses();
+    for (int i = 0; i < 100; i++) {
+      assertNull(store.get(KEY));
+    }
+    assertEquals(BoundedRowCache.MISSES_PER_ADMISSION, cache.misses() - before);
+
+    cache.clear();
+    assertNull(store.get(KEY));
+    assertTrue(cache.bytes() > 0);
+  }
+
+  @Test
   void aWriteDoesNotCacheAKeyThatNobodyHasRead() {
     store.write(new Batch().put(KEY, OLD));
 
