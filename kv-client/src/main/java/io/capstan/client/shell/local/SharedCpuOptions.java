@@ -23,6 +23,13 @@ final class SharedCpuOptions {
           "-XX:Tier4CompileThreshold=60000",
           "-XX:Tier4BackEdgeThreshold=160000");
 
+  /**
+   * A small young generation whose survivors are promoted early. With the defaults, the serial
+   * collector copies cached rows up to 15 times, in pauses that dominate tail latency.
+   */
+  private static final List<String> SHORT_PAUSES =
+      List.of("-XX:+UseSerialGC", "-XX:NewRatio=9", "-XX:MaxTenuringThreshold=1");
+
   private SharedCpuOptions() {}
 
   /** Returns the options supported on this operating system. */
@@ -31,7 +38,7 @@ final class SharedCpuOptions {
   }
 
   static List<String> switches(String system) {
-    List<String> switches = new ArrayList<>(List.of("-XX:+UseSerialGC"));
+    List<String> switches = new ArrayList<>(SHORT_PAUSES);
     switches.addAll(LESS_INLINING);
     switches.addAll(LATER_COMPILATION);
     if (system.equals("Linux")) {
