@@ -8,20 +8,12 @@ final class SharedCpuOptions {
   /**
    * Reduces C2 inlining to shorten JIT compilation. With the default limits, three nodes on two
    * CPUs spend minutes compiling the same code. See docs/performance.md.
+   *
+   * <p>C2's thresholds keep their defaults. A Raft round runs only a few hundred times per second,
+   * so higher thresholds would leave its code unoptimized for minutes.
    */
   private static final List<String> LESS_INLINING =
       List.of("-XX:FreqInlineSize=100", "-XX:MaxInlineLevel=5", "-XX:InlineSmallCode=500");
-
-  /**
-   * About four times the usual counts before C2 compiles a method. Code that runs only at startup
-   * stays below them, while code that serves requests reaches them within seconds.
-   */
-  private static final List<String> LATER_COMPILATION =
-      List.of(
-          "-XX:Tier4InvocationThreshold=20000",
-          "-XX:Tier4MinInvocationThreshold=2400",
-          "-XX:Tier4CompileThreshold=60000",
-          "-XX:Tier4BackEdgeThreshold=160000");
 
   /**
    * A small young generation whose survivors are promoted early. With the defaults, the serial
@@ -40,7 +32,6 @@ final class SharedCpuOptions {
   static List<String> switches(String system) {
     List<String> switches = new ArrayList<>(SHORT_PAUSES);
     switches.addAll(LESS_INLINING);
-    switches.addAll(LATER_COMPILATION);
     if (system.equals("Linux")) {
       switches.add("-XX:+UseTransparentHugePages");
     }

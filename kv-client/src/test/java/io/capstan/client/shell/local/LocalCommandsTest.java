@@ -202,6 +202,8 @@ class LocalCommandsTest {
     List<String> line = server.line(Path.of("/kv/n1/capstan.properties"), "2g");
     assertEquals(List.of("setsid", "/java", "-Xms2g", "-Xmx2g"), line.subList(0, 4));
     assertTrue(line.contains("-XX:+UseSerialGC"));
+    assertTrue(line.containsAll(List.of("-XX:NewRatio=9", "-XX:MaxTenuringThreshold=1")));
+    assertFalse(line.stream().anyMatch(option -> option.startsWith("-XX:Tier4")));
     assertTrue(line.contains("-XX:AOTCache=kv.jsa"));
     assertTrue(line.contains("--sun-misc-unsafe-memory-access=allow"));
     assertEquals(
