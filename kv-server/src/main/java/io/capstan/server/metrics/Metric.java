@@ -315,6 +315,17 @@ public enum Metric {
       Labels.NONE,
       "1 while writes are refused because the disk is too full, else 0"),
 
+  TLS_REMAINING(
+      "capstan_tls_certificate_remaining_seconds",
+      Kind.GAUGE,
+      Labels.NONE,
+      "time until the node's certificate or one of its issuers expires; +Inf without TLS"),
+  TLS_RELOAD_REJECTED(
+      "capstan_tls_reload_rejected_boolean",
+      Kind.GAUGE,
+      Labels.NONE,
+      "1 while the certificate files on disk are unusable and the previous ones are in use, else 0"),
+
   JVM_HEAP_USED("capstan_jvm_heap_used_bytes", Kind.GAUGE, Labels.NONE, "used heap memory"),
   JVM_HEAP_MAX("capstan_jvm_heap_max_bytes", Kind.GAUGE, Labels.NONE, "maximum heap size"),
   JVM_DIRECT_USED(
