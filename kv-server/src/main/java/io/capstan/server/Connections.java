@@ -1,6 +1,7 @@
 package io.capstan.server;
 
 import io.capstan.server.config.SecurityConfig;
+import io.capstan.server.config.ServerConfig;
 import io.capstan.server.replication.ratis.transport.RaftTransport;
 import io.capstan.server.security.Access;
 import io.capstan.server.security.AuditedTrust;
@@ -42,8 +43,8 @@ final class Connections {
    *
    * @throws CertificateFileException if a certificate file is unusable
    */
-  static Connections of(SecurityConfig config) {
-    return new Connections(config, config.tls().map(Certificates::load));
+  static Connections of(ServerConfig config) {
+    return new Connections(config.security(), config.security().tls().map(Certificates::load));
   }
 
   ChannelFactory channels() {

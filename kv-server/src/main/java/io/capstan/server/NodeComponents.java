@@ -114,7 +114,7 @@ final class NodeComponents {
       throws IOException {
     this.config = config;
     substitutes = seams.substitutes();
-    connections = Connections.of(config.security());
+    connections = Connections.of(config);
     channels = connections.channels();
     String cluster = config.cluster().clusterId();
     String id = config.node().id();
