@@ -40,6 +40,7 @@
 
     <!-- The only place where a version of a library or plugin is written. -->
     <archunit.version>1.4.1</archunit.version>
+    <bouncycastle.version>1.84</bouncycastle.version>
     <caffeine.version>3.2.2</caffeine.version>
     <errorprone.version>2.42.0</errorprone.version>
     <googlejavaformat.version>1.28.0</googlejavaformat.version>
@@ -207,6 +208,11 @@
         <groupId>ch.qos.logback</groupId>
         <artifactId>logback-classic</artifactId>
         <version>${logback.version}</version>
+      </dependency>
+      <dependency>
+        <groupId>org.bouncycastle</groupId>
+        <artifactId>bcprov-jdk18on</artifactId>
+        <version>${bouncycastle.version}</version>
       </dependency>
       <dependency>
         <groupId>com.github.ben-manes.caffeine</groupId>
