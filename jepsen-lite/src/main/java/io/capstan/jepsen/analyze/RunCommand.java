@@ -2,6 +2,7 @@ package io.capstan.jepsen.analyze;
 
 import io.capstan.client.shell.CommandFailed;
 import io.capstan.client.shell.Terminal;
+import io.capstan.client.shell.output.Amounts;
 import io.capstan.jepsen.run.Plan;
 import io.capstan.jepsen.run.Planner;
 import io.capstan.jepsen.run.Schedule;
@@ -100,6 +101,7 @@ final class RunCommand implements Callable<Integer> {
 
   @Option(
       names = "--seconds",
+      converter = Amounts.InSeconds.class,
       paramLabel = "S",
       defaultValue = "30",
       description = "Minimum duration of the workload. Default: ${DEFAULT-VALUE}.")

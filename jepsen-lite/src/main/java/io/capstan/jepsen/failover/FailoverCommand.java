@@ -3,6 +3,7 @@ package io.capstan.jepsen.failover;
 import io.capstan.client.shell.CommandFailed;
 import io.capstan.client.shell.Exit;
 import io.capstan.client.shell.Terminal;
+import io.capstan.client.shell.output.Amounts;
 import io.capstan.client.shell.output.Json;
 import io.capstan.client.shell.output.Table;
 import io.capstan.jepsen.cluster.ServerProcess;
@@ -49,6 +50,7 @@ public final class FailoverCommand implements Callable<Integer> {
 
   @Option(
       names = "--warm-up",
+      converter = Amounts.InSeconds.class,
       paramLabel = "N",
       defaultValue = "20",
       description = "Seconds of writes before measuring. Default: ${DEFAULT-VALUE}.")

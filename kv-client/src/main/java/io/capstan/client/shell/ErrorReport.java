@@ -2,10 +2,17 @@ package io.capstan.client.shell;
 
 import io.capstan.client.retry.UnknownWrite;
 import io.capstan.client.shell.output.Bytes;
+import io.capstan.client.shell.output.FileErrors;
 import io.capstan.client.shell.output.Json;
 import io.capstan.error.CapstanException;
 import io.capstan.error.Failure;
+import io.capstan.transport.CertificateFileException;
 import io.capstan.util.Spelling;
+import java.io.FileNotFoundException;
+import java.io.IOException;
+import java.io.UncheckedIOException;
+import java.nio.file.FileSystemException;
+import java.nio.file.InvalidPathException;
 import java.util.Arrays;
 import java.util.Optional;
 import java.util.concurrent.CompletionException;
@@ -105,6 +112,32 @@ final class ErrorReport implements IExecutionExceptionHandler, IParameterExcepti
       String hint = requestId.isPresent() ? Hints.ASK_FOR_THE_OUTCOME : Hints.of(failure);
       return new Report(failure.exitCode(), failure, message(refused), hint, requestId);
     }
+    return fileFailure(thrown).map(ErrorReport::report).orElseGet(() -> bug(thrown));
+  }
+
+  /** Recognizes failures of the user's files or machine that a command did not report itself. */
+  private static Optional<CommandFailed> fileFailure(Throwable thrown) {
+    Throwable cause = thrown instanceof UncheckedIOException ? thrown.getCause() : thrown;
+    if (cause instanceof CertificateFileException) {
+      return Optional.of(CommandFailed.usage(message(cause), "see docs/certificates.md"));
+    }
+    if (cause instanceof FileSystemException
+        || cause instanceof FileNotFoundException
+        || cause instanceof InvalidPathException) {
+      return Optional.of(
+          CommandFailed.usage(
+              FileErrors.reason((Exception) cause), "check the path and its permissions"));
+    }
+    if (cause instanceof IOException failed) {
+      return Optional.of(
+          CommandFailed.unknown(
+              "I/O error: " + FileErrors.reason(failed),
+              "the command may have run in part; check its files and the free disk space"));
+    }
+    return Optional.empty();
+  }
+
+  private static Report bug(Throwable thrown) {
     return new Report(
         Failure.INTERNAL.exitCode(),
         Failure.INTERNAL,

@@ -27,11 +27,13 @@ import io.capstan.client.shell.local.DownCommand;
 import io.capstan.client.shell.local.LogsCommand;
 import io.capstan.client.shell.local.StatusCommand;
 import io.capstan.client.shell.local.UpCommand;
+import io.capstan.client.shell.output.UserPaths;
 import io.capstan.client.shell.plan.PlanCommand;
 import io.capstan.client.shell.security.CertCommand;
 import java.io.IOException;
 import java.io.PrintWriter;
 import java.nio.charset.StandardCharsets;
+import java.nio.file.Path;
 import java.util.Arrays;
 import java.util.LinkedHashMap;
 import java.util.Map;
@@ -62,6 +64,7 @@ import picocli.CommandLine.Spec;
       "  kv demo                        each level in three zones, and in a partition",
       "  kv shell                       many commands on one connection",
       "  kv server --help               runs one node in the foreground, as under systemd",
+      "  kv server --check              validates a node's configuration without starting it",
       "  kv archive                     writes a class-data archive, so that both start faster",
       "  kv help put                    more about one command",
       "%nEnvironment: KV_HOME is the local cluster's directory (default .kv)."
@@ -218,6 +221,7 @@ public final class Kv implements Callable<Integer> {
         // A value may begin with @, which picocli would treat as an argument file.
         .setExpandAtFiles(false)
         .setCaseInsensitiveEnumValuesAllowed(true)
+        .registerConverter(Path.class, text -> UserPaths.parse(text, terminal.environment()))
         .setUsageHelpWidth(HELP_WIDTH)
         .setExecutionStrategy(Kv::execute)
         .setParameterExceptionHandler(errors)

@@ -6,6 +6,9 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.capstan.error.CapstanException;
 import io.capstan.error.Failure;
+import java.io.IOException;
+import java.io.UncheckedIOException;
+import java.nio.file.AccessDeniedException;
 import java.util.Arrays;
 import java.util.concurrent.Callable;
 import java.util.concurrent.CompletionException;
@@ -62,6 +65,14 @@ class ErrorReportTest {
   void aCommandThatFailedSaysWhatToDo() {
     assertEquals(5, fail(CommandFailed.unavailable("no cluster", "start one")));
     assertEquals("kv: no cluster\n    start one\n", terminal.err());
+  }
+
+  @Test
+  void aProblemWithAFileIsNotABug() {
+    assertEquals(2, fail(new UncheckedIOException(new AccessDeniedException("out"))));
+    assertTrue(terminal.err().startsWith("kv: out: permission denied\n"), terminal.err());
+    assertEquals(4, fail(new UncheckedIOException(new IOException("No space left on device"))));
+    assertEquals(4, terminal.err().lines().count(), terminal.err());
   }
 
   @Test

@@ -32,6 +32,13 @@ public record EtcdConfig(int port, String keyspace) {
               + PORT.flag()
               + ".");
     }
+    for (var other : List.of(ListenConfig.PORT, ListenConfig.RAFT_PORT, ListenConfig.ADMIN_PORT)) {
+      if (values.get(other).equals(values.get(PORT))) {
+        throw new ConfigException(
+            "%s and %s are both %d. Give each its own port."
+                .formatted(other.key(), PORT.key(), values.get(PORT)));
+      }
+    }
     return new EtcdConfig(values.get(PORT), values.get(KEYSPACE));
   }
 }

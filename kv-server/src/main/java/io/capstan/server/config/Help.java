@@ -11,8 +11,13 @@ public final class Help {
       Each setting is a flag (--port=7400), an environment variable (CAPSTAN_PORT=7400) or a line
       in capstan.properties (port=7400); flags take precedence, then variables. --config=FILE names another file.
 
+      --check validates the settings, data directory, listen address and certificates, and prints
+      each value with its source. It starts and writes nothing. Add --json for one JSON object.
+
+      Exit codes: 1 the node failed; 2 the configuration must be corrected, so do not restart.
+
       A cluster of one, for trying things out:
-        capstan-server --cluster-id=demo --node-id=n1 --initial-nodes=n1=127.0.0.1:7400
+        kv server --cluster-id=demo --node-id=n1 --initial-nodes=n1=127.0.0.1:7400
       """;
 
   private Help() {}

@@ -1,6 +1,6 @@
 package io.capstan.server.config;
 
-import java.nio.file.Path;
+import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 
@@ -21,22 +21,18 @@ public record ServerConfig(
     EtcdConfig etcd) {
 
   /**
-   * Loads the configuration from the flags, the CAPSTAN_ environment variables and the file, in
-   * this order of precedence.
+   * Creates a configuration from literal flags alone, for a node that is embedded in a program. A
+   * server process uses {@link LoadedConfig#load}.
    *
    * @throws ConfigException if the configuration is invalid
    */
-  public static ServerConfig load(
-      List<String> arguments, Map<String, String> environment, Path workingDirectory) {
-    return of(Values.of(Sources.merge(Flags.parse(arguments), environment, workingDirectory)));
-  }
-
-  /** Like {@link #load}, but ignores the environment and the file. */
   public static ServerConfig ofFlags(List<String> arguments) {
-    return of(Values.of(Flags.parse(arguments)));
+    Map<String, Values.Given> given = new HashMap<>();
+    Flags.parse(arguments).forEach((key, written) -> given.put(key, written.literal()));
+    return of(Values.of(given));
   }
 
-  private static ServerConfig of(Values values) {
+  static ServerConfig of(Values values) {
     NodeConfig node = NodeConfig.of(values);
     ClusterConfig cluster = ClusterConfig.of(values);
     cluster.requirePlanFor(node.id());

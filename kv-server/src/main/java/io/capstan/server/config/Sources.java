@@ -1,86 +1,75 @@
 package io.capstan.server.config;
 
-import io.capstan.server.config.Values.Given;
+import io.capstan.util.SettingText;
 import io.capstan.util.Spelling;
-import java.io.IOException;
-import java.io.Reader;
-import java.io.UncheckedIOException;
 import java.nio.file.Files;
+import java.nio.file.InvalidPathException;
 import java.nio.file.Path;
 import java.util.HashMap;
+import java.util.Locale;
 import java.util.Map;
-import java.util.Properties;
-import java.util.TreeSet;
+import java.util.Optional;
+import java.util.TreeMap;
+import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
 /** The merger of the configuration sources: flags override the environment, then the file. */
-final class Sources {
+record Sources(PathSettings paths, Consumer<String> warnings) {
   /** The optional file that is read from the working directory if no other file is named. */
   static final String DEFAULT_FILE = "capstan.properties";
 
   /** The key that names the file. It is not a setting, because the file cannot set it. */
   static final String FILE_KEY = "config";
 
-  private Sources() {}
-
   /** Merges all sources. Throws {@link ConfigException} for an unknown key or unreadable file. */
-  static Map<String, Given> merge(
-      Map<String, Given> flags, Map<String, String> environment, Path workingDirectory) {
-    Map<String, Given> aboveFile = variables(environment);
+  Map<String, Written> merge(Map<String, Written> flags) {
+    Map<String, Written> aboveFile = variables();
     aboveFile.putAll(flags);
-    Given named = aboveFile.remove(FILE_KEY);
-    Map<String, Given> merged = file(named, workingDirectory);
+    Map<String, Written> merged = new TreeMap<>(file(aboveFile.remove(FILE_KEY)));
+    String directory = NodeConfig.DIRECTORY.key();
+    warnIfOverridden(merged.get(directory), aboveFile.get(directory));
     merged.putAll(aboveFile);
     return merged;
   }
 
-  private static Map<String, Given> variables(Map<String, String> environment) {
-    Map<String, Given> given = new HashMap<>();
-    environment.forEach(
-        (variable, text) ->
-            Setting.keyOfVariable(variable)
-                .ifPresent(key -> put(given, key, new Given(text, variable))));
+  /** Warns of an ignored line, since the systemd unit and the image set the directory unseen. */
+  private void warnIfOverridden(@Nullable Written inFile, @Nullable Written above) {
+    if (inFile != null && above != null && !inFile.text().value().equals(above.text().value())) {
+      warnings.accept(
+          "%s has no effect, because %s overrides it with [%s]."
+              .formatted(inFile.origin(), above.origin(), above.text().value()));
+    }
+  }
+
+  private Map<String, Written> variables() {
+    Map<String, Written> given = new HashMap<>();
+    for (Map.Entry<String, String> variable : paths.environment().entrySet()) {
+      String name = variable.getKey();
+      Optional<String> key = Setting.keyOfVariable(name);
+      if (key.isPresent()) {
+        refuseUnknown(key.get(), name);
+        given.put(key.get(), new Written(SettingText.ofVariable(variable.getValue()), name));
+      } else if (name.toLowerCase(Locale.ROOT).contains("capstan")) {
+        Setting<?> meant = Settings.byKey().get(SettingText.canonicalKey(name));
+        if (meant != null) {
+          warnings.accept(
+              "The variable %s has no effect. Rename it to %s.".formatted(name, meant.variable()));
+        }
+      }
+    }
     return given;
   }
 
-  private static Map<String, Given> file(@Nullable Given named, Path workingDirectory) {
-    Path file = workingDirectory.resolve(named == null ? DEFAULT_FILE : named.text());
-    Map<String, Given> given = new HashMap<>();
-    if (named == null && !Files.exists(file)) {
-      return given;
+  private Map<String, Written> file(@Nullable Written named) {
+    if (named == null) {
+      Path file = paths.workingDirectory().resolve(DEFAULT_FILE);
+      return Files.exists(file) ? ConfigFile.read(file, warnings) : Map.of();
     }
-    Properties properties = read(file);
-    for (String key : new TreeSet<>(properties.stringPropertyNames())) {
-      refuseFileKey(key, file);
-      put(given, key, new Given(properties.getProperty(key), key + " in " + file));
+    try {
+      return ConfigFile.read(paths.workingDirectory().resolve(paths.file(named).text()), warnings);
+    } catch (InvalidPathException e) {
+      throw named.refusal(ValueTypes.UNENCODABLE_PATH);
     }
-    return given;
-  }
-
-  private static Properties read(Path file) {
-    Properties properties = new Properties();
-    try (Reader reader = Files.newBufferedReader(file)) {
-      properties.load(reader);
-      return properties;
-    } catch (IOException | UncheckedIOException | IllegalArgumentException e) {
-      throw new ConfigException(
-          "The configuration file %s cannot be read (%s). Give a readable file with --%s=…"
-              .formatted(file, e, FILE_KEY),
-          e);
-    }
-  }
-
-  private static void refuseFileKey(String key, Path file) {
-    if (key.equals(FILE_KEY)) {
-      throw new ConfigException(
-          "%s in %s: a file cannot name another file. Give it with --%s=…"
-              .formatted(key, file, FILE_KEY));
-    }
-  }
-
-  private static void put(Map<String, Given> given, String key, Given value) {
-    refuseUnknown(key, value.origin());
-    given.put(key, value);
   }
 
   /** Rejects an unknown key, suggesting the closest known one. */

@@ -1,7 +1,9 @@
 package io.capstan.server.config;
 
 import io.capstan.util.Quantities;
+import io.capstan.util.SettingText;
 import java.net.URI;
+import java.nio.file.InvalidPathException;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.Arrays;
@@ -14,11 +16,8 @@ import java.util.stream.Collectors;
 
 /** Factories for the types of settings. All bounds are inclusive. */
 final class ValueTypes {
-  private static final Map<String, Long> BYTES =
-      Map.of("B", 1L, "KiB", 1L << 10, "MiB", 1L << 20, "GiB", 1L << 30, "TiB", 1L << 40);
-
-  private static final Map<String, Long> MILLIS =
-      Map.of("ms", 1L, "s", 1_000L, "min", 60_000L, "h", 3_600_000L);
+  static final String UNENCODABLE_PATH =
+      "the locale cannot encode this file name; set LC_ALL=C.UTF-8";
 
   private static final Pattern NAME = Pattern.compile("[a-z0-9-]{1,32}");
 
@@ -36,32 +35,34 @@ final class ValueTypes {
     return new ValueType<>(
         "percentage",
         min + "% to " + max + "%",
-        text -> inRange(Integer.parseInt(withoutSuffix(text, "%")), min, max).intValue());
+        text ->
+            inRange(Integer.parseInt(SettingText.trim(withoutSuffix(text, "%"))), min, max)
+                .intValue());
   }
 
   static ValueType<Long> bytes(String min, String max) {
-    long least = Quantities.parse(min, BYTES);
-    long most = Quantities.parse(max, BYTES);
+    long least = Quantities.bytes(min);
+    long most = Quantities.bytes(max);
     return new ValueType<>(
         "number of bytes",
         "B, KiB, MiB, GiB or TiB, from " + min + " to " + max,
-        text -> inRange(Quantities.parse(text, BYTES), least, most));
+        text -> inRange(Quantities.bytes(text), least, most));
   }
 
   static ValueType<Duration> duration(String min, String max) {
-    Duration least = Duration.ofMillis(Quantities.parse(min, MILLIS));
-    Duration most = Duration.ofMillis(Quantities.parse(max, MILLIS));
+    Duration least = Quantities.duration(min);
+    Duration most = Quantities.duration(max);
     return new ValueType<>(
         "duration",
-        "ms, s, min or h, from " + min + " to " + max,
-        text -> inRange(Duration.ofMillis(Quantities.parse(text, MILLIS)), least, most));
+        "ms, s, min, h or d, from " + min + " to " + max,
+        text -> inRange(Quantities.duration(text), least, most));
   }
 
   static ValueType<Boolean> bool() {
     return new ValueType<>("boolean", "true or false", ValueTypes::parseBoolean);
   }
 
-  /** Returns a type for an enum's constants, written in lowercase with dashes. */
+  /** Returns a type for an enum's constants, in any letter case and with dashes or underscores. */
   static <E extends Enum<E>> ValueType<E> oneOf(Class<E> constants) {
     List<E> all = List.of(constants.getEnumConstants());
     String allowed = all.stream().map(ValueTypes::spelled).collect(Collectors.joining(", "));
@@ -70,7 +71,7 @@ final class ValueTypes {
         allowed,
         text ->
             all.stream()
-                .filter(each -> spelled(each).equals(text))
+                .filter(each -> spelled(each).equalsIgnoreCase(text.replace('_', '-')))
                 .findFirst()
                 .orElseThrow(IllegalArgumentException::new));
   }
@@ -143,7 +144,7 @@ final class ValueTypes {
   /** Returns a comma-separated list type. Empty text is an empty list. */
   static <T> ValueType<List<T>> listOf(ValueType<T> element) {
     return new ValueType<>(
-        "list of " + element.name() + "s",
+        "list of " + element.name() + (element.name().endsWith("s") ? "es" : "s"),
         element.allowed() + ", separated by commas",
         text -> parseList(text, element));
   }
@@ -152,10 +153,13 @@ final class ValueTypes {
     if (text.isEmpty()) {
       return List.of();
     }
-    return Arrays.stream(text.split(",", -1)).map(element::parse).toList();
+    return Arrays.stream(text.split(",", -1)).map(SettingText::trim).map(element.parser()).toList();
   }
 
   private static String parseName(String text) {
+    if (!text.equals(text.toLowerCase(Locale.ROOT))) {
+      throw new IllegalArgumentException("it has uppercase letters");
+    }
     require(NAME.matcher(text).matches());
     return text;
   }
@@ -167,7 +171,11 @@ final class ValueTypes {
 
   private static Path parsePath(String text) {
     require(!text.isEmpty());
-    return Path.of(text);
+    try {
+      return Path.of(text);
+    } catch (InvalidPathException e) {
+      throw new IllegalArgumentException(UNENCODABLE_PATH, e);
+    }
   }
 
   private static URI parseUrl(String text) {
@@ -178,20 +186,25 @@ final class ValueTypes {
   }
 
   private static boolean parseBoolean(String text) {
-    require(text.equals("true") || text.equals("false"));
-    return text.equals("true");
+    return switch (text.toLowerCase(Locale.ROOT)) {
+      case "true", "yes", "on", "1" -> true;
+      case "false", "no", "off", "0" -> false;
+      default -> throw new IllegalArgumentException();
+    };
   }
 
   private static String withoutSuffix(String text, String suffix) {
     return text.endsWith(suffix) ? text.substring(0, text.length() - suffix.length()) : text;
   }
 
-  private static String spelled(Enum<?> constant) {
+  static String spelled(Enum<?> constant) {
     return constant.name().toLowerCase(Locale.ROOT).replace('_', '-');
   }
 
   private static <C extends Comparable<C>> C inRange(C value, C min, C max) {
-    require(value.compareTo(min) >= 0 && value.compareTo(max) <= 0);
+    if (value.compareTo(min) < 0 || value.compareTo(max) > 0) {
+      throw new ValueType.OutOfRange();
+    }
     return value;
   }
 

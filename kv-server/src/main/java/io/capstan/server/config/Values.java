@@ -13,10 +13,10 @@ import org.jspecify.annotations.Nullable;
  * source, because an operator has three places to look.
  */
 public final class Values {
-  /** A value as an operator wrote it, and the flag, variable, or file and key that supplied it. */
+  /** The text to parse, and the flag, variable, or file and line that supplied it. */
   public record Given(String text, String origin) {}
 
-  private record Parsed(String text, Object value) {}
+  private record Parsed(Given given, Object value) {}
 
   private final Map<Setting<?>, Parsed> parsed = new LinkedHashMap<>();
 
@@ -52,7 +52,11 @@ public final class Values {
 
   /** Returns a setting's value as it was written. */
   String text(Setting<?> setting) {
-    return found(setting).text();
+    return found(setting).given().text();
+  }
+
+  String origin(Setting<?> setting) {
+    return found(setting).given().origin();
   }
 
   private Parsed found(Setting<?> setting) {
@@ -62,7 +66,7 @@ public final class Values {
   private static Parsed parse(Setting<?> setting, @Nullable Given given) {
     Given chosen = given == null ? defaultOf(setting) : given;
     try {
-      return new Parsed(chosen.text(), setting.type().parse(chosen.text()));
+      return new Parsed(chosen, setting.type().parse(chosen.text()));
     } catch (IllegalArgumentException e) {
       throw new ConfigException(
           "%s: %s. Correct it there. Description: %s"
@@ -71,7 +75,7 @@ public final class Values {
     }
   }
 
-  private static Given defaultOf(Setting<?> setting) {
+  static Given defaultOf(Setting<?> setting) {
     String text = setting.defaultText();
     if (text == null) {
       throw new ConfigException(
@@ -83,6 +87,6 @@ public final class Values {
                   setting.variable(),
                   Sources.DEFAULT_FILE));
     }
-    return new Given(text, "the default of " + setting.key());
+    return new Given(text, "default");
   }
 }

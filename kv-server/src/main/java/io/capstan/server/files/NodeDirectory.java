@@ -31,6 +31,7 @@ public final class NodeDirectory implements AutoCloseable {
   private static final String IDENTITY = "IDENTITY";
   private static final String LOCK = "LOCK";
   private static final String PID = "pid";
+  private static final String RECOVERY = "recovery";
   private static final String NATIVE = "native";
   private static final List<String> STORES = List.of("strong", "eventual", "raft");
 
@@ -78,6 +79,23 @@ public final class NodeDirectory implements AutoCloseable {
     }
   }
 
+  /**
+   * Checks that a node may use an existing directory, without locking or changing it.
+   *
+   * @return true if the node has used the directory before
+   * @throws IdentityException if the node must not use the directory
+   */
+  public static boolean verify(FileOps files, Path root, String clusterId, String nodeId)
+      throws IOException {
+    if (files.read(root.resolve(IDENTITY)).isEmpty()) {
+      requireNoData(files, root);
+      return false;
+    }
+    requireOwn(identity(files, root), root, clusterId, nodeId);
+    requireNoRecovery(files, root);
+    return true;
+  }
+
   public Identity identity() {
     return identity;
   }
@@ -119,7 +137,11 @@ public final class NodeDirectory implements AutoCloseable {
 
   /** Throws {@link IdentityException} if a disaster recovery was started and has not finished. */
   public void requireNoRecovery() throws IOException {
-    if (files.read(recovery()).isPresent()) {
+    requireNoRecovery(files, root);
+  }
+
+  private static void requireNoRecovery(FileOps files, Path root) throws IOException {
+    if (files.read(root.resolve(RECOVERY)).isPresent()) {
       throw new IdentityException(
           "A recovery of %s was interrupted. Run kv admin recover again, or restore the copy of the directory that you made beforehand."
               .formatted(root));
@@ -160,7 +182,7 @@ public final class NodeDirectory implements AutoCloseable {
 
   /** Returns the file that exists while a disaster recovery is in progress. */
   public Path recovery() {
-    return root.resolve("recovery");
+    return root.resolve(RECOVERY);
   }
 
   /** Returns the file that records whether a downgrade to release 1 is possible. May not exist. */
@@ -222,7 +244,7 @@ public final class NodeDirectory implements AutoCloseable {
             .sorted()
             .toList();
     if (!data.isEmpty()) {
-      throw new IdentityException(
+      throw IdentityException.wrongDirectory(
           "The directory %s has no %s file, but it has data (%s)."
                   .formatted(root, IDENTITY, String.join(", ", data))
               + " Give the node an empty directory; or, if this was a node's directory, restore its"
@@ -232,7 +254,7 @@ public final class NodeDirectory implements AutoCloseable {
 
   private static void requireOwn(Identity found, Path root, String clusterId, String nodeId) {
     if (found.format() < Identity.FORMAT || found.format() > Identity.FORMAT_MAX) {
-      throw new IdentityException(
+      throw IdentityException.wrongDirectory(
           "The directory %s has format %d; this program knows formats up to %d. Start the program that"
                   .formatted(root, found.format(), Identity.FORMAT_MAX)
               + " wrote it, or give the node an empty directory.");
@@ -244,6 +266,7 @@ public final class NodeDirectory implements AutoCloseable {
   private static void requireSame(
       String what, String found, String configured, String setting, Path root) {
     if (!found.equals(configured)) {
+      // Not wrongDirectory: release 2 documents exit code 1 for this message.
       throw new IdentityException(
           "The directory %s belongs to %s %s, but %s is %s. Correct %s, or give the node its own"
                   .formatted(root, what, found, setting, configured, setting)

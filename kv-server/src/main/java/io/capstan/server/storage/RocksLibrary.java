@@ -31,6 +31,7 @@ public final class RocksLibrary {
   private static final int BUFFER_BYTES = 1 << 18;
   private static @Nullable Path cacheDirectory;
   private static boolean loaded;
+  private static boolean cacheWriteFailed;
 
   private RocksLibrary() {}
 
@@ -54,12 +55,14 @@ public final class RocksLibrary {
         loadFromTemporaryFile();
       }
       RocksDB.loadLibrary();
-    } catch (IOException | UnsatisfiedLinkError e) {
-      throw new StoreException(
-          ("Cannot load RocksDB's native library (%s). Set ROCKSDB_SHAREDLIB_DIR to a writable"
-                  + " directory that is not mounted noexec.")
-              .formatted(e),
-          e);
+    } catch (IOException | RuntimeException | UnsatisfiedLinkError e) {
+      String message =
+          "Cannot load RocksDB's native library (%s). Set ROCKSDB_SHAREDLIB_DIR to a writable directory that is not mounted noexec."
+              .formatted(e.getMessage());
+      // A full disk may have room again at the next start.
+      throw cacheWriteFailed || (e + " " + e.getCause()).contains("No space left")
+          ? new StoreException(message, e)
+          : new NativeLibraryException(message, e);
     }
     loaded = true;
   }
@@ -70,6 +73,7 @@ public final class RocksLibrary {
       RocksDB.loadLibrary(List.of(directory.toAbsolutePath().toString()));
       return true;
     } catch (IOException | UnsatisfiedLinkError e) {
+      cacheWriteFailed = e instanceof IOException;
       LOG.info(
           "Cannot load RocksDB's library from {}; using the temporary directory: {}",
           directory,

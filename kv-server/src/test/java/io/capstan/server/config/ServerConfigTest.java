@@ -86,7 +86,7 @@ class ServerConfigTest {
   @Test
   void aRefusedValueIsNamedWithItsSource() throws IOException {
     file("port=74000");
-    assertRefused("port in " + directory.resolve("capstan.properties") + ": \"74000\"");
+    assertRefused("port in " + directory.resolve("capstan.properties") + ":1: \"74000\"");
     assertRefused(
         "--port: \"x\" is not a whole number; allowed: 1 to 65535. Correct it there", "--port=x");
   }
@@ -135,7 +135,7 @@ class ServerConfigTest {
   @Test
   void portZeroIsRefusedBecauseOthersMustKnowThePortBeforeTheNodeListens() {
     for (String flag : List.of("--port", "--raft-port", "--admin-port")) {
-      assertRefused(flag + ": \"0\" is not a whole number; allowed: 1 to 65535", flag + "=0");
+      assertRefused(flag + ": \"0\" is out of range; allowed: 1 to 65535", flag + "=0");
     }
   }
 
@@ -225,7 +225,7 @@ class ServerConfigTest {
   private ServerConfig load(String... flags) {
     List<String> all = new ArrayList<>(Arrays.asList(flags));
     all.addAll(List.of("--node-id=n1", "--cluster-id=demo", "--initial-nodes=n1=127.0.0.1:7400"));
-    return ServerConfig.load(all, environment, directory);
+    return LoadedConfig.load(all, environment, directory, warning -> {}).config();
   }
 
   private void assertRefused(String messagePart, String... flags) {

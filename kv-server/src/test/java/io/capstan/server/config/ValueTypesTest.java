@@ -19,7 +19,7 @@ class ValueTypesTest {
   }
 
   @ParameterizedTest
-  @ValueSource(strings = {"64", "64MB", "-1KiB", "1.5MiB", "", "MiB", "999999999TiB", "2TiB"})
+  @ValueSource(strings = {"64", "64Mbit", "-1KiB", "1,5MiB", "", "MiB", "999999999TiB", "2TiB"})
   void anyOtherSizeIsRefused(String text) {
     assertThrows(IllegalArgumentException.class, () -> ValueTypes.bytes("0", "1TiB").parse(text));
   }
@@ -59,11 +59,12 @@ class ValueTypesTest {
   }
 
   @Test
-  void aChoiceIsSpelledInLowerCaseWithDashes() {
+  void aChoiceIsSpelledInAnyCase() {
     var type = ValueTypes.oneOf(ReadMode.class);
     assertEquals(ReadMode.TERM_CHECK, type.parse("term-check"));
     assertEquals("term-check, barrier", type.allowed());
-    assertThrows(IllegalArgumentException.class, () -> type.parse("TERM_CHECK"));
+    assertEquals(ReadMode.TERM_CHECK, type.parse("TERM_CHECK"));
+    assertThrows(IllegalArgumentException.class, () -> type.parse("term"));
   }
 
   @Test
@@ -87,7 +88,7 @@ class ValueTypesTest {
         assertThrows(
             IllegalArgumentException.class, () -> ValueTypes.bytes("1MiB", "1TiB").parse("5"));
     assertEquals(
-        "\"5\" is not a number of bytes; allowed: B, KiB, MiB, GiB or TiB, from 1MiB to 1TiB",
+        "\"5\" is not a number of bytes (the unit is missing); allowed: B, KiB, MiB, GiB or TiB, from 1MiB to 1TiB",
         refusal.getMessage());
   }
 
@@ -97,13 +98,13 @@ class ValueTypesTest {
         assertThrows(
             IllegalArgumentException.class, () -> ValueTypes.duration("50ms", "1min").parse("5"));
     assertEquals(
-        "\"5\" is not a duration; allowed: ms, s, min or h, from 50ms to 1min",
+        "\"5\" is not a duration (the unit is missing); allowed: ms, s, min, h or d, from 50ms to 1min",
         refusal.getMessage());
   }
 
   @Test
-  void aBooleanIsTrueOrFalseAndNothingElse() {
+  void anUnknownWordIsNotABoolean() {
     assertEquals(true, ValueTypes.bool().parse("true"));
-    assertThrows(IllegalArgumentException.class, () -> ValueTypes.bool().parse("yes"));
+    assertThrows(IllegalArgumentException.class, () -> ValueTypes.bool().parse("maybe"));
   }
 }

@@ -5,6 +5,7 @@ import io.capstan.client.shell.CommandFailed;
 import io.capstan.client.shell.data.LevelConverter;
 import io.capstan.client.shell.data.LevelNames;
 import io.capstan.client.shell.data.QuorumName;
+import io.capstan.client.shell.output.Amounts;
 import io.capstan.limits.Limits;
 import io.capstan.v1.AlterKeyspaceRequest;
 import io.capstan.v1.Keyspace;
@@ -26,6 +27,7 @@ final class KeyspaceFlags {
 
   @Option(
       names = "--max-value-bytes",
+      converter = Amounts.InBytes.class,
       paramLabel = "N",
       description = "Longest value accepted; 0 is the cluster's limit.")
   private @Nullable Integer maxValueBytes;
@@ -50,6 +52,7 @@ final class KeyspaceFlags {
 
   @Option(
       names = "--sync-interval",
+      converter = Amounts.InMillis.class,
       paramLabel = "MILLIS",
       description =
           "EVENTUAL: acknowledges writes before they are synced to disk, and syncs within this"

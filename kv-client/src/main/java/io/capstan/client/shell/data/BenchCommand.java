@@ -13,6 +13,7 @@ import io.capstan.client.bench.Workload;
 import io.capstan.client.shell.CommandFailed;
 import io.capstan.client.shell.Exit;
 import io.capstan.client.shell.Terminal;
+import io.capstan.client.shell.output.Amounts;
 import io.capstan.client.shell.output.FileErrors;
 import io.capstan.client.shell.output.Json;
 import io.capstan.client.shell.output.ProgressLine;
@@ -80,6 +81,7 @@ public final class BenchCommand implements Callable<Integer> {
 
   @Option(
       names = "--seconds",
+      converter = Amounts.InSeconds.class,
       paramLabel = "N",
       defaultValue = "10",
       description = "How long to measure: ${DEFAULT-VALUE}.")
@@ -87,6 +89,7 @@ public final class BenchCommand implements Callable<Integer> {
 
   @Option(
       names = "--warm-up",
+      converter = Amounts.InSeconds.class,
       paramLabel = "N",
       defaultValue = "5",
       description = "Seconds of warm-up before measuring: ${DEFAULT-VALUE}.")
@@ -101,6 +104,7 @@ public final class BenchCommand implements Callable<Integer> {
 
   @Option(
       names = "--value-bytes",
+      converter = Amounts.InBytes.class,
       paramLabel = "N",
       defaultValue = "100",
       description = "Length of the values: ${DEFAULT-VALUE}.")
@@ -108,6 +112,7 @@ public final class BenchCommand implements Callable<Integer> {
 
   @Option(
       names = "--value-bytes-max",
+      converter = Amounts.InBytes.class,
       paramLabel = "N",
       description = "Varies the value length from --value-bytes to N.")
   private @Nullable Integer valueBytesMax;

@@ -3,11 +3,13 @@ package io.capstan.client.shell.local;
 import io.capstan.client.shell.CommandFailed;
 import io.capstan.client.shell.Terminal;
 import io.capstan.client.shell.output.FileErrors;
+import io.capstan.client.shell.output.UserPaths;
 import io.capstan.client.shell.security.DevCertificates;
 import io.capstan.transport.ChannelFactory;
 import io.capstan.transport.PlaintextChannels;
 import io.capstan.transport.TlsChannels;
 import io.capstan.transport.TlsFiles;
+import io.capstan.util.SettingsFile;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.nio.channels.FileChannel;
@@ -19,6 +21,7 @@ import java.nio.file.StandardCopyOption;
 import java.nio.file.StandardOpenOption;
 import java.util.Comparator;
 import java.util.List;
+import java.util.Map;
 import java.util.Optional;
 import org.jspecify.annotations.Nullable;
 
@@ -49,7 +52,10 @@ public record ClusterDirectory(Path root) {
   /** Returns the directory given by {@code --dir}, else {@code KV_HOME}, else {@code .kv}. */
   public static ClusterDirectory choose(@Nullable Path given, Terminal terminal) {
     String home = terminal.environment().getOrDefault(VARIABLE, "");
-    Path path = given != null ? given : Path.of(home.isEmpty() ? DEFAULT : home);
+    Path path =
+        given != null
+            ? given
+            : UserPaths.parse(home.isEmpty() ? DEFAULT : home, terminal.environment());
     return new ClusterDirectory(path);
   }
 
@@ -85,13 +91,15 @@ public record ClusterDirectory(Path root) {
 
   /** Returns the administrator's TLS files, or empty if the cluster does not use TLS. */
   public Optional<TlsFiles> administrator() {
+    Map<String, String> home = Map.of("HOME", System.getProperty("user.home"));
     return read()
         .flatMap(cluster -> Optional.ofNullable(cluster.settings().get(TLS_CA)))
+        .map(authority -> UserPaths.parse(authority, home))
         .map(
             authority ->
                 certificates()
                     .of(DevCertificates.ADMIN)
-                    .orElseGet(() -> new TlsFiles(Path.of(authority), Optional.empty())));
+                    .orElseGet(() -> new TlsFiles(authority, Optional.empty())));
   }
 
   /** Returns a factory for channels to the nodes. With TLS, they authenticate as administrator. */
@@ -118,7 +126,8 @@ public record ClusterDirectory(Path root) {
       return Optional.empty();
     }
     try {
-      return Optional.of(ClusterFile.read(Files.readString(file), file.toString()));
+      return Optional.of(
+          ClusterFile.read(SettingsFile.decode(Files.readAllBytes(file)), file.toString()));
     } catch (IOException e) {
       throw CommandFailed.usage(
           "cannot read the cluster: " + FileErrors.reason(e), "run it as the owner of the file");

@@ -1,8 +1,8 @@
 package io.capstan.client.shell.local;
 
 import io.capstan.client.shell.CommandFailed;
+import io.capstan.util.SettingsFile;
 import java.io.IOException;
-import java.io.StringReader;
 import java.io.StringWriter;
 import java.io.UncheckedIOException;
 import java.time.Instant;
@@ -42,8 +42,12 @@ final class ClusterFile {
   /** Parses the output of {@link #write}. {@code source} names the file in error messages. */
   static LocalCluster read(String text, String source) {
     Properties lines = new Properties();
+    for (SettingsFile.Entry entry : SettingsFile.parse(text)) {
+      // The nodes interpret their own settings.
+      boolean forNodes = entry.key().startsWith(SETTING);
+      lines.setProperty(entry.key(), forNodes ? entry.text().literal() : entry.text().value());
+    }
     try {
-      lines.load(new StringReader(text));
       List<LocalNode> nodes = nodes(lines);
       return new LocalCluster(
           required(lines, ID),
@@ -53,7 +57,7 @@ final class ClusterFile {
           Integer.parseInt(required(lines, STRONG_SHARDS)),
           required(lines, HEAP),
           settings(lines));
-    } catch (IOException | IllegalArgumentException | DateTimeParseException e) {
+    } catch (IllegalArgumentException | DateTimeParseException e) {
       throw CommandFailed.usage(
           source + " cannot be read: " + e.getMessage(),
           "repair the file, or move the directory away and run: kv up");
@@ -61,13 +65,14 @@ final class ClusterFile {
   }
 
   /** Formats the entries as escaped Java properties, in map order. */
-  static String properties(String comment, Map<String, String> lines) {
+  private static String properties(String comment, Map<String, String> lines) {
     var text = new StringBuilder("# " + comment + "\n");
     lines.forEach((key, value) -> text.append(property(key, value)).append('\n'));
     return text.toString();
   }
 
-  private static String property(String key, String value) {
+  /** Returns one escaped line, without a line terminator. */
+  static String property(String key, String value) {
     Properties one = new Properties();
     one.setProperty(key, value);
     var text = new StringWriter();
@@ -105,6 +110,6 @@ final class ClusterFile {
         settings.put(key.substring(SETTING.length()), lines.getProperty(key));
       }
     }
-    return settings;
+    return NodeSettings.withCanonicalKeys(settings);
   }
 }

@@ -79,9 +79,7 @@ record ClusterRequest(
   }
 
   private String heapOr(String otherwise) {
-    String chosen = heap == null ? otherwise : heap;
-    LocalHeap.mebibytes(chosen);
-    return chosen;
+    return LocalHeap.forJvm(heap == null ? otherwise : heap);
   }
 
   private static String requireValidHost(String host) {

@@ -73,9 +73,6 @@ final class Launcher {
   }
 
   private void writeConfiguration(LocalNode node, Map<String, String> settings) {
-    ClusterDirectory.replace(
-        directory.configuration(node),
-        ClusterFile.properties(
-            "Rewritten by each kv up that starts the node; change it with kv up --set.", settings));
+    ClusterDirectory.replace(directory.configuration(node), NodeSettings.file(cluster, settings));
   }
 }

@@ -1,6 +1,7 @@
 package io.capstan.client.shell.local;
 
 import io.capstan.client.shell.CommandFailed;
+import io.capstan.util.SettingText;
 import java.time.Instant;
 import java.util.ArrayList;
 import java.util.Collections;
@@ -45,12 +46,17 @@ record LocalCluster(
 
   /** Returns the effective cluster ID: the {@code cluster-id} setting, or else the generated ID. */
   String clusterId() {
-    return settings.getOrDefault("cluster-id", id);
+    return setting("cluster-id").orElse(id);
+  }
+
+  /** Returns the value of a {@code --set} setting, without any quotes or comment. */
+  Optional<String> setting(String key) {
+    return Optional.ofNullable(settings.get(key)).map(text -> SettingText.ofVariable(text).value());
   }
 
   /** Returns a node's etcd API port: the {@code etcd-port} setting plus the node's index. */
   Optional<Integer> etcdPort(LocalNode node) {
-    return Optional.ofNullable(settings.get(ETCD_PORT))
+    return setting(ETCD_PORT)
         .filter(first -> first.matches("[1-9][0-9]{0,4}")) // the nodes reject invalid ports
         .map(first -> Integer.parseInt(first) + nodes.indexOf(node));
   }

@@ -1,5 +1,6 @@
 package io.capstan.client.shell.local;
 
+import io.capstan.util.SettingText;
 import java.nio.file.Path;
 import java.util.LinkedHashMap;
 import java.util.List;
@@ -45,6 +46,35 @@ final class NodeSettings {
     settings.putAll(cluster.settings());
     cluster.etcdPort(node).ifPresent(port -> settings.put(LocalCluster.ETCD_PORT, port.toString()));
     return settings;
+  }
+
+  /** Returns a mutable copy in which each key is spelled as the server documents it. */
+  static Map<String, String> withCanonicalKeys(Map<String, String> settings) {
+    Map<String, String> canonical = new LinkedHashMap<>();
+    settings.forEach((key, value) -> canonical.put(SettingText.canonicalKey(key), value));
+    return canonical;
+  }
+
+  /**
+   * Returns the text of a node's file. Generated values are escaped. The user's values keep their
+   * quotes and comments, because only the node can tell whether it has data under a literal path.
+   */
+  static String file(LocalCluster cluster, Map<String, String> settings) {
+    var text =
+        new StringBuilder(
+            "# Rewritten by each kv up that starts the node; change it with kv up --set.\n");
+    settings.forEach(
+        (key, value) -> {
+          String line = ClusterFile.property(key, value);
+          boolean fromUser = cluster.settings().containsKey(key);
+          text.append(fromUser ? unprotected(key, value) : line.replace(";", "\\;")).append('\n');
+        });
+    return text.toString();
+  }
+
+  private static String unprotected(String key, String value) {
+    return ClusterFile.property(key, "")
+        + value.strip().replace("\\", "\\\\").replace("\n", "\\n").replace("\r", "\\r");
   }
 
   /** Returns a comma-separated list of {@code id=host:port} for the nodes. */

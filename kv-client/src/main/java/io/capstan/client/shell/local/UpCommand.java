@@ -126,6 +126,7 @@ public final class UpCommand implements Callable<Integer> {
   }
 
   private int up(ClusterDirectory directory) {
+    settings = NodeSettings.withCanonicalKeys(settings);
     // The nodes honor this variable, so kv must record the cluster ID that they will use.
     String clusterId = terminal.environment().get(Launcher.variable(CLUSTER_ID));
     if (clusterId != null) {

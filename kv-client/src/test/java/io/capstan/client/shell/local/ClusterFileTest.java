@@ -8,6 +8,10 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 import io.capstan.client.shell.CapturedTerminal;
 import io.capstan.client.shell.CommandFailed;
 import io.capstan.client.shell.Exit;
+import io.capstan.util.SettingsFile;
+import java.io.IOException;
+import java.nio.charset.StandardCharsets;
+import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Instant;
 import java.util.List;
@@ -162,6 +166,43 @@ class ClusterFileTest {
     assertEquals(
         "n1=127.0.0.1:7400,n2=127.0.0.1:7401,n3=127.0.0.1:7402", settings.get("initial-nodes"));
     assertEquals("debug", settings.get("log-level"));
+  }
+
+  @Test
+  void aHeapIsStoredInTheSyntaxOfTheJvm() {
+    var request = new ClusterRequest(null, null, null, null, "1.5 GB", Map.of());
+    assertEquals("1536m", request.in(existing()).heap());
+  }
+
+  @Test
+  void aFileThatWasEditedByHandIsRead() throws IOException {
+    String text =
+        ClusterFile.write(CLUSTER)
+            .replace("768m", "'768m' # enough")
+            .replace("log-level", "LOG_LEVEL");
+    ClusterDirectory edited = existing();
+    Files.writeString(edited.file(), text.replace("\n", "\r\n"), StandardCharsets.UTF_16);
+    assertEquals(CLUSTER, edited.require());
+  }
+
+  @Test
+  void nodesReadGeneratedPathsExactlyAndTheUsersValuesAsTyped() {
+    LocalCluster cluster = CLUSTER.with("1g", Map.of("cluster-id", "'prod' # a\\b"));
+    Path home = Path.of("/a # b ; c\\d");
+    String file =
+        NodeSettings.file(cluster, NodeSettings.of(cluster, cluster.node("n1"), home, false));
+    List<SettingsFile.Entry> entries = SettingsFile.parse(file);
+    assertEquals(home + "/data", entries.get(1).text().value());
+    assertEquals("'prod' # a\\b", entries.get(2).text().literal());
+    assertEquals("prod", entries.get(2).text().value());
+    assertEquals("prod", cluster.clusterId());
+  }
+
+  @Test
+  void quotesAndATildeDoNotSelectAnotherDirectory() {
+    var terminal =
+        CapturedTerminal.within(Map.of("KV_HOME", "'~/kv'", "HOME", "/home/a")).terminal();
+    assertEquals(Path.of("/home/a/kv"), ClusterDirectory.choose(null, terminal).root());
   }
 
   private ClusterDirectory existing() {

@@ -53,16 +53,35 @@ class OutputTest {
   }
 
   @ParameterizedTest
-  @CsvSource({"1ms,1", "500ms,500", "5s,5000", "2m,120000", "1h,3600000"})
+  @CsvSource({
+    "1ms,1",
+    "500ms,500",
+    "5s,5000",
+    "2m,120000",
+    "1h,3600000",
+    "5 S,5000",
+    "1.5s,1500",
+    "1min30s,90000"
+  })
   void durationsAreANumberAndAUnit(String text, long millis) {
     assertEquals(Duration.ofMillis(millis), Durations.parse(text));
   }
 
   @ParameterizedTest
-  @ValueSource(strings = {"", "5", "s", "-5s", "0ms", "5 s", "1.5s", "5S", "99999999999s"})
+  @ValueSource(strings = {"", "5", "s", "-5s", "0ms", "1,5s", "5M", "99999999999s"})
   void whatIsNoDurationIsRefusedWithAnExample(String text) {
     var refused = assertThrows(TypeConversionException.class, () -> Durations.parse(text));
     assertTrue(String.valueOf(refused.getMessage()).contains("500ms"), refused::toString);
+  }
+
+  @Test
+  void optionsWithADefaultUnitAcceptOtherUnits() {
+    assertEquals(90, new Amounts.InSeconds().convert("90"));
+    assertEquals(90, new Amounts.InSeconds().convert("1m30s"));
+    assertEquals(1000, new Amounts.InMillis().convert("1s"));
+    assertEquals(4096, new Amounts.InBytes().convert("4kb"));
+    assertThrows(TypeConversionException.class, () -> new Amounts.InSeconds().convert("1500ms"));
+    assertThrows(TypeConversionException.class, () -> new Amounts.InBytes().convert("4GB"));
   }
 
   @Test

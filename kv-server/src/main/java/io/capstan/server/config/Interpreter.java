@@ -1,0 +1,71 @@
+package io.capstan.server.config;
+
+import static java.util.Objects.requireNonNull;
+
+import io.capstan.server.config.Values.Given;
+import io.capstan.util.SettingText;
+import java.util.HashMap;
+import java.util.Map;
+import java.util.Optional;
+import java.util.Set;
+import java.util.function.Consumer;
+
+/**
+ * The step that chooses between the intended and the literal reading of each value.
+ *
+ * <p>A new node refuses an unclear value. A node with data may have run with that value under
+ * release 1 or 2, so it keeps the literal reading and warns. No value changes its meaning between a
+ * node's first and second start.
+ */
+record Interpreter(PathSettings paths, Consumer<String> warnings) {
+  private static final Set<String> HOSTS = Set.of("listen", "advertise");
+  private static final Set<String> ADDRESS_LISTS = Set.of("initial-nodes", "join");
+
+  Map<String, Given> interpret(Map<String, Written> values) {
+    Map<String, Given> given = new HashMap<>();
+    Written written = values.get(NodeConfig.DIRECTORY.key());
+    Given directory =
+        written == null ? Values.defaultOf(NodeConfig.DIRECTORY) : paths.directory(written);
+    given.put(NodeConfig.DIRECTORY.key(), directory);
+    boolean hasData = paths.hasData(directory.text());
+    values.forEach(
+        (key, value) -> given.computeIfAbsent(key, unused -> interpret(key, value, hasData)));
+    return given;
+  }
+
+  private Given interpret(String key, Written written, boolean hasData) {
+    Setting<?> setting = requireNonNull(Settings.byKey().get(key));
+    if (setting.type().name().equals(ValueTypes.path().name())) {
+      return paths.file(written);
+    }
+    SettingText text = written.text();
+    Optional<String> problem = text.problem().or(() -> problem(setting, text));
+    if (problem.isEmpty()) {
+      return written.intended();
+    }
+    if (!hasData || !setting.type().accepts(text.literal())) {
+      throw written.refusal(problem.get());
+    }
+    warnings.accept(
+        "%s: %s. Keeping the literal value [%s], because this node has data."
+            .formatted(written.origin(), problem.get(), text.literal()));
+    return written.literal();
+  }
+
+  /** Finds mistakes in the settings whose types accept almost any text. */
+  private static Optional<String> problem(Setting<?> setting, SettingText text) {
+    String key = setting.key();
+    if (HOSTS.contains(key) && text.value().matches("([^:]*|\\[.*]):\\d+|.*[/,].*")) {
+      return Optional.of("give one host name or IP address, without a scheme or port");
+    }
+    if (HOSTS.contains(key) || ADDRESS_LISTS.contains(key)) {
+      return ValueType.syntaxMistake(text.value());
+    }
+    if (key.equals("limit-keyspace-rates")
+        && !text.comment().isEmpty()
+        && setting.type().accepts(text.literal())) {
+      return Optional.of("the comment may be part of the list; move it to its own line");
+    }
+    return Optional.empty();
+  }
+}
