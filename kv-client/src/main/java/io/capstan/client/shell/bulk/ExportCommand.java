@@ -86,6 +86,12 @@ public final class ExportCommand implements Callable<Integer> {
   private boolean versions;
 
   @Option(
+      names = "--escape-formulas",
+      description =
+          "Prefixes an apostrophe to csv and tsv cells that a spreadsheet would run as formulas.")
+  private boolean escapeFormulas;
+
+  @Option(
       names = "--verify",
       description =
           "Writes nothing: compares the rows with FILE, an export of this keyspace or of another.")
@@ -104,6 +110,11 @@ public final class ExportCommand implements Callable<Integer> {
     if (versions && format != Format.JSONL) {
       throw CommandFailed.usage("a " + format + " has no versions", "add --format jsonl");
     }
+    if (escapeFormulas && (verify || !format.isDelimited())) {
+      throw CommandFailed.usage(
+          "--escape-formulas applies only when writing csv or tsv",
+          verify ? "verify an export that was made without it" : "add --format csv");
+    }
     try {
       return (verify ? compare(format) : export(format)).code();
     } catch (IOException e) {
@@ -115,9 +126,18 @@ public final class ExportCommand implements Callable<Integer> {
   }
 
   private Exit export(Format format) throws IOException, InterruptedException {
-    RowWriter writer =
-        versions ? new RowWriter.JsonLines(true) : RowWriter.of(format, formats.dialect(format));
+    RowWriter writer = writer(format);
     return read((pages, meter) -> new ExportJob(terminal, pages, meter, writer).to(file));
+  }
+
+  private RowWriter writer(Format format) {
+    if (versions) {
+      return new RowWriter.JsonLines(true);
+    }
+    Dialect dialect = formats.dialect(format);
+    return escapeFormulas
+        ? new DelimitedWriter(dialect, escapeFormulas)
+        : RowWriter.of(format, dialect);
   }
 
   private Exit compare(Format format) throws IOException, InterruptedException {

@@ -39,8 +39,19 @@ record FirstRows(LoadPlan plan, List<TextRecord> records, @Nullable TextRecord h
           .flatMap(Optional::stream)
           .forEach(warnings::add);
     }
+    ambiguousColumns().forEach(warnings::add);
     repeatedKey(maker).ifPresent(warnings::add);
     return warnings;
+  }
+
+  private Stream<String> ambiguousColumns() {
+    if (plan.format().isDelimited()) {
+      return header == null ? Stream.empty() : plan.columns().ambiguities(Header.of(header));
+    }
+    var withLineMember = new JsonRows(plan.columns().key(), Columns.LINE);
+    return records.stream().map(withLineMember::rowOf).anyMatch(RowToPut.class::isInstance)
+        ? plan.columns().lineAmbiguity("member")
+        : Stream.empty();
   }
 
   /**

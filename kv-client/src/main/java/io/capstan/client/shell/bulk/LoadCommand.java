@@ -81,9 +81,15 @@ public final class LoadCommand implements Callable<Integer> {
   @Option(
       names = "--value",
       paramLabel = "line|COLUMN",
-      defaultValue = LoadPlan.LINE,
       description = "The value column, as for --key, or line (default) for the whole line.")
-  private String value = LoadPlan.LINE;
+  private @Nullable String value;
+
+  @Option(
+      names = "--columns-by",
+      paramLabel = "auto|name|number",
+      description =
+          "How to interpret --key and --value if a column is named line or has a number as its name.")
+  private Columns.By columnsBy = Columns.By.AUTO;
 
   @Option(names = "--header", description = "The first line names the columns.")
   private boolean header;
@@ -154,7 +160,8 @@ public final class LoadCommand implements Callable<Integer> {
   @Override
   public Integer call() {
     Format format = formats.format(file);
-    var plan = new LoadPlan(format, formats.dialect(format), header, key, value);
+    var plan =
+        new LoadPlan(format, formats.dialect(format), header, new Columns(key, value, columnsBy));
     CommandFailed.requireRange("--in-flight", inFlight, 1, IN_FLIGHT_MAX, SEE_HELP);
     CommandFailed.requireRange("--max-rejects", rejectsMax, 0, Long.MAX_VALUE, SEE_HELP);
     try (NormalizedInput source = open(encoding == null ? null : Encoding.named(encoding))) {

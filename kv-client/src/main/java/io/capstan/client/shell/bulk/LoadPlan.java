@@ -1,21 +1,16 @@
 package io.capstan.client.shell.bulk;
 
 import io.capstan.client.shell.CommandFailed;
+import io.capstan.client.shell.bulk.Columns.By;
 import java.util.List;
-import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
  * The settings that map the records of a file to rows.
  *
  * @param header whether the first record names the columns
- * @param key the index or name of the key column
- * @param value the index or name of the value column, or {@value #LINE}
  */
-record LoadPlan(Format format, Dialect dialect, boolean header, String key, String value) {
-  /** The pseudo-column that selects the whole line. */
-  static final String LINE = "line";
-
+record LoadPlan(Format format, Dialect dialect, boolean header, Columns columns) {
   LoadPlan {
     if (format == Format.LINES) {
       throw CommandFailed.usage("lines without keys cannot be loaded", "load csv, tsv or jsonl");
@@ -23,34 +18,42 @@ record LoadPlan(Format format, Dialect dialect, boolean header, String key, Stri
     if (header && !format.isDelimited()) {
       throw CommandFailed.usage("jsonl has no header", "name the members with --key and --value");
     }
-    if (format.isDelimited() && !header) {
-      requireNumber(key);
-      if (!value.equals(LINE)) {
-        requireNumber(value);
-      }
+    if (columns.by() == By.NUMBER && !format.isDelimited()) {
+      throw CommandFailed.usage("jsonl members have no numbers", "omit --columns-by number");
+    }
+    if (columns.by() == By.NAME && format.isDelimited() && !header) {
+      throw CommandFailed.usage(
+          "columns have names only with --header", "add it, or omit --columns-by name");
+    }
+    if (format.isDelimited() && (!header || columns.by() == By.NUMBER)) {
+      columns.selected().forEach(column -> requireNumber(column, header));
     }
   }
 
   /** Returns the plan for reading a file written by {@code kv export}. */
   static LoadPlan ofExport(Format format, Dialect dialect) {
-    return format == Format.JSONL
-        ? new LoadPlan(format, dialect, false, RowWriter.KEY, RowWriter.VALUE)
-        : new LoadPlan(format, dialect, false, "0", "1");
+    Columns columns =
+        format == Format.JSONL
+            ? new Columns(RowWriter.KEY, RowWriter.VALUE, By.AUTO)
+            : new Columns("0", "1", By.AUTO);
+    return new LoadPlan(format, dialect, false, columns);
   }
 
-  private static void requireNumber(String column) {
+  private static void requireNumber(String column, boolean header) {
     if (!Header.isNumber(column)) {
       throw CommandFailed.usage(
           "'" + column + "' is not the number of a column, the first of which is 0",
-          "columns have names only with --header");
+          header
+              ? "with --columns-by number, give --key and --value as numbers"
+              : "columns have names only with --header");
     }
   }
 
   /** Creates the converter for the records after the header, which is null if there is none. */
   RowMaker rows(@Nullable TextRecord header) {
-    boolean wholeLine = value.equals(LINE);
+    String value = columns.valueColumn();
     if (!format.isDelimited()) {
-      return new JsonRows(key, wholeLine ? null : value);
+      return new JsonRows(columns.key(), value);
     }
     if (this.header && header == null) {
       throw CommandFailed.usage(
@@ -64,28 +67,24 @@ record LoadPlan(Format format, Dialect dialect, boolean header, String key, Stri
     }
     Header names = header == null ? new Header(List.of(), List.of()) : Header.of(header);
     return new ColumnRows(
-        names.column(key),
-        wholeLine ? ColumnRows.LINE : names.column(value),
+        columns.index(columns.key(), names),
+        value == null ? ColumnRows.LINE : columns.index(value, names),
         header,
         dialect.hasQuote());
   }
 
   /** Returns true if the header contains all columns that are specified by name. */
   boolean suits(Header names) {
-    return named().allMatch(names::has);
+    return columns.named().allMatch(names::has);
   }
 
   /** Returns true if a named column matches the header only after whitespace is trimmed. */
   boolean needsTrimming(Header names) {
-    return named().anyMatch(column -> !names.hasRawName(column));
-  }
-
-  private Stream<String> named() {
-    return Stream.of(key, value).filter(column -> !column.equals(LINE) && !Header.isNumber(column));
+    return columns.named().anyMatch(column -> !names.hasRawName(column));
   }
 
   LoadPlan with(Dialect other) {
-    return new LoadPlan(format, other, header, key, value);
+    return new LoadPlan(format, other, header, columns);
   }
 
   /** Returns the plan as one line of options, which checkpoints store and compare. */
@@ -93,10 +92,8 @@ record LoadPlan(Format format, Dialect dialect, boolean header, String key, Stri
     return "--format "
         + format
         + (format.isDelimited() ? dialectText() : "")
-        + " --key "
-        + key
-        + " --value "
-        + value;
+        + " "
+        + columns.text();
   }
 
   private String dialectText() {

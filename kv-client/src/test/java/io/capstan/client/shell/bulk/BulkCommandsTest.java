@@ -414,6 +414,20 @@ final class BulkCommandsTest {
         terminal.err().startsWith("kv: retrying for up to 60 s: UNAVAILABLE: "), terminal.err());
   }
 
+  @Test
+  void anExportWarnsOfFormulasAndEscapesThemOnlyOnRequest() throws IOException {
+    String rows = "@a,-5\nb,\"=SUM(1,2)\"\n";
+    kv(0, "load " + file("rows.csv", rows) + " --key 0 --value 1");
+    kv(0, "export --format csv");
+    assertEquals(rows, terminal.out());
+    assertTrue(terminal.err().contains("formulas in 2 cells (first key: @a)"), terminal.err());
+    kv(0, "export --format csv --escape-formulas");
+    assertEquals("'@a,-5\nb,\"'=SUM(1,2)\"\n", terminal.out());
+    kv(0, "export --format tsv --escape-formulas");
+    assertEquals("'@a\t-5\nb\t'=SUM(1,2)\n", terminal.out());
+    kv(2, "export --format jsonl --escape-formulas");
+  }
+
   private static Path checkpoint(Path file) {
     return file.resolveSibling(file.getFileName() + ".capstan-load");
   }
