@@ -7,6 +7,7 @@ import io.capstan.server.config.ServerConfig;
 import io.capstan.server.transport.NettyServers;
 import io.capstan.server.transport.RunningServer;
 import io.capstan.v1.Node;
+import io.grpc.ServerInterceptor;
 import java.util.List;
 import java.util.ServiceLoader;
 
@@ -17,7 +18,7 @@ record EtcdListener(RunningServer server, EtcdProvider.Services services) implem
    *
    * @throws ConfigException if the port cannot be bound or kv-etcd is not on the class path
    */
-  static EtcdListener start(ServerConfig config, Node self) {
+  static EtcdListener start(ServerConfig config, Node self, ServerInterceptor interceptor) {
     int port = config.etcd().port();
     EtcdProvider.Services services =
         ServiceLoader.load(EtcdProvider.class)
@@ -30,7 +31,7 @@ record EtcdListener(RunningServer server, EtcdProvider.Services services) implem
                     self.getId(), self.getAddress(), port, config.etcd().keyspace()));
     try {
       RunningServer server =
-          NettyServers.plaintext(1, List.of())
+          NettyServers.plaintext(1, List.of(interceptor))
               .start(new HostPort(config.listen().host(), port), services.all(), Listener.ETCD);
       server.setServing(true);
       return new EtcdListener(server, services);

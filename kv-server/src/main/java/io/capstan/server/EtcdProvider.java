@@ -2,6 +2,7 @@ package io.capstan.server;
 
 import io.grpc.BindableService;
 import java.util.List;
+import java.util.function.IntSupplier;
 
 /**
  * Service provider interface for the etcd API. The etcd services are a client of the cluster, and
@@ -20,9 +21,10 @@ public interface EtcdProvider {
   /**
    * The gRPC services, which must not block their callers.
    *
+   * @param watchers the current number of watchers; thread-safe
    * @param close releases the services' resources
    */
-  record Services(List<BindableService> all, Runnable close) {}
+  record Services(List<BindableService> all, IntSupplier watchers, Runnable close) {}
 
   Services open(Settings settings);
 }

@@ -13,6 +13,7 @@ import io.capstan.server.coordinator.Coordinator;
 import io.capstan.server.coordinator.SlowRequests;
 import io.capstan.server.membership.Greeter;
 import io.capstan.server.membership.MetadataApplier;
+import io.capstan.server.metrics.Metric;
 import io.capstan.server.rebalance.LeaderBalance;
 import io.capstan.server.replication.log.FreshnessHandler;
 import io.capstan.server.replication.log.TermCheckHandler;
@@ -100,9 +101,16 @@ final class Listeners {
 
   /** Binds the etcd port, if one is configured. */
   void startEtcd() {
-    if (parts.config.etcd().port() != 0) {
-      etcd = EtcdListener.start(parts.config, parts.self);
-    }
+    var calls = new EtcdCallMetrics(parts.metrics.etcd(), parts.runtime.ticker());
+    EtcdListener listener =
+        parts.config.etcd().port() == 0
+            ? null
+            : EtcdListener.start(parts.config, parts.self, calls);
+    etcd = listener;
+    parts.metrics.watch(Metric.ETCD_OPEN_CALLS, calls::open);
+    parts.metrics.watch(
+        Metric.ETCD_WATCHERS,
+        () -> listener == null ? 0 : listener.services().watchers().getAsInt());
   }
 
   private List<BindableService> services(BooleanSupplier recovering) {
@@ -177,6 +185,7 @@ final class Listeners {
             parts.config.limits().streamOperations(),
             parts.substitutes::newFrames);
     data = service;
+    parts.metrics.count(Metric.FRAMES_DROPPED, service::droppedFrames);
     return service;
   }
 

@@ -155,6 +155,7 @@ record StrongShards(
     metrics.watch(Metric.BATCH_QUEUED, local::queued);
     metrics.watch(Metric.SESSIONS, states::sessions);
     metrics.watch(Metric.WATCHES_WAITING, states::waitingWatches);
+    metrics.count(Metric.LEASE_EXPIRATIONS, states::expiredLeases);
     metrics.count(Metric.RAFT_ENTRIES, states::entriesApplied);
     metrics.watch(Metric.RAFT_LEADER, local::led);
     metrics.watch(Metric.RAFT_LAG, local::appliedLag);

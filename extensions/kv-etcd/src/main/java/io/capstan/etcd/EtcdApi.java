@@ -17,10 +17,11 @@ public final class EtcdApi implements EtcdProvider {
         CapstanClient.builder().seeds(settings.address()).prefer(settings.nodeId()).build();
     Stores stores = new Stores(client, settings);
     ExecutorService watching = Threads.fixed("capstan-etcd-watch", 1);
+    WatchService watch = new WatchService(stores, watching);
     List<BindableService> services =
         List.of(
             new KvService(stores),
-            new WatchService(stores, watching).withHeaders(),
+            watch.withHeaders(),
             LeaseList.addedTo(new LeaseService(stores), stores),
             new LockService(stores),
             new ElectionService(stores),
@@ -29,6 +30,7 @@ public final class EtcdApi implements EtcdProvider {
             Calls.refusingAuth());
     return new Services(
         services,
+        watch::watchers,
         () -> {
           client.close();
           watching.shutdown();

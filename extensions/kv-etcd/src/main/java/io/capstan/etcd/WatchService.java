@@ -14,6 +14,7 @@ import io.grpc.ServerInterceptors;
 import io.grpc.stub.ServerCallStreamObserver;
 import io.grpc.stub.StreamObserver;
 import java.util.concurrent.Executor;
+import java.util.concurrent.atomic.AtomicInteger;
 
 /** etcd's Watch service. */
 final class WatchService extends WatchGrpc.WatchImplBase {
@@ -24,6 +25,7 @@ final class WatchService extends WatchGrpc.WatchImplBase {
 
   private final Stores stores;
   private final Executor watching;
+  private final AtomicInteger watchers = new AtomicInteger();
 
   /** Creates the service. {@code watching} handles all watches and must be single-threaded. */
   WatchService(Stores stores, Executor watching) {
@@ -34,11 +36,17 @@ final class WatchService extends WatchGrpc.WatchImplBase {
   @Override
   public StreamObserver<WatchRequest> watch(StreamObserver<WatchResponse> answers) {
     var stream =
-        new WatchStream(stores, (ServerCallStreamObserver<WatchResponse>) answers, watching);
+        new WatchStream(
+            stores, (ServerCallStreamObserver<WatchResponse>) answers, watching, watchers);
     if (NEEDS_LEADER.get()) {
       watching.execute(stream::endWithoutLeader);
     }
     return stream;
+  }
+
+  /** Returns the number of watchers on all streams. */
+  int watchers() {
+    return watchers.get();
   }
 
   /** Returns this service with an interceptor that reads whether a client requires a leader. */

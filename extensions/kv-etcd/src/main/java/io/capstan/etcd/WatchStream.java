@@ -15,6 +15,7 @@ import java.util.Queue;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.Executor;
 import java.util.concurrent.TimeUnit;
+import java.util.concurrent.atomic.AtomicInteger;
 
 /**
  * One stream of etcd's Watch service, with all its watchers. Requests are processed sequentially,
@@ -34,16 +35,22 @@ final class WatchStream implements StreamObserver<WatchRequest> {
   private final Stores stores;
   private final ServerCallStreamObserver<WatchResponse> answers;
   private final Executor watching;
+  private final AtomicInteger watchersOfNode;
   private final Map<Long, Watcher> watchers = new HashMap<>();
   private final Queue<Runnable> untilReady = new ArrayDeque<>();
   private long nextId;
   private boolean draining;
   private boolean ended;
 
-  WatchStream(Stores stores, ServerCallStreamObserver<WatchResponse> answers, Executor watching) {
+  WatchStream(
+      Stores stores,
+      ServerCallStreamObserver<WatchResponse> answers,
+      Executor watching,
+      AtomicInteger watchersOfNode) {
     this.stores = stores;
     this.answers = answers;
     this.watching = watching;
+    this.watchersOfNode = watchersOfNode;
     answers.disableAutoRequest();
     answers.setOnReadyHandler(() -> watching.execute(this::drain));
     answers.setOnCancelHandler(() -> watching.execute(this::end));
@@ -135,6 +142,7 @@ final class WatchStream implements StreamObserver<WatchRequest> {
     }
     Watcher watcher = new Watcher(this, store, id, request, response.getHeader().getRevision());
     watchers.put(id, watcher);
+    watchersOfNode.incrementAndGet();
     send(response.setWatchId(id).build());
     watcher.start(watching);
   }
@@ -151,6 +159,7 @@ final class WatchStream implements StreamObserver<WatchRequest> {
     Watcher watcher = watchers.remove(response.getWatchId());
     if (watcher != null) {
       watcher.stop();
+      watchersOfNode.decrementAndGet();
       send(response.setCanceled(true).build());
     }
   }
@@ -191,6 +200,7 @@ final class WatchStream implements StreamObserver<WatchRequest> {
   private void end() {
     ended = true;
     watchers.values().forEach(Watcher::stop);
+    watchersOfNode.addAndGet(-watchers.size());
     watchers.clear();
     untilReady.clear();
   }

@@ -49,6 +49,7 @@ import java.time.Duration;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ExecutorService;
+import java.util.concurrent.atomic.AtomicInteger;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Tag;
@@ -157,7 +158,8 @@ class EtcdApiTest {
     SlowReader<WatchResponse> reader = new SlowReader<>();
     ExecutorService watching = Threads.fixed("watching", 1);
     try (CapstanClient client = CapstanClient.builder().seeds(settings.address()).build()) {
-      WatchStream stream = new WatchStream(new Stores(client, settings), reader, watching);
+      WatchStream stream =
+          new WatchStream(new Stores(client, settings), reader, watching, new AtomicInteger());
       WatchRequest.Builder create = WatchRequest.newBuilder();
       create.getCreateRequestBuilder().setKey(copyFromUtf8("slow"));
       reader.makeRoom(watchers + 1);
@@ -200,7 +202,7 @@ class EtcdApiTest {
                       .setWaitMillis(500)
                       .build());
 
-      new WatchStream(stores, progress, watching)
+      new WatchStream(stores, progress, watching, new AtomicInteger())
           .onNext(
               WatchRequest.newBuilder()
                   .setProgressRequest(WatchProgressRequest.getDefaultInstance())

@@ -46,6 +46,7 @@ import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.Executor;
 import java.util.concurrent.TimeUnit;
+import java.util.concurrent.atomic.LongAdder;
 import java.util.function.Function;
 import java.util.function.LongPredicate;
 import java.util.function.UnaryOperator;
@@ -66,6 +67,7 @@ public final class KeyValueService extends KeyValueGrpc.KeyValueImplBase {
   private final int streamOperations;
   private final UnaryOperator<LongPredicate> newFrames;
   private final Set<PipelineStream> pipelines = ConcurrentHashMap.newKeySet();
+  private final LongAdder droppedFrames = new LongAdder();
   private volatile boolean stopping;
 
   /**
@@ -95,6 +97,11 @@ public final class KeyValueService extends KeyValueGrpc.KeyValueImplBase {
   /** Returns the entry point for operations that do not arrive through this service. */
   public CheckedOperations operations() {
     return operations;
+  }
+
+  /** Returns the number of frames that the replay windows of all pipelines have rejected. */
+  public long droppedFrames() {
+    return droppedFrames.sum();
   }
 
   @Override
@@ -278,7 +285,7 @@ public final class KeyValueService extends KeyValueGrpc.KeyValueImplBase {
             caller.name(),
             (context, item) ->
                 operations.check(caller, context, item.getHeader(), item.getOperation()),
-            newFrames.apply(new SeenFrames()::add),
+            newFrames.apply(new SeenFrames(droppedFrames)::add),
             workers,
             ticker,
             timeouts,

@@ -1,5 +1,7 @@
 package io.capstan.server.api;
 
+import java.util.concurrent.atomic.LongAdder;
+
 /**
  * The replay window of one stream, which ensures that no frame is processed twice.
  *
@@ -13,10 +15,16 @@ final class SeenFrames {
   /** The number of frame numbers tracked, counting back from the highest. */
   static final int WINDOW = Long.SIZE;
 
+  private final LongAdder dropped;
   private long highest;
 
   /** Bit i is set if frame {@code highest - i} has arrived. */
   private long seen;
+
+  /** Creates a window that counts the frames that it rejects in {@code dropped}. */
+  SeenFrames(LongAdder dropped) {
+    this.dropped = dropped;
+  }
 
   /**
    * Records the arrival of a frame.
@@ -36,6 +44,7 @@ final class SeenFrames {
     }
     long behind = highest - number;
     if (!fitsWindow(behind) || (seen & (1L << behind)) != 0) {
+      dropped.increment();
       return false;
     }
     seen |= 1L << behind;

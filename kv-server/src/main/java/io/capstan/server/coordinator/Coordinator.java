@@ -380,12 +380,11 @@ public final class Coordinator {
   }
 
   private Response measured(Request request, Response response, long began, long now) {
-    if (response.outcome().hasReadChanges()) { // long polls would distort the latency metrics
-      RequestSpans.end(request.span(), response);
-      return response;
-    }
     RequestSpans.end(request.span(), response);
-    record(request, response, 1, began, now);
+    metrics.history().record(request.operation(), response.outcome());
+    if (!response.outcome().hasReadChanges()) { // long polls would distort the latency metrics
+      record(request, response, 1, began, now);
+    }
     return response;
   }
 

@@ -140,6 +140,67 @@ public enum Metric {
       Labels.NONE,
       "watch requests waiting for a change in STRONG shards; a client's identical watches share one request"),
 
+  WATCH_CHANGES(
+      "capstan_watch_sent_changes_total",
+      Kind.COUNTER,
+      Labels.NONE,
+      "changes sent to watching clients; one client fetches a change once for all its equal watches"),
+  WATCH_COMPACTED(
+      "capstan_watch_compacted_requests_total",
+      Kind.COUNTER,
+      Labels.NONE,
+      "watch requests that failed because the history no longer has their revision"),
+  LEASE_GRANTS(
+      "capstan_lease_grants_total",
+      Kind.COUNTER,
+      Labels.NONE,
+      "successful requests to grant a lease"),
+  LEASE_RENEWALS(
+      "capstan_lease_renewals_total",
+      Kind.COUNTER,
+      Labels.NONE,
+      "successful requests to renew a lease"),
+  LEASE_LATE_RENEWALS(
+      "capstan_lease_late_renewals_total",
+      Kind.COUNTER,
+      Labels.NONE,
+      "requests to renew a lease that had already ended, and with it any lock that it held"),
+  LEASE_REVOCATIONS(
+      "capstan_lease_revocations_total",
+      Kind.COUNTER,
+      Labels.NONE,
+      "successful requests to revoke a lease"),
+  LEASE_EXPIRATIONS(
+      "capstan_lease_expirations_total",
+      Kind.COUNTER,
+      Labels.NONE,
+      "leases that expired; each replica counts them, also when it replays its log"),
+  ETCD_CALLS(
+      "capstan_etcd_calls_total",
+      Kind.COUNTER,
+      Labels.METHOD_AND_CODE,
+      "completed calls and streams of the etcd API"),
+  ETCD_DURATION(
+      "capstan_etcd_call_duration_seconds",
+      Kind.TIMER,
+      Labels.METHOD,
+      "duration of unary calls of the etcd API; Lock and Campaign include their wait"),
+  ETCD_OPEN_CALLS(
+      "capstan_etcd_open_calls",
+      Kind.GAUGE,
+      Labels.NONE,
+      "calls and streams of the etcd API that are in progress"),
+  ETCD_WATCHERS(
+      "capstan_etcd_open_watchers",
+      Kind.GAUGE,
+      Labels.NONE,
+      "watchers on all Watch streams of the etcd API"),
+  FRAMES_DROPPED(
+      "capstan_request_dropped_frames_total",
+      Kind.COUNTER,
+      Labels.NONE,
+      "request frames that were dropped as duplicates, or as older than the replay window"),
+
   ACCESS_REFUSED(
       "capstan_access_refused_total",
       Kind.COUNTER,
@@ -362,7 +423,11 @@ public enum Metric {
     REQUEST,
     KEYSPACE,
     /** The peer label, which names another member of the cluster. */
-    PEER
+    PEER,
+    /** The method label, which names a gRPC method. */
+    METHOD,
+    /** The method label and the gRPC status code. */
+    METHOD_AND_CODE
   }
 
   private final String fullName;

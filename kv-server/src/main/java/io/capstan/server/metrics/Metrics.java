@@ -42,6 +42,8 @@ public final class Metrics implements AutoCloseable {
   private final Counter readRoundsFailed = counter(Metric.READ_ROUNDS_FAILED);
   private final DistributionSummary readRoundReads = summary(Metric.READ_ROUND_READS);
   private final Counter peerHelloFailures = counter(Metric.PEER_HELLO_FAILURES);
+  private final HistoryMeters history = new HistoryMeters(this::counter);
+  private final EtcdMeters etcd = new EtcdMeters(registry);
 
   // Keeps the counters' sources reachable, because the registry references them weakly.
   private final Queue<Object> counted = new ConcurrentLinkedQueue<>();
@@ -139,6 +141,14 @@ public final class Metrics implements AutoCloseable {
   /** Returns the request counts since the node started, by keyspace and latency bucket. */
   public List<RequestTotals> requests() {
     return requests.totals();
+  }
+
+  public HistoryMeters history() {
+    return history;
+  }
+
+  public EtcdMeters etcd() {
+    return etcd;
   }
 
   public StalenessMeters staleness() {

@@ -24,7 +24,7 @@ final class RequestMeters {
   private static final String NONE = "none";
   private static final String LEVEL_PREFIX = "LEVEL_";
 
-  private static final Duration[] BUCKETS = {
+  static final Duration[] BUCKETS = {
     Duration.ofMillis(1),
     Duration.ofMillis(2),
     Duration.ofMillis(5),

@@ -51,6 +51,7 @@ public final class ReplicaStates implements LogAppliers {
   private final Map<Long, Integer> shards = new HashMap<>();
   private final Map<Integer, Parts> parts = new ConcurrentHashMap<>();
   private final LongAdder entriesOfClosedShards = new LongAdder();
+  private final LongAdder expiredLeasesOfClosedShards = new LongAdder();
 
   /**
    * Computes the mapping from lineages to shards.
@@ -116,7 +117,7 @@ public final class ReplicaStates implements LogAppliers {
                 new ShardRows(store, keys, applier::hasDropped, applier.waiters()),
                 marks));
     if (before != null) {
-      entriesOfClosedShards.add(before.applier().entryCount());
+      retainCounters(before.applier());
     }
     return applier;
   }
@@ -158,7 +159,7 @@ public final class ReplicaStates implements LogAppliers {
     Parts before = parts.remove(shard);
     if (before != null) {
       before.rows().close();
-      entriesOfClosedShards.add(before.applier().entryCount());
+      retainCounters(before.applier());
     }
     replaced.accept(shard);
     snapshots.remove(shard);
@@ -197,6 +198,17 @@ public final class ReplicaStates implements LogAppliers {
   public long entriesApplied() {
     return entriesOfClosedShards.sum()
         + parts.values().stream().mapToLong(part -> part.applier().entryCount()).sum();
+  }
+
+  /** Returns the number of leases that have expired since the node started, over all shards. */
+  public long expiredLeases() {
+    return expiredLeasesOfClosedShards.sum()
+        + parts.values().stream().mapToLong(part -> part.applier().expiredLeases()).sum();
+  }
+
+  private void retainCounters(ShardApplier closed) {
+    entriesOfClosedShards.add(closed.entryCount());
+    expiredLeasesOfClosedShards.add(closed.expiredLeases());
   }
 
   /** Returns the components of a shard, whose group must be open. */

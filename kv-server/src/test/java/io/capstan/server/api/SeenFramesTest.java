@@ -7,10 +7,12 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 import java.util.HashSet;
 import java.util.Set;
 import java.util.SplittableRandom;
+import java.util.concurrent.atomic.LongAdder;
 import org.junit.jupiter.api.Test;
 
 class SeenFramesTest {
-  private final SeenFrames seen = new SeenFrames();
+  private final LongAdder dropped = new LongAdder();
+  private final SeenFrames seen = new SeenFrames(dropped);
 
   @Test
   void aFrameIsNewOnlyOnce() {
@@ -32,6 +34,7 @@ class SeenFramesTest {
     assertTrue(seen.add(2));
     assertFalse(seen.add(2));
     assertFalse(seen.add(1));
+    assertEquals(2, dropped.sum());
   }
 
   @Test

@@ -20,6 +20,7 @@ class MetricsPageTest {
       - `keyspace`: the name of the keyspace, for the first 64 keyspaces that a node serves. All
         others share the value `other`. Operations without a keyspace have the value `none`.
       - `peer`: the ID of the other node, for anti-entropy metrics.
+      - `method`, `code`: the method of the etcd API, such as `Range`, and the gRPC status code, such as `OK`.
 
       A timer is a Prometheus histogram, with buckets, `_count` and `_sum`. A summary has `_count`
       and `_sum`. Both also have a gauge `…_max`, the largest value of the last few minutes.
@@ -52,6 +53,8 @@ class MetricsPageTest {
       case REQUEST -> "operation, level, keyspace";
       case KEYSPACE -> "keyspace";
       case PEER -> "peer";
+      case METHOD -> "method";
+      case METHOD_AND_CODE -> "method, code";
     };
   }
 }

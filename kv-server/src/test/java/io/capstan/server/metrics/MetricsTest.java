@@ -46,7 +46,8 @@ class MetricsTest {
   @Test
   void onlyTheAllowedLabelsAreScraped() {
     touchEverything();
-    Set<String> allowedAndTheBucketBound = Set.of("operation", "level", "keyspace", "le");
+    Set<String> allowedAndTheBucketBound =
+        Set.of("operation", "level", "keyspace", "method", "code", "le");
     assertEquals(new TreeSet<>(allowedAndTheBucketBound), found(LABEL));
   }
 
@@ -215,6 +216,10 @@ class MetricsTest {
     metrics.count(Metric.EVENTUAL_FILE_REPAIRS, () -> 1);
     metrics.count(Metric.EVENTUAL_STAMP_CONFLICTS, () -> 1);
     metrics.count(Metric.CLOCK_SKEW_REFUSED, () -> 1);
+    metrics.count(Metric.LEASE_EXPIRATIONS, () -> 1);
+    metrics.count(Metric.FRAMES_DROPPED, () -> 1);
+    metrics.etcd().completed("Range", "OK");
+    metrics.etcd().recordDuration("Range", 1_000);
     metrics.peerHelloFailed();
     metrics.staleness().compared("orders", 0);
     Arrays.stream(Metric.values())

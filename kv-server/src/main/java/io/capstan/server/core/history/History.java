@@ -41,9 +41,14 @@ public final class History {
    * The revisions that an entry added to a history, and the keys that they changed.
    *
    * @param skipped whether the revision was raised, which ends every watch with a compaction error
+   * @param expiredLeases the number of expired leases that the entry removed
    */
   public record Added(
-      long firstRevision, long lastRevision, List<ByteString> keys, boolean skipped) {}
+      long firstRevision,
+      long lastRevision,
+      List<ByteString> keys,
+      boolean skipped,
+      int expiredLeases) {}
 
   /** Opens the history at an entry's lease time. {@code head} is null for a new history. */
   public History(
@@ -144,6 +149,7 @@ public final class History {
   }
 
   public Added added() {
-    return new Added(firstRevision, head.getRevision(), revisions.changedKeys(), skipped);
+    return new Added(
+        firstRevision, head.getRevision(), revisions.changedKeys(), skipped, leases.expired());
   }
 }

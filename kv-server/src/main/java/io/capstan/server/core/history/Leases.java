@@ -27,6 +27,7 @@ final class Leases {
   private final HistoryHead.Builder head;
   private final Revisions revisions;
   private final long timeMillis;
+  private int expired;
 
   Leases(Records.Writable records, HistoryHead.Builder head, Revisions revisions, long timeMillis) {
     this.records = records;
@@ -90,7 +91,13 @@ final class Leases {
         head.setLeasesDueMillis(lease.getEndMillis());
         return;
       }
+      expired++;
     }
+  }
+
+  /** Returns the number of leases that {@link #expire} has removed. */
+  int expired() {
+    return expired;
   }
 
   private enum Removed {

@@ -62,6 +62,7 @@ public final class ShardApplier implements LogApplier {
   private volatile long timeMillis;
   private volatile long expiryMillis = ExpiryIndex.NEVER;
   private final LongAdder entries = new LongAdder();
+  private final LongAdder expiredLeases = new LongAdder();
 
   private enum Health {
     NOT_RESTORED,
@@ -133,6 +134,7 @@ public final class ShardApplier implements LogApplier {
     publishTimes();
     entries.increment();
     passMarks(commands, at);
+    state.added().values().forEach(added -> expiredLeases.add(added.expiredLeases()));
     state.added().forEach(waiters::changed);
     return new ShardApplied(outcomes, at);
   }
@@ -223,6 +225,11 @@ public final class ShardApplier implements LogApplier {
   /** Returns the number of entries applied since this replica was opened. */
   public long entryCount() {
     return entries.sum();
+  }
+
+  /** Returns the number of leases that have expired since this replica was opened. */
+  public long expiredLeases() {
+    return expiredLeases.sum();
   }
 
   private void publishTimes() {

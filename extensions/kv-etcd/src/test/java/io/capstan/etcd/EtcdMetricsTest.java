@@ -1,0 +1,154 @@
+package io.capstan.etcd;
+
+import static com.google.protobuf.ByteString.copyFromUtf8;
+import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertThrows;
+import static org.junit.jupiter.api.Assertions.assertTrue;
+
+import io.capstan.client.CapstanClient;
+import io.capstan.server.Node;
+import io.capstan.server.Seams;
+import io.capstan.server.config.ServerConfig;
+import io.capstan.transport.UnusedPorts;
+import io.etcd.jetcd.api.CompactionRequest;
+import io.etcd.jetcd.api.KVGrpc;
+import io.etcd.jetcd.api.LeaseGrantRequest;
+import io.etcd.jetcd.api.LeaseGrpc;
+import io.etcd.jetcd.api.LeaseKeepAliveRequest;
+import io.etcd.jetcd.api.LeaseRevokeRequest;
+import io.etcd.jetcd.api.PutRequest;
+import io.etcd.jetcd.api.RangeRequest;
+import io.etcd.jetcd.api.WatchGrpc;
+import io.etcd.jetcd.api.WatchRequest;
+import io.grpc.Grpc;
+import io.grpc.InsecureChannelCredentials;
+import io.grpc.ManagedChannel;
+import io.grpc.StatusRuntimeException;
+import java.io.IOException;
+import java.io.InputStream;
+import java.net.URI;
+import java.nio.charset.StandardCharsets;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.util.List;
+import org.junit.jupiter.api.AfterAll;
+import org.junit.jupiter.api.BeforeAll;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.TestInstance;
+import org.junit.jupiter.api.Timeout;
+import org.junit.jupiter.api.io.TempDir;
+
+/** The metrics of the etcd API, watches and leases, as a node's admin port reports them. */
+@Timeout(60)
+@TestInstance(TestInstance.Lifecycle.PER_CLASS)
+class EtcdMetricsTest {
+  private final int adminPort = UnusedPorts.one();
+  private Node node;
+  private ManagedChannel channel;
+  private KVGrpc.KVBlockingStub kv;
+
+  @BeforeAll
+  void start(@TempDir Path directory) throws IOException {
+    int port = UnusedPorts.one();
+    int etcdPort = UnusedPorts.one();
+    List<String> flags =
+        List.of(
+            "--node-id=n1",
+            "--cluster-id=tests",
+            "--initial-nodes=n1=127.0.0.1:" + port,
+            "--directory=" + directory,
+            "--port=" + port,
+            "--raft-port=" + UnusedPorts.one(),
+            "--admin-port=" + adminPort,
+            "--etcd-port=" + etcdPort);
+    node = new Node(ServerConfig.ofFlags(flags), Seams.system());
+    node.start();
+    try (CapstanClient client = CapstanClient.builder().seeds("127.0.0.1:" + port).build()) {
+      client.connect(Duration.ofSeconds(30));
+    }
+    channel =
+        Grpc.newChannelBuilder("127.0.0.1:" + etcdPort, InsecureChannelCredentials.create())
+            .build();
+    kv = KVGrpc.newBlockingStub(channel);
+  }
+
+  @AfterAll
+  void stop() {
+    channel.shutdownNow();
+    node.close();
+  }
+
+  @Test
+  void callsAreCountedByMethodAndCode() throws IOException {
+    RangeRequest.Builder range = RangeRequest.newBuilder().setKey(copyFromUtf8("absent"));
+    kv.range(range.build());
+    assertThrows(StatusRuntimeException.class, () -> kv.range(range.setRevision(1L << 40).build()));
+
+    assertEquals(1, metric("etcd_calls_total{code=\"OK\",method=\"Range\"}"));
+    assertEquals(1, metric("etcd_calls_total{code=\"OUT_OF_RANGE\",method=\"Range\"}"));
+    assertEquals(2, metric("etcd_call_duration_seconds_count{method=\"Range\"}"));
+  }
+
+  @Test
+  void watchersAreCountedUntilTheirStreamEnds() throws Exception {
+    PutRequest put = PutRequest.newBuilder().setKey(copyFromUtf8("watched")).build();
+    var watch = WatchGrpc.newBlockingV2Stub(channel).watch();
+    WatchRequest.Builder create = WatchRequest.newBuilder();
+    create.getCreateRequestBuilder().setKey(put.getKey());
+    assertTrue(watch.write(create.build()) && watch.read().getCreated());
+    long revision = kv.put(put).getHeader().getRevision();
+    assertEquals(1, watch.read().getEventsCount());
+    await("watch_sent_changes_total", 1);
+
+    kv.compact(CompactionRequest.newBuilder().setRevision(revision).build());
+    create.getCreateRequestBuilder().setStartRevision(1);
+    assertTrue(watch.write(create.build()) && watch.read().getCreated());
+    assertTrue(watch.read().getCanceled());
+    await("watch_compacted_requests_total", 1);
+    assertEquals(1, metric("etcd_open_watchers"));
+    await("etcd_open_calls", 1);
+
+    watch.cancel("done", null);
+    await("etcd_open_watchers", 0);
+    await("etcd_open_calls", 0);
+  }
+
+  @Test
+  void everyEventOfALeaseIsCounted() throws Exception {
+    var leases = LeaseGrpc.newBlockingStub(channel);
+    leases.leaseGrant(LeaseGrantRequest.newBuilder().setTTL(1).build());
+    long id = leases.leaseGrant(LeaseGrantRequest.newBuilder().setTTL(600).build()).getID();
+    var renewals = LeaseGrpc.newBlockingV2Stub(channel).leaseKeepAlive();
+    var renewal = LeaseKeepAliveRequest.newBuilder().setID(id).build();
+    assertTrue(renewals.write(renewal) && renewals.read().getTTL() > 0);
+    leases.leaseRevoke(LeaseRevokeRequest.newBuilder().setID(id).build());
+    assertTrue(renewals.write(renewal) && renewals.read().getTTL() <= 0);
+    renewals.cancel("done", null);
+
+    await("lease_expirations_total", 1);
+    assertEquals(2, metric("lease_grants_total"));
+    assertEquals(1, metric("lease_renewals_total"));
+    assertEquals(1, metric("lease_revocations_total"));
+    assertEquals(1, metric("lease_late_renewals_total"));
+  }
+
+  /** Polls until the series has the value, or the test times out. */
+  private void await(String series, double expected) throws IOException {
+    for (double found = metric(series); found != expected; found = metric(series)) {
+      assertTrue(!Thread.currentThread().isInterrupted(), series + " is " + found);
+    }
+  }
+
+  private double metric(String series) throws IOException {
+    String prefix = "capstan_" + series + " ";
+    try (InputStream page =
+        URI.create("http://127.0.0.1:" + adminPort + "/metrics").toURL().openStream()) {
+      return new String(page.readAllBytes(), StandardCharsets.UTF_8)
+          .lines()
+          .filter(line -> line.startsWith(prefix))
+          .mapToDouble(line -> Double.parseDouble(line.substring(prefix.length())))
+          .findFirst()
+          .orElseThrow(() -> new AssertionError("no series " + prefix));
+    }
+  }
+}

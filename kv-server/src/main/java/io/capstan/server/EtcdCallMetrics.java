@@ -1,0 +1,83 @@
+package io.capstan.server;
+
+import io.capstan.runtime.Ticker;
+import io.capstan.server.metrics.EtcdMeters;
+import io.grpc.ForwardingServerCall.SimpleForwardingServerCall;
+import io.grpc.ForwardingServerCallListener.SimpleForwardingServerCallListener;
+import io.grpc.Metadata;
+import io.grpc.MethodDescriptor.MethodType;
+import io.grpc.ServerCall;
+import io.grpc.ServerCallHandler;
+import io.grpc.ServerInterceptor;
+import io.grpc.Status;
+import java.util.concurrent.atomic.AtomicBoolean;
+import java.util.concurrent.atomic.AtomicInteger;
+
+/**
+ * An interceptor that counts and times the calls on the etcd port. gRPC intercepts only registered
+ * methods, so clients cannot create new label values. Thread-safe.
+ */
+final class EtcdCallMetrics implements ServerInterceptor {
+  private final EtcdMeters meters;
+  private final Ticker ticker;
+  private final AtomicInteger open = new AtomicInteger();
+
+  EtcdCallMetrics(EtcdMeters meters, Ticker ticker) {
+    this.meters = meters;
+    this.ticker = ticker;
+  }
+
+  /** Returns the number of calls and streams in progress. */
+  int open() {
+    return open.get();
+  }
+
+  @Override
+  public <Q, A> ServerCall.Listener<Q> interceptCall(
+      ServerCall<Q, A> call, Metadata headers, ServerCallHandler<Q, A> next) {
+    var timed = new TimedCall<>(call);
+    ServerCall.Listener<Q> listener = next.startCall(timed, headers);
+    open.incrementAndGet();
+    return new SimpleForwardingServerCallListener<>(listener) {
+      @Override
+      public void onCancel() {
+        open.decrementAndGet();
+        timed.recordOnce(Status.CANCELLED);
+        super.onCancel();
+      }
+
+      @Override
+      public void onComplete() {
+        open.decrementAndGet();
+        timed.recordOnce(Status.UNKNOWN); // gRPC closes a call itself if the handler throws
+        super.onComplete();
+      }
+    };
+  }
+
+  private final class TimedCall<Q, A> extends SimpleForwardingServerCall<Q, A> {
+    private final long startNanos = ticker.nanos();
+    private final AtomicBoolean recorded = new AtomicBoolean();
+
+    TimedCall(ServerCall<Q, A> call) {
+      super(call);
+    }
+
+    @Override
+    public void close(Status status, Metadata trailers) {
+      recordOnce(status);
+      super.close(status, trailers);
+    }
+
+    void recordOnce(Status status) {
+      if (recorded.getAndSet(true)) {
+        return;
+      }
+      String method = String.valueOf(getMethodDescriptor().getBareMethodName());
+      meters.completed(method, status.getCode().name());
+      if (getMethodDescriptor().getType() == MethodType.UNARY) {
+        meters.recordDuration(method, ticker.nanos() - startNanos);
+      }
+    }
+  }
+}
